@@ -26,9 +26,9 @@ try {
   // Start a renewal, so that the screenshot shows one in progress.
   await page.getByRole("link", { name: "Review plan edge-hz" }).click();
   await page.getByRole("button", { name: "Approve and start" }).click();
-  await page.getByRole("link", { name: "Watch" }).waitFor();
+  await page.getByRole("link", { name: "View progress" }).waitFor();
   await page.keyboard.press("Escape");
-  await page.getByRole("link", { name: "Watch edge-hz" }).waitFor();
+  await page.getByRole("link", { name: "View progress edge-hz" }).waitFor();
   await page.screenshot({ path: picture });
   execFileSync("pngquant", ["--force", "--output", picture, "64", picture]);
 } finally {

@@ -138,7 +138,11 @@ it.each(Object.keys(ownedData))(
     // A URL, or a repository and a file in it.
     const rows = page.matchAll(/^\| `(.+)` \| (?:https:\/\/\S+|[\w-]+\/[\w-]+ \S+\.\w+) \|$/gm);
     const { owner, agents, exceptions = [] } = ownedProfile(id).profile;
-    const ways = [...owner.procedures, ...(agents?.owner.procedures ?? []), ...exceptions.flatMap((one) => one.procedures)];
+    const ways = [
+      ...owner.procedures,
+      ...(agents?.owner.procedures ?? []),
+      ...exceptions.flatMap((one) => one.procedures),
+    ];
     expect([...rows].map(([, command]) => command)).toEqual([
       ...new Set(ways.map(({ run }) => run.join(" && "))),
     ]);

@@ -4,7 +4,7 @@ import { simulated } from "./simulated.ts";
 it("puts what is down first, and says so in one line", async () => {
   const { service } = await simulated();
   const { headline, clusters } = service.overview("en");
-  expect(headline).toBe("tos-sh and pay-prod are down, 4 more need your yes");
+  expect(headline).toBe("tos-sh and pay-prod are down, 4 more need approval");
   expect(clusters.map(({ id, standing }) => `${id} ${standing}`)).toEqual([
     "tos-sh down",
     "pay-prod down",
@@ -19,7 +19,7 @@ it("puts what is down first, and says so in one line", async () => {
     "mesh-bj well",
     "billing-dev well",
   ]);
-  expect(service.overview("zh").headline).toBe("tos-sh、pay-prod 已中断，另有 4 个等你批准");
+  expect(service.overview("zh").headline).toBe("tos-sh、pay-prod 不可用，另有 4 个待审批");
   await service.close();
 });
 
@@ -41,13 +41,13 @@ it("says of a process that presents an old certificate where, beside those that 
       nodes: ["m3"],
       by: "kube-apiserver :6443",
       how: "served",
-      differs: "serves the old one, ends Mar 13",
+      differs: "serves the old certificate, which expires on Mar 13",
     },
   ]);
   // Nobody is shown it: the process has loaded it, and uses it as a client.
   expect(certificates.find(({ name }) => name === "apiserver-etcd-client")?.used).toEqual([
     { nodes: ["m1", "m2"], by: "kube-apiserver", how: "loaded", differs: null },
-    { nodes: ["m3"], by: "kube-apiserver", how: "loaded", differs: "has the old one in memory" },
+    { nodes: ["m3"], by: "kube-apiserver", how: "loaded", differs: "has the old certificate in memory" },
   ]);
   await service.close();
 });
@@ -117,10 +117,10 @@ it("makes plans ahead for what needs a yes, runs what was approved, and looks ag
   const { entries } = await service.history({ before: null, cluster: "pay-prod" }, "en");
   expect(entries.map(({ standing, text }) => `${standing ?? ""} ${text}`)).toEqual([
     " Solved: 30 certificates expired on Mar 04, 2031 (25 minutes ago).",
-    "well Asks you on Feb 2, 2032, ends on Mar 3, 2032.",
+    "well Needs approval on Feb 2, 2032. Expires on Mar 3, 2032.",
     " Renewal of 30 certificates, approved by wei.",
     " wei approved: Renew 30 certificates (CHG-7).",
-    "down 30 certificates ended at 02:34.",
+    "down 30 certificates expired at 02:34.",
   ]);
   await service.close();
 });
@@ -150,7 +150,7 @@ it("renews by itself what its file allows, when it is due", async () => {
 it("says in an empty folder how the first cluster gets into it", async () => {
   const { service } = await simulated(0);
   expect(service.overview("en")).toMatchObject({
-    headline: "No cluster is known yet",
+    headline: "No clusters yet",
     firstCommand: "perennial init --out clusters/cluster.yaml",
   });
   await service.close();
@@ -175,8 +175,8 @@ it("goes on with a run that was stopped, and shows what had been done before", a
   const before = cells(first);
   expect(before[0]).toMatch(/^done done done done/);
   expect(service.cluster("edge-hz", "en")?.row).toMatchObject({
-    headline: "A run was cut off before its end.",
-    detail: "Resume it or undo it before anything else.",
+    headline: "A run was interrupted.",
+    detail: "Resume it or roll it back first.",
     action: { kind: "resume", run: first },
   });
 
@@ -206,6 +206,6 @@ it("promises no API that stays up where there is one master", async () => {
       },
     },
   }));
-  expect(service.cluster("edge-hz", "en")?.row.detail).toBe("The API stops while it is renewed.");
+  expect(service.cluster("edge-hz", "en")?.row.detail).toBe("The API is unavailable during the renewal.");
   await service.close();
 });

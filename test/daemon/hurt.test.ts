@@ -197,8 +197,8 @@ it("begins in the window that was chosen, and not before", async () => {
   const row = service.plans("en").find(({ cluster }) => cluster === "edge-hz");
   const window = service.plan(row?.id ?? "", "en")?.starts.find(({ id }) => id !== "now");
   await service.approve(row?.id ?? "", { start: window?.id ?? "", ticket: "", allowed: false }, wei);
-  expect(service.cluster("edge-hz", "en")?.row.detail).toMatch(/^Approved: it is renewed from /);
-  expect(service.overview("en").headline).toContain("3 more need your yes");
+  expect(service.cluster("edge-hz", "en")?.row.detail).toMatch(/^Approved\. Scheduled start: /);
+  expect(service.overview("en").headline).toContain("3 more need approval");
   expect(service.plan(row?.id ?? "", "en")?.facts[0]).toEqual({ label: "Starts", text: window?.label });
   await clock.pass(Number(window?.id) - clock.now() - 1000);
   expect(service.runs("en")).toEqual([]);

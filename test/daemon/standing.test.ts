@@ -32,15 +32,15 @@ function overview(own: Partial<ClusterState>): Overview {
 it("says why a cluster gives no answer, also when it gave one before", () => {
   for (const before of [null, read])
     expect(overview({ known: before, silent: { since: now, reason: why } }).clusters).toMatchObject([
-      { standing: "unreachable", detail: `Why: ${why.en}` },
+      { standing: "unreachable", detail: `Cause: ${why.en}` },
     ]);
 });
 
 it("asks nobody for a yes because of a cluster file with a mistake", () => {
   const { headline, clusters } = overview({ fileFault: why });
-  expect(headline).toBe("1 cluster cannot be read");
+  expect(headline).toBe("1 cluster is unreachable");
   expect(clusters).toMatchObject([
-    { standing: "unreachable", detail: `Why: ${why.en}`, action: { kind: "look" } },
+    { standing: "unreachable", detail: `Cause: ${why.en}`, action: { kind: "look" } },
   ]);
 });
 
@@ -60,7 +60,7 @@ it("has a run that was cut off ended before it offers a plan", () => {
   expect(clusters).toMatchObject([
     {
       standing: "down",
-      detail: "The run r1 was cut off: resume it or undo it before anything else.",
+      detail: "Run r1 was interrupted. Resume it or roll it back first.",
       command: "perennial resume -f lab.yaml",
       action: { kind: "resume", run: null },
     },

@@ -47,7 +47,7 @@ it("tries once more after a failure, then waits for a person", async () => {
   expect(started).toEqual(["perennial", "perennial"]);
   expect(service.cluster("ci-runners", "en")?.row).toMatchObject({
     standing: "due",
-    detail: "The last 2 runs failed: nothing starts by itself before you approve a plan.",
+    detail: "The last 2 runs failed. Automatic renewal is paused until you approve a plan.",
   });
   await service.close();
 });
@@ -94,7 +94,7 @@ it("counts no run as failed that somebody has ended with resume in a shell", asy
     expect(service.run(run?.id ?? "", "en")).toMatchObject({
       nodes: [],
       proofs: [],
-      next: [expect.stringContaining("ended in a shell")],
+      next: [expect.stringContaining("finished from the CLI")],
     });
     // A node that gives no answer does not open it again.
     more = [
@@ -174,7 +174,7 @@ it("calls no cluster well that should renew itself and gets no plan", async () =
   await clock.pass(60_000);
   expect(service.cluster("ci-runners", "en")?.row).toMatchObject({
     standing: "due",
-    detail: expect.stringContaining("No plan can be made"),
+    detail: expect.stringContaining("Failed to create a plan"),
   });
   await service.close();
 });

@@ -197,7 +197,7 @@ describe.sequential(
         expect(service.plan(id, "en")).toMatchObject({
           state: "waiting",
           title: "Update 1 object in the API",
-          api: "Stays up",
+          api: "Stays available",
           stages: [{ lines: expect.arrayContaining([expect.stringContaining("secrets/default/named")]) }],
         });
         expect(service.plan(id, "zh")?.stages[0]?.title).toContain("集群 API");

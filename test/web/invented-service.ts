@@ -32,7 +32,10 @@ export interface InventedService extends Service {
 
 type Both = readonly [en: string, zh: string];
 
-interface Invented extends Omit<ClusterRow, "headline" | "detail" | "name" | "readAt" | "since" | "command"> {
+interface Invented extends Omit<
+  ClusterRow,
+  "status" | "headline" | "detail" | "name" | "readAt" | "since" | "command"
+> {
   readonly headline: Both;
   readonly detail?: Both;
 }
@@ -73,7 +76,7 @@ export function inventService(more = 0): InventedService {
           ? {
               ...one,
               standing: "down",
-              headline: ["33 certificates have ended.", "33 张证书已到期。"],
+              headline: ["33 certificates have expired.", "33 张证书已过期。"],
               action: { kind: "plan", plan: null },
             }
           : one,
@@ -92,12 +95,12 @@ export function inventService(more = 0): InventedService {
         at: Date.now(),
         headline: said(
           [
-            `${down.join(" and ")} ${down.length === 1 ? "is" : "are"} down, ${due} more need your yes`,
-            `${down.join(" 和 ")} 已中断，另有 ${due} 个等你批准`,
+            `${down.join(" and ")} ${down.length === 1 ? "is" : "are"} down, ${due} more need approval`,
+            `${down.join(" 和 ")} 不可用，另有 ${due} 个待审批`,
           ],
           lang,
         ),
-        lead: said(["The others renew themselves.", "其余集群自动续期。"], lang),
+        lead: said(["The others renew automatically.", "其余集群自动续期。"], lang),
         clusters: clusters.map((one) => rowOf(one, lang)),
         folder: "/etc/perennial/clusters",
         firstCommand: "perennial init -o /etc/perennial/clusters/prod.yaml",
@@ -191,9 +194,9 @@ function inventClusters(now: number): readonly Invented[] {
       id: "pay-prod",
       kind: "kubeadm",
       standing: "down",
-      headline: ["33 certificates ended at 02:41.", "33 张证书已于 02:41 到期。"],
+      headline: ["33 certificates expired at 02:41.", "33 张证书已于 02:41 过期。"],
       detail: [
-        "etcd has no quorum, kubectl gets no answer. Running pods go on.",
+        "etcd has no quorum, so kubectl fails. Existing pods keep running.",
         "etcd 失去法定人数，kubectl 无响应；运行中的 Pod 不受影响。",
       ],
       action: { kind: "plan", plan: planId },
@@ -203,8 +206,11 @@ function inventClusters(now: number): readonly Invented[] {
       id: "shop-prod",
       kind: "kubeadm",
       standing: "due",
-      headline: ["Renewed on disk, m2 still serves the old one.", "磁盘上已续期，但 m2 仍在使用旧证书。"],
-      detail: ["One restart.", "需要重启一个进程。"],
+      headline: [
+        "Renewed on disk, m2 still serves the old certificate.",
+        "磁盘上已续期，但 m2 仍在使用旧证书。",
+      ],
+      detail: ["Only a restart is needed.", "需要重启一个进程。"],
       action: { kind: "plan", plan: null },
       marks: [leaf(9.2, 1), leaf(358, 32, 30), authority(2300)],
     },
@@ -212,7 +218,7 @@ function inventClusters(now: number): readonly Invented[] {
       id: "tke-global",
       kind: "TKEStack",
       standing: "due",
-      headline: ["33 certificates end.", "33 张证书即将到期。"],
+      headline: ["33 certificates expire soon.", "33 张证书即将到期。"],
       detail: ["Rolling renewal, the API stays up.", "滚动续期，apiserver 不中断。"],
       action: { kind: "plan", plan: null },
       marks: [leaf(18.2, 33), authority(1940)],
@@ -221,7 +227,7 @@ function inventClusters(now: number): readonly Invented[] {
       id: "tdh-core",
       kind: "TOS",
       standing: "due",
-      headline: ["The etcd CA ends.", "etcd CA 即将到期。"],
+      headline: ["The etcd CA expires soon.", "etcd CA 即将到期。"],
       detail: ["Renewing it stops the API for 6 min.", "续期需停机约 6 分钟。"],
       action: { kind: "plan", plan: null },
       marks: [authority(46.3), leaf(200, 12), authority(2000)],
@@ -231,7 +237,7 @@ function inventClusters(now: number): readonly Invented[] {
       kind: "kubeadm",
       standing: "running",
       headline: [
-        "Being renewed: 2 of 3 masters are done and proved.",
+        "Renewal in progress: 2 of 3 nodes completed.",
         "正在续期：3 个 master 中 2 个已完成并验证。",
       ],
       action: { kind: "watch", run: runId },
@@ -241,8 +247,8 @@ function inventClusters(now: number): readonly Invented[] {
       id: "depot-bj",
       kind: "kubeadm",
       standing: "unreachable",
-      headline: ["No answer over SSH since 22:04.", "自 22:04 起 SSH 无应答。"],
-      detail: ["Dates as last read.", "日期可能已过时。"],
+      headline: ["No response over SSH since 22:04.", "自 22:04 起 SSH 无响应。"],
+      detail: ["Dates are from the last scan.", "日期可能已过时。"],
       action: { kind: "look" },
       marks: [leaf(61, 10), authority(2610)],
     },
@@ -258,7 +264,9 @@ function inventClusters(now: number): readonly Invented[] {
       kind,
       standing: "well",
       headline:
-        days > 4000 ? ["Nothing ends for decades", "数十年内无证书到期"] : ["Renews itself", "自动续期"],
+        days > 4000
+          ? ["Nothing expires for decades", "数十年内无证书到期"]
+          : ["Renews automatically", "自动续期"],
       action: null,
       marks: [leaf(days, 11, 30), authority(days + 3000)],
     })),
@@ -272,7 +280,7 @@ function manyClusters(now: number, count: number): readonly Invented[] {
       id: `site-${String(index + 1).padStart(3, "0")}`,
       kind: "kubeadm",
       standing: "well",
-      headline: ["Renews itself", "自动续期"],
+      headline: ["Renews automatically", "自动续期"],
       action: null,
       marks: [{ at, kind: "leaf", count: 100, renewsAt: at - 30 * dayMs }],
     };
@@ -299,7 +307,10 @@ function clusterView(row: ClusterRow, lang: Language): ClusterView {
   });
   const apiserver = certificate("apiserver", "/etc/kubernetes/pki/apiserver.crt", "kube-apiserver :6443");
   const admin = certificate("admin.conf", "/etc/kubernetes/admin.conf", "kubectl");
-  const differs = said(["serves the old one, which ends in 9 days", "仍在使用旧证书，9 天后到期"], lang);
+  const differs = said(
+    ["serves the old certificate, which expires in 9 days", "仍在使用旧证书，9 天后到期"],
+    lang,
+  );
   const drifted: readonly ShownCertificate[] = [
     {
       ...apiserver,
@@ -335,7 +346,7 @@ function clusterView(row: ClusterRow, lang: Language): ClusterView {
     row,
     nodes,
     look: `perennial verify -f ${row.id}.yaml`,
-    policy: said(["asks before it renews", "续期前需要批准"], lang),
+    policy: said(["requests approval before a renewal", "续期前需要批准"], lang),
     findings: isDrifted
       ? [
           {
@@ -367,22 +378,22 @@ function planSaid(lang: Language): Said {
     title: both("Renew 33 certificates, start everything together", "续期 33 张证书，然后统一启动"),
     api: both("Down now, back after about 4 min", "现已中断，约 4 分钟后恢复"),
     lead: both(
-      "etcd has lost its quorum, so all three masters are renewed first, then started.",
-      "etcd 已失去法定人数，因此先为三个 master 全部续期，再统一启动。",
+      "etcd has lost its quorum, so all three nodes are renewed first, then started.",
+      "etcd 已失去法定人数，因此先为三个节点全部续期，再统一启动。",
     ),
     facts: [
       { label: "API", text: both("Down now, back after about 4 min", "现已中断，约 4 分钟后恢复") },
       { label: both("Running pods", "运行中的 Pod"), text: both("Not touched", "不受影响") },
       {
         label: both("If a step fails", "某步失败时"),
-        text: both("Stops and says why.", "停下并说明原因。"),
+        text: both("The run stops and reports the cause.", "停下并说明原因。"),
       },
     ],
     steps: [
       { phase: both("back up", "备份"), text: both("57 files on m1, m2, m3", "m1、m2、m3 上的 57 个文件") },
       { phase: both("issue", "签发"), text: both("33 certificates", "33 张证书") },
-      { phase: both("swap", "换上"), text: both("all three masters", "三个 master 全部替换") },
-      { phase: both("prove", "验证"), text: both("every listener", "每个监听端口") },
+      { phase: both("replace", "替换"), text: both("all three nodes", "三个节点全部替换") },
+      { phase: both("verify", "验证"), text: both("every listener", "每个监听端口") },
     ],
     mustAllow: both("etcd may stop for about 4 min", "允许 etcd 停止约 4 分钟"),
     starts: [
@@ -426,9 +437,9 @@ function runView({ now, ticks }: { readonly now: number; readonly ticks: number 
   const phases = [
     both("back up", "备份"),
     both("issue", "签发"),
-    both("swap", "换上"),
+    both("replace", "替换"),
     both("restart", "重启"),
-    both("prove", "验证"),
+    both("verify", "验证"),
   ];
   const doneAt = 3 + ticks;
   const isDone = doneAt >= phases.length;
@@ -491,8 +502,8 @@ function historyEntries(now: number, lang: Language): readonly HistoryEntry[] {
     run: id === 6 ? runId : null,
   });
   const renewed: readonly Both[] = [
-    ["3 certificates renewed, no yes needed", "自动续期 3 张证书"],
-    ["proved, 2 min", "已验证，2 分钟"],
+    ["3 certificates renewed automatically", "自动续期 3 张证书"],
+    ["verified, 2 min", "已验证，2 分钟"],
   ];
   const [text = ["", ""], outcome = ["", ""]] = renewed;
   return [
@@ -501,7 +512,7 @@ function historyEntries(now: number, lang: Language): readonly HistoryEntry[] {
       ["running", "进行中"],
     ]),
     entry(5, "pay-prod", [
-      ["33 certificates ended", "33 张证书到期"],
+      ["33 certificates expired", "33 张证书到期"],
       ["down", "中断"],
     ]),
     entry(4, "data-lake", [text, outcome]),

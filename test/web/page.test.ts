@@ -89,14 +89,14 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
 
   it("lists down clusters first, with a command and a button, and names them in the tab title", async () => {
     await show("/");
-    expect(await headline()).toBe("pay-prod is down, 3 more need your yes");
-    expect(await page.title()).toBe("pay-prod is down, 3 more need your yes · Perennial");
+    expect(await headline()).toBe("pay-prod is down, 3 more need approval");
+    expect(await page.title()).toBe("pay-prod is down, 3 more need approval · Perennial");
     expect(await page.locator(".group h2").allInnerTexts()).toEqual([
-      "Down now 1",
-      "Needs your yes 3",
-      "Being renewed 1",
-      "Cannot be reached 1",
-      "Nothing to do 4",
+      "Down 1",
+      "Needs approval 3",
+      "Renewing 1",
+      "Unreachable 1",
+      "Healthy 4",
     ]);
     const first = page.locator(".row").first();
     expect(await first.locator("code").innerText()).toBe("perennial renew -f pay-prod.yaml");
@@ -131,7 +131,7 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
     expect(new URL(page.url()).pathname + query()).toBe("/clusters/data-lake?open=apiserver");
     expect(await page.locator(".details").innerText()).toContain("data-lake.internal");
     // A healthy cluster also offers a rescan, to show manual changes.
-    await page.getByRole("button", { name: "Look again data-lake" }).waitFor();
+    await page.getByRole("button", { name: "Scan now data-lake" }).waitFor();
   });
 
   it("shows which node serves a certificate that differs from the stored one", async () => {
@@ -139,7 +139,7 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
     const drifted = page.locator(".branch", { has: page.locator(".differs") });
     expect(await drifted.locator(".certificate b").innerText()).toBe("apiserver");
     expect(await drifted.locator(".cell").last().locator(".line").allInnerTexts()).toEqual([
-      "m2 kube-apiserver :6443 serves the old one, which ends in 9 days",
+      "m2 kube-apiserver :6443 serves the old certificate, which expires in 9 days",
       "m1 m3 kube-apiserver :6443",
     ]);
     expect(await page.locator(".findings code").allInnerTexts()).toEqual([
@@ -155,7 +155,7 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
     await page.getByRole("checkbox").check();
     await page.getByRole("textbox", { name: "Ticket or reason" }).fill("INC-7");
     await yes.click();
-    await page.getByRole("link", { name: "Watch" }).waitFor();
+    await page.getByRole("link", { name: "View progress" }).waitFor();
     expect(service.done).toEqual(["approve now INC-7 true by wei"]);
     expect(await page.locator(".answer-box").innerText()).toContain("Approved by wei");
   });
@@ -181,13 +181,13 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
     const third = page.locator(".run-grid tbody tr").nth(2);
     await expect.poll(() => third.locator(".live").allInnerTexts()).toContain("kube-apiserver");
     service.step();
-    await expect.poll(() => page.locator("[role=status]").innerText()).toBe("m3: restart is done");
+    await expect.poll(() => page.locator("[role=status]").innerText()).toBe("m3: restart completed");
     service.step();
-    await expect.poll(() => headline()).toBe("edge-hz: done and proved");
+    await expect.poll(() => headline()).toBe("edge-hz: completed and verified");
     expect(await page.locator(".way code").innerText()).toBe(`perennial rollback ${runId} -f edge-hz.yaml`);
-    await page.getByRole("button", { name: "Undo…" }).click();
+    await page.getByRole("button", { name: "Roll back…" }).click();
     expect(await faultsInBothThemes(page)).toEqual([]);
-    await page.getByRole("button", { name: "Put everything back" }).click();
+    await page.getByRole("button", { name: "Confirm rollback" }).click();
     await expect.poll(() => service.done).toEqual([`undo ${runId} by wei`]);
   });
 
@@ -196,7 +196,7 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
     const before = await rows();
     await page.locator("#c-data-lake").hover();
     service.spoil("ci-runners");
-    await expect.poll(() => headline()).toBe("pay-prod and ci-runners are down, 3 more need your yes");
+    await expect.poll(() => headline()).toBe("pay-prod and ci-runners are down, 3 more need approval");
     expect(await rows()).toEqual(before);
     await page.mouse.move(2, 2);
     await expect.poll(async () => (await rows()).slice(0, 2)).toEqual(["pay-prod", "ci-runners"]);
@@ -205,7 +205,7 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
   it("switches to Chinese on request, and records the language in the URL", async () => {
     await show("/");
     await page.getByRole("button", { name: "中文" }).click();
-    await expect.poll(() => headline()).toBe("pay-prod 已中断，另有 3 个等你批准");
+    await expect.poll(() => headline()).toBe("pay-prod 不可用，另有 3 个待审批");
     expect(query()).toBe("?lang=zh");
     expect(await page.locator("html").getAttribute("lang")).toBe("zh-CN");
     await page.getByRole("link", { name: "历史" }).click();
@@ -228,12 +228,12 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
     await expect.poll(async () => (await rows()).length).toBe(10);
     await page.keyboard.press("g");
     await page.keyboard.press("h");
-    await expect.poll(() => headline()).toBe("What happened");
+    await expect.poll(() => headline()).toBe("History");
     await page.keyboard.press("?");
     await page.getByRole("dialog").waitFor();
     await page.keyboard.press("Escape");
     await expect.poll(() => page.getByRole("dialog").count()).toBe(0);
-    expect(await headline()).toBe("What happened");
+    expect(await headline()).toBe("History");
   });
 
   it("approves, follows and rolls back a run with the keyboard alone", async () => {
@@ -258,15 +258,15 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
     await tabTo("Approve and start");
     await keyboard.press("Enter");
     await page.getByText("Approved by wei").waitFor();
-    await tabTo("Watch");
+    await tabTo("View progress");
     await keyboard.press("Enter");
     await expect.poll(() => headline()).toBe("edge-hz: in progress on m3, 3 of 3");
     service.step();
     service.step();
-    await expect.poll(() => headline()).toBe("edge-hz: done and proved");
-    await tabTo("Undo…");
+    await expect.poll(() => headline()).toBe("edge-hz: completed and verified");
+    await tabTo("Roll back…");
     await keyboard.press("Enter");
-    await tabTo("Put everything back");
+    await tabTo("Confirm rollback");
     await keyboard.press("Enter");
     await expect.poll(() => service.done).toEqual(["approve now  true by wei", `undo ${runId} by wei`]);
   });
@@ -290,7 +290,7 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
   it("shows the age of its data while the daemon is down, and resumes when it is back", async () => {
     const { service, http } = await show("/");
     await http.close();
-    await page.getByText("The daemon does not answer. The clusters are not affected").waitFor();
+    await page.getByText("The daemon is not responding. The clusters are not affected").waitFor();
     expect(await rows()).toHaveLength(10);
     expect(await faultsInBothThemes(page)).toEqual([]);
     service.spoil("ci-runners");
@@ -314,7 +314,7 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
     await page.getByRole("alert").waitFor();
     await page.getByLabel("Password").fill("right");
     await page.keyboard.press("Enter");
-    await page.getByText("A viewer can't answer").waitFor();
+    await page.getByText("Only an approver or an admin").waitFor();
     expect(await page.getByRole("button", { name: "Approve" }).count()).toBe(0);
     await page.getByRole("button", { name: "Log out" }).click();
     await page.getByLabel("Password").waitFor();
@@ -383,7 +383,7 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
     }));
     Object.assign(service, { cluster: () => ({ ...view, findings }) });
     await page.goto(`${http.url}/clusters/edge-hz`);
-    await page.getByText("Which ones").first().waitFor();
+    await page.getByText("Show list").first().waitFor();
     expect(await page.getByText("its key is not known").isVisible()).toBe(true);
     expect(await page.getByText("m1/apiserver, ").isVisible()).toBe(false);
   });
