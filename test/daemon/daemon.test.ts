@@ -116,7 +116,7 @@ it("makes plans ahead for what needs a yes, runs what was approved, and looks ag
   expect(service.cluster("pay-prod", "en")?.row).toMatchObject({ standing: "well", status: "healthy" });
   const { entries } = await service.history({ before: null, cluster: "pay-prod" }, "en");
   expect(entries.map(({ standing, text }) => `${standing ?? ""} ${text}`)).toEqual([
-    " Solved: 30 certificates expired on Mar 04, 2031 (25 minutes ago).",
+    " Resolved: 30 certificates expired on Mar 04, 2031 (25 minutes ago).",
     "well Needs approval on Feb 2, 2032. Expires on Mar 3, 2032.",
     " Renewal of 30 certificates, approved by wei.",
     " wei approved: Renew 30 certificates (CHG-7).",

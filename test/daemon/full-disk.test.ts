@@ -76,7 +76,7 @@ it("keeps what was answered on a full disk, and starts on it again", needs("moun
   // Nothing is told again by the next daemon.
   expect(entries.map(({ text }) => text)).toEqual([
     expect.stringContaining("not this week"),
-    expect.stringMatching(/^30 certificates end/),
+    expect.stringMatching(/^30 certificates expire on /),
   ]);
   second.ending();
   await next.service.close();

@@ -152,11 +152,11 @@ it("says of a first failure why, that nothing was changed and that it is tried a
   const { service, logged } = await failing("command-failed", 60_000);
   expect(service.cluster("ci-runners", "en")?.row).toMatchObject({
     failures: 1,
-    detail: expect.stringContaining("tried once more"),
+    detail: expect.stringContaining("retried once"),
   });
   const id = service.runs("en").find(({ cluster }) => cluster === "ci-runners")?.id ?? "";
   expect(service.run(id, "en")).toMatchObject({
-    next: ["command-failed", expect.stringContaining("changed nothing")],
+    next: ["command-failed", expect.stringContaining("nothing was changed")],
     nodes: [],
     quorum: null,
   });
