@@ -133,7 +133,7 @@ describe("an expired self-signed serving certificate", () => {
   it("is renewed by the runbook", needs("openssl"), async () => {
     const root = await selfSignedNode();
     const { out } = await on(root, "plan", "--runbook");
-    const blocks = [...out.matchAll(/(^- \*\*Undo\*\*:\n\n)?^```sh\n([\s\S]*?)\n^```$/gm)];
+    const blocks = [...out.matchAll(/(^- \*\*Roll back\*\*:\n\n)?^```sh\n([\s\S]*?)\n^```$/gm)];
     const commands = blocks.flatMap(([, undo, block]) => (undo === undefined ? [block] : []));
     expect(
       execFileSync("sh", ["-c", `exec 2>&1\n${commands.join("\n")}`], { encoding: "utf8" }),

@@ -49,7 +49,9 @@ it("renews a cluster of which nothing is due, and shows why another plan fails",
   const state = freshFolder();
   const shell: Shell = (command) => localShell()(`${command} --state-dir ${state}`);
   const ask = () => askPlan(address);
-  expect(await typeAdvice("error not-now: perennial renew", ask, { shell })).toContain("renewed and verified");
+  expect(await typeAdvice("error not-now: perennial renew", ask, { shell })).toContain(
+    "renewed and verified",
+  );
   writeFileSync(join(folder, "prod.yaml"), `${text}params: {nonsense: x}\n`);
   const exits = { "perennial plan": 2 };
   expect(await typeAdvice("error tool-failed: perennial plan", ask, { shell, exits })).toContain("hint: ");

@@ -181,7 +181,7 @@ describe("the script", () => {
       expect(OLD_END(script)).toBeGreaterThan(Date.now() / 1000);
       const result = await runScript(script, ["apply", "--yes"]);
       expect(result).toMatchObject({ code: 1 });
-      expect(result.text).toContain("undone");
+      expect(result.text).toContain("rolled back: all files are restored");
       expect(snapshotTree(root)).toEqual(before);
     },
   );
