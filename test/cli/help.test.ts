@@ -58,6 +58,11 @@ describe("examples", () => {
     for (const words of examples) expect(await parse(words)).toBe(command || (words[0] ?? ""));
   });
 
+  it("are in the man page", async () => {
+    const { out } = await runCli(["manual"]);
+    expect(out).toMatch(/^\.SH EXAMPLES\n[^]*^\.B perennial renew \\-f cluster\.yaml$/m);
+  });
+
   it("would be rejected with an unknown flag or command", async () => {
     await expect(parse(["renew", "--frob"])).rejects.toMatchObject({ code: "commander.unknownOption" });
     expect(await parse(["frob"])).toBeUndefined();
