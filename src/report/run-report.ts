@@ -17,6 +17,7 @@ import { manualBlocks } from "./manual-text.ts";
 import { messagesFor } from "./messages.ts";
 import { reasonText } from "./reason-text.ts";
 import { preamble } from "./runbook-helpers.ts";
+import { failureMessage } from "./runs-text.ts";
 import { stepRenderers } from "./steps.ts";
 
 export interface RunReportOptions {
@@ -197,7 +198,7 @@ function eventText(body: JournalEntry["body"], { event, states }: Words, lang: L
     case "nodes-ready":
       return event.nodesReady(body.step, body.count);
     case "failed":
-      return event.failed(withoutStore(body.step), body.code, body.detail);
+      return event.failed(withoutStore(body.step), body.code, failureMessage(body, lang));
     case "resumed":
       return (
         event.resumed(personOf(body.actor)) +

@@ -120,8 +120,17 @@ function failureRows(
   ];
 }
 
+/** Returns the message of a failure in a journal on one line, or the recorded text if the error cannot be reconstructed. */
+export function failureMessage(failure: Pick<RunFailure, "code" | "detail">, lang: Language): string {
+  const known = errorOf(failure, messagesFor(lang).errors);
+  return known ? renderClosedError(known, lang, []).error.replaceAll("\n", " ") : failure.detail;
+}
+
 /** Reconstructs the error of a failed run. Returns null if this version does not know its code or cannot parse it. */
-function errorOf({ code, detail }: RunFailure, messages: ErrorMessages): AppError | null {
+function errorOf(
+  { code, detail }: Pick<RunFailure, "code" | "detail">,
+  messages: ErrorMessages,
+): AppError | null {
   if (!Object.hasOwn(messages, code)) return null;
   try {
     // The journal's checksum vouches for it: only the engine writes it, with the parameters of the code.

@@ -162,7 +162,7 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
         const gated = await runCli(lab.words("apply", plan, "--yes"));
         expect(gated.code).toBe(6);
         expect(gated.err).toContain("nothing was stopped; make the members healthy first");
-        expect(gated.err).toContain(`the member on ${last} does not answer`);
+        expect(gated.err).toContain(`the member on ${last} is not responding`);
         expect(gated.err).toContain("only 2 of 3 voting members are healthy and 2 are required (3/2+1=2)");
         expect(gated.err).toContain("perennial resume");
         expect(gated.out).not.toContain(`${first} kube-scheduler: stopping`);
