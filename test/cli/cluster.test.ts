@@ -699,7 +699,7 @@ describe("init", () => {
     symlinkSync(join(folder, "elsewhere"), link);
     for (const path of [out, link]) {
       const { code, err } = await runCli(["init", "--root", root, "--out", path], { now });
-      expect([code, err]).toEqual([4, expect.stringContaining(`${path} exists already`)]);
+      expect([code, err]).toEqual([4, expect.stringContaining(`${path} already exists`)]);
       expect(err).toContain(`continue with this one: perennial check -f ${path}\n`);
     }
     expect([readFileSync(out, "utf8"), existsSync(join(folder, "elsewhere"))]).toEqual(["mine\n", false]);
@@ -725,7 +725,7 @@ describe("init", () => {
     const { code, err } = await runCli(["init", "--root", root, "--out", out], { now });
     expect([code, err]).toEqual([
       2,
-      expect.stringContaining(String.raw`nodes[1].name m2\x0a  local: true is no name`),
+      expect.stringContaining(String.raw`nodes[1].name m2\x0a  local: true is not a valid name`),
     ]);
     expect(existsSync(out)).toBe(false);
   });

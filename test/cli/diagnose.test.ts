@@ -403,7 +403,7 @@ describe("diagnose reads", () => {
     const empty = freshFolder();
     const missing = await runCli(["diagnose", join(empty, "x.log"), "--root", fixture(validTree)], { now });
     expect(missing.code).toBe(1);
-    expect(missing.err).toContain("there is no such file");
+    expect(missing.err).toContain("no such file");
     const folder = await runCli(["diagnose", empty, "--root", fixture(validTree)], { now });
     expect(folder.err).toContain("directory");
     const nothing = await runCli(["diagnose", "--root", empty], { now });

@@ -268,7 +268,7 @@ describe("a state directory whose disk is", needs("mounts"), () => {
 
   it.each([
     ["bytes", /up to (\d+) KiB/, "size=4096k"],
-    ["inodes", /up to (\d+) for/, "size=4096k,nr_inodes=400"],
+    ["inodes", /up to (\d+) needed for/, "size=4096k,nr_inodes=400"],
   ])(
     "one short in %s is refused; with exactly the required amount, the run and its rollback succeed",
     async (lacks, pattern, options) => {

@@ -101,7 +101,7 @@ describe("inspect", () => {
   });
 
   it.each<readonly [string, () => string, number, string]>([
-    ["a missing file", () => at("nowhere.crt"), 1, "there is no such file"],
+    ["a missing file", () => at("nowhere.crt"), 1, "no such file"],
     ["a directory", () => at(pki), 1, "directory"],
     [
       "a pipe",
@@ -295,7 +295,7 @@ describe("inspect of a listener", () => {
   });
 
   it("treats the argument as a file if one has that name, or under another root", async () => {
-    expect((await inspect(["127.0.0.1:1", "--root", root])).err).toContain("there is no such file");
+    expect((await inspect(["127.0.0.1:1", "--root", root])).err).toContain("no such file");
     expect((await inspect([at(`${pki}/ca.crt`), "--server-name", "x"])).code).toBe(2);
   });
 });

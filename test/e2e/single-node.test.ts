@@ -286,7 +286,7 @@ describe("a single node", needs("cluster"), () => {
     const refused = await cluster.ssh("m1", "perennial renew --yes");
 
     expect(refused).toMatchObject({ code: 4, out: "" });
-    expect(refused.err).toContain(`the CA in m1:/etc/kubernetes/pki/etcd/ca.crt expired ${expiry}`);
+    expect(refused.err).toContain(`the CA in m1:/etc/kubernetes/pki/etcd/ca.crt expired on ${expiry}`);
     expect(refused.err).toContain(advice);
     expect(storedFiles(cluster)).toEqual(before);
     expect(await cluster.ssh("m1", "perennial check")).toMatchObject({

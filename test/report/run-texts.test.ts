@@ -88,7 +88,7 @@ Plan: 2 to renew, 0 copies to update, 1 left as it is.
       color: false,
     });
     expect(text).toContain(
-      "Refused:\n  - m1/apiserver, m1/admin.conf: the CA in m1:/etc/kubernetes/pki/ca.crt expired Jan 01, 2025 00:00 UTC;",
+      "Refused:\n  - m1/apiserver, m1/admin.conf: the CA in m1:/etc/kubernetes/pki/ca.crt expired on Jan 01, 2025 00:00 UTC;",
     );
     expect(text).toContain(
       "-> renew the CA with its existing key; the certificates that it signed stay valid: perennial renew --authority ca --root /mnt/m1\n",

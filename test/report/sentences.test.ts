@@ -123,7 +123,7 @@ describe("messages", () => {
       "list the sudo permissions of this user: ssh -t m3 sudo -l",
       expect.stringContaining("--skip-unreachable"),
     ]);
-    expect(renderRefusal(noSudo, "zh").error).toMatch(/^无法连接 m3：m3 上的 sudo：[^a-z]*sh/);
+    expect(renderRefusal(noSudo, "zh").error).toMatch(/^无法连接 m3：m3 上的 sudo 失败：[^a-z]*sh/);
     const away = { host: "m3", reason: "refused", detail: "errno 111" } as const;
     const silent = { ...refusal, error: { code: "host-unreachable", params: away } as const };
     expect(renderRefusal(silent, "en").error).toBe("failed to connect to m3: connection refused (errno 111)");

@@ -178,7 +178,7 @@ export const reasons: Readonly<Record<ReasonTemplate, string>> = {
   "the format is unknown": "格式未知",
   "the digest is not that of the content": "计划校验值与内容不符",
   "two steps have this id": "两个步骤的 id 相同",
-  "this version of the tool does not know such a step": "此版本的 Perennial 不支持该步骤",
+  "this version of the tool does not know such a step": "当前版本不支持该步骤",
   "a step uses it but there is no guard": "有步骤用到它，却没有对应的前提",
   "nothing is issued for {}": "没有为 {} 签发证书",
   "it is decided without a step {}": "计划说要处理它，却没有步骤 {}",
