@@ -20,6 +20,7 @@ function makeCodeCaches() {
     const unpacked = spawnSync("tar", ["xzf", archive, "-C", folder, "--no-same-owner"]);
     if (unpacked.status !== 0) return;
     const node = ["--root", join(folder, "kubeadm-ha-expired/m1")];
+    makeCodeCache("version", ["version"]);
     makeCodeCache("check", ["check", ...node]);
     makeCodeCache("perennial", ["renew", "--yes", "--key-algorithm", "ECDSA-P256", ...node]);
   } finally {

@@ -1,6 +1,6 @@
 // Bundles the sources into a directory. The main outputs are:
 // - The command line, as one minified CommonJS file.
-// - A smaller bundle with only `check`, whose start-up time matters most.
+// - Smaller bundles with only `check` and only `version`, which scripts and monitoring run often.
 // - The daemon and its dashboard.
 // - Bundles that load on demand: the YAML, age and database libraries, the Chinese messages, and messages that `check` rarely
 // needs.
@@ -148,20 +148,25 @@ const lateBesideUs = {
 };
 
 /**
- * Stubs out the other commands, remote hosts and process access in the `check` bundle. The loader never uses that bundle for
- * them.
+ * Stubs out cluster files, remote hosts, process access and every command except `name`. The loader uses such a bundle only for that command.
  */
-const checkOnly = {
-  name: "check-only",
-  setup(builder) {
-    builder.onResolve({ filter: /\/(?:commands\/[a-z-]+|ssh-place|api-place|live)\.ts$/ }, ({ kind, path }) =>
-      kind === "dynamic-import" && !path.endsWith("/check.ts") ? { path, namespace: "elsewhere" } : undefined,
-    );
-    builder.onLoad({ filter: /.*/, namespace: "elsewhere" }, () => ({
-      contents: 'throw new TypeError("this command is not in this bundle");',
-    }));
-  },
-};
+function onlyCommand(name) {
+  return {
+    name: "only-command",
+    setup(builder) {
+      const filter =
+        /\/(?:commands\/[a-z-]+|ssh-place|api-place|live|cluster-files|hosted-cluster-file)\.ts$/;
+      builder.onResolve({ filter }, ({ kind, path }) =>
+        kind === "dynamic-import" && !path.endsWith(`/${name}.ts`)
+          ? { path, namespace: "elsewhere" }
+          : undefined,
+      );
+      builder.onLoad({ filter: /.*/, namespace: "elsewhere" }, () => ({
+        contents: 'throw new TypeError("this command is not in this bundle");',
+      }));
+    },
+  };
+}
 
 /** Empties `dist` and writes all bundles to it, reproducibly. Returns esbuild's metafiles, which list each bundle's inputs. */
 export async function bundle(dist) {
@@ -202,7 +207,8 @@ export async function bundle(dist) {
   };
   const metafiles = [
     await make("perennial", { entryPoints, plugins: [...plugins, serveBesideUs] }),
-    await make("check", { entryPoints, plugins: [...plugins, checkOnly, lateBesideUs] }),
+    await make("check", { entryPoints, plugins: [...plugins, onlyCommand("check"), lateBesideUs] }),
+    await make("version", { entryPoints, plugins: [...plugins, onlyCommand("version"), lateBesideUs] }),
     await make("serve", {
       entryPoints: [join(root, "src/cli/commands/serve.ts")],
       // The daemon writes dates in local time in both languages, so they have to share one copy of report/time.ts.

@@ -43,10 +43,11 @@ function readCache(file) {
   }
 }
 
-/** Chooses the bundle. The small one supports only `check` and `version` as the first argument, without `-f` or `--profile`. */
+/** Chooses the bundle. The small ones support only `check` or `version` as the first argument, without `-f` or `--profile`. */
 function bundleFor([word, ...others]) {
-  const isSmall = ["check", "version", "--version", "-V"].includes(word);
-  return isSmall && !others.some((other) => /^(?:-f|--file|--profile)/.test(other)) ? "check" : "perennial";
+  if (others.some((other) => /^(?:-f|--file|--profile)/.test(other))) return "perennial";
+  if (word === "version" || (others.length === 0 && ["--version", "-V"].includes(word))) return "version";
+  return word === "check" ? "check" : "perennial";
 }
 
 if (require.main === module) {

@@ -1,13 +1,6 @@
 // The entry point of the command line. It prints every error as an `error:` line and `hint:` lines on stderr.
 import { encodeError } from "../core/model/encode-records.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
-import {
-  formatError,
-  describeUnexpectedError,
-  errorLines,
-  renderClosedError,
-  renderError,
-} from "../report/error-text.ts";
 import { type Language, chooseLanguage, isLanguage } from "../report/language.ts";
 import { exitCodeOfError, exitCodeOfSignal, exitCodes } from "./exit-codes.ts";
 import { translateKubeadmArgs } from "./kubeadm-syntax.ts";
@@ -42,7 +35,7 @@ export async function main(typed: readonly string[], io: Io): Promise<number> {
   } catch (error) {
     const explained = explainUsage(error, { program, words, lang: io.lang });
     const isOfEarlierRun = path[0] === "resume" || path[0] === "rollback";
-    if (explained !== null) exitCode = explain(explained, io, { again, changes, isOfEarlierRun });
+    if (explained !== null) exitCode = await explain(explained, io, { again, changes, isOfEarlierRun });
     // The lost output has already been reported.
     if (isAppError(explained, "output-lost")) return exitCode;
   }
@@ -78,22 +71,31 @@ interface ErrorContext {
 }
 
 /** Returns the final exit code. If stdout could not be written, it reports that and turns a success into a failure. */
-function checkOutputDelivered(exitCode: number, io: Io, { again, changes }: ErrorContext): number {
+async function checkOutputDelivered(
+  exitCode: number,
+  io: Io,
+  { again, changes }: ErrorContext,
+): Promise<number> {
   const cause = io.unwritten();
   if (cause === null) return exitCode;
   const isWell = exitCode === exitCodes.ok || exitCode === exitCodes.attention;
   const work = changes === "nothing" ? "looked" : isWell ? "done" : "failed";
   const params = { cause, work, hasJournal: changes === "run" } as const;
+  const { formatError } = await loadErrorText();
   io.err(formatError(new AppError("output-lost", params), io.lang, again));
   return isWell ? exitCodes.failed : exitCode;
 }
 
-function explain(
+async function explain(
   thrown: unknown,
   io: Io,
   { again, changes, isOfEarlierRun }: ErrorContext & { readonly isOfEarlierRun: boolean },
-): number {
-  const error = internalOf(interruptedBefore(thrown, io), changes === "nothing");
+): Promise<number> {
+  const { describeUnexpectedError, errorLines, renderClosedError, renderError } = await loadErrorText();
+  const cause = interruptedBefore(thrown, io);
+  const error = isAppError(cause)
+    ? cause
+    : new AppError("internal", { reason: describeUnexpectedError(cause), onlyReads: changes === "nothing" });
   // A started run returns a result instead of throwing. So no run is open here, except an earlier one or after an internal error.
   const render = isOfEarlierRun || error.code === "internal" ? renderError : renderClosedError;
   const isData = io.environment["PERENNIAL_ERROR_FORMAT"] === "json";
@@ -106,10 +108,9 @@ function explain(
   return exitCodeOfError(error.code);
 }
 
-function internalOf(error: unknown, onlyReads: boolean): AppError {
-  return isAppError(error)
-    ? error
-    : new AppError("internal", { reason: describeUnexpectedError(error), onlyReads });
+/** Loads the error messages and advice on demand. They import node:crypto and every message table, which slows down start-up. */
+function loadErrorText() {
+  return import("../report/error-text.ts");
 }
 
 /** Converts an abort into an `interrupted` error marked `isBefore`. A started run returns a result instead of throwing. */

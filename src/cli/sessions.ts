@@ -3,19 +3,12 @@ import { resolveParams } from "../core/profile/profile.ts";
 import type { ProfileChoice } from "../app/read/gather.ts";
 import { isProfilePath } from "../core/profile/is-profile-path.ts";
 import { apiProfileIds, findProfile, isReadOnly } from "../app/session/profile-registry.ts";
-import {
-  clusterFileArguments,
-  findClusterFiles,
-  clusterFileOptions,
-  readClusterFile,
-} from "../app/session/cluster-files.ts";
 import { closeSession, openCluster, openNode, type Passwords, type Session } from "../app/session/session.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { type ClusterPart, clustersToJson, renderClusters } from "../report/clusters.ts";
 import { renderJson, renderYaml } from "../report/data-text.ts";
 import { toolVersion } from "../app/version.ts";
-import { readHostedClusterFile } from "./hosted-cluster-file.ts";
 import { exitCodeOfError, exitCodes } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
 import { compareWithFlags, refuseOverriddenFlags } from "./named-cluster.ts";
@@ -118,6 +111,7 @@ async function withSessionOf<T>(
     const { kubeconfig = null, context = null } = options;
     return runAndClose(await openHostedSession(profile, { ...lone, kubeconfig, context }), action);
   }
+  const { readClusterFile } = await import("../app/session/cluster-files.ts");
   const cluster = await readClusterFile(file);
   // Options on the command line override the cluster file.
   const wanted = { id: given.id ?? cluster.profile, params: { ...cluster.params, ...given.params } };
@@ -173,6 +167,10 @@ export async function eachSession<T>(
     const opening = { options, io, guard, passwords: () => askPasswords(options, io) };
     return singleOutcome(await withSessionOf(null, opening, (session) => ask(session, again)), again);
   }
+  // The cluster file reader is loaded only with `-f`, to keep the start-up of a single-node command short.
+  const { clusterFileArguments, clusterFileOptions, findClusterFiles } =
+    await import("../app/session/cluster-files.ts");
+  const { readHostedClusterFile } = await import("./hosted-cluster-file.ts");
   const { paths, isFolder } = await findClusterFiles(options.file);
   if (isFolder && options.stateDir !== undefined)
     throw new AppError("usage", { reason: cliMessages(io.lang).usage.excludes("--state-dir", "--file DIR") });

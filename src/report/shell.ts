@@ -3,6 +3,8 @@ import { safeText } from "./escape.ts";
 
 /** Quotes text as one shell word. Harmless text stays unquoted, and text with invisible characters is encoded with `printf`. */
 export function shellQuote(text: string): string {
+  // Compiling the Unicode classes below takes over 1 ms, and most words are plain ASCII.
+  if (/^[\w@%+=:,./-]+$/.test(text)) return text;
   const isSeen = safeText(text) === text;
   if (isSeen && /^[\p{L}\p{M}\p{N}_@%+=:,./-]+$/u.test(text)) return text;
   if (isSeen) return `'${text.replaceAll("'", String.raw`'\''`)}'`;

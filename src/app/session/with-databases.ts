@@ -3,7 +3,7 @@ import { fileAddress, parseAddress, resolveAddress, type StoredAddress } from ".
 import { parseDatabaseLogin } from "../../core/model/database-access.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { StagedFile } from "../../core/model/run.ts";
-import { type Dial, dialThrough } from "../../drivers/shared/network/dial.ts";
+import type { Dial } from "../../drivers/shared/network/dial.ts";
 import type { RowStore } from "../../drivers/store/rows.ts";
 import { commitGroups } from "../../engine/commit-groups.ts";
 import type { CommitReport } from "../../engine/ports/store.ts";
@@ -143,6 +143,7 @@ async function openRows(
   const request = await buildDatabaseRequest(login, { files, node, path: leader, environment });
   const { connectDatabase } = await import("../../drivers/shared/sql/connect.ts");
   const { openRowStore } = await import("../../drivers/store/rows.ts");
+  const { dialThrough } = await import("../../drivers/shared/network/dial.ts");
   const dial =
     options.dial ??
     dialThrough((await import("../../drivers/exec/local-host.ts")).openLocalHost({ name: node }));

@@ -71,7 +71,9 @@ function endFrom(scan: Scan, from: number): number {
 
 /** Line number of an offset; offsets must come in ascending order. */
 function lineOf(scan: Scan, offset: number): number {
-  for (; scan.lineAt < offset; scan.lineAt++) if (scan.bytes[scan.lineAt] === lf) scan.line++;
+  const skipped = scan.bytes.subarray(scan.lineAt, offset);
+  for (let at = skipped.indexOf(lf); at !== -1; at = skipped.indexOf(lf, at + 1)) scan.line++;
+  scan.lineAt += skipped.length;
   return scan.line;
 }
 

@@ -170,7 +170,8 @@ export function joinNodePath(directory: string, name: string): string {
 
 function lstatOrNull(path: string): Stats | null {
   try {
-    return lstatSync(path);
+    // Discovery probes many absent paths, and creating an error for each one is slow.
+    return lstatSync(path, { throwIfNoEntry: false }) ?? null;
   } catch (error) {
     if (errnoOf(error) === "ENOENT") return null;
     throw error;
