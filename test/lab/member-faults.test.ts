@@ -2,8 +2,10 @@
 // writes, a member or the tool dying midway, and a cluster of two members.
 import { spawn } from "node:child_process";
 import { chmodSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { compile } from "../../bench/compile.mjs";
+import type { Load } from "../../bench/support/load-summary.ts";
 import { FaultLab, masters } from "../support/fault-lab.ts";
 import { needs } from "../support/prerequisites.ts";
 
@@ -18,20 +20,11 @@ function stopped(out: string): readonly string[] {
   return [...out.matchAll(/^\[restart\] (\S+) etcd: stopping$/gm)].map(([, host = ""]) => host);
 }
 
-/** `[startedAt, endedAt, attempts, revision]`; a failed one has no revision. */
-type Write = readonly [number, number, number, number | null];
-
-interface Load {
-  readonly members: readonly string[];
-  readonly writes: readonly Write[];
-  /** Per member: `[askedAt, heardAt, 1 if healthy]`. */
-  readonly samples: readonly (readonly (readonly [number, number, number])[])[];
-}
-
 /** Writes successive values to one key while `action` runs. */
 async function underLoad(action: () => Promise<void>): Promise<Load> {
   const out = join(lab.dir, "load.json");
-  const script = resolve(import.meta.dirname, "../../scripts/write-load.mjs");
+  await compile(["workers/write-load.ts"], lab.dir);
+  const script = join(lab.dir, "write-load.cjs");
   const child = spawn(process.execPath, [script, lab.dir, out], { stdio: ["ignore", "pipe", "inherit"] });
   const gone = new Promise((done) => child.once("exit", done));
   await new Promise((done) => child.stdout.once("data", done));

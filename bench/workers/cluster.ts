@@ -1,10 +1,27 @@
 // Measures recovery and planned maintenance on a real cluster (test/e2e/cluster), and prints the rounds as JSON.
-// Usage, through scripts/bench.mjs: bench-cluster.ts PART ROUNDS [perennial|manual]
+// Arguments: PART ROUNDS [perennial|manual]
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Cluster, startCluster } from "../test/e2e/cluster/cluster.ts";
-import { type RecoveryTimes, recoveryTimes, type Sample } from "../test/e2e/cluster/timeline.ts";
+import { type Cluster, startCluster } from "../../test/e2e/cluster/cluster.ts";
+import { type RecoveryTimes, recoveryTimes, type Sample } from "../../test/e2e/cluster/timeline.ts";
 
 type Method = "perennial" | "manual";
+
+interface Round {
+  /** The Kubernetes version. */
+  readonly version: string;
+  /** The time until the command exited. */
+  readonly endMs: number;
+}
+
+export interface RecoveryRound extends Round, RecoveryTimes {
+  readonly method: Method;
+}
+
+export interface LoadRound extends Round {
+  readonly writes: number;
+  readonly failed: number;
+  readonly longestGapMs: number;
+}
 
 /** The control plane must work for this long before a recovery counts as complete. */
 const stableMs = 10_000;
@@ -65,7 +82,7 @@ async function measureRecovery(cluster: Cluster, method: Method): Promise<Recove
   }
 }
 
-async function measureLoad(cluster: Cluster, flags: string) {
+async function measureLoad(cluster: Cluster, flags: string): Promise<Omit<LoadRound, "version">> {
   await cluster.mark();
   let endMs = 0;
   const { writers, errors } = await cluster.underLoad(async () => {
@@ -98,7 +115,7 @@ async function main([name = "", count = "", only = ""]: readonly string[]): Prom
   if (methods.length === 0) throw new Error(`unknown method ${only}: use perennial or manual`);
   const cluster = await startCluster({ masters: part.masters, workers: part.masters > 1 ? 1 : 0 });
   const rounds: object[] = [];
-  const record = (round: object): void => {
+  const record = (round: Omit<RecoveryRound, "version"> | Omit<LoadRound, "version">): void => {
     rounds.push({ version: cluster.version, ...round });
     console.error(`${name}: ${JSON.stringify(rounds.at(-1))}`);
   };

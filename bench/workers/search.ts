@@ -1,20 +1,32 @@
-// The search for copies on a real API server, against `kubectl get secrets -A -o json`. Prints JSON for scripts/bench.mjs.
+// Times the search for copies on a real API server against `kubectl get secrets -A -o json`, and prints the result as JSON.
 // With the arguments `search KUBECONFIG CA LEAF`, this is the measured process.
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { inParallel } from "../src/app/in-parallel.ts";
-import { toClusterApi } from "../src/app/session/cluster-apis.ts";
-import { parseCertificate } from "../src/core/pki/certificate.ts";
-import type { KubeClient } from "../src/drivers/shared/kubernetes/client.ts";
-import { openKubeClient } from "../src/drivers/shared/kubernetes/open-kube-client.ts";
-import { findObjects } from "../src/engine/stages/survey.ts";
-import { certificatePem, keyPem, type LabPair, makeAuthority, makeLeaf } from "../src/lab/lab-issuer.ts";
-import { startApiServer } from "../test/support/api-server.ts";
-import { expired, valid, years } from "../test/support/machine-time.ts";
+import { inParallel } from "../../src/app/in-parallel.ts";
+import { toClusterApi } from "../../src/app/session/cluster-apis.ts";
+import { parseCertificate } from "../../src/core/pki/certificate.ts";
+import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
+import { openKubeClient } from "../../src/drivers/shared/kubernetes/open-kube-client.ts";
+import { findObjects } from "../../src/engine/stages/survey.ts";
+import { certificatePem, keyPem, type LabPair, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
+import { startApiServer } from "../../test/support/api-server.ts";
+import { expired, valid, years } from "../../test/support/machine-time.ts";
+import { roundsFor, timeMs } from "../support/timing.ts";
 
-const rounds = 5;
+export interface SearchResult {
+  /** The number of Secrets in the timed rounds. */
+  readonly timed: number;
+  readonly perennialMs: readonly number[];
+  readonly baselineMs: readonly number[];
+  /** The number of Secrets in the single large search, which `largeMs` and `peakMib` describe. */
+  readonly large: number;
+  readonly largeMs: number;
+  readonly peakMib: number;
+}
+
+const rounds = roundsFor("SEARCH", 5);
 const [timed, large] = [5000, 50_000];
 const namespaces = 50;
 /** One Secret in this many is a stale copy. */
@@ -63,13 +75,7 @@ async function fill(
   );
 }
 
-function time<T>(action: () => T): readonly [number, T] {
-  const start = performance.now();
-  const result = action();
-  return [performance.now() - start, result];
-}
-
-async function measure(): Promise<object> {
+async function measure(): Promise<SearchResult> {
   const server = await startApiServer();
   const directory = dirname(server.kubeconfig);
   const client = await connect(server.kubeconfig);
@@ -85,7 +91,7 @@ async function measure(): Promise<object> {
     writeFileSync(join(directory, "leaf.der"), (await leaf(ca, valid)).certificateDer);
     for (let number = 0; number < namespaces; number++)
       await client.create("/api/v1/namespaces", { metadata: { name: `team-${number}` } });
-    const ours = (secrets: number): number => {
+    const runSearch = (secrets: number): number => {
       const args = [
         process.argv[1] ?? "",
         "search",
@@ -111,20 +117,21 @@ async function measure(): Promise<object> {
       "-o",
       "json",
     ];
-    const theirs = (): unknown => execFileSync("kubectl", kubectl, { stdio: "ignore" });
+    const runKubectl = (): unknown => execFileSync("kubectl", kubectl, { stdio: "ignore" });
     await fill(client, [0, timed], stale, foreign);
-    theirs();
+    runKubectl();
     const times = Array.from(
       { length: rounds },
-      () => [time(() => ours(timed))[0], time(theirs)[0]] as const,
+      () => [timeMs(() => runSearch(timed)), timeMs(runKubectl)] as const,
     );
     await fill(client, [timed, large], stale, foreign);
-    const [largeMs, peakMib] = time(() => ours(large));
+    let peakMib = 0;
+    const largeMs = timeMs(() => (peakMib = runSearch(large)));
     return {
       timed,
       large,
-      ours: times.map(([one]) => one),
-      theirs: times.map(([, one]) => one),
+      perennialMs: times.map(([one]) => one),
+      baselineMs: times.map(([, one]) => one),
       largeMs,
       peakMib,
     };

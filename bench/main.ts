@@ -1,0 +1,97 @@
+// The command line of `npm run bench`. The usage is at the top of docs/development/benchmarks.md.
+import { writeFileSync } from "node:fs";
+import { cpus, release } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { measureBrowser } from "./parts/browser.ts";
+import { measureCluster } from "./parts/cluster.ts";
+import { measureDaemon } from "./parts/daemon.ts";
+import { measureFiles } from "./parts/files.ts";
+import { measureHosts } from "./parts/hosts.ts";
+import { measureLab } from "./parts/lab.ts";
+import { measureParsing } from "./parts/parse.ts";
+import { measureRoll } from "./parts/roll.ts";
+import { measureSearch } from "./parts/search.ts";
+import { renderPage, renderSections } from "./report/page.ts";
+import {
+  type PartData,
+  type PartName,
+  partNames,
+  readResults,
+  type Results,
+  writeResults,
+} from "./results.ts";
+import { runCommand, runWorker } from "./support/commands.ts";
+import { pagePath, root } from "./support/paths.ts";
+
+/** Measures one part. Returns null if this machine lacks a prerequisite. */
+type Measure<T> = (options: { readonly isDryRun: boolean }) => T | null | Promise<T | null>;
+
+const parts: { readonly [Name in PartName]: Measure<PartData[Name]> } = {
+  "recover-one": () => measureCluster("recover-one"),
+  "recover-three": () => measureCluster("recover-three"),
+  "load-all": () => measureCluster("load-all"),
+  "load-authority": () => measureCluster("load-authority"),
+  files: measureFiles,
+  parse: measureParsing,
+  calls: () => runWorker("calls", []) as PartData["calls"],
+  search: measureSearch,
+  lab: measureLab,
+  hosts: measureHosts,
+  browser: measureBrowser,
+  roll: measureRoll,
+  daemon: measureDaemon,
+};
+
+function describeMachine(): string {
+  const cores = `${cpus().length} cores (${cpus()[0]?.model.trim() ?? "unknown"})`;
+  return `${cores}, Linux ${release()}, Node.js ${process.versions.node}, ${new Date().toISOString().slice(0, 10)}`;
+}
+
+/** Measures a part and records it at once, so that a later failure does not lose it. */
+async function measurePart(name: PartName, isDryRun: boolean): Promise<void> {
+  console.log(`Measuring ${name}`);
+  const data = await parts[name]({ isDryRun });
+  if (data === null) {
+    console.log(`Skipped ${name}: a prerequisite is missing. Any recorded result is kept.`);
+    return;
+  }
+  const measured: Results = { [name]: { on: describeMachine(), data } };
+  console.log(renderSections(measured).join("\n"));
+  if (isDryRun) return;
+  writeResults({ ...readResults(), ...measured });
+  writePage();
+}
+
+function writePage(): void {
+  writeFileSync(pagePath, renderPage(readResults()));
+}
+
+function isPartName(name: string): name is PartName {
+  return Object.hasOwn(parts, name);
+}
+
+async function main(): Promise<void> {
+  const { values, positionals } = parseArgs({
+    options: { page: { type: "boolean" }, "dry-run": { type: "boolean" } },
+    allowPositionals: true,
+  });
+  const unknown = positionals.filter((name) => !isPartName(name));
+  if (unknown.length > 0) {
+    console.error(`error: unknown part ${unknown.join(", ")}\nhint: the parts are ${partNames.join(", ")}`);
+    process.exitCode = 2;
+    return;
+  }
+  if (values.page === true) return writePage();
+  // The launcher unsets these variables, so the baselines must run without them too.
+  delete process.env["NODE_EXTRA_CA_CERTS"];
+  delete process.env["NODE_OPTIONS"];
+  runCommand(process.execPath, [join(root, "scripts/build.mjs")]);
+  for (const name of positionals.length > 0 ? positionals.filter(isPartName) : partNames)
+    await measurePart(name, values["dry-run"] === true);
+}
+
+main().catch((error: unknown) => {
+  console.error(error);
+  process.exitCode = 1;
+});

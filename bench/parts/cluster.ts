@@ -1,0 +1,18 @@
+// Measures recovery and maintenance on a real cluster. Requires root and the programs that `npm run test:e2e` installs.
+import { addFetchedProgramsToPath, locateProgram } from "../../scripts/programs.mjs";
+import { type PartData, readResults } from "../results.ts";
+import { runWorker } from "../support/commands.ts";
+import { roundsFor } from "../support/timing.ts";
+
+type ClusterPart = "recover-one" | "recover-three" | "load-all" | "load-authority";
+
+export function measureCluster<Name extends ClusterPart>(name: Name): PartData[Name] | null {
+  addFetchedProgramsToPath();
+  if (process.geteuid?.() !== 0 || (!process.env["HA_DIR"] && locateProgram("kubernetes") === null))
+    return null;
+  const method = process.env["PERENNIAL_BENCH_METHOD"] ?? "";
+  const rounds = runWorker("cluster", [name, String(roundsFor("CLUSTER", 3)), method]) as unknown[];
+  const recorded: readonly unknown[] =
+    process.env["PERENNIAL_BENCH_APPEND"] === "1" ? (readResults()[name]?.data ?? []) : [];
+  return [...recorded, ...rounds] as PartData[Name];
+}

@@ -1,0 +1,96 @@
+// Renders docs/development/benchmarks.md from the recorded results.
+import { type PartData, type PartName, partNames, type Results } from "../results.ts";
+import { maintenanceSection, oneNodeRecoverySection, threeNodeRecoverySection } from "./cluster-sections.ts";
+import { browserSection, daemonSection } from "./daemon-sections.ts";
+import {
+  callsSection,
+  filesSection,
+  hostsSection,
+  labSection,
+  parseSection,
+  rollSection,
+  searchSection,
+} from "./command-sections.ts";
+import { type Section, table } from "./table.ts";
+
+const sections: { readonly [Name in PartName]: (data: PartData[Name]) => Section } = {
+  "recover-one": oneNodeRecoverySection,
+  "recover-three": threeNodeRecoverySection,
+  "load-all": (rounds) => maintenanceSection("`renew --all`", rounds),
+  "load-authority": (rounds) => maintenanceSection("`renew --authority` for all three CAs", rounds),
+  files: filesSection,
+  parse: parseSection,
+  calls: callsSection,
+  search: searchSection,
+  lab: labSection,
+  hosts: hostsSection,
+  browser: browserSection,
+  roll: rollSection,
+  daemon: daemonSection,
+};
+
+const introduction = [
+  "# Benchmarks",
+  "",
+  "This page is generated from `benchmarks.json` by the code in `bench/`. Run the benchmarks on an otherwise idle machine.",
+  "",
+  "    npm run bench                         # measure every part",
+  "    npm run bench -- PART...              # measure some parts and keep the other results",
+  "    npm run bench -- --dry-run PART...    # print the results without recording them",
+  "    npm run bench -- --page               # regenerate this page without measuring",
+  "",
+  `The parts are ${partNames.map((name) => `\`${name}\``).join(", ")}. A part is skipped if its prerequisites are missing.`,
+  "",
+  ...table(
+    ["Variable", "Purpose"],
+    [
+      [
+        "`PERENNIAL_BENCH_ROUNDS`",
+        "The number of rounds. To set it for one part, use `PERENNIAL_BENCH_<NAME>_ROUNDS` with `CLUSTER`, `FILES`, `PARSE`, `SEARCH`, `LAB` or `DAEMON`.",
+      ],
+      [
+        "`KUBEBUILDER_ASSETS`",
+        "The directory with the Kubernetes binaries. The default is the conda-forge package that the tests fetch.",
+      ],
+      [
+        "`PERENNIAL_BENCH_KUBEADM`",
+        "The kubeadm binary for `files`, if it is not the one in that directory.",
+      ],
+      [
+        "`HA_DIR`",
+        "A running [test cluster](../../test/e2e/cluster/README.md) for the `recover-*` and `load-*` parts.",
+      ],
+      ["`PERENNIAL_BENCH_METHOD`", "`perennial` or `manual`, to measure only one recovery method."],
+      ["`PERENNIAL_BENCH_APPEND=1`", "Adds the cluster rounds to the recorded ones."],
+    ],
+  ),
+  "",
+  "Perennial and the baseline run in alternating rounds. Times are medians and depend on the machine, so compare the ratios.",
+  "A ratio is Perennial's time divided by the baseline's, as the median over the rounds. Lower is better, except for parsing.",
+  "",
+];
+
+export function renderPage(results: Results): string {
+  return [...introduction, ...renderSections(results)].join("\n");
+}
+
+/** Returns the lines of the sections of all parts that have results. */
+export function renderSections(results: Results): readonly string[] {
+  return partNames.flatMap((name) => {
+    const measurement = results[name];
+    if (measurement === undefined) return [];
+    const { title, lines } = renderPart(name, measurement.data);
+    return [
+      `## ${title}`,
+      "",
+      ...lines,
+      "",
+      `Measured with \`npm run bench -- ${name}\` on ${measurement.on}.`,
+      "",
+    ];
+  });
+}
+
+function renderPart<Name extends PartName>(name: Name, data: PartData[Name]): Section {
+  return sections[name](data);
+}

@@ -1,0 +1,65 @@
+// The recorded measurements in docs/development/benchmarks.json, and their types.
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import type { BrowserResult } from "./parts/browser.ts";
+import type { DaemonResult } from "./parts/daemon.ts";
+import type { FilesResult } from "./parts/files.ts";
+import type { HostsResult } from "./parts/hosts.ts";
+import type { LabResult } from "./parts/lab.ts";
+import type { RollResult } from "./parts/roll.ts";
+import type { Comparison } from "./support/comparison.ts";
+import { resultsPath } from "./support/paths.ts";
+import type { CallsResult } from "./workers/calls.ts";
+import type { LoadRound, RecoveryRound } from "./workers/cluster.ts";
+import type { SearchResult } from "./workers/search.ts";
+
+export interface PartData {
+  readonly "recover-one": readonly RecoveryRound[];
+  readonly "recover-three": readonly RecoveryRound[];
+  readonly "load-all": readonly LoadRound[];
+  readonly "load-authority": readonly LoadRound[];
+  readonly files: FilesResult;
+  readonly parse: readonly Comparison[];
+  readonly calls: CallsResult;
+  readonly search: SearchResult;
+  readonly lab: LabResult;
+  readonly hosts: readonly HostsResult[];
+  readonly browser: readonly BrowserResult[];
+  readonly roll: RollResult;
+  readonly daemon: DaemonResult;
+}
+
+export type PartName = keyof PartData;
+
+/** The parts, in the order in which they are measured and shown. */
+export const partNames: readonly PartName[] = [
+  "recover-one",
+  "recover-three",
+  "load-all",
+  "load-authority",
+  "files",
+  "parse",
+  "calls",
+  "search",
+  "lab",
+  "hosts",
+  "browser",
+  "roll",
+  "daemon",
+];
+
+export interface Measurement<T> {
+  /** The machine, the Node.js version and the date. */
+  readonly on: string;
+  readonly data: T;
+}
+
+/** The latest measurement of each part that has been measured. */
+export type Results = { readonly [Name in PartName]?: Measurement<PartData[Name]> };
+
+export function readResults(): Results {
+  return existsSync(resultsPath) ? (JSON.parse(readFileSync(resultsPath, "utf8")) as Results) : {};
+}
+
+export function writeResults(results: Results): void {
+  writeFileSync(resultsPath, `${JSON.stringify(results, null, 2)}\n`);
+}

@@ -1,0 +1,62 @@
+// The arithmetic of the benchmarks, and the page that is generated from their results.
+import { readFileSync } from "node:fs";
+import { describe, expect, it } from "vitest";
+import { renderPage } from "../bench/report/page.ts";
+import { readResults } from "../bench/results.ts";
+import { compare } from "../bench/support/comparison.ts";
+import { type Load, summarizeLoad } from "../bench/support/load-summary.ts";
+import { pagePath } from "../bench/support/paths.ts";
+
+describe("the benchmarks", () => {
+  it("have an up-to-date page (run npm run bench -- --page)", () => {
+    expect(readFileSync(pagePath, "utf8")).toBe(renderPage(readResults()));
+  });
+
+  it("take the median of the ratios of each round, and invert it for a speedup", () => {
+    const labels = { operation: "", baseline: "" };
+    const times = [
+      [10, 20, 90],
+      [40, 10, 180],
+    ];
+    expect(compare({ ...labels, target: null }, times)).toMatchObject({
+      perennialMs: 20,
+      baselineMs: 40,
+      ratio: 0.5,
+    });
+    expect(compare({ ...labels, target: { minSpeedup: 1 } }, times).ratio).toBe(2);
+  });
+
+  it("count failed writes, gaps and unhealthy members within a period", () => {
+    const load: Load = {
+      members: ["m1", "m2"],
+      writes: [
+        [0, 10, 1, 1],
+        [10, 20, 1, 2],
+        [20, 300, 6, null],
+        [300, 320, 1, 3],
+        [320, 330, 1, 3],
+      ],
+      samples: [
+        [
+          [0, 5, 1],
+          [100, 105, 0],
+        ],
+        [[0, 6, 1]],
+      ],
+    };
+    expect(summarizeLoad(load, 0, 15)).toEqual({
+      writes: 2,
+      failed: 0,
+      isInOrder: true,
+      longestGapMs: 10,
+      fewestHealthy: 2,
+    });
+    expect(summarizeLoad(load, 0, 400)).toEqual({
+      writes: 5,
+      failed: 1,
+      isInOrder: false,
+      longestGapMs: 300,
+      fewestHealthy: 1,
+    });
+  });
+});
