@@ -9,6 +9,7 @@ export function addRenewCommands(program: Command, { io, words, done }: CommandC
   const load = () => import("./commands/renew.ts");
   addPlanningOptions(renewCommand(program, "plan", words), words)
     .argument("[name...]", words.args.names)
+    .option("--verbose", words.options.verbose)
     .option("--out <file>", words.options.out)
     .option("--signed <dir>", words.options.signed)
     .option("--runbook", words.options.runbook)

@@ -12,6 +12,7 @@ export function addRuns(program: Command, { io, words, done }: CommandContext): 
     .option("--window <from/to>", words.options.window)
     .option("--accept-clock", words.options.acceptClock)
     .option("--min-ready <n|n%>", words.options.minReady)
+    .option("--verbose", words.options.verbose)
     // `resume` needs no confirmation, but accepts --yes because operators add it out of habit.
     .addOption(new Option("-y, --yes", words.options.yes).hideHelp())
     .addOption(output(words, "table", "json"))

@@ -164,6 +164,7 @@ export function isDryRun({ dryRun }: { readonly dryRun?: string | true }): boole
 export function addRunOptions(command: Command, { options }: CliMessages): Command {
   return command
     .option("-y, --yes", options.yes)
+    .option("--verbose", options.verbose)
     .option("--ticket <id>", options.ticket)
     .option("--reason <text>", options.reason)
     .option("--break-lock", options.breakLock);

@@ -14,6 +14,7 @@ import { renderJson, renderYaml } from "../report/data-text.ts";
 import { coversOneOfSeveralMembers } from "../report/plan-summary.ts";
 import { renderRunbook } from "../report/plan-runbook.ts";
 import { type PlanTextOptions, renderPlan } from "../report/plan-text.ts";
+import { renderShortPlan } from "../report/short-plan.ts";
 import { shellQuote } from "../report/shell.ts";
 import { commandLine } from "./command-line.ts";
 import { confirm, confirmClock, confirmReconstructed } from "./confirm.ts";
@@ -35,13 +36,15 @@ export interface PlanOptions extends RenewOptions {
   readonly out?: string;
   readonly runbook?: boolean;
   readonly script?: boolean;
+  readonly verbose?: boolean;
   readonly detailedExitcode?: boolean;
   readonly signed?: string;
   readonly output: string;
 }
 
 /** The options that control how a plan is printed. */
-type ShownOptions = NodeOptions & Pick<PlanOptions, "out" | "runbook" | "detailedExitcode" | "output">;
+type ShownOptions = NodeOptions &
+  Pick<PlanOptions, "out" | "runbook" | "detailedExitcode" | "output" | "verbose">;
 
 interface PlanOutputContext<T> {
   readonly options: T;
@@ -102,10 +105,11 @@ function toRenewCommand(words: readonly string[]): string {
 
 function planText(
   plan: Plan,
-  { options, io, session }: PlanOutputContext<NodeOptions>,
+  { options, io, session }: PlanOutputContext<NodeOptions & Pick<PlanOptions, "verbose">>,
   how: Pick<PlanTextOptions, "next" | "step" | "isAsked">,
 ): string {
-  return renderPlan(plan, {
+  const render = options.verbose === true ? renderPlan : renderShortPlan;
+  return render(plan, {
     ...how,
     ...(io.width === null ? {} : { width: io.width }),
     lang: io.lang,

@@ -9,11 +9,12 @@ import { clusterStateDirectory } from "../core/model/state-paths.ts";
 import { type AppError, isAppError } from "../core/model/errors.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { formatError, renderError, errorLines, renderClosedError } from "../report/error-text.ts";
-import { createProgress, formatProgressLine } from "../report/events-text.ts";
+import { createProgress, formatProgressLine, type ProgressLine } from "../report/events-text.ts";
 import { leftBehindLines } from "../report/left-behind-text.ts";
 import { manualObject } from "../report/manual-steps.ts";
 import { messagesFor } from "../report/messages.ts";
 import { replacesExpired } from "../report/plan-summary.ts";
+import { createShortProgress } from "../report/short-progress.ts";
 import { safeText } from "../report/escape.ts";
 import { toolCommand } from "../report/tool-command.ts";
 import { reportOldCaCopies } from "./after-ca-renewal.ts";
@@ -33,6 +34,7 @@ export interface RunCommandOptions {
   /** The unparsed value of `--window`, for `apply` and `resume`. */
   readonly window?: string;
   readonly yes?: boolean;
+  readonly verbose?: boolean;
   readonly ticket?: string;
   readonly reason?: string;
   readonly breakLock?: boolean;
@@ -89,14 +91,23 @@ export async function runWithProgress<T>(
   const isData = options.output === "json";
   const line = isData ? null : openStatusLine(io);
   const print = (write: () => void): void => (line ? line.print(write) : write());
-  const progress = createProgress({ lang: io.lang, ...runDirectories(session) });
+  const show = (lines: readonly ProgressLine[]): void => {
+    if (lines.length > 0) print(() => io.out(lines.map((one) => `${formatProgressLine(one)}\n`).join("")));
+  };
+  const layout = { lang: io.lang, ...runDirectories(session) };
+  const short = options.verbose === true ? null : createShortProgress({ ...layout, now: () => io.now() });
+  const progress = short ?? createProgress(layout);
+  let isPrompting = false;
+  // Without a status line, a long wait would look like a hang.
+  const waitTimer = setInterval(() => {
+    if (short && !line && !isPrompting) show(short.waitingLines());
+  }, 1000).unref();
   const stopping = (): void =>
     print(() => io.err(`hint: ${cliMessages(io.lang).stopping(String(io.signal.reason))}\n`));
   io.signal.addEventListener("abort", stopping, { once: true });
   const onEvent = (event: RunEvent): void => {
     if (isData) return io.out(`${JSON.stringify({ ...event, at: io.now() })}\n`);
-    const lines = progress.linesFor(event).map(formatProgressLine);
-    if (lines.length > 0) print(() => io.out(lines.map((text) => `${text}\n`).join("")));
+    show(progress.linesFor(event));
     line?.tell(event);
   };
   try {
@@ -110,13 +121,20 @@ export async function runWithProgress<T>(
         signal: io.signal,
         onEvent,
         // This prompt appears between phases, when the status line is not being redrawn.
-        approveCopies: (copies, isApproved) =>
-          approveCopies(copies, { isApproved, output: options.output }, io),
+        approveCopies: async (copies, isApproved) => {
+          isPrompting = true;
+          try {
+            return await approveCopies(copies, { isApproved, output: options.output }, io);
+          } finally {
+            isPrompting = false;
+          }
+        },
         isYes: options.yes === true,
       }),
     );
   } finally {
     io.signal.removeEventListener("abort", stopping);
+    clearInterval(waitTimer);
     line?.close();
   }
 }

@@ -39,6 +39,7 @@ export const flags = {
   signed: "--signed",
   stateDir: "--state-dir",
   validity: "--validity",
+  verbose: "--verbose",
   window: "--window",
   within: "--within",
   yes: "--yes",

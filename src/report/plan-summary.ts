@@ -16,9 +16,14 @@ const maxNamed = 4;
 
 /**
  * Returns the summary lines of a plan: expired certificates, restarts, duration, coordination with other control-plane nodes, and
- * the rollback command. Empty for a plan without steps.
+ * the rollback command. The `order` lines follow the restarts. Empty for a plan without steps.
  */
-export function planSummaryLines(plan: Plan, lang: Language, again: readonly string[]): readonly string[] {
+export function planSummaryLines(
+  plan: Plan,
+  lang: Language,
+  again: readonly string[],
+  order: readonly string[] = [],
+): readonly string[] {
   const steps = allSteps(plan);
   if (steps.length === 0) return [];
   const bounces = filterRestartSteps(steps);
@@ -38,6 +43,7 @@ export function planSummaryLines(plan: Plan, lang: Language, again: readonly str
         : [],
     ),
     head.restarts(restartedProcessNames(bounces, text), restartedByHand(plan), text.comma),
+    ...order,
     head.takes(bounces.length, plan.nodes?.order === "outage"),
     head.together(togetherIn(plan)),
     head.undo(toolCommand(again)("rollback last"), replacesExpired(plan)),

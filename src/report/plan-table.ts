@@ -30,7 +30,7 @@ export function planTable(plan: Plan, text: Messages["plan"], width?: number): P
     rows.map((row) => ({
       node: row.node,
       value: [
-        row.decisions.map(({ slot }) => shortSlot(slot, plan)).join(" ") || authorityOf(row, plan),
+        rowName(row, plan),
         row.issue?.old ? text.day(row.issue.old.notAfter) : "-",
         keyOf(row, plan, text),
         reasonOf(row, plan, text),
@@ -46,6 +46,33 @@ export function planTable(plan: Plan, text: Messages["plan"], width?: number): P
     form,
   );
   return { table, hasRowOfAllNodes: merged.some(({ isOfAllNodes }) => isOfAllNodes) };
+}
+
+/** A certificate that a plan replaces on one node. Neither `name` nor `reason` includes the node. */
+export interface ReplacedCertificate {
+  readonly name: string;
+  /** The expiry date of the current certificate. Null for a copy or a missing certificate. */
+  readonly notAfter: number | null;
+  readonly reason: string;
+}
+
+/** Lists the replaced certificates in the order of the table. `plan` must already be escaped. */
+export function listReplacedCertificates(
+  plan: Plan,
+  text: Messages["plan"],
+): readonly NodeValue<ReplacedCertificate>[] {
+  return rowsOf(plan).map((row) => ({
+    node: row.node,
+    value: {
+      name: withoutNode(rowName(row, plan), row.node),
+      notAfter: row.issue?.old?.notAfter ?? null,
+      reason: withoutNode(reasonOf(row, plan, text), row.node),
+    },
+  }));
+}
+
+function rowName(row: Row, plan: Plan): string {
+  return row.decisions.map(({ slot }) => shortSlot(slot, plan)).join(" ") || authorityOf(row, plan);
 }
 
 /** Merges rows that are equal on several nodes. A name without a node means all nodes, as it does for `renew`. */

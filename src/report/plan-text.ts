@@ -53,7 +53,8 @@ export interface PlanTextOptions {
   readonly width?: number;
 }
 
-interface Context {
+/** The escaped plan and the options that all parts of its text share. */
+export interface PlanTextContext {
   readonly plan: Plan;
   readonly text: Messages["plan"];
   readonly messages: Messages;
@@ -63,48 +64,69 @@ interface Context {
   readonly again: readonly string[];
   readonly width: number | undefined;
   readonly lang: Language;
+  /** Wraps lines to the terminal width, without breaking commands. Continuation lines are indented past `label`. */
+  readonly wrapped: (lines: readonly string[], label?: RegExp) => readonly string[];
 }
 
-/** Renders the complete plan as text, with a trailing newline. */
-export function renderPlan(original: Plan, options: PlanTextOptions): string {
+/** Escapes a plan for display and resolves the defaults of `options`. */
+export function planTextContext(original: Plan, options: PlanTextOptions): PlanTextContext {
   const plan = prepareForDisplay(original, options.lang);
   const messages = messagesFor(options.lang);
   const { stateDirectory = `${plan.root.replace(/\/$/, "")}/var/lib/perennial` } = options;
-  const context: Context = {
+  const again = options.again ?? rootArguments(original.root);
+  const layout = { width: options.width, commands: commandsIn(original, again) };
+  return {
     plan,
     text: messages.plan,
     messages,
     paint: painter(options.color),
     before: safeText(`${options.nodeDirectory ?? stateDirectory}/runs/RUN/before`),
-    again: options.again ?? rootArguments(original.root),
+    again,
     width: options.width,
     lang: options.lang,
+    wrapped: (lines, label) => lines.map((line) => fitted(line, layout, label)),
   };
-  const nodes = messages.check.nodes(listPlanNodeNames(plan));
-  const next = planNextLines(original, { ...options, again: context.again }).map((line) =>
-    context.paint("bold", line),
-  );
-  const layout = { width: options.width, commands: commandsIn(original, context.again) };
-  const wrapped = (lines: readonly string[]): readonly string[] => lines.map((line) => fitted(line, layout));
-  const head = planSummaryLines(plan, options.lang, context.again).map((line) =>
-    fitted(line, layout, /^\S+ +/),
-  );
-  const parts = [
-    [context.paint("bold", messages.plan.title(plan.cluster, nodes, plan.profile.id))],
+}
+
+/** Matches the label of a summary line, such as `Restarts:  `. */
+export const summaryLabel = /^\S+ +/;
+
+/** Renders the complete plan as text, as `--verbose` prints it, with a trailing newline. */
+export function renderPlan(original: Plan, options: PlanTextOptions): string {
+  const context = planTextContext(original, options);
+  const { plan, messages, again, lang, wrapped } = context;
+  const next = planNextLines(original, { ...options, again }).map((line) => context.paint("bold", line));
+  const head = wrapped(planSummaryLines(plan, lang, again), summaryLabel);
+  return joinBlocks([
+    [titleLine(context)],
     [...head, ...next],
     tableLines(context),
     wrapped(keptLines(context)),
     wrapped(stepLines(context)),
     wrapped(processLines(plan, messages)),
     wrapped(noticePart(context)),
-    wrapped(stagePlanLines(original, { lang: options.lang, again: context.again })),
+    wrapped(stagePlanLines(original, { lang, again })),
     manualPart(context),
     wrapped(refusalLines(context)),
     wrapped(conditionLines(context)),
     [...(options.isAsked === true ? head : []), ...wrapped(closingLines(context)), ...next],
-  ];
-  const blocks = parts.filter((lines) => lines.length > 0).map((lines) => `${lines.join("\n")}\n`);
-  return blocks.join("\n");
+  ]);
+}
+
+/** Joins blocks of lines with an empty line between them. Empty blocks are omitted. */
+export function joinBlocks(blocks: readonly (readonly string[])[]): string {
+  return blocks
+    .filter((lines) => lines.length > 0)
+    .map((lines) => `${lines.join("\n")}\n`)
+    .join("\n");
+}
+
+/** Returns the first line of a plan, which names its cluster, nodes and profile. */
+export function titleLine({ plan, text, messages, paint }: PlanTextContext): string {
+  return paint(
+    "bold",
+    text.title(plan.cluster, messages.check.nodes(listPlanNodeNames(plan)), plan.profile.id),
+  );
 }
 
 interface Layout {
@@ -153,12 +175,18 @@ function sansText(sans: IssueStep["addSans"], comma: string): string {
   return sans.map((san) => `${san.kind}:${san.value}`).join(comma);
 }
 
-function tableLines({ plan, text, paint, width }: Context): readonly string[] {
-  const issues = allSteps(plan).filter((step): step is IssueStep => step.kind === "issue");
+function tableLines(context: PlanTextContext): readonly string[] {
+  const { plan, text, paint, width, wrapped } = context;
   const { table, hasRowOfAllNodes } = planTable(plan, text, width);
   const [header = "", ...rows] = table.trimEnd().split("\n");
   if (rows.length === 0) return [];
-  const nodes = listPlanNodeNames(plan);
+  const onEach = hasRowOfAllNodes ? [text.onEach(listPlanNodeNames(plan).join(text.comma))] : [];
+  return [paint("bold", header), ...rows, ...wrapped([...onEach, ...newCertificateLines(context)])];
+}
+
+/** Describes the new certificates: their validity, their CAs, and any names that are added or reconstructed. */
+export function newCertificateLines({ plan, text }: PlanTextContext): readonly string[] {
+  const issues = allSteps(plan).filter((step): step is IssueStep => step.kind === "issue");
   const selfSigned = issues.filter(({ isSelfSigned }) => isSelfSigned);
   const signed = issues.filter((step) => !selfSigned.includes(step));
   const list = (words: readonly string[]): string => [...new Set(words)].join(text.comma);
@@ -170,8 +198,7 @@ function tableLines({ plan, text, paint, width }: Context): readonly string[] {
   const added = issues.filter(({ addSans, recreates }) => addSans.length > 0 && !recreates);
   const isCorrected = issues.some(({ correction }) => correction !== undefined);
   const named = issues.filter(({ recreates }) => recreates && recreates.names.length > 0);
-  const notes = [
-    ...(hasRowOfAllNodes ? [text.onEach(nodes.join(text.comma))] : []),
+  return [
     ...(signed.length === 0 ? [] : [text.newOnes(spans(signed), authorities, isCorrected)]),
     ...(selfSigned.length === 0
       ? []
@@ -183,13 +210,12 @@ function tableLines({ plan, text, paint, width }: Context): readonly string[] {
     ),
     ...named.flatMap((step) => nameLines(step, { plan, text })),
   ];
-  return [paint("bold", header), ...rows, ...notes.map((line) => fitted(line, { width, commands: [] }))];
 }
 
 /** Lists the SANs of a recreated certificate with their sources. SANs with the same sources share a line. */
 function nameLines(
   { slot, recreates }: IssueStep,
-  { plan, text }: Pick<Context, "plan" | "text">,
+  { plan, text }: Pick<PlanTextContext, "plan" | "text">,
 ): readonly string[] {
   const groups = new Map<string, string[]>();
   for (const { kind, value, sources } of recreates?.names ?? []) {
@@ -201,9 +227,12 @@ function nameLines(
 }
 
 /** Lists the certificates that are kept or cannot be renewed, with one line per reason. */
-function keptLines({ plan, text, paint }: Context): readonly string[] {
+export function keptLines(
+  { plan, text, paint }: PlanTextContext,
+  isShown: (decision: Decision) => boolean = () => true,
+): readonly string[] {
   const missed = new Set(findSkippedCertificates(plan).map(({ decision }) => decision.slot));
-  const kept = keptOf(plan);
+  const kept = keptOf(plan).filter((decision) => missed.has(decision.slot) || isShown(decision));
   const reasons = [...new Set(kept.map((decision) => reasonsText(decision, text)))];
   return reasons.flatMap((reason) => {
     const alike = kept.filter((decision) => reasonsText(decision, text) === reason);
@@ -237,7 +266,7 @@ function isNotAskedFor({ reasons }: Decision): boolean {
   return reasons.every(({ code }) => code === "not-selected");
 }
 
-function stepLines(context: Context): readonly string[] {
+function stepLines(context: PlanTextContext): readonly string[] {
   const { plan, text, messages, before } = context;
   const phases = plan.phases.filter((phase) => phase.nodes.some((node) => node.steps.length > 0));
   if (phases.length === 0) return [];
@@ -249,7 +278,7 @@ function stepLines(context: Context): readonly string[] {
 }
 
 /** Renders the notices. The same notice about several certificates or files is merged into one line. */
-function noticePart({ plan, text, paint, again, lang }: Context): readonly string[] {
+export function noticePart({ plan, text, paint, again, lang }: PlanTextContext): readonly string[] {
   const lines = mergedNotices(plan, text.comma).flatMap((notice) => [
     `  - ${messageForCode(withoutStores(withShortSlots(notice, plan)), text.notices)}`,
     ...actionLines(adviseNotice(notice, plan.root, toolCommand(again)), lang).map(
@@ -260,14 +289,15 @@ function noticePart({ plan, text, paint, again, lang }: Context): readonly strin
 }
 
 /** Renders the manual steps without wrapping, so that their commands can be copied. */
-function manualPart({ plan, text, paint }: Context): readonly string[] {
+export function manualPart({ plan, text, paint }: PlanTextContext): readonly string[] {
   const manual = remainingManualSteps(plan);
   if (manual.length === 0) return [];
   const lines = manual.flatMap((step, index) => manualLines(step, index + 1, text));
   return [paint("yellow", text.beforeList(text.manual.heading)), ...lines];
 }
 
-function refusalLines({ plan, text, paint, again, lang }: Context): readonly string[] {
+/** Renders the refusals, each with its advice. */
+export function refusalLines({ plan, text, paint, again, lang }: PlanTextContext): readonly string[] {
   if (plan.refusals.length === 0) return [];
   const lines = mergedRefusals(plan.refusals).flatMap((refusal) => {
     const { error, hint } = renderRefusal(refusal, lang, again, plan.refusals);
@@ -277,7 +307,7 @@ function refusalLines({ plan, text, paint, again, lang }: Context): readonly str
 }
 
 /** Returns the lines about the plan's preconditions, its rollback command and its digest. */
-function conditionLines({ plan, text, again }: Context): readonly string[] {
+function conditionLines({ plan, text, again }: PlanTextContext): readonly string[] {
   if (plan.refusals.length > 0 || !hasChanges(plan)) return [];
   const written = plan.guards.filter((guard) => guard.use === "written").length;
   return [
@@ -289,7 +319,8 @@ function conditionLines({ plan, text, again }: Context): readonly string[] {
   ];
 }
 
-function closingLines({ plan, text, paint, lang }: Context): readonly string[] {
+/** Returns the totals of a plan, and the reason if it has nothing to do. */
+export function closingLines({ plan, text, paint, lang }: PlanTextContext): readonly string[] {
   const count = (action: Decision["action"]): number =>
     plan.decisions.filter((decision) => decision.action === action).length;
   const missed = findSkippedCertificates(plan).length;
@@ -312,7 +343,10 @@ function installsSignedCertificates({ notices }: Plan): boolean {
 }
 
 /** Lists whether each process is restarted, and why. */
-function processLines(plan: Plan, { plan: text, live }: Pick<Messages, "plan" | "live">): readonly string[] {
+export function processLines(
+  plan: Plan,
+  { plan: text, live }: Pick<Messages, "plan" | "live">,
+): readonly string[] {
   const { restarts = [] } = plan;
   if (restarts.length === 0) return [];
   const commands = commandsInPlan(plan);

@@ -53,6 +53,32 @@ export function stagePlanLines(plan: Plan, options: Omit<StageTextOptions, "at">
   });
 }
 
+/**
+ * Returns the stages as the short plan shows them. A stage without a preview, or without work, takes one line. Objects and
+ * workloads that the run changes are listed in full.
+ */
+export function shortStagePlanLines(plan: Plan, options: Omit<StageTextOptions, "at">): readonly string[] {
+  if (plan.stages === undefined) return stagePlanLines(plan, options);
+  const how = { ...options, at: Date.parse(plan.createdAt) };
+  const { heading, rule, short } = messagesFor(how.lang).stages;
+  return plan.stages.flatMap((stage) => {
+    const survey = plan.preview?.find((one) => one.stage === stage.id);
+    if (survey?.isReached !== true) {
+      const { others, workloads } = stage.rule;
+      const objects = safeText(namedObjects(stage, how.lang));
+      return [
+        short.unreached(short.api[stage.id], objects, {
+          updatesOthers: others === "ask",
+          restarts: Boolean(workloads),
+        }),
+      ];
+    }
+    const lines = previewLines(survey, how);
+    if (lines[0] === rule.nothing) return [short.nothing(short.api[stage.id])];
+    return [heading[stage.id], ...lines.map((line) => `  ${line}`)];
+  });
+}
+
 /** Returns a line with the numbers of the preview, or none if it has no work. */
 export function stageSummary({ stages, preview = [] }: Plan, lang: Language): readonly string[] {
   const objects = preview.flatMap(({ copies }) => copies).filter(({ verdict }) => verdict === "update");
@@ -63,10 +89,8 @@ export function stageSummary({ stages, preview = [] }: Plan, lang: Language): re
   return [messagesFor(lang).stages.summary(objects.length, restarts.length)];
 }
 
-function ruleLines(
-  { rule: { named, others, workloads, authorities } }: Stage,
-  lang: Language,
-): readonly string[] {
+/** Lists the objects that a stage's rule names. */
+function namedObjects({ rule: { named } }: Stage, lang: Language): string {
   const { stages, check } = messagesFor(lang);
   const words = stages.rule;
   const describe = ({ name, fields, ...selector }: ObjectSelector): string => {
@@ -75,6 +99,13 @@ function ruleLines(
       ? words.credential(fields?.["clusterName"] ?? null)
       : formatResource(selector);
   };
+  return named.map(describe).join(check.comma);
+}
+
+function ruleLines(stage: Stage, lang: Language): readonly string[] {
+  const { others, workloads, authorities } = stage.rule;
+  const { stages, check } = messagesFor(lang);
+  const words = stages.rule;
   const followsCa = authorities.some(({ name, isSource }) => name === clusterCaName && isSource);
   const restarts = workloads && [
     words.loaders,
@@ -86,7 +117,7 @@ function ruleLines(
     words.exceptions,
   ];
   return [
-    words.named(named.map(describe).join(check.comma)),
+    words.named(namedObjects(stage, lang)),
     ...(others === "list" || others === "ask" ? [words[others]] : []),
     words.keys,
     ...(restarts ?? []),

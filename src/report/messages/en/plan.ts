@@ -17,70 +17,70 @@ import { wordRefusal } from "../word-refusal.ts";
 
 const renewReasons: MessagesOf<RenewReason> = {
   expired: (r) => `expired on ${formatDate(r.notAfter)}`,
-  expiring: (r) => `ends on ${formatDate(r.notAfter)}`,
-  "key-does-not-match": () => "certificate and key do not belong together",
+  expiring: (r) => `expires on ${formatDate(r.notAfter)}`,
+  "key-does-not-match": () => "certificate and key do not match",
   "key-not-usable": (r) => `its key ${r.path} is ${r.state}`,
   "wrong-issuer": (r) => `not signed by CA ${r.authority} of this node`,
   "not-yet-valid": (r) => `valid only from ${formatDate(r.notBefore)}`,
   "trusts-another": (r) =>
     r.notAfter !== undefined
-      ? `its copy of CA ${r.authority} ends ${formatDate(r.notAfter)}`
+      ? `its copy of CA ${r.authority} expires on ${formatDate(r.notAfter)}`
       : `its kubeconfig does not trust CA ${r.authority} of this node`,
-  "usage-missing": (r) => `peers refuse it without ${r.usages.join(", ")}`,
+  "usage-missing": (r) => `peers reject it without ${r.usages.join(", ")}`,
   missing: (r) =>
     r.from === null
-      ? "missing; put together from flags and other files"
-      : `missing; made after ${localPart(r.from)}`,
+      ? "missing; recreated from flags and other files"
+      : `missing; recreated from ${localPart(r.from)}`,
   truncated: (r) =>
     r.from === null
       ? "truncated; recreated from flags and other files"
       : `truncated; recreated from ${localPart(r.from)}`,
-  requested: () => "asked for",
-  "san-added": (r) => `names added: ${r.sans.join(", ")}`,
+  requested: () => "requested",
+  "san-added": (r) => `SANs added: ${r.sans.join(", ")}`,
   signed: (r) => `signed: ${r.answer}, valid until ${formatDate(r.notAfter)}`,
   follows: (r) =>
     r.because === "same-key"
       ? `copy of ${r.original} (same key)`
-      : `stale copy of ${r.original} (same identity)`,
+      : `outdated copy of ${r.original} (same identity)`,
 };
 
 const identityGaps: Readonly<Record<IdentityGap, string>> = {
   "not-used-here": "missing, and no manifest of this node uses it",
-  names: "missing, and nothing says which names it must have: no old certificate, no manifest",
-  server: "missing, and nothing says where the API is: no kubeconfig, no manifest",
+  names: "missing, and its SANs are unknown: there is no old certificate or manifest",
+  server: "missing, and the API server's address is unknown: there is no kubeconfig or manifest",
   authority: "missing, and its CA is not known",
 };
 
 const keepReasons: MessagesOf<KeepReason> = {
   "not-due": (r) => `valid until ${formatDate(r.notAfter)}`,
-  "not-selected": () => "not asked for",
-  missing: () => "missing: the file is there but holds no certificate, and may be meant so",
+  "not-selected": () => "not selected",
+  missing: () => "missing: the file exists but contains no certificate, which may be intentional",
   "authority-missing": (r) =>
     r.found === null
-      ? `${caMissing(r)}: look for it on the other control-plane nodes and in backups; if it is lost, name it with ${flags.recreateAuthority}`
-      : `${caMissing(r)}: an old one is ${r.found}; to restore it, name the CA with ${flags.recreateAuthority}`,
+      ? `${caMissing(r)}: search the other control-plane nodes and backups; if it is lost, name it with ${flags.recreateAuthority}`
+      : `${caMissing(r)}: an old copy is at ${r.found}; to restore it, name the CA with ${flags.recreateAuthority}`,
   "identity-unknown": (r) => identityGaps[r.lacking],
   unreadable: (r) => `not readable: ${r.reason}`,
-  "not-usable": (r) => `cannot be renewed as it is: ${r.reason}`,
+  "not-usable": (r) => `cannot be renewed in its current state: ${r.reason}`,
   refused: ({ refusal }) => wordRefusal(refusals, refusal),
-  "externally-managed": (r) => `the key of CA ${r.authority} is not here`,
+  "externally-managed": (r) => `the private key of CA ${r.authority} is not on this node`,
   "kubelet-rotates": (r) => `the kubelet rotates it while it is valid (until ${formatDate(r.notAfter)})`,
   "kubelet-request-overdue": kubeletServing.overdue,
   untraced: () => "it is due, but no program was found that uses it, so it is renewed only if you name it",
-  "other-identity": () => "holds another identity than any original",
+  "other-identity": () => "its identity matches no original certificate",
   "original-unreadable": (r) =>
-    `seems to be a copy of ${r.original}, which cannot be read: whose it is cannot be told`,
-  "original-kept": (r) => `due, but its original ${r.original} stays as it is`,
-  "no-certificate": () => "holds no certificate",
-  "observed-only": () => "only observed",
+    `seems to be a copy of ${r.original}, which cannot be read, so its identity cannot be confirmed`,
+  "original-kept": (r) => `due, but its original ${r.original} is not renewed`,
+  "no-certificate": () => "contains no certificate",
+  "observed-only": () => "reported only, never renewed",
   "renewed-elsewhere": ({ way }) =>
-    `due, and this tool does not renew it yet; ${way === "" ? "whoever made it does" : `the way of whoever made it: ${way}`}`,
+    `due, but Perennial does not support renewing it; ${way === "" ? "use the tool that issued it" : `use its issuer's procedure: ${way}`}`,
 };
 
 const unmatched: Readonly<Record<Extract<Notice, { code: "answer-unmatched" }>["because"], string>> = {
-  "no-request": "no key waits for it",
-  "present-key": `it is for the present key; ${flags.keepKey} installs it`,
-  "in-place": "it is in place already",
+  "no-request": "it matches no pending key",
+  "present-key": `it matches the current key; ${flags.keepKey} installs it`,
+  "in-place": "it is already installed",
 };
 
 function caMissing({ authority, isThere }: { readonly authority: string; readonly isThere?: true }): string {
@@ -96,7 +96,7 @@ const notices: MessagesOf<Notice> = {
   ...platformNotices,
   ...correctionNotices,
   "validity-capped": (n) =>
-    `ends with CA ${n.authority} on ${formatDate(n.notAfter)}, earlier than asked for: ${n.slot}`,
+    `expires with CA ${n.authority} on ${formatDate(n.notAfter)}, earlier than requested: ${n.slot}`,
   "outage-order": (n) =>
     n.hasQuorum
       ? `etcd's certificates have expired on most members: the plan renews all nodes first and then restarts at most ${n.restarts} processes; the API may be unavailable meanwhile`
@@ -105,86 +105,86 @@ const notices: MessagesOf<Notice> = {
   "loopback-expires-first": (n) =>
     `kube-apiserver generates an in-memory loopback certificate when it starts, and the next one expires on ${formatDate(n.notAfter)}, before the new certificates: restart the API servers again before that date`,
   "nodes-skipped": (n) =>
-    `not reached and done without: ${n.nodes.join(", ")}; renew there later with the same command`,
+    `skipped because unreachable: ${n.nodes.join(", ")}; renew them later with the same command`,
   "manager-not-in-plan": () =>
-    "no manager is among these nodes: it keeps the old certificates and hands them out again when roles change; add it to the cluster file (roles: [worker])",
+    "the manager node is not in this plan: it keeps the old certificates and distributes them again when roles change; add it to the cluster file (roles: [worker])",
   "members-not-in-plan": (n) =>
-    `etcd has ${n.members} members, these nodes have ${n.found}: the others keep their old certificates; add their nodes to the cluster file, unless they have left the cluster`,
+    `etcd has ${n.members} members, but only ${n.found} on these nodes: the others keep their old certificates; add their nodes to the cluster file, unless they have left the cluster`,
   "etcd-not-in-plan": (n) =>
     n.servers.every((url) => url.startsWith("http://"))
-      ? `etcd (${n.servers.join(", ")}) is reached without TLS: no snapshot of it is taken, and its quorum is not asked`
-      : `etcd (${n.servers.join(", ")}) runs on none of these nodes: no snapshot of it is taken, its quorum is not asked, and what its own certificates look like is not seen; that an API server is ready again is all that is proved; with its hosts in the cluster file (roles: [etcd]) they are part of the plan`,
+      ? `etcd (${n.servers.join(", ")}) does not use TLS: no snapshot is taken, and its quorum is not checked`
+      : `etcd (${n.servers.join(", ")}) runs on none of these nodes: no snapshot is taken, and its quorum and certificates are not checked. Only the readiness of the API servers is verified. To include etcd, add its hosts to the cluster file (roles: [etcd])`,
   "nodes-not-awaited": (n) =>
     n.because === "not-wanted"
-      ? `${flags.minReady} 0: controller-managers are started without waiting for nodes to report; from nodes that do not they move pods away after five minutes`
-      : `controller-managers are started without waiting for nodes to report: no API server with an admin.conf beside it can be asked`,
+      ? `${flags.minReady} 0: controller-managers are started without waiting for nodes to be Ready; after five minutes they evict pods from nodes that are not`
+      : `controller-managers are started without waiting for nodes to be Ready: no API server with an admin.conf on its node can be queried`,
   "swap-window": (n) =>
-    `${distinct(n.consumers).join(", ")} reads its files at every handshake: a handshake in the microseconds between two renames can fail; ${flags.keepKey} or stopping it avoids that`,
+    `${distinct(n.consumers).join(", ")} reads its files at every handshake: a handshake can fail in the microseconds between replacing the key and the certificate; to avoid this, use ${flags.keepKey} or stop it first`,
   "restart-needed": (n) =>
-    `restart afterwards, ${n.isTogether === true ? "etcd on all masters together where all have expired" : "one node at a time"}, so that the new certificates are used: ${distinct(n.consumers).join(", ")}`,
+    `restart afterwards, ${n.isTogether === true ? "etcd on all control-plane nodes together if all have expired" : "one node at a time"}, so that the new certificates are used: ${distinct(n.consumers).join(", ")}`,
   "members-together": (n) =>
-    `etcd has ${n.members} members and this one's certificates have expired: where the others' have as well, a quorum comes back only together; do not renew this node alone then`,
+    `etcd has ${n.members} members and this member's certificates have expired. If those of the others have too, do not renew this node alone: quorum returns only if they are renewed together`,
   "authority-bundle": (n) =>
-    `the file of CA ${n.authority} holds several certificates; the one that belongs to the key signs`,
-  "mode-kept-open": (n) => `keeps mode ${n.mode}, so that others can read the key in it: ${n.address}`,
+    `the file of CA ${n.authority} contains several certificates; the one that matches the key is used for signing`,
+  "mode-kept-open": (n) => `keeps mode ${n.mode}, which lets other users read the private key: ${n.address}`,
   "answer-unmatched": (n) =>
     `not installed: ${n.subject} (serial ${n.serialHex}) in ${n.address}: ${unmatched[n.because]}`,
-  "answer-unreadable": (n) => `not read: ${n.address}: ${n.reason}`,
-  "answer-none": () => "no answer was found in the folder: no certificate in it but those of CAs",
-  "answer-awaited": (n) => `still waiting for an answer: ${n.names.join(", ")}`,
+  "answer-unreadable": (n) => `failed to read ${n.address}: ${n.reason}`,
+  "answer-none": () => "no signed certificate was found in the directory (CA certificates are ignored)",
+  "answer-awaited": (n) => `still waiting for a signed certificate: ${n.names.join(", ")}`,
   "group-loses-key": (n) =>
-    `mode ${n.mode} becomes ${n.newMode}, the owner stays: a process that reads it only through group ${n.gid} (not as owner or root) can no longer read it; chown it to that process's user before, or chmod g+r right after the renewal: ${n.address}`,
+    `mode ${n.mode} becomes ${n.newMode}, with the same owner: a process that reads it only through group ${n.gid} (not as owner or root) can no longer read it; chown it to that process's user first, or chmod g+r right after the renewal: ${n.address}`,
   reconstructed: (n) =>
-    `no old certificate was found for ${n.slots.join(", ")}: put together from flags, kubeconfigs and the kubelet's configuration; compare the names above with the load balancer and the other control-plane nodes`,
+    `no old certificate was found for ${n.slots.join(", ")}: recreated from flags, kubeconfigs and the kubelet's configuration; compare the SANs above with the load balancer and the other control-plane nodes`,
   "authority-restored": (n) =>
-    `CA ${n.authority} is put back from ${n.from}; it must be the same on every control-plane node, compare the fingerprints`,
+    `CA ${n.authority} is restored from ${n.from}; it must be the same on every control-plane node, so compare the fingerprints`,
   "authority-made-anew": (n) =>
     `this creates a new CA ${n.authority}. First check the control-plane nodes that are not in this plan: if one still has the old CA, stop and copy its certificate and key here. With a new CA, aggregated APIs (metrics-server) fail until every API server has it: copy it to each control-plane node that lacks it, renew front-proxy-client there and restart the API server`,
   "authority-renewed": (n) =>
-    `CA ${n.authority} gets a new certificate for its own key: it ends on ${formatDate(n.newNotAfter)} instead of ${formatDate(n.notAfter)}; what it signed stays valid (${counted(n.below, "certificate")}), each is checked before anything is written`,
+    `CA ${n.authority} is renewed with its existing key: it expires on ${formatDate(n.newNotAfter)} instead of ${formatDate(n.notAfter)}; the certificates that it signed stay valid (${n.below}), and each is verified before any file is written`,
   "authority-elsewhere": (n) =>
-    `only this node gets it: other nodes keep the old certificate of ${n.authorities.join(", ")}, which is worth nothing from ${formatDate(n.notAfter)} on; with -f cluster.yaml all get the same one in one run`,
+    `only this node gets the renewed CA: other nodes keep the old certificate of ${n.authorities.join(", ")}, which expires on ${formatDate(n.notAfter)}; use -f cluster.yaml to update all nodes in one run`,
   "authority-due": (n) =>
     n.hasEnded
-      ? `the CA has ended: ${n.authorities.join(", ")} (${formatDate(n.notAfter)}); everything it signed is refused, whatever its own date`
-      : `the CA ends soon: ${n.authorities.join(", ")} (${formatDate(n.notAfter)}); everything it signed is refused from then on`,
+      ? `the CA has expired: ${n.authorities.join(", ")} (${formatDate(n.notAfter)}); all certificates that it signed are rejected, regardless of their expiry dates`
+      : `the CA expires soon: ${n.authorities.join(", ")} (${formatDate(n.notAfter)}); after that, all certificates that it signed are rejected`,
   "setting-changed": (n) =>
-    `${n.path} on ${n.node} says ${n.name} ${n.to} instead of ${n.from}: certificates that others make there from then on live for as long`,
+    `${n.path} on ${n.node} changes ${n.name} from ${n.from} to ${n.to}: certificates that other tools issue there later get this validity`,
   "manifest-returned": (n) =>
-    `${n.path} on ${n.node} was moved to ${n.from}: it is put back, and its pod starts with the others`,
+    `${n.path} on ${n.node} was moved to ${n.from}: it is restored, and its pod starts with the others`,
   "authority-for-decades": (n) =>
-    `CA ${n.authority} would live until ${formatDate(n.newNotAfter)}: a key that is stolen stays good for as long, and 32-bit programs fail from 2038 on`,
+    `CA ${n.authority} would be valid until ${formatDate(n.newNotAfter)}: a stolen key stays usable until then, and 32-bit programs fail on dates from 2038`,
   "authority-in-api": (n) =>
-    `no step writes to the API: ConfigMap cluster-info in kube-public and pods that run keep the old certificate of CA ${n.authority}; from ${formatDate(n.notAfter)} on no node can join and these pods cannot reach the API; docs/guides/renew-ca.md says what to type`,
+    `no step writes to the API: ConfigMap cluster-info in kube-public and running pods keep the old certificate of CA ${n.authority}; after ${formatDate(n.notAfter)}, no node can join and these pods cannot reach the API; see docs/guides/renew-ca.md for the commands`,
   "key-pair-missing": (n) => `${n.path} is missing and is never recreated, because every token depends on it`,
   "process-from-record": (n) =>
-    `${n.consumer} does not run; it is started as it was seen to run on ${formatDate(n.recordedAt)}: ${n.command}`,
+    `${n.consumer} is not running; it is started with the command recorded on ${formatDate(n.recordedAt)}: ${n.command}`,
   "api-pauses": () =>
-    "while its pods are restarted this API takes no changes: no new policies, no new objects; what runs, and its traffic, goes on",
+    "while its pods restart, this API accepts no changes, such as new policies or objects; running workloads and their traffic are not affected",
   "stays-expired": (n) =>
     [
       `stays expired: ${n.slots.join(", ")}`,
       ...(n.unproven.length === 0
         ? []
-        : [`so it is not proved that ${n.unproven.join(", ")} are well and present what they have to`]),
-      ...(n.isWriteProved ? [] : ["no write to the API is proved"]),
+        : [`so the health and served certificates of ${n.unproven.join(", ")} are not verified`]),
+      ...(n.isWriteProved ? [] : ["writes to the API are not verified"]),
       "a plan without names renews everything that is due",
     ].join("; "),
-  "clock-ahead": (n) => `${clockAheadEn(n)}; if it is ahead, set it and renew nothing`,
+  "clock-ahead": (n) => `${clockAheadEn(n)}; if it is ahead, correct it and do not renew`,
   "clock-accepted": (n) =>
-    `${flags.acceptClock}: the clock is taken for right, although ${n.doubts.map((doubt) => wordRefusal(refusals, doubt)).join("; ")}`,
+    `${flags.acceptClock}: the clock is assumed to be correct, although ${n.doubts.map((doubt) => wordRefusal(refusals, doubt)).join("; ")}`,
   "client-is-no-link": (n) =>
-    `${n.path} is a file where the kubelet of ${n.node} expects its own link, and it would never renew it: it becomes a link to a dated file, as the kubelet makes them`,
+    `${n.path} is a regular file, so the kubelet of ${n.node} would never rotate it: it is replaced with a symbolic link to a dated file, as the kubelet expects`,
   "kubelet-client-needs-binding": () =>
     "apiserver-kubelet-client is recreated without an organization, as by this version of kubeadm",
   "bootstrap-not-needed": (n) =>
-    `${n.path} is missing: the kubelet asks for it only while it has no valid certificate; ${n.file} gets one, do not copy it there`,
+    `${n.path} is missing: the kubelet needs it only while it has no valid certificate; ${n.file} gets one, so do not create the missing file`,
   ...leftBehind,
   "kubelet-serving-untrusted": kubeletServing.untrusted,
   "kubelet-serving-left": (n) =>
     n.isRotated
-      ? `${n.path} has expired and is left: only the API can approve a new one; restart the kubelet and approve its CSR when the API is back`
-      : `${n.path} has expired and is left: it is self-signed, the kubelet makes a new one when it and its key are moved away and the kubelet restarts`,
+      ? `${n.path} has expired and is not renewed: a new one needs approval through the API; when the API is available, restart the kubelet and approve its CSR`
+      : `${n.path} has expired and is not renewed: it is self-signed; to regenerate it, move it and its key away and restart the kubelet`,
 };
 
 /** The restart rate for time estimates. It is based on measured restarts, with a margin for slow machines. */
@@ -193,36 +193,36 @@ const restartsPerMinute = 3;
 const head = {
   dead: ({ count, nodes, names }: ExpiredNames, comma: string) =>
     count === 0
-      ? "Expired:   nothing"
+      ? "Expired:   none"
       : `Expired:   ${counted(count, "certificate")}${nodes > 1 ? ` on ${nodes} nodes` : ""}: ${names.join(comma)}`,
   restarts: (consumers: readonly string[], byHand: readonly string[], comma: string) =>
     consumers.length > 0
       ? `Restarts:  ${consumers.join(comma)}`
-      : `Restarts:  nothing${byHand.length === 0 ? "" : `; only files are changed, restart afterwards: ${distinct(byHand).join(comma)}`}`,
+      : `Restarts:  none${byHand.length === 0 ? "" : `; only files are changed, restart afterwards: ${distinct(byHand).join(comma)}`}`,
   takes: (restarts: number, isOutage: boolean) =>
     restarts === 0
-      ? "Takes:     seconds"
-      : `Takes:     allow ${Math.ceil(restarts / restartsPerMinute)} min${isOutage ? "; etcd and the API are unavailable meanwhile" : ""}`,
+      ? "Duration:  a few seconds"
+      : `Duration:  allow ${Math.ceil(restarts / restartsPerMinute)} min${isOutage ? "; etcd and the API are unavailable meanwhile" : ""}`,
   together: (together: Together) => {
     if (typeof together === "object" && "away" in together)
-      return `Together:  all nodes that can be reached; renew afterwards: ${together.away.join(", ")}`;
+      return `Scope:     all reachable nodes; renew afterwards: ${together.away.join(", ")}`;
     if (typeof together === "object")
-      return `Together:  etcd has ${together.members} members: where the others have expired as well, renew all masters in one run`;
+      return `Scope:     this node; etcd has ${together.members} members: if the others have expired too, renew all control-plane nodes in one run`;
     const how = {
-      all: "all masters, in this one plan",
-      "one-by-one": "one master after the other; etcd keeps its quorum",
+      all: "all control-plane nodes together",
+      "one-by-one": "one control-plane node at a time; etcd keeps its quorum",
       "same-authority":
-        "this node; others, where there are any, need the new CA certificate as well: the same command with -f cluster.yaml",
-      own: "this control plane alone; every other one in this cluster has certificates of its own",
-      alone: "this node; other masters, where there are any, have certificates of their own",
+        "this node; any other nodes also need the new CA certificate: run the same command with -f cluster.yaml",
+      own: "this control plane only; other control planes in this cluster have separate certificates",
+      alone: "this node; any other control-plane nodes have separate certificates",
     };
-    return `Together:  ${how[together]}`;
+    return `Scope:     ${how[together]}`;
   },
   lifetime: lifetimes.summary,
   first: (action: string) => `First:     ${action}`,
   clock: (notice: Extract<Notice, { readonly code: "clock-ahead" }>) => `Clock:     ${clockAheadEn(notice)}`,
   undo: (command: string, wasExpired: boolean) =>
-    `Undo:      ${wasExpired ? "puts the expired certificates back: " : ""}${command}`,
+    `Rollback:  ${wasExpired ? "restores the expired certificates: " : ""}${command}`,
   next: (command: string) => `Next:      ${command}`,
 };
 
@@ -236,44 +236,52 @@ export const plan = {
   colon: ": ",
   beforeList: (heading: string) => `${heading}:`,
   columns: { name: "NAME", expires: "OLD EXPIRES", key: "NEW KEY", reason: "REASON", files: "FILES" },
+  shortPlan: {
+    columns: { nodes: "NODES", expires: "EXPIRES" },
+    moreNodes: (names: string, count: number) => `${names} and ${count} more`,
+    order: (steps: string) => `Order:     ${steps}`,
+    rolling: (nodes: string, hasLeader: boolean) => `${nodes}${hasLeader ? " (etcd leader last)" : ""}`,
+    workers: "workers",
+    details: `Add ${flags.verbose} to see every file, step and restart reason.`,
+  },
   day: (at: number) => formatDay(at),
-  filesBelow: (files: string, folder: string): string => `${files} (below ${folder})`,
+  filesBelow: (files: string, folder: string): string => `${files} (in ${folder})`,
   short: {
     expired: "expired",
-    expiring: "ends soon",
+    expiring: "expires soon",
     follows: "copy",
     missing: "missing",
-    signed: "signed elsewhere",
+    signed: "externally signed",
   },
-  restored: "put back",
-  madeAnew: "made anew",
+  restored: "restored",
+  madeAnew: "recreated",
   sameKey: "new certificate for the same key",
-  trustCorrected: "its CA",
-  madeWith: (names: string) => `made with ${names}`,
+  trustCorrected: "trusted CA updated",
+  madeWith: (names: string) => `recreated with ${names}`,
   nameSource: (source: string) => source,
   nameFrom: (name: string, sources: string) => `${name} (from ${sources})`,
   keptKey: "kept",
   newOnes: (span: string, authorities: string, isCorrected: boolean) =>
-    `New certificates: same subject, names and usages${isCorrected ? " but for the changes below" : ""}; valid ${span}, never past their CA; signed by ${authorities}.`,
+    `New certificates: same subject, SANs and usages${isCorrected ? " except as noted below" : ""}; valid for ${span}, or until their CA expires; signed by ${authorities}.`,
   selfSigned: kubeletServing.selfSigned,
   selfSignedStep: kubeletServing.selfSignedStep,
-  onEach: (nodes: string) => `Where no node is named: on each of ${nodes}.`,
+  onEach: (nodes: string) => `Rows without a node apply to ${nodes}.`,
   installed: (authorities: string) =>
-    `Certificates signed elsewhere, checked against their requests and against the stored ${authorities}.`,
+    `Externally signed certificates, verified against their CSRs and the stored ${authorities}.`,
   others: (count: number) => `${count} others`,
   kept: (names: string, reason: string) => `Kept: ${names} (${reason})`,
   /** Precedes the description of a phase. */
   phaseLabel: (name: string, _id: string) => `${name}: `,
-  forget: "forget",
+  forget: "clean up",
   forgetLine: (count: number) =>
-    `remove ${count === 1 ? "the pending key, which lies" : `the ${count} pending keys, which lie`} in ${count === 1 ? "its place" : "their places"} now`,
+    `remove ${count === 1 ? "the pending key, which is" : `the ${count} pending keys, which are`} now installed`,
   takeAnswers: (count: number) =>
-    `take ${counted(count, "signed certificate")} with the keys that wait for them`,
+    `load ${counted(count, "signed certificate")} and the matching pending keys`,
   archiveLine: ({ place, recipients, keysOf }: ArchiveWords) =>
     keysOf === null
-      ? `encrypt what was saved up to here for ${recipients}, write it to ${place} and read it back`
-      : `keys of ${keysOf.nodes} leave their ${keysOf.count === 1 ? "node" : "nodes"}, encrypted to ${recipients}: what was saved up to here goes to ${place} on this machine and is read back`,
-  notRenewed: (names: string, reason: string) => `Left out, not renewed: ${names} (${reason})`,
+      ? `encrypt the backups for ${recipients}, write the archive to ${place} and verify it`
+      : `keys of ${keysOf.nodes} leave their ${keysOf.count === 1 ? "node" : "nodes"}, encrypted to ${recipients}: the backups are written to ${place} on this machine and verified`,
+  notRenewed: (names: string, reason: string) => `Skipped, not renewed: ${names} (${reason})`,
   joiner: "; ",
   title: (cluster: string, nodes: string, profile: string) =>
     `Plan for cluster ${cluster}, ${nodes} (profile ${profile})`,
@@ -283,21 +291,21 @@ export const plan = {
   refusalsHeading: "Refused:",
   wayOn: "->",
   stepsHeading: "Steps, in this order:",
-  ifNeeded: (process: string) => `${process} (only if it does not read its new files by itself)`,
+  ifNeeded: (process: string) => `${process} (unless it reloads)`,
   onNodes: (names: string) => ` (${names})`,
   onNode: (node: string) => `on ${node}`,
   guards: (written: number, read: number) =>
-    `Guards: the ${counted(written, "file")} to be replaced and ${read} that are only read must be as they were when this plan was made.`,
+    `Guards: the ${counted(written, "file")} to be replaced and ${read} that are only read must not change before the plan is applied.`,
   undo: (command: string) =>
-    `Undo: ${command} restores bytes, mode, owner and links; after a failure the last lines say what was taken back already.`,
+    `Rollback: ${command} restores content, mode, owner and links. A failed run reports which changes it has already rolled back.`,
   digest: (digest: string) => `Digest: ${digest}`,
   nothing: "Nothing to do: no certificate is due.",
   nothingOnNodes: "No certificate on the nodes needs to be renewed.",
-  nothingSigned: "Nothing to install: no answer to a request that waits here was found.",
+  nothingSigned: "Nothing to install: no signed certificate matches a pending CSR.",
   leftOut: (count: number) =>
-    `Left out: ${count === 1 ? "1 certificate that cannot be renewed as it is" : `${count} certificates that cannot be renewed as they are`}, see above.`,
+    `Skipped: ${counted(count, "certificate")} that cannot be renewed; see above.`,
   refused: (count: number) =>
     `Refused: ${count === 1 ? "1 reason" : `${count} reasons`}; nothing can be applied.`,
   summary: (renew: number, follow: number, keep: number, leftOut: number) =>
-    `Plan: ${renew} to renew, ${counted(follow, "copy", "copies")} to update, ${keep} left as ${keep === 1 ? "it is" : "they are"}${leftOut === 0 ? "" : `, ${leftOut} left out`}.`,
+    `Plan: ${renew} to renew, ${counted(follow, "copy", "copies")} to update, ${keep} unchanged${leftOut === 0 ? "" : `, ${leftOut} skipped`}.`,
 };

@@ -3,7 +3,7 @@ import type { RunState } from "../../../core/model/run.ts";
 import { formatDate } from "../../time.ts";
 
 const states: Readonly<Record<RunState, string>> = {
-  "running-or-crashed": "running or cut off",
+  "running-or-crashed": "running or interrupted",
   succeeded: "succeeded",
   "rolled-back": "rolled back",
   "rolling-back": "being rolled back",
@@ -16,7 +16,7 @@ export function counted(count: number, one: string, many = `${one}s`): string {
 }
 
 function equal(unchanged: number): string {
-  return unchanged === 0 ? "" : `, ${unchanged} already as planned`;
+  return unchanged === 0 ? "" : `, ${unchanged} already up to date`;
 }
 
 export const runs = {
@@ -39,50 +39,63 @@ export const runs = {
     steps: "Steps",
   },
   atStep: (step: string) => `at ${step}`,
-  undone: (count: number) => `, ${count} taken back`,
-  notBegun: (count: number, first: string) => `${count} steps, from ${first} on`,
-  notEnded: "not ended",
+  undone: (count: number) => `, ${count} rolled back`,
+  notBegun: (count: number, first: string) => `${count} steps, starting with ${first}`,
+  notEnded: "not finished",
   notWritten: "not written",
   progress: {
     done: "done",
-    proved: "proved",
-    begun: "begun, no effect recorded",
-    undone: "undone",
-    open: "not begun",
+    proved: "verified",
+    begun: "started, no result recorded",
+    undone: "rolled back",
+    open: "not started",
   },
   openHint: (resume: string, rollback: string) =>
-    `${resume} finishes it, ${rollback} restores what was there`,
+    `${resume} finishes the run; ${rollback} rolls it back`,
+  shortProgress: {
+    timed: (text: string, seconds: string) => `${text} (${seconds} s)`,
+    verified: (text: string) => `${text} and verified`,
+    restarted: (processes: string, nodes: string) =>
+      `restarted ${processes}${nodes === "" ? "" : ` on ${nodes}`}`,
+    reloaded: (processes: string, nodes: string) =>
+      `reloaded ${processes}${nodes === "" ? "" : ` on ${nodes}`}`,
+    renewed: (nodes: string) => `${nodes} renewed and verified`,
+    api: (objects: number, workloads: number) =>
+      `${counted(objects, "object")} updated, ${counted(workloads, "workload")} restarted`,
+    waiting: (names: string) => (names === "" ? "still running" : `still waiting for ${names}`),
+    finished: (seconds: string) => `finished in ${seconds} s`,
+  },
   events: {
     started: (run: string) => `run ${run} started`,
-    resumed: (run: string) => `run ${run} goes on`,
+    resumed: (run: string) => `run ${run} resumed`,
     phases: {
-      issue: (count: number) => `${counted(count, "certificate")} made in memory`,
+      issue: (count: number) => `${counted(count, "certificate")} issued in memory`,
       install: (count: number) =>
-        `${counted(count, "signed certificate")} taken with the keys that waited for them`,
-      take: (count: number) => `${counted(count, "valid certificate")} taken for copies`,
-      "back-up": (count: number, folder: string) => `${counted(count, "file")} kept in ${folder}`,
+        `${counted(count, "signed certificate")} loaded with the matching pending keys`,
+      take: (count: number) => `${counted(count, "valid certificate")} loaded to update copies`,
+      "back-up": (count: number, folder: string) => `${counted(count, "file")} backed up to ${folder}`,
       stage: (count: number, unchanged: number) =>
-        `${counted(count, "file")} written beside the old ${count === 1 ? "one" : "ones"} and verified${equal(unchanged)}`,
+        `${counted(count, "file")} staged and verified${equal(unchanged)}`,
       swap: (count: number, unchanged: number) => `${counted(count, "file")} replaced${equal(unchanged)}`,
     },
     archived: (file: string, bytes: number, recipients: number) =>
-      `encrypted for ${counted(recipients, "recipient")} and read back: ${file}, ${bytes} bytes`,
+      `encrypted for ${counted(recipients, "recipient")} and verified: ${file}, ${bytes} bytes`,
     cutOff: (done: number, steps: number) => `${done} of ${steps} steps done`,
     renewed: (name: string, serial: string, notAfter: number) =>
       `${name} renewed: serial ${serial}, valid until ${formatDate(notAfter)}`,
     swept: (paths: readonly string[]) =>
-      `left over from a run that was cut off, removed: ${paths.length > 3 ? `${paths.length} files` : paths.join(", ")}`,
+      `removed temporary files of an interrupted run: ${paths.length > 3 ? `${paths.length} files` : paths.join(", ")}`,
     /** Not every error belongs to a step. */
     failed: (step: string, code: string) =>
       code === "interrupted"
         ? "stopped by a signal"
-        : `${step === "" ? "stopped" : `at step ${step}`}, why stands below (${code})`,
+        : `${step === "" ? "stopped" : `at step ${step}`}: see the error below (${code})`,
     rollback: (run: string, isFailure: boolean) =>
-      isFailure ? `run ${run} failed, restoring what was there` : `run ${run}: restoring what was there`,
+      isFailure ? `run ${run} failed, rolling back` : `run ${run}: rolling back`,
     restored: (count: number) => `${counted(count, "file")} restored`,
     untouchedEnded: (run: string) =>
-      `Run ${run} was cut off before it changed anything: it is ended, and this one begins`,
+      `Run ${run} was interrupted before it changed anything. It is now closed, and a new run starts.`,
     lockNotReleased: (code: string) =>
-      `could not be released (${code}); the next command finds its holder gone and takes it`,
+      `failed to release the lock (${code}); the next command takes it over automatically`,
   },
 };

@@ -17,14 +17,24 @@ export const stages = {
     copies: "Next stage, in the cluster's API:",
     "platform-copies": "Last stage, in TKEStack's API:",
   } satisfies Record<Stage["id"], string>,
+  short: {
+    api: { copies: "Cluster API", "platform-copies": "TKEStack API" } satisfies Record<Stage["id"], string>,
+    nothing: (api: string) => `${api}: no copy is outdated at present.`,
+    unreached: (
+      api: string,
+      objects: string,
+      { updatesOthers, restarts }: { readonly updatesOthers: boolean; readonly restarts: boolean },
+    ) =>
+      `${api}, once it responds: update outdated copies in ${objects}${updatesOthers ? " and, after confirmation, in other objects" : ""}${restarts ? "; restart the affected workloads" : ""}.`,
+  },
   rule: {
     unreached: (reason: string) =>
-      `The API cannot be searched now: ${reason}. When it answers, this stage does only the following:`,
+      `The API cannot be searched now: ${reason}. When it responds, this stage does only the following:`,
     named: (objects: string) => `update outdated copies of this cluster's certificates in ${objects}`,
     credential: (cluster: string | null) =>
       cluster === null ? "the ClusterCredentials" : `the ClusterCredential of ${cluster}`,
     list: "list such copies in other Secrets, ConfigMaps, CA bundles and custom resources, without changing them",
-    ask: "update such copies in other Secrets, ConfigMaps, CA bundles and custom resources, after listing them and asking (--yes answers that too)",
+    ask: "update such copies in other Secrets, ConfigMaps, CA bundles and custom resources, after listing them for confirmation (--yes skips the prompt)",
     keys: "write a private key only over the key of a certificate that this cluster's CA signed for the same identity",
     loaders: "restart the workloads that load an updated object",
     oldCa: {
@@ -40,7 +50,7 @@ export const stages = {
   },
   copies: {
     update: "Objects to update:",
-    "not-named": "Outdated copies that are not updated, because nothing names them:",
+    "not-named": "Outdated copies that are not updated, because they were not selected:",
     published: "Objects that Kubernetes has not updated yet; check kube-controller-manager:",
     "no-key":
       "Outdated certificates that are not replaced, because the object does not hold their private key:",

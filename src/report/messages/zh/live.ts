@@ -14,7 +14,7 @@ const taken: Readonly<Record<NodeFailureOutcome, string>> = {
 export const live: typeof english = {
   restartReasons: {
     dead: (r) => (r.state === "exited" ? "已退出" : "未在运行"),
-    unwell: (r) => `状态异常：${r.ailment}`,
+    unwell: (r) => `不健康：${r.ailment}`,
     "reads-once": () => "仅在启动时读取证书",
     "holds-authority": (r) =>
       `它仍用启动时读取的旧 CA 证书（${r.authorities.join("、")}）校验对端，从 ${date(r.notAfter)} 起会全部拒绝`,
@@ -34,7 +34,7 @@ export const live: typeof english = {
     "reloads-likely": (r) => `自 ${r.since} 起会自动读取变化的文件，但无法得知其版本；未生效才重启`,
     "reloads-declared": (r) => `profile 声明它会在 ${r.seconds} 秒内重新加载变化的文件；未生效才重启`,
     "several-members": (r) =>
-      `它是 ${r.members} 个成员之一，本命令绝不停止它：自 3.2 起它在下一次握手时读取新文件。若其他成员的证书也已过期，在它们续好之前本节点不会恢复：请在一次运行中续期所有 master`,
+      `它是 ${r.members} 个成员之一，本命令绝不停止它：自 3.2 起它在下一次握手时读取新文件。若其他成员的证书也已过期，在它们续期之前本节点不会恢复：请在一次运行中续期所有控制平面节点`,
     "shares-pod": (r) => `其 Pod 已因 ${r.with} 重启；未恢复正常时才再次重启`,
     "data-in-container": () =>
       "未找到其数据所在的存储卷，重启会导致数据丢失；它会在下次握手时读取续期后的证书",
@@ -42,12 +42,12 @@ export const live: typeof english = {
     "manual-restart": () => "无法安全地自动重启，需要手动重启",
     "not-running": () => "它未在运行，启动时会读取其文件",
     "scaled-to-zero": () => "其工作负载的副本数为 0，启动时会读取新证书",
-    "not-here": (r) => `无法查看${r.through === "" ? "" : `（${r.through}）`}`,
+    "not-here": (r) => `无法检查其状态${r.through === "" ? "" : `（${r.through}）`}`,
   },
   heading: "进程：",
   bounce: (consumer, why) => `${consumer}：重启，${why}`,
   await: (consumer, why) => `${consumer}：保持运行，${why}`,
-  keep: (consumer, why) => `${consumer}：不动，${why}`,
+  keep: (consumer, why) => `${consumer}：不重启，${why}`,
   commands: {
     stop: (line) => `停止命令：${line}`,
     start: (line) => `启动命令：${line}`,
@@ -57,7 +57,7 @@ export const live: typeof english = {
     snapshot: (file, bytes, form) =>
       form === "snapshot"
         ? `已保存 etcd 快照并回读校验：${file}，${bytes} 字节`
-        : `etcd 没有应答，数据文件已复制到 ${file}，${bytes} 字节`,
+        : `etcd 没有响应，数据文件已复制到 ${file}，${bytes} 字节`,
     node: {
       "node-started": (node) => `${node} 开始`,
       "node-done": (node) => `${node} 已完成并通过验证`,
@@ -70,12 +70,12 @@ export const live: typeof english = {
       `节点 Ready：${ready}/${of}${least === null ? "" : `（至少需要 ${least} 个）`}${silent.length === 0 ? "" : `；其余：${silentZh(silent)}`}`,
     stillSilent: (nodes) =>
       `${nodes.join("、")} 没有上报：若其 kubelet 证书也已过期，把该节点加入集群文件（roles: [worker]），再用该文件续期一次`,
-    workerFailed: (node, code, outcome) => `${node} 未能通过（${code}）；${taken[outcome]}`,
+    workerFailed: (node, code, outcome) => `${node} 失败（${code}）；${taken[outcome]}`,
     leaderMoved: (from, to) => `etcd leader 已从 ${from} 移交给 ${to}`,
     adopted: (run, from, host) =>
-      `运行 ${run}（在 ${host} 上开始）由 ${from} 上的副本接管：此后所做的事直接从各节点读取`,
+      `运行 ${run}（在 ${host} 上开始）由 ${from} 上的副本接管：此后的进度直接从各节点读取`,
     snapshotElsewhere: (host) => `本次运行的 etcd 快照仍在 ${host} 上该运行的目录中`,
-    copiesMissed: (nodes) => `日志未能复制到 ${nodes}；本机上的日志是完整的`,
+    copiesMissed: (nodes) => `无法将操作日志复制到 ${nodes}；本机上的操作日志是完整的`,
     v2Saved: (file) => `etcd v2 API 的数据（快照不包含）已保存到 ${file}`,
     v2Data: "发现 etcd v2 API 的数据：v3 快照不包含它，请另行保存数据目录",
     process: {

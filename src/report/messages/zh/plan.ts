@@ -32,9 +32,9 @@ const identityGaps: Readonly<Record<IdentityGap, string>> = {
 };
 
 const unmatched = {
-  "no-request": "没有等待它的私钥",
+  "no-request": "没有与之匹配的待用私钥",
   "present-key": `它对应现有私钥；加上 ${flags.keepKey} 即可安装`,
-  "in-place": "已经就位",
+  "in-place": "已安装",
 };
 
 export const plan: typeof english = {
@@ -55,20 +55,20 @@ export const plan: typeof english = {
       if (typeof together === "object" && "away" in together)
         return `范围：    所有可连接的节点；之后还要续期：${together.away.join("、")}`;
       if (typeof together === "object")
-        return `范围：    仅本节点；etcd 有 ${together.members} 个成员，若其他成员也已过期，所有 master 必须一起续期`;
+        return `范围：    仅本节点；etcd 有 ${together.members} 个成员，若其他成员也已过期，所有控制平面节点必须一起续期`;
       const how = {
-        all: "所有 master，在本计划中一起处理",
-        "one-by-one": "所有 master，逐个处理，etcd 始终保持法定人数",
+        all: "所有控制平面节点，一起处理",
+        "one-by-one": "所有控制平面节点，逐个处理，etcd 始终保持法定人数",
         "same-authority": "仅本节点；如有其他节点，也需要这张新的 CA 证书：同一命令加上 -f cluster.yaml",
         own: "仅此控制平面；本集群中其他控制平面各有自己的证书",
-        alone: "仅本节点；如有其他 master，各自的证书也要在其节点上续期",
+        alone: "仅本节点；如有其他控制平面节点，各自的证书也要在其节点上续期",
       };
       return `范围：    ${how[together]}`;
     },
     lifetime: lifetimes.summary,
     first: (action) => `先做：    ${action}`,
     clock: (notice) => `时钟：    ${clockAheadZh(notice)}`,
-    undo: (command, wasExpired) => `回滚：    ${wasExpired ? "会换回过期的旧证书：" : ""}${command}`,
+    undo: (command, wasExpired) => `回滚：    ${wasExpired ? "会恢复已过期的证书：" : ""}${command}`,
     next: (command) => `下一步：  ${command}`,
   },
   manual,
@@ -85,40 +85,40 @@ export const plan: typeof english = {
         : `其 kubeconfig 不信任本节点的 CA ${r.authority}`,
     "usage-missing": (r) => `缺少 ${r.usages.join("、")}，对端会拒绝它`,
     missing: (r) =>
-      r.from === null ? "缺失；根据启动参数与其他文件拼出" : `缺失；按旧证书 ${localPart(r.from)} 重新生成`,
+      r.from === null ? "缺失；根据启动参数与其他文件重新生成" : `缺失；按旧证书 ${localPart(r.from)} 重新生成`,
     truncated: (r) =>
       r.from === null
         ? "文件不完整；根据启动参数与其他文件重新生成"
         : `文件不完整；按旧证书 ${localPart(r.from)} 重新生成`,
-    requested: () => "按要求",
-    "san-added": (r) => `增加名称：${r.sans.join("、")}`,
+    requested: () => "已指定",
+    "san-added": (r) => `增加 SAN：${r.sans.join("、")}`,
     signed: (r) => `已签发：${r.answer}，有效期至 ${date(r.notAfter)}`,
     follows: (r) =>
       r.because === "same-key" ? `${r.original} 的副本（私钥相同）` : `${r.original} 的过时副本（身份相同）`,
   },
   keepReasons: {
     "not-due": (r) => `有效期至 ${date(r.notAfter)}`,
-    "not-selected": () => "未要求",
-    missing: () => "文件在，但不含证书，可能是有意为之",
+    "not-selected": () => "未选择",
+    missing: () => "文件存在，但不含证书，可能是有意为之",
     "authority-missing": (r) =>
       r.found === null
         ? `${caMissing(r)}：请先在其他控制平面节点与备份中查找；确已丢失时用 ${flags.recreateAuthority} 指定该 CA`
         : `${caMissing(r)}：旧文件在 ${r.found}，用 ${flags.recreateAuthority} 指定该 CA 即可恢复`,
     "identity-unknown": (r) => identityGaps[r.lacking],
     unreadable: (r) => `无法读取：${r.reason}`,
-    "not-usable": (r) => `不能照原样续期：${r.reason}`,
+    "not-usable": (r) => `当前状态下无法续期：${r.reason}`,
     refused: ({ refusal }) => wordRefusal(refusals, refusal),
-    "externally-managed": (r) => `CA ${r.authority} 的私钥不在此处`,
+    "externally-managed": (r) => `CA ${r.authority} 的私钥不在本节点上`,
     "kubelet-rotates": (r) => `由 kubelet 自动轮换，有效期至 ${date(r.notAfter)}`,
     "kubelet-request-overdue": kubeletServing.overdue,
     untraced: () => "需要续期，但未找到使用它的程序，因此只有指定其路径时才会续期",
     "other-identity": () => "与任何原件的身份都不同",
-    "original-unreadable": (r) => `应为 ${r.original} 的副本，而原件无法读取，无法判断是谁的证书`,
-    "original-kept": (r) => `已到期，而其原件 ${r.original} 保持不变`,
+    "original-unreadable": (r) => `应为 ${r.original} 的副本，而原件无法读取，无法确认其身份`,
+    "original-kept": (r) => `需要续期，而其原件 ${r.original} 保持不变`,
     "no-certificate": () => "不含证书",
     "observed-only": () => "只检查，不续期",
     "renewed-elsewhere": ({ way }) =>
-      `已到续期时间，但本工具尚不能续期它；${way === "" ? "由当初签发它的人续期" : `按签发它的发行版的办法：${way}`}`,
+      `需要续期，但 Perennial 不支持续期该证书；${way === "" ? "请使用签发它的工具续期" : `请按签发方的步骤操作：${way}`}`,
   },
   notices: {
     ...platformNotices,
@@ -139,16 +139,16 @@ export const plan: typeof english = {
       `etcd 共有 ${n.members} 个成员，这些节点上只有 ${n.found} 个：其余成员仍使用旧证书；若它们还在集群中，请把其节点写入集群文件`,
     "etcd-not-in-plan": (n) =>
       n.servers.every((url) => url.startsWith("http://"))
-        ? `连接 etcd（${n.servers.join("、")}）未使用 TLS：不为它做快照，也不询问其法定人数`
-        : `etcd（${n.servers.join("、")}）不在这些节点上：不为它做快照，不询问其法定人数，也看不到它自己的证书；只能证明 apiserver 重新就绪；把其主机写入集群文件（roles: [etcd]）即可纳入计划`,
+        ? `连接 etcd（${n.servers.join("、")}）未使用 TLS：不为它做快照，也不检查其法定人数`
+        : `etcd（${n.servers.join("、")}）不在这些节点上：不为它做快照，不检查其法定人数和证书；只验证 apiserver 重新就绪；把其主机写入集群文件（roles: [etcd]）即可纳入计划`,
     "nodes-not-awaited": (n) =>
       n.because === "not-wanted"
-        ? `${flags.minReady} 0：不论哪些节点上报都启动 controller-manager；五分钟后它会驱逐未上报节点上的 Pod`
-        : `不论哪些节点上报都启动 controller-manager：没有带 admin.conf 的 apiserver 可以询问`,
+        ? `${flags.minReady} 0：不等待节点就绪即启动 controller-manager；五分钟后它会驱逐未就绪节点上的 Pod`
+        : `不等待节点就绪即启动 controller-manager：没有可查询的、节点上带 admin.conf 的 apiserver`,
     "swap-window": (n) =>
-      `${distinct(n.consumers).join("、")} 每次握手都会读取文件，恰在两次改名之间（微秒级）的握手可能失败；使用 ${flags.keepKey} 或先停止它可避免`,
+      `${distinct(n.consumers).join("、")} 每次握手都会读取文件，恰在替换私钥与替换证书之间（微秒级）的握手可能失败；使用 ${flags.keepKey} 或先停止它可避免`,
     "restart-needed": (n) =>
-      `完成后请${n.isTogether === true ? "（若所有 master 均已过期，各节点的 etcd 要一起重启）" : "逐个节点"}重启以下组件，使新证书生效：${distinct(n.consumers).join("、")}`,
+      `完成后请${n.isTogether === true ? "（若所有控制平面节点均已过期，各节点的 etcd 要一起重启）" : "逐个节点"}重启以下组件，使新证书生效：${distinct(n.consumers).join("、")}`,
     "members-together": (n) =>
       `etcd 有 ${n.members} 个成员，本节点成员的证书已过期：若其他成员也已过期，只有一起恢复才有法定人数，此时不要单独续期本节点`,
     "authority-bundle": (n) => `CA ${n.authority} 的文件含多个证书，由与私钥匹配的那个签发`,
@@ -161,22 +161,22 @@ export const plan: typeof english = {
     "group-loses-key": (n) =>
       `以下私钥文件的权限将由 ${n.mode} 改为 ${n.newMode}，属主不变：仅凭组（gid ${n.gid}）读取它的进程（既非属主也非 root）将读不到；请事先 chown 给该进程的用户，或在续期后立即 chmod g+r：${n.address}`,
     reconstructed: (n) =>
-      `没有找到 ${n.slots.join("、")} 的旧证书，内容根据启动参数、kubeconfig 与 kubelet 配置拼出；请把上列名称与负载均衡地址、其他控制平面节点的证书逐一核对`,
-    "authority-restored": (n) => `CA ${n.authority} 从 ${n.from} 放回；各控制平面节点上必须相同，请核对指纹`,
+      `没有找到 ${n.slots.join("、")} 的旧证书，内容根据启动参数、kubeconfig 与 kubelet 配置重新生成；请把上列名称与负载均衡地址、其他控制平面节点的证书逐一核对`,
+    "authority-restored": (n) => `CA ${n.authority} 从 ${n.from} 恢复；各控制平面节点上必须相同，请核对指纹`,
     "authority-made-anew": (n) =>
       `将新建 CA ${n.authority}。请先检查不在本计划中的控制平面节点：若有节点仍存有原来的 CA，请停止操作，把其证书和私钥复制到本节点。新建后，在所有 apiserver 换用之前，聚合 API（如 metrics-server）不可用：请把它复制到每个缺少它的控制平面节点，在那里续期 front-proxy-client 并重启 apiserver`,
     "authority-renewed": (n) =>
       `CA ${n.authority} 私钥不变，换新证书：有效期由 ${date(n.notAfter)} 延至 ${date(n.newNotAfter)}；其下 ${n.below} 个证书继续有效，写入任何文件之前会逐个校验`,
     "authority-elsewhere": (n) =>
-      `只更新本节点：其他节点仍是 ${n.authorities.join("、")} 的旧证书，从 ${date(n.notAfter)} 起失效；用 -f cluster.yaml 可一次为所有节点换上同一张新证书`,
+      `只更新本节点：其他节点仍是 ${n.authorities.join("、")} 的旧证书，从 ${date(n.notAfter)} 起失效；用 -f cluster.yaml 可在一次运行中更新所有节点`,
     "authority-due": (n) =>
       n.hasEnded
-        ? `CA 已过期：${n.authorities.join("、")}（${date(n.notAfter)}）；无论证书本身是否到期，它签发的一切都会被拒绝`
-        : `CA 即将到期：${n.authorities.join("、")}（${date(n.notAfter)}）；届时它签发的一切都会被拒绝`,
+        ? `CA 已过期：${n.authorities.join("、")}（${date(n.notAfter)}）；无论证书本身是否到期，它签发的所有证书都会被拒绝`
+        : `CA 即将过期：${n.authorities.join("、")}（${date(n.notAfter)}）；届时它签发的所有证书都会被拒绝`,
     "setting-changed": (n) =>
       `${n.node} 上的 ${n.path}：${n.name} 由 ${n.from} 改为 ${n.to}，此后在那里签发的证书按此时长有效`,
     "manifest-returned": (n) =>
-      `${n.node} 上的 ${n.path} 被移到了 ${n.from}：将先放回原处，其 Pod 随其他进程一起启动`,
+      `${n.node} 上的 ${n.path} 被移到了 ${n.from}：将先恢复到原位置，其 Pod 随其他进程一起启动`,
     "authority-for-decades": (n) =>
       `CA ${n.authority} 的有效期将到 ${date(n.newNotAfter)}：私钥一旦泄露，在此之前一直可用；2038 年起 32 位程序也会出错`,
     "authority-in-api": (n) =>
@@ -191,9 +191,9 @@ export const plan: typeof english = {
         `仍然过期：${n.slots.join("、")}`,
         ...(n.unproven.length === 0
           ? []
-          : [`因此无法证明 ${n.unproven.join("、")} 状态正常并使用应有的证书`]),
+          : [`因此无法验证 ${n.unproven.join("、")} 状态正常并使用应有的证书`]),
         ...(n.isWriteProved ? [] : ["不验证对 API 的写入"]),
-        "不指定名称的计划会更新所有到期的证书",
+        "不指定名称的计划会续期所有需要续期的证书",
       ].join("；"),
     "clock-ahead": (n) => `${clockAheadZh(n)}；如果时钟偏快，请先校准，不要续期`,
     "clock-accepted": (n) =>
@@ -214,11 +214,19 @@ export const plan: typeof english = {
   comma: "、",
   colon: "：",
   beforeList: (heading) => `${heading}：`,
-  columns: { name: "名称", expires: "原到期日", key: "新私钥", reason: "原因", files: "文件" },
+  columns: { name: "名称", expires: "原过期日期", key: "新私钥", reason: "原因", files: "文件" },
+  shortPlan: {
+    columns: { nodes: "节点", expires: "过期日期" },
+    moreNodes: (names, count) => `${names} 及另外 ${count} 个`,
+    order: (steps) => `顺序：    ${steps}`,
+    rolling: (nodes, hasLeader) => `${nodes}${hasLeader ? "（etcd leader 最后）" : ""}`,
+    workers: "工作节点",
+    details: `加上 ${flags.verbose} 可查看每个文件、步骤和重启原因。`,
+  },
   day: (at) => formatDayIso(at),
   filesBelow: (files, folder) => `${files}（${folder} 之下）`,
-  short: { expired: "已过期", expiring: "即将到期", follows: "副本", missing: "缺失", signed: "外部签发" },
-  restored: "放回原处",
+  short: { expired: "已过期", expiring: "即将过期", follows: "副本", missing: "缺失", signed: "外部签发" },
+  restored: "恢复",
   madeAnew: "重新生成",
   sameKey: "私钥不变，换新证书",
   trustCorrected: "更正其 CA",
@@ -227,22 +235,22 @@ export const plan: typeof english = {
   nameFrom: (name, sources) => `${name}（来源：${sources}）`,
   keptKey: "保留",
   newOnes: (span, authorities, isCorrected) =>
-    `新证书：主体、名称与用途不变${isCorrected ? "（下列变化除外）" : ""}，有效期 ${span}（不晚于 CA），由 ${authorities} 签发。`,
+    `新证书：主体、SAN 与用途不变${isCorrected ? "（下列变化除外）" : ""}，有效期 ${span}（不晚于 CA），由 ${authorities} 签发。`,
   selfSigned: kubeletServing.selfSigned,
   selfSignedStep: kubeletServing.selfSignedStep,
-  onEach: (nodes) => `未注明节点的，${nodes} 上都是如此。`,
-  installed: (authorities) => `由外部签发的证书，已与各自的请求及所存的 ${authorities} 核对。`,
+  onEach: (nodes) => `未注明节点的行适用于 ${nodes}。`,
+  installed: (authorities) => `由外部签发的证书，已与各自的 CSR 及已存储的 ${authorities} 核对。`,
   others: (count) => `其余 ${count} 个`,
   kept: (names, reason) => `不变：${names}（${reason}）`,
   phaseLabel: (name, id) => `${name}（${id}）：`,
   forget: "清理",
   forgetLine: (count) => `删除已就位的 ${count} 个待用私钥`,
-  takeAnswers: (count) => `取用 ${count} 个已签发的证书及等待它们的私钥`,
+  takeAnswers: (count) => `加载 ${count} 个已签发的证书及对应的待用私钥`,
   archiveLine: ({ place, recipients, keysOf }) =>
     keysOf === null
-      ? `把以上已保存的内容为 ${recipients} 加密，写到 ${place} 并回读校验`
-      : `${keysOf.nodes} 的私钥为 ${recipients} 加密后离开所在节点：以上已保存的内容写到本机的 ${place} 并回读校验`,
-  notRenewed: (names, reason) => `未包括、不续期：${names}（${reason}）`,
+      ? `把备份为 ${recipients} 加密，写到 ${place} 并回读校验`
+      : `${keysOf.nodes} 的私钥为 ${recipients} 加密后离开所在节点：备份写到本机的 ${place} 并回读校验`,
+  notRenewed: (names, reason) => `已跳过、不续期：${names}（${reason}）`,
   joiner: "；",
   title: (cluster, nodes, profile) => `集群 ${cluster}（${nodes}）的计划，profile ${profile}`,
   span: (ms) => spanZh(ms),
@@ -252,18 +260,18 @@ export const plan: typeof english = {
   wayOn: "->",
   stepsHeading: "步骤（按此顺序）：",
   onNode: (node) => `在 ${node} 上`,
-  ifNeeded: (process) => `${process}（仅在没有自动读取新文件时）`,
+  ifNeeded: (process) => `${process}（未自动重新加载时）`,
   onNodes: (names) => `（${names}）`,
   guards: (written, read) =>
     `前提：将替换的 ${written} 个文件与只读取的 ${read} 个文件须与制定计划时一致，否则不做任何改动。`,
   undo: (command) =>
     `回滚：${command} 恢复内容、权限、属主与链接；中途失败时，最后几行会说明哪些已自动回滚。`,
   digest: (digest) => `计划校验值：${digest}`,
-  nothing: "无需操作：没有到期的证书。",
+  nothing: "无需操作：没有需要续期的证书。",
   nothingOnNodes: "节点上没有需要续期的证书。",
-  nothingSigned: "没有可安装的内容：没有找到对本机待签请求的签发结果。",
-  leftOut: (count) => `未包括：${count} 个证书不能照原样续期，见上。`,
+  nothingSigned: "没有可安装的内容：没有与待签 CSR 匹配的已签发证书。",
+  leftOut: (count) => `已跳过：${count} 个证书无法续期，见上文。`,
   refused: (count) => `已拒绝：${count} 个原因，无法执行。`,
   summary: (renew, follow, keep, leftOut) =>
-    `计划：续期 ${renew} 个证书，更新 ${follow} 个副本，保持不变 ${keep} 个${leftOut === 0 ? "" : `，未包括 ${leftOut} 个`}。`,
+    `计划：续期 ${renew} 个证书，更新 ${follow} 个副本，保持不变 ${keep} 个${leftOut === 0 ? "" : `，跳过 ${leftOut} 个`}。`,
 };

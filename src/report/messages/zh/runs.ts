@@ -3,7 +3,7 @@ import { formatDateIso } from "../../time.ts";
 import type { runs as english } from "../en/runs.ts";
 
 function equal(unchanged: number): string {
-  return unchanged === 0 ? "" : `，另有 ${unchanged} 个本已符合计划`;
+  return unchanged === 0 ? "" : `，另有 ${unchanged} 个已是最新`;
 }
 
 export const runs: typeof english = {
@@ -45,15 +45,25 @@ export const runs: typeof english = {
     open: "未开始",
   },
   openHint: (resume, rollback) => `${resume} 继续完成，${rollback} 回滚到运行前`,
+  shortProgress: {
+    timed: (text, seconds) => `${text}（${seconds} 秒）`,
+    verified: (text) => `${text}，验证通过`,
+    restarted: (processes, nodes) => `已重启 ${nodes === "" ? "" : `${nodes} 上的 `}${processes}`,
+    reloaded: (processes, nodes) => `${nodes === "" ? "" : `${nodes} 上的 `}${processes} 已重新加载证书`,
+    renewed: (nodes) => `${nodes} 已续期并通过验证`,
+    api: (objects, workloads) => `已更新 ${objects} 个对象，重启 ${workloads} 个工作负载`,
+    waiting: (names) => (names === "" ? "仍在执行" : `仍在等待 ${names}`),
+    finished: (seconds) => `已完成，共用时 ${seconds} 秒`,
+  },
   events: {
     started: (run) => `运行 ${run} 开始`,
     resumed: (run) => `继续运行 ${run}`,
     phases: {
-      issue: (count) => `已在内存中生成 ${count} 个证书`,
-      install: (count) => `已取用 ${count} 个已签发的证书及等待它们的私钥`,
-      take: (count) => `已取用 ${count} 个有效证书，供其副本使用`,
-      "back-up": (count, folder) => `${count} 个文件已保存到 ${folder}`,
-      stage: (count, unchanged) => `${count} 个新文件已写在原文件旁并通过校验${equal(unchanged)}`,
+      issue: (count) => `已在内存中签发 ${count} 个证书`,
+      install: (count) => `已加载 ${count} 个已签发的证书及对应的待用私钥`,
+      take: (count) => `已加载 ${count} 个有效证书，供其副本使用`,
+      "back-up": (count, folder) => `${count} 个文件已备份到 ${folder}`,
+      stage: (count, unchanged) => `${count} 个文件已暂存并通过验证${equal(unchanged)}`,
       swap: (count, unchanged) => `已替换 ${count} 个文件${equal(unchanged)}`,
     },
     archived: (file, bytes, recipients) =>
@@ -68,7 +78,7 @@ export const runs: typeof english = {
         ? "收到信号，已停止"
         : `${step === "" ? "已停止" : `步骤 ${step} 失败`}，原因见下文（${code}）`,
     rollback: (run, isFailure) =>
-      isFailure ? `运行 ${run} 失败，正在恢复原状` : `运行 ${run}：正在恢复原状`,
+      isFailure ? `运行 ${run} 失败，正在回滚` : `运行 ${run}：正在回滚`,
     restored: (count) => `已恢复 ${count} 个文件`,
     untouchedEnded: (run) => `运行 ${run} 在改动任何文件之前就已中断：已将其结束，现在开始本次运行`,
     lockNotReleased: (code) => `未能释放锁（${code}）；下一条命令会发现持有者已退出并接管`,

@@ -6,6 +6,12 @@ const tools = { helm: "Helm release", "argo-cd": "Argo CD 应用", flux: "Flux �
 
 export const stages: typeof english = {
   heading: { copies: "下一阶段，在集群 API 中：", "platform-copies": "最后阶段，在 TKEStack 的 API 中：" },
+  short: {
+    api: { copies: "集群 API", "platform-copies": "TKEStack API" },
+    nothing: (api) => `${api}：目前没有过时的副本。`,
+    unreached: (api, objects, { updatesOthers, restarts }) =>
+      `${api} 恢复响应后：更新 ${objects} 中的过时副本${updatesOthers ? "，确认后更新其他对象中的副本" : ""}${restarts ? "；重启受影响的工作负载" : ""}。`,
+  },
   rule: {
     unreached: (reason) => `目前无法搜索该 API：${reason}。API 恢复后，本阶段只执行以下操作：`,
     named: (objects) => `更新 ${objects} 中本集群证书的过时副本`,

@@ -1,0 +1,145 @@
+// The short and the verbose form of a plan and a run. After changing a message, update the golden files with `vitest -u`.
+//
+// The fixture was recorded from `lab up --hosts 3 --workers 1`, with `plan --out` and `-o json`: `outage` after `lab expire`, and
+// `rolling` with `--all` on the healthy lab.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { brotliDecompressSync } from "node:zlib";
+import { describe, expect, it } from "vitest";
+import { displayWidth } from "../../src/core/model/display-width.ts";
+import type { RunEvent } from "../../src/core/model/event.ts";
+import type { Plan } from "../../src/core/model/plan.ts";
+import { parsePlan } from "../../src/core/plan/parse-plan.ts";
+import { createProgress, formatProgressLine } from "../../src/report/events-text.ts";
+import type { Language } from "../../src/report/language.ts";
+import { renderPlan } from "../../src/report/plan-text.ts";
+import { renderShortPlan } from "../../src/report/short-plan.ts";
+import { createShortProgress } from "../../src/report/short-progress.ts";
+import { runCli } from "../support/cli.ts";
+import { fixture } from "../support/fixtures.ts";
+
+type TimedEvent = RunEvent & { readonly at?: number };
+type Order = "outage" | "rolling";
+
+const recorded = JSON.parse(
+  brotliDecompressSync(
+    readFileSync(join(import.meta.dirname, "../fixtures/lab-renewals.json.br")),
+  ).toString(),
+) as Record<Order, { readonly plan: unknown; readonly events: readonly TimedEvent[] }>;
+const stateDirectory = "/var/lib/perennial/clusters/lab";
+const screen = {
+  color: false,
+  width: 100,
+  stateDirectory,
+  again: ["-f", "cluster.yaml"],
+  next: "perennial renew -f cluster.yaml",
+};
+
+function recordedPlan(order: Order): Plan {
+  return parsePlan(order, Buffer.from(JSON.stringify(recorded[order].plan)));
+}
+
+function replay(events: readonly TimedEvent[], lang: Language = "en", isVerbose = false): string {
+  let at = 0;
+  const options = { lang, stateDirectory, now: () => at };
+  const progress = isVerbose ? createProgress(options) : createShortProgress(options);
+  const lines = events.flatMap((event) => {
+    at = event.at ?? at;
+    return progress.linesFor(event);
+  });
+  return lines.map((line) => `${formatProgressLine(line)}\n`).join("");
+}
+
+/** Returns the recorded events up to and including the first one that matches. */
+function until(order: Order, isLast: (event: RunEvent) => boolean): readonly TimedEvent[] {
+  const { events } = recorded[order];
+  return events.slice(0, events.findIndex(isLast) + 1);
+}
+
+describe.each([
+  ["outage", "en"],
+  ["outage", "zh"],
+  ["rolling", "en"],
+  ["rolling", "zh"],
+] as const)("%s order (%s)", (order, lang) => {
+  const golden = (name: string): string => `golden/${order}-${name}.${lang}.txt`;
+
+  it("matches the golden files", async () => {
+    const plan = recordedPlan(order);
+    const { events } = recorded[order];
+    await expect(renderShortPlan(plan, { ...screen, lang })).toMatchFileSnapshot(golden("plan"));
+    await expect(renderPlan(plan, { ...screen, lang })).toMatchFileSnapshot(golden("plan-verbose"));
+    await expect(replay(events, lang)).toMatchFileSnapshot(golden("run"));
+    await expect(replay(events, lang, true)).toMatchFileSnapshot(golden("run-verbose"));
+  });
+
+  it("fits the plan for three control-plane nodes and a worker in 40 lines of 100 columns", () => {
+    const lines = renderShortPlan(recordedPlan(order), { ...screen, lang })
+      .trimEnd()
+      .split("\n");
+    expect(lines.length).toBeLessThanOrEqual(40);
+    expect(lines.filter((line) => displayWidth(line) > 100)).toEqual([]);
+    expect(lines.at(-1)).toContain(screen.next);
+  });
+});
+
+describe("the short progress", () => {
+  it("does not report a failed phase as done, and shows the failure and the rollback", () => {
+    const text = replay([
+      ...until("outage", (event) => event.type === "process" && event.state === "well"),
+      { type: "step-failed", step: "m1/bounce/kubelet", code: "process-unwell" },
+      { type: "rollback-started", run: "r1", cause: "failure" },
+      { type: "undone", step: "s", object: "o" },
+      { type: "step-failed", step: "m2/bounce/etcd", code: "process-unwell", staysDown: "m2 etcd" },
+      { type: "process", node: "m1", consumer: "kubelet", state: "well" },
+      { type: "run-ended", run: "r1", outcome: "rolled-back" },
+    ]);
+    expect(text.trimEnd().split("\n").slice(-5)).toEqual([
+      expect.stringMatching(/^\[swap\] \d+ files replaced and verified /),
+      expect.stringMatching(/^\[failed\] .*m1\/bounce\/kubelet.*process-unwell/),
+      expect.stringMatching(/^\[rollback\] run r1 failed/),
+      "[restart] m2 etcd did not restart with its old files",
+      "[rollback] 1 file restored; restarted kubelet on m1 (0.0 s)",
+    ]);
+  });
+
+  it("reports a failed worker at once, and the rest of its batch afterwards", () => {
+    const text = replay([
+      { type: "node-started", node: "w1" },
+      { type: "node-started", node: "w2" },
+      { type: "worker-failed", node: "w1", code: "host-lost", outcome: "untouched" },
+      { type: "node-done", node: "w2" },
+    ]);
+    expect(text).toMatch(/^\[workers\] w1 .*host-lost.*\n\[workers\] w2 renewed and verified \(0\.0 s\)\n$/);
+  });
+
+  it("names the awaited process every 30 seconds", () => {
+    let at = 0;
+    const progress = createShortProgress({ lang: "en", stateDirectory, now: () => at });
+    progress.linesFor({ type: "phase-started", phase: "restart", steps: 1 });
+    progress.linesFor({ type: "process", node: "m1", consumer: "etcd", state: "stopping" });
+    const lines = [29, 30, 31, 60].flatMap((seconds) => {
+      at = seconds * 1000;
+      return progress.waitingLines().map(formatProgressLine);
+    });
+    expect(lines).toEqual([
+      "[restart] still waiting for m1 etcd (30.0 s)",
+      "[restart] still waiting for m1 etcd (60.0 s)",
+    ]);
+  });
+});
+
+it("prints files and serial numbers only with --verbose", async () => {
+  const run = async (...words: readonly string[]): Promise<string> => {
+    const { out, code } = await runCli([...words, "--root", fixture("kubeadm-ecdsa-expired/m1")]);
+    expect(code).toBe(0);
+    return out;
+  };
+  const [file, serial] = ["pki/apiserver.{key,crt}", "apiserver renewed: serial"];
+  expect(await run("plan", "--verbose")).toContain(file);
+  expect(await run("renew", "--yes", "--verbose")).toContain(serial);
+  const short = await run("renew", "--yes");
+  expect(short).toContain("--verbose");
+  expect(short).not.toContain(file);
+  expect(short).not.toContain(serial);
+});
