@@ -166,7 +166,7 @@ describe("a half-finished manual renewal (kubeadm-half-done)", () => {
     ];
     const { code, out } = await runCli([...words, "--root", root]);
     expect(code).toBe(0);
-    expect(out).toContain("CA front-proxy-ca is put back from /etc/kubernetes/pki.bak/front-proxy-ca.crt");
+    expect(out).toContain("CA front-proxy-ca is restored from /etc/kubernetes/pki.bak/front-proxy-ca.crt");
     verifyAll(root);
     for (const half of ["crt", "key"])
       expect(readFileSync(pki(root, `front-proxy-ca.${half}`))).toEqual(

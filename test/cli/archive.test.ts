@@ -71,7 +71,7 @@ describe("an encrypted backup", () => {
     expect(lstatSync(join(out, name)).mode & 0o7777).toBe(0o600);
     const { size } = lstatSync(join(out, name));
     expect(result.out).toContain(
-      `\n[archive] encrypted for 1 recipient and read back: ${join(out, name)}, ${size} bytes\n[issue] `,
+      `\n[archive] encrypted for 1 recipient and verified: ${join(out, name)}, ${size} bytes\n[issue] `,
     );
 
     const inside = await unpack(join(out, name), reader());
@@ -117,10 +117,10 @@ describe("an encrypted backup", () => {
     expect(plan.digest).not.toBe(other.digest);
     const shown = `${reader().recipient.slice(0, 16)}...${reader().recipient.slice(-8)}`;
     expect((await on(root, "plan", ...to(out))).out).toContain(
-      `  2. archive: encrypt what was saved up to here for ${shown}, write it to ${out}/perennial-m1-RUN.tar.age and read it back\n`,
+      `  2. archive: encrypt the backups for ${shown}, write the archive to ${out}/perennial-m1-RUN.tar.age and verify it\n`,
     );
     const chinese = await runCli(["plan", "--root", root, ...to(out)], { lang: "zh" });
-    expect(chinese.out).toContain(`归档（archive）：把以上已保存的内容为 ${shown} 加密`);
+    expect(chinese.out).toContain(`归档（archive）：把备份为 ${shown} 加密`);
     expect((await on(root, "plan", "--runbook", ...to(out))).out).toContain(
       `age -r ${reader().recipient} -o ${out}/perennial-m1-by-hand.tar.age`,
     );

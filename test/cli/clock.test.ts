@@ -79,7 +79,7 @@ describe("a clock that was set back", () => {
     writtenLater(root);
     const result = await on(root, ...renewal, "--accept-clock");
     expect(result).toMatchObject({ code: 0, err: "" });
-    expect(result.out).toContain("--accept-clock: the clock is taken for right, although");
+    expect(result.out).toContain("--accept-clock: the clock is assumed to be correct, although");
     const [run] = await runsOf(root);
     const [first = ""] = journalOf(root, run?.run ?? "").split("\n");
     expect(JSON.parse(first)).toMatchObject({

@@ -73,7 +73,7 @@ describe("an encrypted backup of a cluster", () => {
     expect(readdirSync(here.out)).toEqual([name]);
     expect(lstatSync(join(here.out, name)).mode & 0o7777).toBe(0o600);
     expect(result.out).toMatch(
-      /\[back-up\] 4 files kept .*\n\[archive\] encrypted for 1 recipient and read back: .*\n\[issue\] /,
+      /\[back-up\] 4 files backed up .*\n\[archive\] encrypted for 1 recipient and verified: .*\n\[issue\] /,
     );
     const inside = await expectHeld(here, join(here.out, name));
     expect(readdirSync(inside)).toEqual(["before", "manifest.json", "plan.json"]);
@@ -98,10 +98,10 @@ describe("an encrypted backup of a cluster", () => {
     const words = here.words("plan", "apiserver", ...backUpTo(here.out));
     const place = `${here.out}/perennial-prod-RUN.tar.age`;
     expect((await runCli(words)).out).toContain(
-      `  2. archive: keys of m1, m2 leave their nodes, encrypted to ${shown}: what was saved up to here goes to ${place} on this machine and is read back\n`,
+      `  2. archive: keys of m1, m2 leave their nodes, encrypted to ${shown}: the backups are written to ${place} on this machine and verified\n`,
     );
     expect((await runCli(words, { lang: "zh" })).out).toContain(
-      `  2. 归档（archive）：m1、m2 的私钥为 ${shown} 加密后离开所在节点：以上已保存的内容写到本机的 ${place} 并回读校验\n`,
+      `  2. 归档（archive）：m1、m2 的私钥为 ${shown} 加密后离开所在节点：备份写到本机的 ${place} 并回读校验\n`,
     );
     const planned = async (more: readonly string[]): Promise<Plan> =>
       JSON.parse((await runCli(here.words("plan", "apiserver", "-o", "json", ...more))).out) as Plan;

@@ -125,15 +125,15 @@ describe("three control-plane nodes with an external CA", () => {
       const { code, out } = await runCli(words);
       expect(code).toBe(0);
       expect(out).toContain(
-        "issue: take 3 signed certificates with the keys that wait for them (m1, m2, m3)\n",
+        "issue: load 3 signed certificates and the matching pending keys (m1, m2, m3)\n",
       );
       expect(out).toContain(
-        "forget: remove the 3 pending keys, which lie in their places now (m1, m2, m3)\n",
+        "clean up: remove the 3 pending keys, which are now installed (m1, m2, m3)\n",
       );
-      expect(out).toContain("\nKept: 30 others (not asked for)\n");
+      expect(out).toContain("\nKept: 30 others (not selected)\n");
       const chinese = (await runCli(words, { lang: "zh" })).out;
       expect(chinese).toContain("删除已就位的 3 个待用私钥");
-      expect(chinese).toContain("\n不变：其余 30 个（未要求）\n");
+      expect(chinese).toContain("\n不变：其余 30 个（未选择）\n");
       const plan = JSON.parse((await runCli([...words, "-o", "json"])).out) as Plan;
       const last = plan.phases.at(-1);
       expect(last?.nodes.map(({ node, steps }) => [node, steps.map(({ kind }) => kind)])).toEqual(
@@ -205,7 +205,7 @@ describe("three control-plane nodes with an external CA", () => {
       signAll(here.team);
       rmSync(join(here.team.answers, "m3.apiserver.crt"));
       const partial = await runCli(here.words("plan", "--signed", here.team.answers));
-      expect(partial.out).toContain("still waiting for an answer: m3/apiserver\n");
+      expect(partial.out).toContain("still waiting for a signed certificate: m3/apiserver\n");
       signOne(here.team, "m3.apiserver");
       rmSync(here.roots[1] ?? "", { recursive: true });
       const refused = await install(here);
@@ -223,7 +223,7 @@ describe("three control-plane nodes with an external CA", () => {
     const here = site();
     const renewed = await runCli(here.words("renew", "--all", "--yes", ...ecdsa));
     expect(renewed.code).toBe(3);
-    expect(renewed.err).toContain("skipped, not renewed: m2/apiserver: the key of CA ca is not here\n");
+    expect(renewed.err).toContain("skipped, not renewed: m2/apiserver: the private key of CA ca is not on this node\n");
     expect(renewed.err).toMatch(/hint: .*perennial renew --csr-dir DIR --all -f \S+prod\.yaml/);
     await ask(here, "--all", ...ecdsa);
     const again = await runCli(here.words("renew", "--all", "--yes", ...ecdsa));

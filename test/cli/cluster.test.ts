@@ -387,7 +387,7 @@ describe("plan -f", () => {
     const words = ["renew", "apiserver", "--yes", "-f", path, "--skip-unreachable", ...state];
     const { code, out, err } = await runCli(words, { now });
     expect([code, err]).toEqual([0, ""]);
-    expect(out).toContain("\nTogether:  all nodes that can be reached; renew afterwards: m3\n");
+    expect(out).toContain("\nScope:     all reachable nodes; renew afterwards: m3\n");
     // The last line is the operator's next step.
     const next = `perennial renew -f ${path} ${state.join(" ")}`;
     expect(out).toMatch(/\nUnreachable and not renewed: m3\. When they are reachable: .*\n$/);

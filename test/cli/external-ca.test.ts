@@ -102,7 +102,7 @@ describe("a node with an external CA", () => {
     const here = await site();
     const renewed = await on(here.root, "renew", "--all", "--yes");
     expect(renewed.code).toBe(3);
-    expect(renewed.err).toContain("skipped, not renewed: m1/apiserver: the key of CA ca is not here\n");
+    expect(renewed.err).toContain("skipped, not renewed: m1/apiserver: the private key of CA ca is not on this node\n");
     expect(renewed.err).toContain(`perennial renew --csr-dir DIR --all --root ${here.root}, then`);
     await ask(here, "--all");
     const again = await on(here.root, "renew", "--all", "--yes");
@@ -340,7 +340,7 @@ describe("a wrong signed certificate", needs("openssl"), () => {
     execFileSync("mkfifo", [join(here.team.answers, "pipe")]);
     const told = await install(here);
     expect(told.code).toBe(3);
-    expect(told.out).toMatch(/not installed: CN=kube-apiserver .*no key waits for it/);
+    expect(told.out).toMatch(/not installed: CN=kube-apiserver .*it matches no pending key/);
     expect(told.out).toMatch(/not read: \/.*pipe/);
     expect(told.out).not.toContain("\u001b");
   });

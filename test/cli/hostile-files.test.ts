@@ -119,7 +119,7 @@ describe("modes and owners", needs("root"), () => {
     ]);
     const renewed = await ask(root, ["renew", "apiserver", "--yes"]);
     expect(renewed.out).toContain(
-      "mode 0640 becomes 0600, the owner stays: a process that reads it only through group 998 (not as owner or root) can no longer read it; chown it to that process's user before, or chmod g+r right after the renewal: /etc/kubernetes/pki/apiserver.key",
+      "mode 0640 becomes 0600, with the same owner: a process that reads it only through group 998 (not as owner or root) can no longer read it; chown it to that process's user first, or chmod g+r right after the renewal: /etc/kubernetes/pki/apiserver.key",
     );
     const { mode, gid } = statSync(join(root, key));
     expect({ mode: mode & 0o777, gid }).toEqual({ mode: 0o600, gid: 998 });
@@ -387,7 +387,7 @@ describe("a damaged file", () => {
     expect((await ask(root, ["plan", "--out", saved])).code).toBe(0);
     const { code, out, err } = await ask(root, ["apply", saved, "--yes"]);
     expect(code).toBe(3);
-    expect(out).toMatch(/^Left out, not renewed: apiserver \(/m);
+    expect(out).toMatch(/^Skipped, not renewed: apiserver \(/m);
     expect(out).toContain("Done: 10 certificates renewed");
     expect(err).toMatch(/^error: skipped, not renewed: m1\/apiserver: .*\nhint: .*\n$/);
     expect(err).toContain(
@@ -412,10 +412,10 @@ describe("a damaged file", () => {
       const { code, out } = await ask(root, words, { slow: true, now: later });
       expect(code).toBe(words[0] === "plan" ? 0 : 3);
       expect(out).toMatch(
-        /^Left out, not renewed: front-proxy-client \(missing, and so is its CA front-proxy-ca: /m,
+        /^Skipped, not renewed: front-proxy-client \(missing, and so is its CA front-proxy-ca: /m,
       );
       expect(out).not.toMatch(/^Kept: .*front-proxy-client/m);
-      expect(out).toMatch(/^Plan: 0 to renew, 0 copies to update, \d+ left as they are, 1 left out\.$/m);
+      expect(out).toMatch(/^Plan: 0 to renew, 0 copies to update, \d+ unchanged, 1 skipped\.$/m);
       expect(out).not.toMatch(/Nothing (to do|is due)/);
     }
     expect((await ask(root, ["renew", "--yes"], { slow: true, now: later })).out).toMatch(

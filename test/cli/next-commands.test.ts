@@ -35,7 +35,7 @@ describe("a directory without signed certificates", () => {
     const install = ["renew", "--signed", folder, "--yes", "--root", root];
     const none = await runCli(install, { now });
     expect(none.code).toBe(3);
-    expect(none.out).toContain("no answer was found in the folder");
+    expect(none.out).toContain("no signed certificate was found in the directory");
     expect(none.out).not.toMatch(/is due/);
     const asked = ["renew", "--csr-dir", freshFolder(), "--key-algorithm", "ECDSA-P256"];
     expect(await runCli([...asked, "--yes", "--root", root], { now })).toMatchObject({ code: 0 });

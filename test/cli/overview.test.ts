@@ -24,7 +24,7 @@ describe("one of several control-plane nodes that have all expired", () => {
     expect(out).toContain("Scope: renew all control-plane nodes in one run: etcd has 3 members");
     expect(out).toContain(`Next: perennial init --root ${root}; then perennial renew -f cluster.yaml`);
     const plan = await runCli(["plan", "--root", root], { now });
-    expect(plan.out).toContain("etcd has 3 members and this one's certificates have expired");
+    expect(plan.out).toContain("etcd has 3 members and this member's certificates have expired");
     expect(plan.out).not.toContain("one node at a time");
     expect((await runCli(["plan", "--root", root], { now, lang: "zh" })).out).toContain("etcd 有 3 个成员");
   });
@@ -100,7 +100,7 @@ describe("the recovery step", () => {
     const command = `renew --recreate-authority front-proxy-ca --root ${root}`;
     expect(out).toContain(`Next: perennial ${command}\n`);
     expect((await runCli(command.replace("renew", "plan").split(" "), { now })).out).toMatch(
-      /^Plan: 1[1-9] to renew, 1 copy to update, 0 left as they are\.$/m,
+      /^Plan: 1[1-9] to renew, 1 copy to update, 0 unchanged\.$/m,
     );
   });
 
@@ -133,7 +133,7 @@ describe("a missing front-proxy CA", () => {
     const { code, err } = await runCli(["renew", "--yes", "--root", root], { now });
     expect(code).toBe(3);
     expect(err).toContain(
-      "its CA front-proxy-ca is missing: an old one is /etc/kubernetes/pki.bak/front-proxy-ca.crt",
+      "its CA front-proxy-ca is missing: an old copy is at /etc/kubernetes/pki.bak/front-proxy-ca.crt",
     );
     expect(err).toContain(`hint: ${word}\n`);
     expect((await runCli([...word.split(" ").slice(1), "--yes"], { now })).code).toBe(0);

@@ -121,7 +121,7 @@ describe("a stopped kubelet that no unit starts", needs("openssl"), () => {
     expect([planned.code, planned.err.includes("error")]).toEqual([0, false]);
     expect(planned.out).toContain("    started with: openssl s_server");
     expect(planned.out).toContain("    stopped with: kill");
-    expect(planned.out).toContain("    looked at with: if grep");
+    expect(planned.out).toContain("    checked with: if grep");
     const plan = JSON.parse(readFileSync(file, "utf8")) as Plan;
     expect(existsSync(scene.pid)).toBe(false);
     const applied = await on("apply", file, "--approved", plan.digest, "--yes");
@@ -153,7 +153,7 @@ describe("a stopped kubelet that no unit starts", needs("openssl"), () => {
     const planned = await on("plan", "admin.conf", "--out", file);
     expect(planned.code).toBe(0);
     expect(planned.out).toMatch(
-      /kubelet does not run; it is started as it was seen to run on .*: kubelet --config=\/etc\/k\.yaml/,
+      /kubelet is not running; it is started with the command recorded on .*: kubelet --config=\/etc\/k\.yaml/,
     );
     for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true });
     const before = snapshotTree(scene.root);

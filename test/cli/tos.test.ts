@@ -98,7 +98,7 @@ describe("Transwarp TOS", () => {
     expect((await run("renew", "--authority", "etcd-ca")).err).toContain("hint: the manager has the key");
     const key = join(root, "manager", templates, "etcd-ca-key.pem");
     const { out } = await run("plan", "--authority", "etcd-ca", "--authority-key", key);
-    expect(out).toContain("no manager is among these nodes");
+    expect(out).toContain("the manager node is not in this plan");
     await run("renew", "--yes", "--authority", "etcd-ca", "--authority-key", key);
     for (const words of [["check"], []])
       expect((await run(...words)).out).toContain("cluster was not checked; it redistributes");
@@ -116,7 +116,7 @@ describe("Transwarp TOS", () => {
   });
 
   it("reports that the cluster file lacks an etcd member", async () => {
-    expect((await cluster("tos3").run("plan")).out).toContain("has 3 members, these nodes have 2");
+    expect((await cluster("tos3").run("plan")).out).toContain("has 3 members, but only 2 on these nodes");
     expect((await cluster().run("plan")).out).not.toContain("to the cluster file");
   });
 

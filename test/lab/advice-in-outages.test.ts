@@ -62,7 +62,7 @@ describe.sequential("advice for three control-plane nodes", needs("full-run", "l
     expect(lab.files(file)).toEqual(before);
     const { code, out, err } = await ask(...renewal)();
     expect({ code, err }).toEqual({ code: 0, err: "" });
-    for (const host of masters) expect(out).toContain(`[roll] ${host} is done and proved`);
+    for (const host of masters) expect(out).toContain(`[roll] ${host} is renewed and verified`);
     expect(readFileSync(lab.path(first, file), "utf8")).toContain("# a colleague was here\n");
     await proved();
   });
@@ -85,7 +85,7 @@ describe.sequential("advice for three control-plane nodes", needs("full-run", "l
       shell: on("m1"),
     });
     // This terminal reports no width, which must not cause line wrapping.
-    expect(said).toContain("all masters, in this one plan");
+    expect(said).toContain("all control-plane nodes together");
     await proved();
   });
 
@@ -103,7 +103,7 @@ describe.sequential("advice for three control-plane nodes", needs("full-run", "l
       signAll({ ...team, requests: lab.path("m1", "requests"), answers: lab.path("m1", "answers") });
       expect(
         await typeAdvice(advice, refused, { shell, only: /--signed/, fill: { DIR: "/answers" } }),
-      ).toContain("etcd saved and read back");
+      ).toContain("etcd snapshot saved and verified");
       expect(await answerOn("m1", "renew --yes")).toMatchObject({ code: 0 });
       expect(await answerOn("m1", "check")).toMatchObject({ code: 0 });
       await proved();

@@ -117,7 +117,7 @@ describe.sequential("three etcd members that must be restarted", needs("lab-host
     expect(code).toBe(0);
     expect(/^\[restart\] (\S+) etcd: /m.exec(out)?.[1]).toBe(second);
     expect(stopped(out)).not.toContain(first);
-    expect([...out.matchAll(/\[roll\] (m\d) is done and proved/g)].map(([, host]) => host)).toEqual([
+    expect([...out.matchAll(/\[roll\] (m\d) is renewed and verified/g)].map(([, host]) => host)).toEqual([
       second,
       last,
     ]);

@@ -44,8 +44,8 @@ export function describeRolls(dir: string): void {
         const before = serials(dir, "apiserver.crt");
         const { code, out, err } = await perennial(dir, "renew", "--all", "--yes");
         expect({ code, err }).toEqual({ code: 0, err: "" });
-        for (const host of masters) expect(out).toContain(`[roll] ${host} is done and proved`);
-        expect(out.match(/\[gate\] etcd: all 3 members are healthy and agree/g)).toHaveLength(6);
+        for (const host of masters) expect(out).toContain(`[roll] ${host} is renewed and verified`);
+        expect(out.match(/\[gate\] etcd: all 3 members are healthy and have the same leader/g)).toHaveLength(6);
         expect(out).not.toContain("etcd: stopping");
         const after = serials(dir, "apiserver.crt");
         for (const [index] of masters.entries()) expect(after[index]).not.toBe(before[index]);
@@ -62,7 +62,7 @@ export function describeRolls(dir: string): void {
         const before = new Map(masters.map((host) => [host, kept(dir, host)]));
         const { code, out, err } = await perennial(dir, "renew", "m2/scheduler.conf", "--yes");
         expect({ code, err }).toEqual({ code: 0, err: "" });
-        expect(out.match(/\[gate\] etcd: all 3 members are healthy and agree/g)).toHaveLength(2);
+        expect(out.match(/\[gate\] etcd: all 3 members are healthy and have the same leader/g)).toHaveLength(2);
         for (const [host, files] of before) expect(kept(dir, host).length > files.length).toBe(host === "m2");
       },
     );
@@ -116,8 +116,8 @@ export function describeRecoveries(dir: string): void {
       }
       const { code, out, err } = await perennial(dir, "renew", "--signed", teams.ca.answers, "--yes");
       expect({ code, err }).toEqual({ code: 0, err: "" });
-      expect(out).toContain(`[issue] ${requests.length} signed certificates taken`);
-      expect(out).toContain("[gate] etcd: the quorum is there");
+      expect(out).toContain(`[issue] ${requests.length} signed certificates loaded`);
+      expect(out).toContain("[gate] etcd: quorum is available");
       const now = await statusOf(dir);
       expect(now.etcd).toMatchObject({ hasQuorum: true });
       expect(now.apiServers).toMatchObject({ healthy: 3 });

@@ -303,7 +303,7 @@ describe.sequential("a running rehearsal", needs("lab-hosts", "openssl"), () => 
     ];
     const { code, out, err } = await spawnCli([...words, "--key-algorithm", "ECDSA-P256"]);
     expect({ code, err }).toEqual({ code: 0, err: "" });
-    expect(out).toContain("[gate] etcd: the quorum is there");
+    expect(out).toContain("[gate] etcd: quorum is available");
     await expect.poll(async () => (await lab("status")).code, { timeout: 180_000, interval: 700 }).toBe(0);
   });
 });

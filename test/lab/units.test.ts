@@ -64,7 +64,7 @@ describe("an expired control-plane node of systemd units", needs("lab", "systemd
 
   it("does not promise to renew a file that no unit names", async () => {
     const plan = await node.must("cd /etc/kubernetes/ssl; cp etcd.pem old.pem; perennial plan; rm old.pem");
-    expect(plan).toContain("old.pem (only observed)");
+    expect(plan).toContain("old.pem (reported only, never renewed)");
     expect(plan).not.toContain("stays expired");
   });
 
@@ -72,7 +72,7 @@ describe("an expired control-plane node of systemd units", needs("lab", "systemd
     const before = await node.must(mainPid);
     const { code, out, err } = await node.sh("perennial renew --yes");
     expect([code, err, out]).toEqual([0, "", expect.stringContaining("the API accepts writes")]);
-    expect(out).toMatch(/^\[restart\] kube-apiserver is back, well and serving what it has to$/m);
+    expect(out).toMatch(/^\[restart\] kube-apiserver is healthy and uses the expected certificates$/m);
     expect(await node.must(mainPid)).not.toBe(before);
   });
 

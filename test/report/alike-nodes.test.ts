@@ -20,7 +20,7 @@ it("lists common certificates once, others with their nodes, and each one in the
   expect(out.match(/^\S*apiserver .*RSA-2048.*$/gm)).toEqual([expect.stringMatching(/^apiserver /)]);
   expect(out).toMatch(/^m1\/kubelet\.conf /m);
   expect(out).toMatch(/^kubelet\.conf \(m2, m3\) /m);
-  expect(out).toContain("Where no node is named: on each of m1, m2, m3.");
+  expect(out).toContain("Rows without a node apply to m1, m2, m3.");
   expect(out.split("\n").length).toBeLessThan(50);
   const data = JSON.parse((await runCli(["plan", "-f", file, "-o", "json"], { now })).out) as Plan;
   expect(data.decisions.filter(({ slot }) => slot.endsWith("/apiserver"))).toHaveLength(3);
@@ -35,8 +35,8 @@ it("lists processes that are restarted for the same reason once", () => {
     restart("m3", "m3/etcd-server"),
   ];
   const lines = renderPlan(samplePlan({ restarts }), { lang: "en", color: false }).split("\n");
-  expect(lines.filter((line) => line.includes("had expired"))).toEqual([
-    "  - m1, m2 etcd: restart, etcd-peer had expired: it has given up, or is about to",
-    "  - m3 etcd: restart, m3/etcd-server had expired: it has given up, or is about to",
+  expect(lines.filter((line) => line.includes("has expired, so"))).toEqual([
+    "  - m1, m2 etcd: restart, etcd-peer has expired, so the process has failed or will fail soon",
+    "  - m3 etcd: restart, m3/etcd-server has expired, so the process has failed or will fail soon",
   ]);
 });

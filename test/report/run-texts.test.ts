@@ -32,15 +32,15 @@ describe("a plan as text", () => {
 Plan for cluster kubernetes, m1 (profile kubeadm)
 
 Expired:   1 certificate: apiserver
-Restarts:  nothing; only files are changed, restart afterwards: kube-apiserver
-Takes:     seconds
-Together:  this node; other masters, where there are any, have certificates of their own
-Undo:      puts the expired certificates back: perennial rollback last
+Restarts:  none; only files are changed, restart afterwards: kube-apiserver
+Duration:  a few seconds
+Scope:     this node; any other control-plane nodes have separate certificates
+Rollback:  restores the expired certificates: perennial rollback last
 
-NAME        OLD EXPIRES   NEW KEY   REASON     FILES (below /etc/kubernetes/)
+NAME        OLD EXPIRES   NEW KEY   REASON     FILES (in /etc/kubernetes/)
 apiserver   Nov 01, 2025  RSA-2048  expired    pki/apiserver.{key,crt}
-admin.conf  Nov 01, 2025  kept      asked for  admin.conf
-New certificates: same subject, names and usages; valid 365 days, never past their CA; signed by ca.
+admin.conf  Nov 01, 2025  kept      requested  admin.conf
+New certificates: same subject, SANs and usages; valid for 365 days, or until their CA expires; signed by ca.
 apiserver: adds dns:lb.example
 
 Kept: etcd-peer (valid until Nov 19, 2036 15:35 UTC)
@@ -55,11 +55,11 @@ Steps, in this order:
 Note:
   - restart afterwards, one node at a time, so that the new certificates are used: kube-apiserver
 
-Guards: the 3 files to be replaced and 2 that are only read must be as they were when this plan was made.
-Undo: perennial rollback last restores bytes, mode, owner and links; after a failure the last lines say what was taken back already.
+Guards: the 3 files to be replaced and 2 that are only read must not change before the plan is applied.
+Rollback: perennial rollback last restores content, mode, owner and links. A failed run reports which changes it has already rolled back.
 Digest: sha256:${"cd".repeat(32)}
 
-Plan: 2 to renew, 0 copies to update, 1 left as it is.
+Plan: 2 to renew, 0 copies to update, 1 unchanged.
 `,
     );
   });
@@ -76,7 +76,7 @@ Plan: 2 to renew, 0 copies to update, 1 left as it is.
     const text = renderPlan(samplePlan(), { lang: "en", color: false, isAsked: true });
     const [head = ""] = /^Expired: [^]*?\n\n/m.exec(text) ?? [];
     expect(head.split("\n")).toHaveLength(7);
-    expect(text.endsWith(`${head.trimEnd()}\nPlan: 2 to renew, 0 copies to update, 1 left as it is.\n`)).toBe(
+    expect(text.endsWith(`${head.trimEnd()}\nPlan: 2 to renew, 0 copies to update, 1 unchanged.\n`)).toBe(
       true,
     );
   });
@@ -134,10 +134,10 @@ describe("progress", () => {
   it("prints one line per finished phase, and one per certificate", () => {
     expect(told(whole)).toEqual([
       "[renew] run r1 started",
-      "[issue] 1 certificate made in memory",
-      "[back-up] 2 files kept in /var/lib/perennial/runs/r1/before",
-      "[stage] 1 file written beside the old one and verified, 1 already as planned",
-      "[swap] 1 file replaced, 1 already as planned",
+      "[issue] 1 certificate issued in memory",
+      "[back-up] 2 files backed up to /var/lib/perennial/runs/r1/before",
+      "[stage] 1 file staged and verified, 1 already up to date",
+      "[swap] 1 file replaced, 1 already up to date",
       "[renew] apiserver renewed: serial 0a0b, valid until Nov 22, 2027 16:00 UTC",
     ]);
   });
@@ -174,7 +174,7 @@ describe("progress", () => {
     expect(lines).toEqual([
       "[renew] run r1 started",
       "[stage] 1 of 3 steps done",
-      "[failed] at step evil\\x1b[31m\\x0aroot\\u202egnp\\u200b\\u{e0041}`|<b>, why stands below (store-write-failed)",
+      "[failed] at step evil\\x1b[31m\\x0aroot\\u202egnp\\u200b\\u{e0041}`|<b>: see the error below (store-write-failed)",
     ]);
   });
 
@@ -184,7 +184,7 @@ describe("progress", () => {
     expect(failed("", "interrupted")).toEqual(["[failed] stopped by a signal"]);
     expect(failed("", "interrupted", "zh")).toEqual(["[failed] 收到信号，已停止"]);
     expect(failed("file:m3:/etc/a.crt", "store-write-failed")).toEqual([
-      "[failed] at step m3:/etc/a.crt, why stands below (store-write-failed)",
+      "[failed] at step m3:/etc/a.crt: see the error below (store-write-failed)",
     ]);
   });
 
@@ -196,12 +196,12 @@ describe("progress", () => {
       { type: "run-ended", run: "r1", outcome: "rolled-back" },
       { type: "swept", paths: [] },
     ]);
-    expect(lines).toEqual(["[rollback] run r1: restoring what was there", "[rollback] 2 files restored"]);
+    expect(lines).toEqual(["[rollback] run r1: rolling back", "[rollback] 2 files restored"]);
   });
 
   it("omits a phase that a resumed run skips", () => {
     expect(told([{ type: "run-resumed", run: "r1" }, started("issue", 2), started("swap", 2)])).toEqual([
-      "[resume] run r1 goes on",
+      "[resume] run r1 resumed",
     ]);
   });
 });
@@ -244,10 +244,10 @@ describe("etcd's data", () => {
     const progress = createProgress({ lang: "en", stateDirectory: "/home/op/prod", nodeDirectory: dir });
     progress.linesFor({ type: "run-started", run: "R1", steps: 1 });
     expect(progress.linesFor(saved("snapshot", "etcd-snapshot.db")).map(formatProgressLine)).toEqual([
-      "[snapshot] etcd saved and read back: /home/op/prod/runs/R1/etcd-snapshot.db, 7 bytes",
+      "[snapshot] etcd snapshot saved and verified: /home/op/prod/runs/R1/etcd-snapshot.db, 7 bytes",
     ]);
     expect(progress.linesFor(saved("cold-copy", "etcd-data")).map(formatProgressLine)).toEqual([
-      `[snapshot] etcd does not answer; its files are copied to m2:${dir}/runs/R1/etcd-data, 7 bytes`,
+      `[snapshot] etcd is not responding; its data was copied to m2:${dir}/runs/R1/etcd-data, 7 bytes`,
     ]);
   });
 });
@@ -260,9 +260,9 @@ describe("runs as text", () => {
     expect(text).not.toMatch(/[\u001b\u202e]/);
     const page = renderRun(run, { lang: "en" });
     expect(page).toContain("Steps 1/3\n");
-    expect(page).toContain("begun, no effect recorded Nov 22, 2026 16:00 UTC");
+    expect(page).toContain("started, no result recorded Nov 22, 2026 16:00 UTC");
     expect(page).toContain("abababababab   ->   not written");
-    expect(page).toContain("perennial resume finishes it");
+    expect(page).toContain("perennial resume finishes the run");
     expect(renderRun(run, { lang: "zh" })).toContain("运行中或已中断");
     expect(renderRuns([], { lang: "zh" })).toBe("本节点没有运行记录\n");
   });
@@ -289,8 +289,8 @@ describe("the detail page of a run", () => {
       "Failed    Nov 22, 2026 16:00 UTC at m1/bounce/etcd: step m1/bounce/etcd failed: no etcdctl",
       "-> to roll back the run: perennial rollback last",
     ]);
-    expect(page).toContain("85 steps, from m1/swap/0 on   not begun\n");
-    expect(page.match(/not begun/g)).toHaveLength(1);
+    expect(page).toContain("85 steps, starting with m1/swap/0   not started\n");
+    expect(page.match(/not started/g)).toHaveLength(1);
     const foreign = { ...failure, code: "of-tomorrow", detail: hostile };
     expect(renderRun({ ...run, failure: foreign }, { lang: "zh" })).not.toMatch(/[\u001b\u202e]/);
   });
@@ -309,12 +309,12 @@ describe("the detail page of a run", () => {
   it("counts every step of a successful run, and shows what was rolled back for others", () => {
     const ended = { ...run, state: "succeeded", endedAt: at, steps } as const;
     expect(renderRuns([ended], { lang: "en" })).toContain(" 85/85 ");
-    expect(renderRun(ended, { lang: "en" })).not.toContain("not begun");
+    expect(renderRun(ended, { lang: "en" })).not.toContain("not started");
     const undone = steps.map((step, index) =>
       index < 24 ? { ...step, effectAt: at, undoneAt: at } : { ...step, effectAt: at },
     );
     const back = { ...run, state: "rolled-back", steps: undone } as const;
-    expect(renderRuns([back], { lang: "en" })).toContain(" 61/85, 24 taken back ");
+    expect(renderRuns([back], { lang: "en" })).toContain(" 61/85, 24 rolled back ");
   });
 });
 

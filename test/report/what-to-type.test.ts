@@ -53,7 +53,7 @@ describe("a plan", () => {
 
   it("names the processes that a step restarts", () => {
     const text = renderPlan(plan, plain);
-    const etcd = "etcd (only if it does not read its new files by itself)";
+    const etcd = "etcd (unless it reloads)";
     expect(text).toContain(`Restarts:  kubelet, ${etcd}\n`);
     expect(text).toContain(`restart: kubelet, ${etcd}; the next step begins`);
     expect(renderPlan(plan, { ...plain, lang: "zh" })).toContain("重启（restart）：kubelet、etcd（仅在");
