@@ -1,8 +1,8 @@
 // `npm start`: sets up, builds, and demonstrates a recovery on a disposable cluster.
 //
-// If etcd is installed or can be fetched, it starts a lab, lets the certificates expire, and then checks, plans, renews and
-// verifies. With root, namespaces and sshd, the lab has three control-plane nodes and a worker, reached over SSH. Otherwise it
-// has one node. Without etcd, it works only on the files of a control plane: check, plan, renew, verify and roll back.
+// If etcd is installed or can be fetched, it starts a lab, lets the certificates expire, and shows the outage, the plan and the
+// recovery. With root, namespaces and sshd, the lab has three control-plane nodes and a worker, reached over SSH. Otherwise it
+// has one node. Without etcd, it works only on the files of a control plane: renew, verify and roll back.
 //
 // `npm start serve` shows the dashboard for such a cluster, whose certificates expire in ten days, until Ctrl-C.
 import { spawn, spawnSync } from "node:child_process";
@@ -10,7 +10,8 @@ import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { lstatSync, mkdtempSync, readFileSync, readdirSync, readlinkSync, rmSync } from "node:fs";
 import { constants as os, tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { delimiter, join, resolve } from "node:path";
+import { text as readText } from "node:stream/consumers";
 import { fetchPrograms } from "./install-programs.mjs";
 import { findProgram } from "./programs.mjs";
 import { run } from "./run.mjs";
@@ -19,9 +20,7 @@ import { ensureDependencies } from "./setup.mjs";
 const root = resolve(import.meta.dirname, "..");
 const perennial = join(root, "bin/perennial");
 
-console.log(
-  "Installing the pinned dependencies where they are missing, and building: some seconds, a minute the first time",
-);
+console.log("Installing dependencies and building (about a minute the first time)");
 ensureDependencies();
 fetchPrograms(["etcd"]);
 run(process.execPath, [join(root, "scripts/build.mjs")], { cwd: root });
@@ -31,7 +30,6 @@ const folder = mkdtempSync(join(tmpdir(), "perennial-demo-"));
 const node = join(folder, "m1");
 // Keep the name short, because the lab's socket paths have a length limit.
 const lab = join(folder, "lab");
-const onLab = ["--root", join(lab, "m1"), "--probe"];
 /** The child process of the command that is being demonstrated. */
 let shown = null;
 let isStopping = false;
@@ -46,7 +44,7 @@ if (process.argv[2] === "serve") await demonstratePage(process.argv.slice(3));
 else if (isInstalled("etcd")) {
   if (!canHaveHosts() || !(await demonstrateMany())) await demonstrateLive();
 } else {
-  console.log("\netcd is not installed: what follows is done on files alone, nothing runs");
+  console.log("\netcd is not installed, so this demonstration only changes files and starts no processes");
   await makeNode();
   await demonstrate();
 }
@@ -55,7 +53,7 @@ else if (isInstalled("etcd")) {
 async function stop(signal) {
   if (isStopping) return;
   isStopping = true;
-  console.error("\nRemoving the demonstration; a moment");
+  console.error("\nRemoving the lab...");
   if (shown !== null) {
     shown.kill("SIGTERM");
     await ended(shown);
@@ -71,12 +69,19 @@ function ended(child) {
   });
 }
 
-/** Runs perennial and returns its exit code, or null. Never returns once the clean-up has started. */
-async function call(words) {
-  shown = spawn(perennial, words, { stdio: "inherit" });
+/**
+ * Runs perennial in the demonstration's directory and returns its exit code, or null. Never returns once the clean-up has started.
+ * `lines` limits the output to its first lines, unless the exit code is not `expected`.
+ */
+async function call(words, { lines = null, expected = 0, cwd = folder } = {}) {
+  const env = { ...process.env, PATH: `${join(root, "bin")}${delimiter}${process.env["PATH"] ?? ""}` };
+  shown = spawn(perennial, words, { cwd, env, stdio: ["inherit", lines === null ? "inherit" : "pipe", "inherit"] });
+  const captured = lines === null ? "" : readText(shown.stdout);
   const status = await ended(shown);
   if (isStopping) await once(process, "exit");
   shown = null;
+  const output = (await captured).split(/(?<=\n)/);
+  process.stdout.write((status === expected ? output.slice(0, lines ?? 0) : output).join(""));
   return status;
 }
 
@@ -91,53 +96,43 @@ function canHaveHosts() {
 
 /** Runs the multi-node demonstration. Returns false if this machine cannot create hosts, so that the caller can fall back. */
 async function demonstrateMany() {
-  const inLab = (word, ...more) => ["lab", word, "--dir", lab, ...more];
-  const file = join(lab, "cluster.yaml");
-  const onNodes = ["-f", file, "--state-dir", join(folder, "state")];
-  title(
-    "Three masters and a worker on this machine, each with a root, processes and an address of its own",
-    "real etcd and sshd, stand-ins for kubelet, API server, scheduler and controller-manager that treat certificates as 1.20 does",
-  );
+  title("Starting a lab: 3 control-plane nodes and a worker (real etcd and sshd, simulated Kubernetes)");
   const hosts = ["--hosts", "3", "--workers", "1", "--pace", "0.3", "--key-algorithm", "ECDSA-P256"];
-  title("up", `$ perennial ${inLab("up", ...hosts).join(" ")}`);
-  if ((await call(inLab("up", ...hosts))) !== 0) return false;
-  await show("all certificates ended ten days ago, and everything was restarted", inLab("expire"));
-  await show("what is stored on the nodes, read over SSH", ["check", "-f", file], 3);
-  const startedAt = performance.now();
-  await show("the repair of all nodes with one command, and its proof", [
-    "renew",
-    "--yes",
-    "--reason",
-    "demonstration",
-    ...onNodes,
-  ]);
-  console.log(`\nFrom dead to proven in ${((performance.now() - startedAt) / 1000).toFixed(1)} s.`);
-  await show("the processes say themselves how they are", inLab("status"));
-  await show("and away with it", inLab("down"));
-  console.log(
-    `\nThe command is ${perennial}; for a cluster to try it on: perennial lab up --dir DIR --hosts 3`,
-  );
+  if ((await call(inLab("up", ...hosts), { lines: 0 })) !== 0) return false;
+  await demonstrateRecovery(["-f", "lab/cluster.yaml"], ["--state-dir", "state"]);
+  console.log("The lab is removed. To start your own: bin/perennial lab up --dir DIR --hosts 3");
   return true;
+}
+
+/** Lets the lab's certificates expire, shows the outage, renews them and removes the lab. `target` selects the nodes. */
+async function demonstrateRecovery(target, renewOptions) {
+  await must(inLab("expire"), { lines: 0 });
+  await show("Outage: all certificates expired ten days ago", target, { lines: 1, expected: 3 });
+  await show("Plan and recovery", ["renew", "--yes", ...target, ...renewOptions]);
+  await must(inLab("down"), { lines: 0 });
+}
+
+function inLab(command, ...options) {
+  return ["lab", command, "--dir", lab, ...options];
 }
 
 /** Runs the dashboard demonstration. `words` are additional options for `perennial serve`. */
 async function demonstratePage(words) {
-  const inLab = (word, ...more) => ["lab", word, "--dir", lab, ...more];
   const page = ["--state-dir", join(folder, "serve"), ...words];
   if (!isInstalled("etcd")) {
-    title("etcd is not installed: the page shows invented clusters", "Ctrl-C ends it");
-    process.exitCode = await call(["serve", "--simulate", ...page]);
+    title("etcd is not installed, so the dashboard shows simulated clusters. Press Ctrl-C to stop.");
+    process.exitCode = await call(["serve", "--simulate", ...page], { cwd: process.cwd() });
     return;
   }
   const hosts = canHaveHosts() ? ["--hosts", "3"] : ["--hosts", "1"];
   await show(
-    "a throw-away cluster on this machine",
+    "Starting a lab",
     inLab("up", ...hosts, "--pace", "0.3", "--key-algorithm", "ECDSA-P256"),
   );
   const soon = new Date(Date.now() + 10 * 86_400_000).toISOString().slice(0, 10);
-  await show("its certificates end in ten days", inLab("expire", "--at", soon));
-  title("open the page, review the plan and approve it", "Ctrl-C ends the page and removes the cluster");
-  process.exitCode = await call(["serve", lab, ...page]);
+  await show("Setting its certificates to expire in ten days", inLab("expire", "--at", soon));
+  title("Open the dashboard, review the plan and approve it. Press Ctrl-C to stop and remove the lab.");
+  process.exitCode = await call(["serve", lab, ...page], { cwd: process.cwd() });
 }
 
 function clean() {
@@ -146,26 +141,10 @@ function clean() {
 }
 
 async function demonstrateLive() {
-  const inLab = (word, ...more) => ["lab", word, "--dir", lab, ...more];
-  const what =
-    "real etcd, and stand-ins for kubelet, API server, scheduler and controller-manager that treat certificates as 1.20 does";
-  title("A throw-away control plane on this machine", what);
-  await show("up", inLab("up"));
-  await show("its certificates ended ten days ago, and everything was restarted", inLab("expire"));
-  await show("what is wrong", ["--root", join(lab, "m1")], 3);
-  await show("what a renewal would do; nothing is changed yet", ["plan", ...onLab]);
-  const startedAt = performance.now();
-  await show("the repair, with its proof: what is served, a read of etcd, a write to the API", [
-    "renew",
-    "--yes",
-    "--reason",
-    "demonstration",
-    ...onLab,
-  ]);
-  console.log(`\nFrom dead to proven in ${((performance.now() - startedAt) / 1000).toFixed(1)} s.`);
-  await show("the processes say themselves how they are", inLab("status"));
-  await show("and away with it", inLab("down"));
-  console.log(`\nThe command is ${perennial}; for a cluster to try it on: perennial lab up --dir DIR`);
+  title("Starting a lab: one control-plane node (real etcd, simulated Kubernetes)");
+  await must(inLab("up"), { lines: 0 });
+  await demonstrateRecovery(["--root", "lab/m1"], ["--probe"]);
+  console.log("The lab is removed. To start your own: bin/perennial lab up --dir DIR");
 }
 
 async function makeNode() {
@@ -184,32 +163,34 @@ async function makeNode() {
 }
 
 async function demonstrate() {
-  title("A throw-away control plane whose certificates ended ten days ago", node);
   const before = treeOf(node);
-  await show("what is stored, and what is wrong", ["check", "--root", node], 3);
-  await show("what a renewal would do; nothing is changed yet", ["plan", "--root", node]);
-  await show("the renewal", ["renew", "--yes", "--reason", "demonstration", "--root", node]);
+  await show("Outage: all certificates expired ten days ago", ["--root", "m1"], { lines: 1, expected: 3 });
+  await show("Plan and renewal", ["renew", "--yes", "--root", "m1"]);
   verifyWithOpenssl();
-  await show("the same question again", ["check", "--root", node]);
-  await show("and back: every byte, mode and owner as before", ["rollback", "last", "--yes", "--root", node]);
+  await show("Rollback", ["rollback", "last", "--yes", "--root", "m1"]);
   const isSame = treeOf(node) === before;
-  console.log(
-    isSame ? "\nCompared with the tree before: equal." : "\nCompared with the tree before: DIFFERENT.",
-  );
+  console.log(isSame ? "All files match the originals." : "error: the restored files differ from the originals");
   if (!isSame) process.exitCode = 1;
-  console.log(`\nThe command is ${perennial}; try it on a copy of a node: perennial check --root DIR`);
+  console.log("To check a copy of your own node: bin/perennial check --root DIR");
 }
 
-function title(text, detail) {
-  console.log(`\n=== ${text}\n    ${detail}`);
+function title(text) {
+  console.log(`\n=== ${text}`);
 }
 
-async function show(text, words, expected = 0) {
-  title(text, `$ perennial ${words.join(" ")}`);
-  console.log();
-  const status = await call(words);
+/** Prints a title and a command line, and runs the command. */
+async function show(text, words, options = {}) {
+  title(text);
+  console.log(`$ perennial ${words.join(" ")}${options.lines === undefined ? "" : ` | head -n ${options.lines}`}`);
+  await must(words, options);
+}
+
+/** Runs perennial, and exits if its exit code is not the expected one. */
+async function must(words, options) {
+  const { expected = 0 } = options;
+  const status = await call(words, options);
   if (status === expected) return;
-  console.error(`error: perennial ${words[0]} ended with ${status}, not ${expected}`);
+  console.error(`error: perennial ${words.join(" ")} exited with code ${status}, expected ${expected}`);
   process.exit(1);
 }
 
@@ -226,10 +207,9 @@ function verifyWithOpenssl() {
   ];
   for (const [authority, leafs] of pairs) {
     const words = ["verify", "-CAfile", join(pki, authority), ...leafs.map((leaf) => join(pki, leaf))];
-    if (authority === "ca.crt")
-      title("what openssl says of them", `$ openssl verify -CAfile .../pki/${authority} ...`);
+    if (authority === "ca.crt") title("Independent check with openssl verify");
     const { status, error } = spawnSync("openssl", words, { stdio: "inherit" });
-    if (error) return console.log("openssl is not here: not asked");
+    if (error) return console.log("Skipped: openssl is not installed");
     if (status !== 0) process.exit(1);
   }
 }

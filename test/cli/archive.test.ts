@@ -116,7 +116,7 @@ describe("an encrypted backup", () => {
     ]);
     expect(plan.digest).not.toBe(other.digest);
     const shown = `${reader().recipient.slice(0, 16)}...${reader().recipient.slice(-8)}`;
-    expect((await on(root, "plan", ...to(out))).out).toContain(
+    expect((await on(root, "plan", "--verbose", ...to(out))).out).toContain(
       `  2. archive: encrypt the backups for ${shown}, write the archive to ${out}/perennial-m1-RUN.tar.age and verify it\n`,
     );
     const chinese = await runCli(["plan", "--root", root, ...to(out)], { lang: "zh" });

@@ -95,7 +95,7 @@ describe("an encrypted backup of a cluster", () => {
     const here = scene();
     const { recipient } = people.reader;
     const shown = `${recipient.slice(0, 16)}...${recipient.slice(-8)}`;
-    const words = here.words("plan", "apiserver", ...backUpTo(here.out));
+    const words = here.words("plan", "--verbose", "apiserver", ...backUpTo(here.out));
     const place = `${here.out}/perennial-prod-RUN.tar.age`;
     expect((await runCli(words)).out).toContain(
       `  2. archive: keys of m1, m2 leave their nodes, encrypted to ${shown}: the backups are written to ${place} on this machine and verified\n`,

@@ -121,7 +121,7 @@ describe("three control-plane nodes with an external CA", () => {
       const here = site();
       await ask(here, "apiserver", ...ecdsa);
       signAll(here.team);
-      const words = here.words("plan", "--signed", here.team.answers);
+      const words = here.words("plan", "--verbose", "--signed", here.team.answers);
       const { code, out } = await runCli(words);
       expect(code).toBe(0);
       expect(out).toContain(

@@ -408,7 +408,7 @@ describe("a damaged file", () => {
     const later = Date.now() + 60_000;
     expect((await ask(root, ["renew", "--yes"], { slow: true, now: later })).code).toBe(3);
     const before = snapshotTree(root);
-    for (const words of [["renew", "--yes"], ["plan"]]) {
+    for (const words of [["renew", "--yes"], ["plan"], ["plan", "--verbose"]]) {
       const { code, out } = await ask(root, words, { slow: true, now: later });
       expect(code).toBe(words[0] === "plan" ? 0 : 3);
       expect(out).toMatch(

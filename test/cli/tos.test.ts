@@ -121,7 +121,7 @@ describe("Transwarp TOS", () => {
   });
 
   it("does not list a CA copy as kept if the plan writes it", async () => {
-    expect((await cluster().run("plan")).out).not.toMatch(/^Kept: .*etcd-ca\.pem/m);
+    expect((await cluster().run("plan", "--verbose")).out).not.toMatch(/^Kept: .*etcd-ca\.pem/m);
   });
 
   it("finds both manifests where the vendor's steps have left them", async () => {

@@ -50,7 +50,7 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     const enter = await initOnM1(cluster);
     const before = storedFiles(cluster);
     let kill: Promise<string> | undefined;
-    const killed = await cluster.ssh("m1", `${enter} && echo $$ >pid && exec ${renewAll}`, {
+    const killed = await cluster.ssh("m1", `${enter} && echo $$ >pid && exec ${renewAll} --verbose`, {
       onLine: (line) => {
         if (/^\[restart\].* stopping/.test(line))
           kill ??= cluster.exec("m1", `${enter} && kill -KILL $(cat pid)`);

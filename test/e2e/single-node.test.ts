@@ -146,7 +146,7 @@ describe("a single node", needs("cluster"), () => {
     renameSync(hidden, key);
     await cluster.exec("m1", "systemctl start kubelet");
 
-    const output = await cluster.exec("m1", "perennial renew --yes");
+    const output = await cluster.exec("m1", "perennial renew --yes --verbose");
 
     expect(output).toContain("the API accepts writes");
     for (const [name, file] of [

@@ -62,7 +62,7 @@ describe.sequential("advice for three control-plane nodes", needs("full-run", "l
     expect(lab.files(file)).toEqual(before);
     const { code, out, err } = await ask(...renewal)();
     expect({ code, err }).toEqual({ code: 0, err: "" });
-    for (const host of masters) expect(out).toContain(`[roll] ${host} is renewed and verified`);
+    for (const host of masters) expect(out).toContain(`[roll] ${host} renewed and verified`);
     expect(readFileSync(lab.path(first, file), "utf8")).toContain("# a colleague was here\n");
     await proved();
   });

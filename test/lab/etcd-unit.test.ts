@@ -45,7 +45,7 @@ describe("a running etcd outside of pods", needs("lab"), () => {
       });
     });
 
-    const renewed = await runCli(["renew", "etcd-server", "--root", root, "--probe", "--yes"]);
+    const renewed = await runCli(["renew", "etcd-server", "--root", root, "--probe", "--yes", "--verbose"]);
     const said = `${renewed.out}${renewed.err}`;
     expect([renewed.code, said]).toEqual([0, expect.stringContaining("[snapshot] etcd snapshot saved and verified")]);
     expect(said).toContain("etcd serves the new certificate, no restart needed");

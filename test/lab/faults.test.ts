@@ -159,7 +159,7 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
       lab.ssh(last, "systemctl stop kubelet");
       lab.kill(last, "etcd");
       const refused = async (): Promise<CliResult> => {
-        const gated = await runCli(lab.words("apply", plan, "--yes"));
+        const gated = await runCli(lab.words("apply", plan, "--yes", "--verbose"));
         expect(gated.code).toBe(6);
         expect(gated.err).toContain("nothing was stopped; make the members healthy first");
         expect(gated.err).toContain(`the member on ${last} is not responding`);
@@ -255,7 +255,7 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
     async () => {
       const [, second] = lab.order();
       expect(await lab.killedAt("run.after-stop:2", ...renewal)).toMatchObject({ signal: "SIGKILL" });
-      const { code, out } = await lab.perennial("resume");
+      const { code, out } = await lab.perennial("resume", "--verbose");
       expect(code).toBe(0);
       expect(/\[restart\] (\S+) kube-scheduler: /.exec(out)?.[1]).toBe(second);
       const before = lab.files(scheduler);

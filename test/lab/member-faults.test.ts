@@ -13,7 +13,7 @@ const lab = new FaultLab("members");
 const long = { timeout: 900_000 };
 
 const served = "etc/kubernetes/pki/etcd/server.crt";
-const renewal = ["renew", "etcd-server", "--yes"] as const;
+const renewal = ["renew", "etcd-server", "--yes", "--verbose"] as const;
 
 /** Hosts whose member is stopped, in order. */
 function stopped(out: string): readonly string[] {
@@ -82,7 +82,7 @@ describe.sequential("three etcd members that must be restarted", needs("lab-host
       const [, , leader] = lab.order();
       const before = lab.files(served);
       const { members, writes, samples } = await underLoad(async () => {
-        const { code, out, err } = await lab.perennial("renew", "etcd-server", "etcd-peer", "--yes");
+        const { code, out, err } = await lab.perennial("renew", "etcd-server", "etcd-peer", "--yes", "--verbose");
         expect({ code, err }).toEqual({ code: 0, err: "" });
         expect(stopped(out)).toHaveLength(3);
         expect(stopped(out).at(-1)).toBe(leader);
@@ -113,7 +113,7 @@ describe.sequential("three etcd members that must be restarted", needs("lab-host
     const killed = await lab.killedAt("run.after-stop:2", ...renewal);
     expect(killed).toMatchObject({ signal: "SIGKILL" });
     expect(stopped(killed.out)).toEqual([first, second]);
-    const { code, out } = await lab.perennial("resume");
+    const { code, out } = await lab.perennial("resume", "--verbose");
     expect(code).toBe(0);
     expect(/^\[restart\] (\S+) etcd: /m.exec(out)?.[1]).toBe(second);
     expect(stopped(out)).not.toContain(first);

@@ -42,7 +42,7 @@ export function describeRolls(dir: string): void {
       { timeout: long },
       async () => {
         const before = serials(dir, "apiserver.crt");
-        const { code, out, err } = await perennial(dir, "renew", "--all", "--yes");
+        const { code, out, err } = await perennial(dir, "renew", "--all", "--yes", "--verbose");
         expect({ code, err }).toEqual({ code: 0, err: "" });
         for (const host of masters) expect(out).toContain(`[roll] ${host} is renewed and verified`);
         expect(out.match(/\[gate\] etcd: all 3 members are healthy and have the same leader/g)).toHaveLength(6);
@@ -60,7 +60,7 @@ export function describeRolls(dir: string): void {
       { timeout: long },
       async () => {
         const before = new Map(masters.map((host) => [host, kept(dir, host)]));
-        const { code, out, err } = await perennial(dir, "renew", "m2/scheduler.conf", "--yes");
+        const { code, out, err } = await perennial(dir, "renew", "m2/scheduler.conf", "--yes", "--verbose");
         expect({ code, err }).toEqual({ code: 0, err: "" });
         expect(out.match(/\[gate\] etcd: all 3 members are healthy and have the same leader/g)).toHaveLength(2);
         for (const [host, files] of before) expect(kept(dir, host).length > files.length).toBe(host === "m2");

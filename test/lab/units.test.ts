@@ -63,14 +63,14 @@ describe("an expired control-plane node of systemd units", needs("lab", "systemd
   });
 
   it("does not promise to renew a file that no unit names", async () => {
-    const plan = await node.must("cd /etc/kubernetes/ssl; cp etcd.pem old.pem; perennial plan; rm old.pem");
+    const plan = await node.must("cd /etc/kubernetes/ssl; cp etcd.pem old.pem; perennial plan --verbose; rm old.pem");
     expect(plan).toContain("old.pem (reported only, never renewed)");
     expect(plan).not.toContain("stays expired");
   });
 
   it("is renewed, restarted through systemd and verified, without specifying its distribution", async () => {
     const before = await node.must(mainPid);
-    const { code, out, err } = await node.sh("perennial renew --yes");
+    const { code, out, err } = await node.sh("perennial renew --yes --verbose");
     expect([code, err, out]).toEqual([0, "", expect.stringContaining("the API accepts writes")]);
     expect(out).toMatch(/^\[restart\] kube-apiserver is healthy and uses the expected certificates$/m);
     expect(await node.must(mainPid)).not.toBe(before);

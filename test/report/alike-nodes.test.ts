@@ -16,7 +16,7 @@ it("lists common certificates once, others with their nodes, and each one in the
     (name) => `{name: ${name}, root: ${join(unpackFixtures(), "kubeadm-ha-expired", name)}}`,
   );
   writeFileSync(file, `apiVersion: perennial/v1\nkind: Cluster\nname: prod\nnodes: [${nodes.join(", ")}]\n`);
-  const { out } = await runCli(["plan", "-f", file], { now });
+  const { out } = await runCli(["plan", "--verbose", "-f", file], { now });
   expect(out.match(/^\S*apiserver .*RSA-2048.*$/gm)).toEqual([expect.stringMatching(/^apiserver /)]);
   expect(out).toMatch(/^m1\/kubelet\.conf /m);
   expect(out).toMatch(/^kubelet\.conf \(m2, m3\) /m);
