@@ -75,7 +75,11 @@ function ended(child) {
  */
 async function call(words, { lines = null, expected = 0, cwd = folder } = {}) {
   const env = { ...process.env, PATH: `${join(root, "bin")}${delimiter}${process.env["PATH"] ?? ""}` };
-  shown = spawn(perennial, words, { cwd, env, stdio: ["inherit", lines === null ? "inherit" : "pipe", "inherit"] });
+  shown = spawn(perennial, words, {
+    cwd,
+    env,
+    stdio: ["inherit", lines === null ? "inherit" : "pipe", "inherit"],
+  });
   const captured = lines === null ? "" : readText(shown.stdout);
   const status = await ended(shown);
   if (isStopping) await once(process, "exit");
@@ -125,10 +129,7 @@ async function demonstratePage(words) {
     return;
   }
   const hosts = canHaveHosts() ? ["--hosts", "3"] : ["--hosts", "1"];
-  await show(
-    "Starting a lab",
-    inLab("up", ...hosts, "--pace", "0.3", "--key-algorithm", "ECDSA-P256"),
-  );
+  await show("Starting a lab", inLab("up", ...hosts, "--pace", "0.3", "--key-algorithm", "ECDSA-P256"));
   const soon = new Date(Date.now() + 10 * 86_400_000).toISOString().slice(0, 10);
   await show("Setting its certificates to expire in ten days", inLab("expire", "--at", soon));
   title("Open the dashboard, review the plan and approve it. Press Ctrl-C to stop and remove the lab.");
@@ -169,7 +170,9 @@ async function demonstrate() {
   verifyWithOpenssl();
   await show("Rollback", ["rollback", "last", "--yes", "--root", "m1"]);
   const isSame = treeOf(node) === before;
-  console.log(isSame ? "All files match the originals." : "error: the restored files differ from the originals");
+  console.log(
+    isSame ? "All files match the originals." : "error: the restored files differ from the originals",
+  );
   if (!isSame) process.exitCode = 1;
   console.log("To check a copy of your own node: bin/perennial check --root DIR");
 }
@@ -181,7 +184,9 @@ function title(text) {
 /** Prints a title and a command line, and runs the command. */
 async function show(text, words, options = {}) {
   title(text);
-  console.log(`$ perennial ${words.join(" ")}${options.lines === undefined ? "" : ` | head -n ${options.lines}`}`);
+  console.log(
+    `$ perennial ${words.join(" ")}${options.lines === undefined ? "" : ` | head -n ${options.lines}`}`,
+  );
   await must(words, options);
 }
 

@@ -124,12 +124,8 @@ describe("three control-plane nodes with an external CA", () => {
       const words = here.words("plan", "--verbose", "--signed", here.team.answers);
       const { code, out } = await runCli(words);
       expect(code).toBe(0);
-      expect(out).toContain(
-        "issue: load 3 signed certificates and the matching pending keys (m1, m2, m3)\n",
-      );
-      expect(out).toContain(
-        "clean up: remove the 3 pending keys, which are now installed (m1, m2, m3)\n",
-      );
+      expect(out).toContain("issue: load 3 signed certificates and the matching pending keys (m1, m2, m3)\n");
+      expect(out).toContain("clean up: remove the 3 pending keys, which are now installed (m1, m2, m3)\n");
       expect(out).toContain("\nKept: 30 others (not selected)\n");
       const chinese = (await runCli(words, { lang: "zh" })).out;
       expect(chinese).toContain("删除已就位的 3 个待用私钥");
@@ -223,7 +219,9 @@ describe("three control-plane nodes with an external CA", () => {
     const here = site();
     const renewed = await runCli(here.words("renew", "--all", "--yes", ...ecdsa));
     expect(renewed.code).toBe(3);
-    expect(renewed.err).toContain("skipped, not renewed: m2/apiserver: the private key of CA ca is not on this node\n");
+    expect(renewed.err).toContain(
+      "skipped, not renewed: m2/apiserver: the private key of CA ca is not on this node\n",
+    );
     expect(renewed.err).toMatch(/hint: .*perennial renew --csr-dir DIR --all -f \S+prod\.yaml/);
     await ask(here, "--all", ...ecdsa);
     const again = await runCli(here.words("renew", "--all", "--yes", ...ecdsa));

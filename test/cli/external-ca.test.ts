@@ -102,7 +102,9 @@ describe("a node with an external CA", () => {
     const here = await site();
     const renewed = await on(here.root, "renew", "--all", "--yes");
     expect(renewed.code).toBe(3);
-    expect(renewed.err).toContain("skipped, not renewed: m1/apiserver: the private key of CA ca is not on this node\n");
+    expect(renewed.err).toContain(
+      "skipped, not renewed: m1/apiserver: the private key of CA ca is not on this node\n",
+    );
     expect(renewed.err).toContain(`perennial renew --csr-dir DIR --all --root ${here.root}, then`);
     await ask(here, "--all");
     const again = await on(here.root, "renew", "--all", "--yes");

@@ -201,7 +201,7 @@ describe("units as installation guides create them", () => {
         `[Service]\nExecStart=/bin/${name} --kubeconfig=${login} ${flag}\n`,
       );
     }
-    const { out } = await run(root, "renew", "--yes");
+    const { out } = await run(root, "renew", "--yes", "--verbose");
     expect(out).toMatch(/kubelet\.conf renewed.*proxy\.conf renewed/s);
     expect(out).not.toMatch(/bootstrap|gone|is missing/);
   });

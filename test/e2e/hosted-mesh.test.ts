@@ -64,7 +64,9 @@ describe("a hosted mesh", { ...needs("cluster"), timeout: 1_200_000 }, () => {
       async renew(args: string): Promise<readonly string[]> {
         const [before, oldContainers] = [await namespace.values(), await namespace.containerIds()];
         const out = await namespace.succeed(`renew --yes ${args}`);
-        expect(out).toMatch(/\[prove\] .*4 listeners serve the expected certificates, the API accepts writes/);
+        expect(out).toMatch(
+          /\[prove\] .*4 listeners serve the expected certificates, the API accepts writes/,
+        );
         expect(await namespace.findExpiring()).toEqual([]);
         const after = await namespace.values();
         for (const name of Object.keys(before).filter((each) => /(?:ca\.crt|ca\.key|sa\.key)$/.test(each)))

@@ -43,7 +43,9 @@ describe("Karmada", { ...needs("cluster"), timeout: 1_200_000 }, () => {
       async renew(args: string): Promise<string> {
         const oldContainers = await namespace.containerIds();
         const out = await namespace.succeed(`renew --yes ${args}`);
-        expect(out).toMatch(/\[prove\] .*\d listeners serve the expected certificates, the API accepts writes/);
+        expect(out).toMatch(
+          /\[prove\] .*\d listeners serve the expected certificates, the API accepts writes/,
+        );
         expect(await namespace.findExpiring()).toEqual([]);
         expect(await tokenKey()).toBe(originalKey);
         expect((await namespace.containerIds()).filter((id) => oldContainers.includes(id))).toEqual([]);

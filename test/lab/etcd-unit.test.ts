@@ -47,7 +47,10 @@ describe("a running etcd outside of pods", needs("lab"), () => {
 
     const renewed = await runCli(["renew", "etcd-server", "--root", root, "--probe", "--yes", "--verbose"]);
     const said = `${renewed.out}${renewed.err}`;
-    expect([renewed.code, said]).toEqual([0, expect.stringContaining("[snapshot] etcd snapshot saved and verified")]);
+    expect([renewed.code, said]).toEqual([
+      0,
+      expect.stringContaining("[snapshot] etcd snapshot saved and verified"),
+    ]);
     expect(said).toContain("etcd serves the new certificate, no restart needed");
     expect(said).toContain("2 listeners serve the expected certificates");
     expect(child.exitCode).toBeNull();

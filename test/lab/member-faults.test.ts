@@ -82,7 +82,13 @@ describe.sequential("three etcd members that must be restarted", needs("lab-host
       const [, , leader] = lab.order();
       const before = lab.files(served);
       const { members, writes, samples } = await underLoad(async () => {
-        const { code, out, err } = await lab.perennial("renew", "etcd-server", "etcd-peer", "--yes", "--verbose");
+        const { code, out, err } = await lab.perennial(
+          "renew",
+          "etcd-server",
+          "etcd-peer",
+          "--yes",
+          "--verbose",
+        );
         expect({ code, err }).toEqual({ code: 0, err: "" });
         expect(stopped(out)).toHaveLength(3);
         expect(stopped(out).at(-1)).toBe(leader);

@@ -45,7 +45,9 @@ export function describeRolls(dir: string): void {
         const { code, out, err } = await perennial(dir, "renew", "--all", "--yes", "--verbose");
         expect({ code, err }).toEqual({ code: 0, err: "" });
         for (const host of masters) expect(out).toContain(`[roll] ${host} is renewed and verified`);
-        expect(out.match(/\[gate\] etcd: all 3 members are healthy and have the same leader/g)).toHaveLength(6);
+        expect(out.match(/\[gate\] etcd: all 3 members are healthy and have the same leader/g)).toHaveLength(
+          6,
+        );
         expect(out).not.toContain("etcd: stopping");
         const after = serials(dir, "apiserver.crt");
         for (const [index] of masters.entries()) expect(after[index]).not.toBe(before[index]);
@@ -62,7 +64,9 @@ export function describeRolls(dir: string): void {
         const before = new Map(masters.map((host) => [host, kept(dir, host)]));
         const { code, out, err } = await perennial(dir, "renew", "m2/scheduler.conf", "--yes", "--verbose");
         expect({ code, err }).toEqual({ code: 0, err: "" });
-        expect(out.match(/\[gate\] etcd: all 3 members are healthy and have the same leader/g)).toHaveLength(2);
+        expect(out.match(/\[gate\] etcd: all 3 members are healthy and have the same leader/g)).toHaveLength(
+          2,
+        );
         for (const [host, files] of before) expect(kept(dir, host).length > files.length).toBe(host === "m2");
       },
     );

@@ -63,7 +63,9 @@ describe("an expired control-plane node of systemd units", needs("lab", "systemd
   });
 
   it("does not promise to renew a file that no unit names", async () => {
-    const plan = await node.must("cd /etc/kubernetes/ssl; cp etcd.pem old.pem; perennial plan --verbose; rm old.pem");
+    const plan = await node.must(
+      "cd /etc/kubernetes/ssl; cp etcd.pem old.pem; perennial plan --verbose; rm old.pem",
+    );
     expect(plan).toContain("old.pem (reported only, never renewed)");
     expect(plan).not.toContain("stays expired");
   });

@@ -17,7 +17,8 @@ const restartReasons: MessagesOf<RestartReason> = {
     `it verifies its peers with the old certificate of ${r.authorities.join(", ")}, loaded at startup, and will reject all of them after ${formatDate(r.notAfter)}`,
   "started-before": (r) =>
     `it started on ${formatDate(r.startedAt)}, before ${r.slot} was renewed, and still uses the old certificate`,
-  "serves-other": (r) => `${r.endpoint} serves serial ${r.serialHex}, which differs from the certificate on disk`,
+  "serves-other": (r) =>
+    `${r.endpoint} serves serial ${r.serialHex}, which differs from the certificate on disk`,
   "etcd-restarts": () => "it uses only this node's etcd, so it is stopped while that restarts",
   "loopback-certificate": (r) =>
     `its in-memory loopback certificate expires ${r.notAfter === undefined ? "soon" : `on ${formatDate(r.notAfter)}`}, and only a restart replaces it`,
@@ -87,8 +88,7 @@ export const live = {
       `run ${run}, started on ${host}, is resumed from its journal copy on ${from}; later progress is read from the nodes`,
     snapshotElsewhere: (host: string) =>
       `the etcd snapshot of this run stays in the run's directory on ${host}`,
-    copiesMissed: (nodes: string) =>
-      `failed to copy the journal to ${nodes}; it is complete on this machine`,
+    copiesMissed: (nodes: string) => `failed to copy the journal to ${nodes}; it is complete on this machine`,
     v2Saved: (file: string) => `saved the etcd v2 keys, which a snapshot does not include: ${file}`,
     v2Data: "found etcd v2 data, which a v3 snapshot does not include; back up the data directory",
     process: {

@@ -302,8 +302,7 @@ export const plan = {
   nothing: "Nothing to do: no certificate is due.",
   nothingOnNodes: "No certificate on the nodes needs to be renewed.",
   nothingSigned: "Nothing to install: no signed certificate matches a pending CSR.",
-  leftOut: (count: number) =>
-    `Skipped: ${counted(count, "certificate")} that cannot be renewed; see above.`,
+  leftOut: (count: number) => `Skipped: ${counted(count, "certificate")} that cannot be renewed; see above.`,
   refused: (count: number) =>
     `Refused: ${count === 1 ? "1 reason" : `${count} reasons`}; nothing can be applied.`,
   summary: (renew: number, follow: number, keep: number, leftOut: number) =>

@@ -50,8 +50,7 @@ export const runs = {
     undone: "rolled back",
     open: "not started",
   },
-  openHint: (resume: string, rollback: string) =>
-    `${resume} finishes the run; ${rollback} rolls it back`,
+  openHint: (resume: string, rollback: string) => `${resume} finishes the run; ${rollback} rolls it back`,
   shortProgress: {
     timed: (text: string, seconds: string) => `${text} (${seconds} s)`,
     verified: (text: string) => `${text} and verified`,

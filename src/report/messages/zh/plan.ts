@@ -85,7 +85,9 @@ export const plan: typeof english = {
         : `其 kubeconfig 不信任本节点的 CA ${r.authority}`,
     "usage-missing": (r) => `缺少 ${r.usages.join("、")}，对端会拒绝它`,
     missing: (r) =>
-      r.from === null ? "缺失；根据启动参数与其他文件重新生成" : `缺失；按旧证书 ${localPart(r.from)} 重新生成`,
+      r.from === null
+        ? "缺失；根据启动参数与其他文件重新生成"
+        : `缺失；按旧证书 ${localPart(r.from)} 重新生成`,
     truncated: (r) =>
       r.from === null
         ? "文件不完整；根据启动参数与其他文件重新生成"

@@ -77,8 +77,7 @@ export const runs: typeof english = {
       code === "interrupted"
         ? "收到信号，已停止"
         : `${step === "" ? "已停止" : `步骤 ${step} 失败`}，原因见下文（${code}）`,
-    rollback: (run, isFailure) =>
-      isFailure ? `运行 ${run} 失败，正在回滚` : `运行 ${run}：正在回滚`,
+    rollback: (run, isFailure) => (isFailure ? `运行 ${run} 失败，正在回滚` : `运行 ${run}：正在回滚`),
     restored: (count) => `已恢复 ${count} 个文件`,
     untouchedEnded: (run) => `运行 ${run} 在改动任何文件之前就已中断：已将其结束，现在开始本次运行`,
     lockNotReleased: (code) => `未能释放锁（${code}）；下一条命令会发现持有者已退出并接管`,
