@@ -62,7 +62,7 @@ describe("an encrypted backup", () => {
     const [root, out] = [expiredMaster(), freshFolder()];
     const original = wholeTree(root);
     const keys = keyPieces(root);
-    const result = await on(root, ...renewal, ...to(out));
+    const result = await on(root, ...renewal, "--verbose", ...to(out));
     expect(result).toMatchObject({ code: 0, err: "" });
     const [folder = ""] = runFolders(root);
     const run = folder.slice(folder.lastIndexOf("/") + 1);
