@@ -159,7 +159,7 @@ describe("progress", () => {
     progress.linesFor({ type: "nodes-ready", step: "m1/ready", count });
     const ended = (outcome: "succeeded" | "rolled-back") =>
       progress.linesFor({ type: "run-ended", run: "R", outcome }).map(formatProgressLine).join("\n");
-    expect(ended("succeeded")).toMatch(/^\[ready\] w1 did not report: .* roles: \[worker\]/);
+    expect(ended("succeeded")).toMatch(/^\[ready\] w1 did not report Ready: .* roles: \[worker\]/);
     expect(ended("rolled-back")).toBe("");
   });
 

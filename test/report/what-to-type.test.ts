@@ -56,7 +56,7 @@ describe("a plan", () => {
     const etcd = "etcd (unless it reloads)";
     expect(text).toContain(`Restarts:  kubelet, ${etcd}\n`);
     expect(text).toContain(`restart: kubelet, ${etcd}; the next step begins`);
-    expect(renderPlan(plan, { ...plain, lang: "zh" })).toContain("重启（restart）：kubelet、etcd（仅在");
+    expect(renderPlan(plan, { ...plain, lang: "zh" })).toContain("重启（restart）：kubelet、etcd（未自动重新加载时）");
   });
 });
 
