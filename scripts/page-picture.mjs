@@ -20,7 +20,7 @@ try {
     locale: "en-US",
     reducedMotion: "reduce",
     colorScheme: "light",
-    viewport: { width: 1280, height: 748 },
+    viewport: { width: 1280, height: 776 },
   });
   await page.goto(url);
   // Start a renewal, so that the screenshot shows one in progress.
