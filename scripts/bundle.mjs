@@ -48,6 +48,22 @@ const profileFilesBesideUs = {
   },
 };
 
+/** The parser of cluster files and the schema library are loaded only to parse a cluster file. */
+const clusterFileBesideUs = {
+  name: "cluster-file-beside-us",
+  setup(builder) {
+    builder.onResolve({ filter: /\/profile\/cluster-file\.ts$/ }, () => ({
+      path: "parser",
+      namespace: "cluster-file",
+    }));
+    builder.onResolve({ filter: /^\.\/cluster-file\.cjs$/ }, ({ path }) => ({ path, external: true }));
+    builder.onLoad({ filter: /.*/, namespace: "cluster-file" }, () => ({
+      contents:
+        'export const parseClusterFile = (...args) => require("./cluster-file.cjs").parseClusterFile(...args);',
+    }));
+  },
+};
+
 /** Keeps the age library in a separate bundle, which is loaded only to encrypt or decrypt. */
 const ageBesideUs = {
   name: "age-beside-us",
@@ -206,9 +222,15 @@ export async function bundle(dist) {
     resolveDir: join(root, "src/report/messages"),
   };
   const metafiles = [
-    await make("perennial", { entryPoints, plugins: [...plugins, serveBesideUs] }),
-    await make("check", { entryPoints, plugins: [...plugins, onlyCommand("check"), lateBesideUs] }),
-    await make("version", { entryPoints, plugins: [...plugins, onlyCommand("version"), lateBesideUs] }),
+    await make("perennial", { entryPoints, plugins: [...plugins, clusterFileBesideUs, serveBesideUs] }),
+    await make("check", {
+      entryPoints,
+      plugins: [...plugins, clusterFileBesideUs, onlyCommand("check"), lateBesideUs],
+    }),
+    await make("version", {
+      entryPoints,
+      plugins: [...plugins, clusterFileBesideUs, onlyCommand("version"), lateBesideUs],
+    }),
     await make("serve", {
       entryPoints: [join(root, "src/cli/commands/serve.ts")],
       // The daemon writes dates in local time in both languages, so they have to share one copy of report/time.ts.
@@ -220,6 +242,10 @@ export async function bundle(dist) {
     await make("yaml", { stdin: yaml }),
     await make("profile-files", {
       entryPoints: [join(root, "src/app/session/profile-files.ts")],
+      plugins: [yamlBesideUs],
+    }),
+    await make("cluster-file", {
+      entryPoints: [join(root, "src/core/profile/cluster-file.ts")],
       plugins: [yamlBesideUs],
     }),
     await make("age", { stdin: age }),

@@ -1,14 +1,26 @@
 // The file that says whom the daemon tells of changes. Addresses have tokens in them, so they stand in files of their own.
+import * as v from "valibot";
 import { readConfigFile, readSecretFile } from "../app/session/cluster-files.ts";
-import type { ConfigProblem } from "../core/model/cluster.ts";
 import { AppError } from "../core/model/errors.ts";
-import type { YamlNode } from "../core/kubeconfig/yaml-tree.ts";
 import { decodeTextFile } from "../core/policy/text-form.ts";
-import { readRoot } from "../core/profile/cluster-file.ts";
-import { type ClusterReader, clusterReader, directoryOfPath } from "../core/profile/cluster-reader.ts";
+import { filePath, list, mapping, oneOf, text } from "../core/profile/config-schema.ts";
+import { resolveConfigPath, resolveOptionalPath } from "../core/profile/config-values.ts";
+import { parseConfig } from "../core/profile/parse-config.ts";
 import type { Language } from "../report/language.ts";
 
 const kinds = ["alertmanager", "dingtalk", "wecom", "feishu"] as const;
+
+const notifyFile = mapping({
+  receivers: list(
+    mapping({
+      kind: oneOf(kinds),
+      url_file: filePath,
+      secret_file: v.optional(filePath),
+      lang: v.optional(oneOf(["en", "zh"])),
+    }),
+  ),
+  page: v.optional(text),
+});
 
 export interface Receiver {
   readonly kind: (typeof kinds)[number];
@@ -46,32 +58,18 @@ export function secretsOf({ urlFile, secretFile }: Receiver): {
 }
 
 /** @throws AppError `settings-invalid` with every fault and its line */
-export function parseNotifyConfig(text: string, path: string): NotifyConfig {
-  const faults: ConfigProblem[] = [];
-  const reader = clusterReader(text, directoryOfPath(path), faults);
-  const root = readRoot(text, reader);
-  if (root) reader.known(root, "", ["receivers", "page"]);
-  const items = root ? reader.list(root, "receivers", "", { required: true }) : [];
-  const receivers = items.flatMap((item, index) => readReceiver(item, `receivers[${index}]`, reader));
-  const page = root ? reader.text(root, "page", "") : null;
-  if (faults.length > 0)
-    throw new AppError("settings-invalid", {
-      path,
-      of: "notify",
-      faults: faults.toSorted((a, b) => a.line - b.line),
-    });
-  return { receivers, page: (page ?? "").replace(/\/+$/, "") };
-}
-
-function readReceiver(item: YamlNode, at: string, reader: ClusterReader): readonly Receiver[] {
-  const map = reader.map(item, at);
-  if (map === null) return [];
-  reader.known(map, at, ["kind", "url_file", "secret_file", "lang"]);
-  const kind = reader.oneOf(map, "kind", at, kinds, { required: true });
-  const urlFile = reader.path(map, "url_file", at);
-  if (urlFile === null) reader.fault(item, `${at}.url_file`, "missing");
-  const secretFile = reader.path(map, "secret_file", at);
-  const lang = reader.oneOf(map, "lang", at, ["en", "zh"]) === "en" ? "en" : "zh";
-  const known = kinds.find((one) => one === kind);
-  return known === undefined || urlFile === null ? [] : [{ kind: known, urlFile, secretFile, lang }];
+export function parseNotifyConfig(source: string, path: string): NotifyConfig {
+  const result = parseConfig(source, { schema: () => notifyFile });
+  if ("faults" in result)
+    throw new AppError("settings-invalid", { path, of: "notify", faults: result.faults });
+  const { receivers, page = "" } = result.value;
+  return {
+    receivers: receivers.map((receiver) => ({
+      kind: receiver.kind,
+      urlFile: resolveConfigPath(path, receiver.url_file),
+      secretFile: resolveOptionalPath(path, receiver.secret_file),
+      lang: receiver.lang ?? "zh",
+    })),
+    page: page.replace(/\/+$/, ""),
+  };
 }

@@ -1,7 +1,7 @@
 // Starts the shipped launcher, loader and bundles. Everything that Node.js loads lazily must be loadable from
 // them.
 import { execFileSync, spawn } from "node:child_process";
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, readdirSync } from "node:fs";
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -87,6 +87,23 @@ describe("the shipped command", () => {
       join(root, "profiles/kubeadm/profile.yaml"),
     ];
     expect(await run("check", ...options)).toMatchObject({ code: 3, err: "" });
+  });
+
+  it("loads the parser of cluster files only for a cluster file", async () => {
+    const holders = ["perennial.cjs", "check.cjs", "cluster-file.cjs"].filter((name) =>
+      readFileSync(join(home, "dist", name), "latin1").includes("raw_transform"),
+    );
+    expect(holders).toEqual(["cluster-file.cjs"]);
+    const tree = fixture("kubeadm-ecdsa-expired/m1");
+    const file = join(tree, "cluster.yaml");
+    const head = "apiVersion: perennial/v1\nkind: Cluster\nname: shipped\n";
+    writeFileSync(file, `${head}nodes: [{name: m1, root: .}]\n`);
+    expect(await run("check", "-f", file)).toMatchObject({ code: 3 });
+    writeFileSync(file, `${head}nodes: [{name: m1, rot: .}]\n`);
+    expect(await run("check", "-f", file)).toMatchObject({
+      code: 2,
+      err: expect.stringContaining("nodes[0].rot") as string,
+    });
   });
 
   it("contains only ASCII, even in regular expressions, because the loader would misread other characters", () => {

@@ -7,7 +7,7 @@ import { checkPlaces } from "../../app/check/check-places.ts";
 import { type NamedNode, draftCluster } from "../../app/init/init-cluster.ts";
 import type { ClusterDraft, SourcedValue, DraftNode } from "../../core/model/cluster-draft.ts";
 import { AppError } from "../../core/model/errors.ts";
-import { clusterNamePattern } from "../../core/profile/cluster-reader.ts";
+import { clusterNamePattern } from "../../core/profile/config-values.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { renderClusterDraft } from "../../report/cluster-draft.ts";
 import { safeText } from "../../report/escape.ts";

@@ -1,28 +1,37 @@
-// Parses cluster.yaml. Validation is hand-written, because loading the schema library takes longer than the parsing.
-import { isProfilePath } from "./is-profile-path.ts";
+// Parses cluster.yaml. The build puts this module, with the schema library, into a separate bundle that is loaded on first use.
+import * as v from "valibot";
+import type { YamlNode } from "../kubeconfig/yaml-tree.ts";
 import { objectExample, tryParseObjectName } from "../model/api-object.ts";
-import type { KubeconfigSelection, Cluster, ConfigProblem, ClusterNode, NodeRole } from "../model/cluster.ts";
+import type { Cluster, ClusterNode, ConfigProblem, NodeRole } from "../model/cluster.ts";
 import { tryParseDuration } from "../model/duration.ts";
-import { AppError, attempt, isAppError } from "../model/errors.ts";
-import { reasonWithoutLine } from "../model/error-reason.ts";
-import { parseYaml } from "../kubeconfig/yaml-source.ts";
-import type { YamlMap, YamlNode } from "../kubeconfig/yaml-tree.ts";
-import { type ClusterReader, clusterReader, directoryOfPath } from "./cluster-reader.ts";
-import { readReach, sshDefaults, type SshDefaults } from "./cluster-connection.ts";
-import { readUpkeep } from "./cluster-upkeep.ts";
-import { checkNodeConflicts } from "./cluster-rules.ts";
-
-const clusterApiVersion = "perennial/v1";
-
-const commonKeys = ["apiVersion", "kind", "name", "profile", "set", "validity", "upkeep"];
-/** The allowed top-level keys for a control plane on nodes, and for one hosted in another cluster's pods. */
-const topKeys = {
-  nodes: [...commonKeys, "ssh", "nodes", "copies", "globalCluster"],
-  api: [...commonKeys, "kubeconfig", "context"],
-};
-const nodeKeys = ["name", "address", "roles", "local", "root", "ssh"];
-const allRoles: readonly NodeRole[] = ["control-plane", "etcd", "worker"];
-const defaultRoles: readonly NodeRole[] = ["control-plane", "etcd"];
+import { AppError } from "../model/errors.ts";
+import { defaultRenewalPolicy } from "../model/renewal-policy.ts";
+import { type ConnectionContext, connectionFields, sshDefaults, toConnection } from "./cluster-connection.ts";
+import { renewalPolicy } from "./cluster-renewal-policy.ts";
+import { findNodeConflicts } from "./cluster-rules.ts";
+import {
+  type ConfigSchema,
+  type FieldValues,
+  dictionary,
+  fieldNode,
+  filePath,
+  host,
+  list,
+  mapping,
+  matching,
+  oneOf,
+  parsed,
+  text,
+  validField,
+} from "./config-schema.ts";
+import {
+  clusterNamePattern,
+  nodeNamePattern,
+  resolveConfigPath,
+  resolveOptionalPath,
+} from "./config-values.ts";
+import { isProfilePath } from "./is-profile-path.ts";
+import { type LineFinder, parseConfig } from "./parse-config.ts";
 
 export interface KnownProfiles {
   /** The built-in profiles that a cluster file can name. */
@@ -31,160 +40,123 @@ export interface KnownProfiles {
   readonly isInApi: (profile: string) => boolean | undefined;
 }
 
+const defaultRoles: readonly NodeRole[] = ["control-plane", "etcd"];
+/** `upkeep` is the former name of `renewalPolicy`. */
+const aliases = ["upkeep"];
+
+const node = mapping({
+  name: matching((value) => nodeNamePattern.test(value), "not-a-name"),
+  address: v.optional(host),
+  roles: v.optional(list(oneOf(["control-plane", "etcd", "worker"]))),
+  ...connectionFields,
+});
+
+/** The top-level keys for a control plane on nodes. */
+const nodesFields = {
+  ssh: v.optional(sshDefaults),
+  nodes: list(node),
+  copies: v.optional(list(parsed(tryParseObjectName, "not-of-form", objectExample))),
+  globalCluster: v.optional(mapping({ kubeconfig: filePath, context: v.optional(text) })),
+};
+
+/** The top-level keys for a control plane that is hosted in another cluster's pods. */
+const hostedFields = { kubeconfig: v.optional(filePath), context: v.optional(text) };
+
+function commonFields(file: string, { ids }: KnownProfiles) {
+  const profileFile: ConfigSchema<string> = v.pipe(
+    filePath,
+    v.transform((path) => resolveConfigPath(file, path)),
+  );
+  const isFile = (input: unknown): boolean => v.is(matching(isProfilePath, "not-a-path"), input);
+  return {
+    apiVersion: oneOf(["perennial/v1"]),
+    kind: oneOf(["Cluster"]),
+    name: matching((value) => clusterNamePattern.test(value), "not-a-name"),
+    profile: v.optional(v.lazy((input) => (isFile(input) ? profileFile : oneOf(ids)))),
+    set: v.optional(dictionary(text)),
+    validity: v.optional(parsed(tryParseValidity, "not-of-form", "730d, 17520h, 2y")),
+    renewalPolicy: v.optional(renewalPolicy),
+    upkeep: v.optional(renewalPolicy),
+  };
+}
+
 /**
  * Parses a cluster file. Relative paths in it are resolved against the directory of `path`; the caller expands `~/`.
  * @throws AppError `cluster-invalid` with every error and its line
  */
-export function parseClusterFile(text: string, path: string, profiles: KnownProfiles): Cluster {
-  const faults: ConfigProblem[] = [];
-  const reader = clusterReader(text, directoryOfPath(path), faults);
-  const root = readRoot(text, reader);
-  const cluster = root === null ? null : readCluster(root, reader, profiles);
-  if (faults.length > 0 || cluster === null)
-    throw new AppError("cluster-invalid", { path, faults: faults.toSorted((a, b) => a.line - b.line) });
-  return cluster;
+export function parseClusterFile(source: string, path: string, profiles: KnownProfiles): Cluster {
+  const common = commonFields(path, profiles);
+  const isHosted = (root: YamlNode): boolean => {
+    const profile = validField(root, "profile", common.profile);
+    return (
+      profile !== undefined &&
+      (profiles.isInApi(profile) ?? !(root.kind === "map" && root.entries.has("nodes")))
+    );
+  };
+  const hosted: ConfigSchema<Cluster> = v.pipe(
+    mapping({ ...common, ...hostedFields }, aliases),
+    v.transform((fields) => toCluster(fields, { nodes: [], api: toKubeconfig(fields, path) })),
+  );
+  const onNodes: ConfigSchema<Cluster> = v.pipe(
+    mapping({ ...common, ...nodesFields }, aliases),
+    v.transform((fields) =>
+      toCluster(fields, {
+        nodes: fields.nodes.map((one) => toNode(one, { file: path, defaults: fields.ssh })),
+        ...(fields.copies && { copies: fields.copies }),
+        ...(fields.globalCluster && { globalCluster: toKubeconfig(fields.globalCluster, path) }),
+      }),
+    ),
+  );
+  const result = parseConfig(source, {
+    schema: (root) => (isHosted(root) ? hosted : onNodes),
+    rules: (root, findLine) => [
+      ...findRepeatedPolicy(root, findLine),
+      ...(isHosted(root) ? [] : findNodeConflicts(root, path, findLine)),
+    ],
+  });
+  if ("faults" in result) throw new AppError("cluster-invalid", { path, faults: result.faults });
+  return result.value;
 }
 
-/** Returns the root mapping of a configuration file. For any other content, it records an error and returns null. */
-export function readRoot(text: string, reader: ClusterReader): YamlMap | null {
-  // Some editors add a byte order mark.
-  const documents = attempt(() => parseYaml(text.replace(/^\ufeff/, "")));
-  if (isAppError(documents)) {
-    const { line } = documents.params as { readonly line?: unknown };
-    reader.faultAt(typeof line === "number" ? line : 1, {
-      at: "",
-      fault: "not-yaml",
-      value: "",
-      detail: reasonWithoutLine(documents),
-    });
-    return null;
-  }
-  const [root, second] = documents;
-  if (second !== undefined) reader.fault(second, "", "several-documents");
-  if (root === undefined) {
-    reader.faultAt(1, { at: "", fault: "empty", value: "", detail: "" });
-    return null;
-  }
-  return reader.map(root, "");
-}
-
-function readCluster(root: YamlMap, reader: ClusterReader, profiles: KnownProfiles): Cluster {
-  reader.oneOf(root, "apiVersion", "", [clusterApiVersion], { required: true });
-  reader.oneOf(root, "kind", "", ["Cluster"], { required: true });
-  const profile = readProfile(root, reader, profiles);
-  const isInApi = profile !== null && (profiles.isInApi(profile) ?? !root.entries.has("nodes"));
-  reader.known(root, "", isInApi ? topKeys.api : topKeys.nodes);
+function toCluster(
+  fields: FieldValues<ReturnType<typeof commonFields>>,
+  location: Pick<Cluster, "nodes" | "api" | "copies" | "globalCluster">,
+): Cluster {
   return {
-    name: reader.clusterName(root, "name", "") ?? "",
-    profile,
-    params: readParams(root, reader),
-    ...(isInApi
-      ? { nodes: [], api: readApi(root, reader) }
-      : {
-          nodes: readNodes(root, sshDefaults(root, reader), reader),
-          ...readCopies(root, reader),
-          ...readGlobalCluster(root, reader),
-        }),
-    ...readValidity(root, reader),
-    upkeep: readUpkeep(root, reader),
+    name: fields.name,
+    profile: fields.profile ?? null,
+    params: Object.fromEntries(fields.set ?? []),
+    ...location,
+    ...(fields.validity === undefined ? {} : { validitySeconds: fields.validity }),
+    upkeep: fields.renewalPolicy ?? fields.upkeep ?? defaultRenewalPolicy,
   };
 }
 
-function readProfile(root: YamlMap, reader: ClusterReader, { ids }: KnownProfiles): string | null {
-  const node = root.entries.get("profile");
-  return node?.kind === "scalar" && isProfilePath(node.text)
-    ? reader.path(root, "profile", "")
-    : reader.oneOf(root, "profile", "", ids);
+function toNode(fields: v.InferOutput<typeof node>, context: ConnectionContext): ClusterNode {
+  const { name, address = null, roles = defaultRoles } = fields;
+  return { name, address, roles: [...new Set(roles)], reach: toConnection(fields, address ?? name, context) };
 }
 
-function readValidity(root: YamlMap, reader: ClusterReader): Pick<Cluster, "validitySeconds"> {
-  const value = reader.text(root, "validity", "");
-  if (value === null) return {};
+function toKubeconfig({ kubeconfig, context }: FieldValues<typeof hostedFields>, file: string) {
+  return { kubeconfig: resolveOptionalPath(file, kubeconfig), context: context ?? null };
+}
+
+function tryParseValidity(value: string): number | null {
   const seconds = tryParseDuration(value);
-  if (seconds !== null && seconds > 0) return { validitySeconds: seconds };
-  const node = root.entries.get("validity") ?? root;
-  reader.fault(node, "validity", "not-of-form", { value, detail: "730d, 17520h, 2y" });
-  return {};
+  return seconds !== null && seconds > 0 ? seconds : null;
 }
 
-function readApi(root: YamlMap, reader: ClusterReader): KubeconfigSelection {
-  return { kubeconfig: reader.path(root, "kubeconfig", ""), context: reader.text(root, "context", "") };
-}
-
-function readCopies(root: YamlMap, reader: ClusterReader): Pick<Cluster, "copies"> {
-  const copies = reader.list(root, "copies", "").flatMap((item, index) => {
-    const at = `copies[${index}]`;
-    const value = reader.scalar(item, at);
-    const object = value === null ? null : tryParseObjectName(value);
-    if (value !== null && object === null)
-      reader.fault(item, at, "not-of-form", { value, detail: objectExample });
-    return object ?? [];
-  });
-  return copies.length === 0 ? {} : { copies };
-}
-
-function readGlobalCluster(root: YamlMap, reader: ClusterReader): Pick<Cluster, "globalCluster"> {
-  const at = "globalCluster";
-  const map = reader.mapAt(root, at, "");
-  if (map === null) return {};
-  reader.known(map, at, ["kubeconfig", "context"]);
-  if (reader.text(map, "kubeconfig", at, { required: true }) === null) return {};
-  return {
-    globalCluster: {
-      kubeconfig: reader.path(map, "kubeconfig", at),
-      context: reader.text(map, "context", at),
+/** Rejects a file that has the renewal policy under both of its names. */
+function findRepeatedPolicy(root: YamlNode, findLine: LineFinder): readonly ConfigProblem[] {
+  const [policy, alias] = [fieldNode(root, "renewalPolicy"), fieldNode(root, "upkeep")];
+  if (policy === undefined || alias === undefined) return [];
+  return [
+    {
+      line: findLine(alias),
+      at: "upkeep",
+      fault: "unknown-key",
+      value: "upkeep",
+      detail: "renewalPolicy",
     },
-  };
-}
-
-function readParams(root: YamlMap, reader: ClusterReader): Readonly<Record<string, string>> {
-  const set = reader.mapAt(root, "set", "");
-  if (set === null) return {};
-  const pairs = [...set.entries.keys()].flatMap((key) => {
-    const value = reader.text(set, key, "set", { required: true });
-    return value === null ? [] : [[key, value] as const];
-  });
-  return Object.fromEntries(pairs);
-}
-
-function readNodes(root: YamlMap, defaults: SshDefaults, reader: ClusterReader): readonly ClusterNode[] {
-  const items = reader.list(root, "nodes", "", { required: true });
-  const nodes = items.flatMap((item, index) => {
-    const at = `nodes[${index}]`;
-    const map = reader.map(item, at);
-    return map === null ? [] : [{ item, at, node: readNode(map, { at, defaults }, reader) }];
-  });
-  checkNodeConflicts(nodes, reader);
-  return nodes.map(({ node }) => node);
-}
-
-function readNode(
-  map: YamlMap,
-  { at, defaults }: { readonly at: string; readonly defaults: SshDefaults },
-  reader: ClusterReader,
-): ClusterNode {
-  reader.known(map, at, nodeKeys);
-  const name = reader.name(map, "name", at) ?? "";
-  const address = reader.host(map, "address", at);
-  return {
-    name,
-    address,
-    roles: readRoles(map, at, reader),
-    reach: readReach(map, { at, defaults, host: address ?? name }, reader),
-  };
-}
-
-function readRoles(map: YamlMap, at: string, reader: ClusterReader): readonly NodeRole[] {
-  const items = reader.list(map, "roles", at);
-  if (items.length === 0) return defaultRoles;
-  const roles = items.flatMap((item, index) => roleOf(item, `${at}.roles[${index}]`, reader));
-  return [...new Set(roles)];
-}
-
-function roleOf(item: YamlNode, at: string, reader: ClusterReader): readonly NodeRole[] {
-  const text = reader.scalar(item, at);
-  if (text === null) return [];
-  const role = allRoles.find((known) => known === text);
-  if (role === undefined) reader.fault(item, at, "not-one-of", { value: text, detail: allRoles.join(", ") });
-  return role === undefined ? [] : [role];
+  ];
 }

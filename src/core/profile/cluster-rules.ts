@@ -1,53 +1,101 @@
-// The checks of cluster.yaml that span several nodes: duplicate nodes, and more than one local node.
-import type { ClusterNode, NodeConnection } from "../model/cluster.ts";
-import { type YamlNode, child } from "../kubeconfig/yaml-tree.ts";
-import { type ClusterReader, keyAt } from "./cluster-reader.ts";
+// The checks of cluster.yaml that span several fields: conflicting connections, duplicate nodes, and more than one local node.
+import type { YamlNode } from "../kubeconfig/yaml-tree.ts";
+import type { ConfigProblem, NodeConnection } from "../model/cluster.ts";
+import { type ConnectionContext, connectionFields, sshDefaults, toConnection } from "./cluster-connection.ts";
+import { fieldNode, host, text, validField } from "./config-schema.ts";
+import { bareProblem, type LineFinder } from "./parse-config.ts";
 
-interface ReadNode {
+interface NodeEntry {
   readonly item: YamlNode;
   readonly at: string;
-  readonly node: ClusterNode;
+  readonly name: string;
+  readonly address: string | undefined;
+  /** Null if the connection is invalid. */
+  readonly connection: NodeConnection | null;
 }
 
-export function checkNodeConflicts(nodes: readonly ReadNode[], reader: ClusterReader): void {
-  reportDuplicates(nodes, { key: "name", of: ({ name }) => name }, reader);
-  reportDuplicates(nodes, { key: "address", of: ({ address }) => address ?? "" }, reader);
-  reportDuplicates(
-    nodes,
-    { key: "root", of: ({ reach }) => (reach.kind === "root" ? reach.root : "") },
-    reader,
+/** The values that must differ between nodes, by key. */
+const uniqueValues: Readonly<Record<string, (node: NodeEntry) => string | undefined>> = {
+  name: ({ name }) => name,
+  address: ({ address }) => address,
+  root: ({ connection }) => (connection?.kind === "root" ? connection.root : undefined),
+  ssh: ({ connection }) => (connection?.kind === "ssh" ? formatLogin(connection) : undefined),
+};
+
+/** Finds the conflicts within and between the nodes of the cluster file at `file`. Invalid fields are skipped. */
+export function findNodeConflicts(
+  root: YamlNode,
+  file: string,
+  findLine: LineFinder,
+): readonly ConfigProblem[] {
+  const items = fieldNode(root, "nodes");
+  if (items?.kind !== "list") return [];
+  const context = { file, defaults: validField(root, "ssh", sshDefaults) };
+  const nodes = items.items.map((item, index) => readEntry(item, `nodes[${index}]`, context));
+  const [, ...otherLocals] = nodes.filter(({ connection }) => connection?.kind === "local");
+  return [
+    ...nodes.flatMap((node) => findSeveralConnections(node, findLine)),
+    ...Object.keys(uniqueValues).flatMap((key) => findDuplicates(nodes, key, findLine)),
+    ...otherLocals.map(({ item, at, name }) => ({
+      ...bareProblem(findLine(fieldNode(item, "local") ?? item), `${at}.local`, "second-local"),
+      value: name,
+    })),
+  ];
+}
+
+function readEntry(item: YamlNode, at: string, context: ConnectionContext): NodeEntry {
+  const name = validField(item, "name", text) ?? "";
+  const address = validField(item, "address", host);
+  const fields = {
+    local: validField(item, "local", connectionFields.local),
+    root: validField(item, "root", connectionFields.root),
+    ssh: validField(item, "ssh", connectionFields.ssh),
+  };
+  const isValid = Object.entries(fields).every(
+    ([key, value]) => value !== undefined || !fieldNode(item, key),
   );
-  reportDuplicates(nodes, { key: "ssh", of: ({ reach }) => loginOf(reach) }, reader);
-  const [, ...others] = nodes.filter(({ node }) => node.reach.kind === "local");
-  for (const { item, at, node } of others)
-    reader.fault(fieldOrParent(item, "local"), keyAt(at, "local"), "second-local", { value: node.name });
+  return {
+    item,
+    at,
+    name,
+    address,
+    connection: isValid ? toConnection(fields, address ?? name, context) : null,
+  };
 }
 
-interface Trait {
-  readonly key: string;
-  /** Returns the value that must be unique. Empty values are ignored. */
-  readonly of: (node: ClusterNode) => string;
+function findSeveralConnections({ item, at }: NodeEntry, findLine: LineFinder): readonly ConfigProblem[] {
+  const keys = Object.keys(connectionFields).filter((key) => fieldNode(item, key) !== undefined);
+  const [, second] = keys.map((key) => fieldNode(item, key));
+  return second ? [{ ...bareProblem(findLine(second), at, "several-reaches"), value: keys.join(", ") }] : [];
 }
 
-function reportDuplicates(nodes: readonly ReadNode[], { key, of }: Trait, reader: ClusterReader): void {
-  const first = new Map<string, number>();
-  for (const { item, at, node } of nodes) {
-    const value = of(node);
-    if (value === "") continue;
-    const place = fieldOrParent(item, key);
-    const line = first.get(value);
-    if (line === undefined) first.set(value, reader.lineOf(place));
-    else reader.fault(place, keyAt(at, key), "duplicate", { value, detail: String(line) });
-  }
+function findDuplicates(
+  nodes: readonly NodeEntry[],
+  key: string,
+  findLine: LineFinder,
+): readonly ConfigProblem[] {
+  const firstNodes = new Map<string, YamlNode>();
+  return nodes.flatMap((node): readonly ConfigProblem[] => {
+    const value = uniqueValues[key]?.(node) ?? "";
+    if (value === "") return [];
+    const field = fieldNode(node.item, key) ?? node.item;
+    const first = firstNodes.get(value);
+    if (first)
+      return [
+        {
+          line: findLine(field),
+          at: `${node.at}.${key}`,
+          fault: "duplicate",
+          value,
+          detail: String(findLine(first)),
+        },
+      ];
+    firstNodes.set(value, field);
+    return [];
+  });
 }
 
 /** Returns a key for an SSH target. Hosts with the same name are distinct if their port or jump host differs. */
-function loginOf(reach: NodeConnection): string {
-  if (reach.kind !== "ssh" || reach.host === "") return "";
-  const port = reach.port === null ? "" : `:${reach.port}`;
-  return `${reach.host}${port}${reach.jump === null ? "" : ` (${reach.jump})`}`;
-}
-
-function fieldOrParent(item: YamlNode, key: string): YamlNode {
-  return (item.kind === "map" ? child(item, key) : undefined) ?? item;
+function formatLogin({ host: name, port, jump }: Extract<NodeConnection, { readonly kind: "ssh" }>): string {
+  return name === "" ? "" : `${name}${port === null ? "" : `:${port}`}${jump === null ? "" : ` (${jump})`}`;
 }

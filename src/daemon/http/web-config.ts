@@ -1,14 +1,24 @@
 // The web config file: the format of Prometheus' exporter-toolkit (see its page "Web configuration"), and which user may do what.
+import * as v from "valibot";
+import { toInteger, type YamlNode } from "../../core/kubeconfig/yaml-tree.ts";
 import type { ConfigProblem } from "../../core/model/cluster.ts";
 import { AppError } from "../../core/model/errors.ts";
-import { child, toInteger, type YamlMap } from "../../core/kubeconfig/yaml-tree.ts";
-import { readRoot } from "../../core/profile/cluster-file.ts";
 import {
-  type ClusterReader,
-  clusterReader,
-  directoryOfPath,
-  keyAt,
-} from "../../core/profile/cluster-reader.ts";
+  type ConfigSchema,
+  anyNode,
+  dictionary,
+  fieldNode,
+  filePath,
+  mapping,
+  matching,
+  oneOf,
+  parsed,
+  problem,
+  text,
+  validField,
+} from "../../core/profile/config-schema.ts";
+import { resolveConfigPath } from "../../core/profile/config-values.ts";
+import { bareProblem, type LineFinder, parseConfig } from "../../core/profile/parse-config.ts";
 import type { Role } from "../views.ts";
 
 /** PEM text of the file itself, or where it lies. */
@@ -44,114 +54,119 @@ export interface WebConfig {
 }
 
 const roles: readonly Role[] = ["viewer", "approver", "admin"];
-const tlsKeys = [
-  "cert_file",
-  "key_file",
-  "cert",
-  "key",
-  "client_auth_type",
-  "client_ca_file",
-  "client_ca",
-  "min_version",
-];
+const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000 };
+const verifyClients = "RequireAndVerifyClientCert";
 
-/** @throws AppError `settings-invalid` with every fault and its line */
-export function parseWebConfig(text: string, path: string): WebConfig {
-  const faults: ConfigProblem[] = [];
-  const reader = clusterReader(text, directoryOfPath(path), faults);
-  const root = readRoot(text, reader);
-  const config = root === null ? null : { path, ...readWeb(root, reader) };
-  if (faults.length > 0 || config === null)
-    throw new AppError("settings-invalid", {
-      path,
-      of: "web",
-      faults: faults.toSorted((a, b) => a.line - b.line),
-    });
-  return config;
-}
+const tlsSection = mapping({
+  cert_file: v.optional(filePath),
+  key_file: v.optional(filePath),
+  cert: v.optional(text),
+  key: v.optional(text),
+  client_auth_type: v.optional(oneOf(["NoClientCert", verifyClients])),
+  client_ca_file: v.optional(filePath),
+  client_ca: v.optional(text),
+  min_version: v.optional(oneOf(["TLS12", "TLS13"])),
+});
 
-function readWeb(root: YamlMap, reader: ClusterReader): Omit<WebConfig, "path"> {
-  reader.known(root, "", [
-    "tls_server_config",
-    "http_server_config",
-    "basic_auth_users",
-    "rate_limit",
-    "perennial_roles",
-  ]);
-  const http = reader.mapAt(root, "http_server_config", "");
-  // `http2` is taken as it is; the server speaks HTTP/1.1.
-  if (http) reader.known(http, "http_server_config", ["http2", "headers"]);
-  const headers = http && reader.mapAt(http, "headers", "http_server_config");
-  const at = "http_server_config.headers";
-  // The others are set by the daemon, as strict as its page allows.
-  if (headers) reader.known(headers, at, ["Strict-Transport-Security"]);
-  return {
-    tls: readTls(root, reader),
-    users: readUsers(root, reader),
-    strictTransport: (headers && reader.text(headers, "Strict-Transport-Security", at)) ?? "",
-    rate: readRate(root, reader),
-  };
-}
+const httpSection = mapping({
+  // Accepted and ignored: the server uses HTTP/1.1.
+  http2: v.optional(anyNode),
+  // The daemon sets the other security headers itself.
+  headers: v.optional(mapping({ "Strict-Transport-Security": v.optional(text) })),
+});
 
-function readTls(root: YamlMap, reader: ClusterReader): WebTls | null {
-  const at = "tls_server_config";
-  const map = reader.mapAt(root, at, "");
-  if (map === null) return null;
-  reader.known(map, at, tlsKeys);
-  const source = (key: string): PemSource | null => {
-    const inline = reader.text(map, key, at);
-    if (inline !== null) return { text: inline };
-    const path = reader.path(map, `${key}_file`, at);
-    return path === null ? null : { path };
-  };
-  const needed = (key: string): PemSource => {
-    const found = source(key);
-    if (found === null) reader.fault(map, keyAt(at, `${key}_file`), "missing");
-    return found ?? { text: "" };
-  };
-  const kinds = ["NoClientCert", "RequireAndVerifyClientCert"];
-  const asks = reader.oneOf(map, "client_auth_type", at, kinds) === "RequireAndVerifyClientCert";
-  const minVersion =
-    reader.oneOf(map, "min_version", at, ["TLS12", "TLS13"]) === "TLS13" ? "TLSv1.3" : "TLSv1.2";
-  return {
-    certificate: needed("cert"),
-    key: needed("key"),
-    clientAuthority: asks ? needed("client_ca") : null,
-    minVersion,
-  };
-}
+const bcryptHash = matching(
+  (value) => /^\$2[aby]\$(?:0[4-9]|1\d|2\d)\$[./A-Za-z0-9]{53}$/.test(value),
+  "not-a-hash",
+);
 
-function readUsers(root: YamlMap, reader: ClusterReader): readonly WebUser[] {
-  const at = "basic_auth_users";
-  const map = reader.mapAt(root, at, "");
-  const names = map === null ? [] : [...map.entries.keys()];
-  const given = reader.mapAt(root, "perennial_roles", "");
-  // Somebody who thinks that a user has a role has to hear that there is no such user.
-  if (given) reader.known(given, "perennial_roles", names);
-  if (map === null) return [];
-  return names.flatMap((name) => {
-    const hash = reader.text(map, name, at, { required: true });
-    if (hash === null) return [];
-    if (!/^\$2[aby]\$(?:0[4-9]|1\d|2\d)\$[./A-Za-z0-9]{53}$/.test(hash))
-      reader.fault(map.entries.get(name) ?? map, keyAt(at, name), "not-a-hash");
-    const role = given && reader.oneOf(given, name, "perennial_roles", roles);
-    return [{ name, hash, role: roles.find((known) => known === role) ?? "viewer" }];
+const positiveInteger: ConfigSchema<number> = v.pipe(
+  anyNode,
+  v.rawTransform(({ dataset: { value: node }, addIssue }) => {
+    const number = toInteger(node) ?? 0;
+    if (number < 1)
+      addIssue({ input: node.kind === "scalar" ? node.text : "", message: problem("not-a-number") });
+    return number;
+  }),
+);
+
+const webFile = mapping({
+  tls_server_config: v.optional(tlsSection),
+  http_server_config: v.optional(httpSection),
+  basic_auth_users: v.optional(dictionary(bcryptHash)),
+  rate_limit: v.optional(
+    mapping({
+      interval: v.optional(parsed(tryParseInterval, "not-a-duration")),
+      burst: v.optional(positiveInteger),
+    }),
+  ),
+  perennial_roles: v.optional(dictionary(v.optional(oneOf(roles)))),
+});
+
+/** Parses the web configuration file. @throws AppError `settings-invalid` with every error and its line */
+export function parseWebConfig(source: string, path: string): WebConfig {
+  const result = parseConfig(source, {
+    schema: () => webFile,
+    rules: (root, findLine) => [...findMissingPem(root, findLine), ...findUnknownUsers(root, findLine)],
   });
+  if ("faults" in result) throw new AppError("settings-invalid", { path, of: "web", faults: result.faults });
+  const {
+    tls_server_config: tls,
+    http_server_config: http,
+    basic_auth_users: users,
+    rate_limit: rate,
+    perennial_roles: userRoles,
+  } = result.value;
+  return {
+    path,
+    tls: tls ? toTls(tls, path) : null,
+    users: [...(users ?? [])].map(([name, hash]) => ({ name, hash, role: userRoles?.get(name) ?? "viewer" })),
+    strictTransport: http?.headers?.["Strict-Transport-Security"] ?? "",
+    rate: rate ? { intervalMs: rate.interval ?? 0, burst: rate.burst ?? 1 } : null,
+  };
 }
 
-function readRate(root: YamlMap, reader: ClusterReader): RequestRate | null {
-  const at = "rate_limit";
-  const map = reader.mapAt(root, at, "");
-  if (map === null) return null;
-  reader.known(map, at, ["interval", "burst"]);
-  const fits = (text: string): boolean => /^\d{1,6}(?:ms|s|m)$/.test(text);
-  const interval = reader.matching(map, "interval", at, { fits, fault: "not-a-duration" }) ?? "0s";
-  const units: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000 };
-  const node = child(map, "burst");
-  const burst = node === undefined ? 1 : (toInteger(node) ?? 0);
-  if (node !== undefined && burst < 1)
-    reader.fault(node, keyAt(at, "burst"), "not-a-number", {
-      value: node.kind === "scalar" ? node.text : "",
-    });
-  return { intervalMs: Number.parseInt(interval, 10) * (units[interval.replace(/^\d+/, "")] ?? 0), burst };
+function toTls(tls: v.InferOutput<typeof tlsSection>, file: string): WebTls {
+  const source = (key: "cert" | "key" | "client_ca"): PemSource => {
+    const inline = tls[key];
+    // findMissingPem has checked that one of the two is present.
+    return inline === undefined
+      ? { path: resolveConfigPath(file, tls[`${key}_file`] ?? "") }
+      : { text: inline };
+  };
+  return {
+    certificate: source("cert"),
+    key: source("key"),
+    clientAuthority: tls.client_auth_type === verifyClients ? source("client_ca") : null,
+    minVersion: tls.min_version === "TLS13" ? "TLSv1.3" : "TLSv1.2",
+  };
+}
+
+/** Finds the required certificates and keys that are given neither inline nor as a file. */
+function findMissingPem(root: YamlNode, findLine: LineFinder): readonly ConfigProblem[] {
+  const tls = fieldNode(root, "tls_server_config");
+  if (tls?.kind !== "map") return [];
+  const needsCa = validField(tls, "client_auth_type", text) === verifyClients;
+  return ["cert", "key", ...(needsCa ? ["client_ca"] : [])]
+    .filter((key) => !fieldNode(tls, key) && !fieldNode(tls, `${key}_file`))
+    .map((key) => bareProblem(findLine(tls), `tls_server_config.${key}_file`, "missing"));
+}
+
+/** Finds the roles that are assigned to users who do not exist. */
+function findUnknownUsers(root: YamlNode, findLine: LineFinder): readonly ConfigProblem[] {
+  const [users, userRoles] = [fieldNode(root, "basic_auth_users"), fieldNode(root, "perennial_roles")];
+  const names = users?.kind === "map" ? [...users.entries.keys()] : [];
+  return [...(userRoles?.kind === "map" ? userRoles.entries : [])]
+    .filter(([name]) => !names.includes(name))
+    .map(([name, node]) => ({
+      ...bareProblem(findLine(node), `perennial_roles.${name}`, "unknown-key"),
+      value: name,
+      detail: names.join(", "),
+    }));
+}
+
+/** Parses a duration such as `500ms` as milliseconds. */
+function tryParseInterval(value: string): number | null {
+  const [, count, unit] = /^(\d{1,6})(ms|s|m)$/.exec(value) ?? [];
+  return unit === undefined ? null : Number(count) * (unitMs[unit] ?? 0);
 }

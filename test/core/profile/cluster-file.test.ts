@@ -77,8 +77,8 @@ describe("a cluster file", () => {
         ...head,
         "nodes:",
         "- name: m1",
-        "upkeep:",
-        "  renew: alone",
+        "renewalPolicy:",
+        "  renew: auto",
         "  authorities: [etcd-ca]",
         "  before: 25%",
         "  windows:",
@@ -100,24 +100,53 @@ describe("a cluster file", () => {
     });
   });
 
-  it("reports every invalid line of upkeep", () => {
+  it.each([
+    ["renewalPolicy: {renew: auto}", "alone"],
+    ["renewalPolicy: {renew: alone}", "alone"],
+    ["upkeep: {renew: auto}", "alone"],
+    ["upkeep: {renew: alone}", "alone"],
+    ["renewalPolicy: {renew: manual}", "ask"],
+    ["upkeep: {renew: ask}", "ask"],
+  ])("accepts standard and former names: %s", (line, leaves) => {
+    const { upkeep } = parseCluster([...head, "nodes: [{name: m1}]", line].join("\n"), path);
+    expect(upkeep).toEqual({ ...defaultRenewalPolicy, leaves });
+  });
+
+  it("reports errors under the name that the file uses, and suggests only standard names", () => {
+    const lines = [...head, "nodes: [{name: m1}]", "upkeep: {renew: always}", "constructor: 1", "other: 2"];
+    const detail =
+      "apiVersion, kind, name, profile, set, validity, renewalPolicy, ssh, nodes, copies, globalCluster";
+    expect(faultsOf(lines.join("\n"))).toEqual([
+      { line: 5, at: "upkeep.renew", fault: "not-one-of", value: "always", detail: "manual, auto" },
+      { line: 6, at: "constructor", fault: "unknown-key", value: "constructor", detail },
+      { line: 7, at: "other", fault: "unknown-key", value: "other", detail },
+    ]);
+  });
+
+  it("rejects a policy under both names", () => {
+    expect(
+      shortFaults(...head, "nodes: [{name: m1}]", "renewalPolicy: {renew: manual}", "upkeep: {renew: auto}"),
+    ).toEqual(["6 upkeep unknown-key"]);
+  });
+
+  it("reports every invalid line of renewalPolicy", () => {
     expect(
       shortFaults(
         ...head,
         "nodes: [{name: m1}]",
-        "upkeep:",
+        "renewalPolicy:",
         "  renew: always",
         "  before: soon",
         "  windows:",
         "  - {days: [weekend], from: 25:00, zone: Mars/Olympus}",
       ),
     ).toEqual([
-      "6 upkeep.renew not-one-of",
-      "7 upkeep.before not-of-form",
-      "9 upkeep.windows[0].days[0] not-one-of",
-      "9 upkeep.windows[0].from not-of-form",
-      "9 upkeep.windows[0].to missing",
-      "9 upkeep.windows[0].zone not-of-form",
+      "6 renewalPolicy.renew not-one-of",
+      "7 renewalPolicy.before not-of-form",
+      "9 renewalPolicy.windows[0].days[0] not-one-of",
+      "9 renewalPolicy.windows[0].from not-of-form",
+      "9 renewalPolicy.windows[0].to missing",
+      "9 renewalPolicy.windows[0].zone not-of-form",
     ]);
   });
 

@@ -1,0 +1,34 @@
+// Names and paths in configuration files. This file does not import the schema library, so any command can use it.
+import { tryParseIpAddress } from "../pki/ip-address.ts";
+
+/** A valid cluster name. Letters of any script are allowed. The name is used for directories. */
+export const clusterNamePattern = /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._-]{0,62}$/u;
+
+/** A valid node name, as in /etc/hostname. It becomes part of `NODE/NAME`. */
+export const nodeNamePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,252}$/;
+
+/** Checks whether a text is a host name or an IP address. This excludes ssh options and line breaks. */
+export function isHost(text: string): boolean {
+  return nodeNamePattern.test(text) || tryParseIpAddress(text) !== undefined;
+}
+
+/** Resolves a path against the directory of the configuration file `file`, unless it starts with `~/`. */
+export function resolveConfigPath(file: string, path: string): string {
+  if (path === "~" || path.startsWith("~/")) return path;
+  const whole = path.startsWith("/") ? path : file.slice(0, file.lastIndexOf("/") + 1) + path;
+  const parts: string[] = [];
+  for (const part of whole.split("/")) {
+    if (part === "" || part === ".") continue;
+    const isUp = part === ".." && parts.length > 0 && parts.at(-1) !== "..";
+    if (isUp) parts.pop();
+    else if (part !== ".." || !whole.startsWith("/")) parts.push(part);
+  }
+  const joined = parts.join("/");
+  if (whole.startsWith("/")) return `/${joined}`;
+  return joined === "" ? "." : joined;
+}
+
+/** Resolves an optional path with `resolveConfigPath`. Returns null if it is absent. */
+export function resolveOptionalPath(file: string, path: string | undefined): string | null {
+  return path === undefined ? null : resolveConfigPath(file, path);
+}
