@@ -76,6 +76,17 @@ const ageBesideUs = {
   },
 };
 
+/** Keeps the WebSocket and proxy libraries in separate bundles, which are loaded only to forward a port or to use a proxy. */
+const networkBesideUs = {
+  name: "network-beside-us",
+  setup(builder) {
+    builder.onResolve({ filter: /^(?:ws|https-proxy-agent)$/ }, ({ path }) => ({
+      path: `./${path}.cjs`,
+      external: true,
+    }));
+  },
+};
+
 /** Keeps the database clients in a separate bundle, which is loaded only to connect to a database. */
 const databasesBesideUs = {
   name: "databases-beside-us",
@@ -206,6 +217,7 @@ export async function bundle(dist) {
     yamlBesideUs,
     ageBesideUs,
     databasesBesideUs,
+    networkBesideUs,
     chineseBesideUs,
     profileFilesBesideUs,
   ];
@@ -249,6 +261,15 @@ export async function bundle(dist) {
       plugins: [yamlBesideUs],
     }),
     await make("age", { stdin: age }),
+    await make("ws", {
+      stdin: { contents: 'export { Receiver, Sender } from "ws";', resolveDir: root },
+      // The optional native add-ons of ws are never loaded.
+      define: { "process.env.WS_NO_BUFFER_UTIL": '"1"', "process.env.WS_NO_UTF_8_VALIDATE": '"1"' },
+      external: ["bufferutil", "utf-8-validate"],
+    }),
+    await make("https-proxy-agent", {
+      stdin: { contents: 'export { HttpsProxyAgent } from "https-proxy-agent";', resolveDir: root },
+    }),
     await make("databases", {
       stdin: { contents: databaseClients, resolveDir: root },
       external: ["pg-native"],

@@ -1,21 +1,31 @@
-// One request with a body, straight to the address: no proxy of the environment, no redirect, no long answer.
+// Sends one POST request, through HTTPS_PROXY if it applies. It follows no redirects and limits the size of the response.
 import { request as plainRequest } from "node:http";
-import { request as secureRequest } from "node:https";
+import { type Agent, request as secureRequest } from "node:https";
+import { createProxyAgent } from "../app/session/proxy-agent.ts";
 import type { Message } from "./notify-message.ts";
 
 const deadlineMs = 10_000;
 const mostBytes = 64 * 1_024;
 
 /** Resolves when the receiver took it. Errors never name more of the address than its host: its path has a token. */
-export function post({ url, body }: Message): Promise<void> {
+export async function post(message: Message, environment = process.env): Promise<void> {
+  const agent = createProxyAgent(new URL(message.url), environment);
+  try {
+    await send(message, agent ?? false);
+  } finally {
+    agent?.destroy();
+  }
+}
+
+function send({ url, body }: Message, agent: Agent | false): Promise<void> {
   const { protocol, host } = new URL(url);
   const request = protocol === "https:" ? secureRequest : plainRequest;
   return new Promise((resolve, reject) => {
     const fail = (reason: string): void => reject(new Error(`${host}: ${reason}`));
     const headers = { "Content-Type": "application/json", "Content-Length": Buffer.byteLength(body) };
-    // `agent: false`: a connection of its own, so that none is used that the receiver has closed since.
+    // Each request has a new connection, because the receiver may have closed an idle one.
     const signal = AbortSignal.timeout(deadlineMs);
-    const sent = request(url, { method: "POST", headers, signal, agent: false }, (answer) => {
+    const sent = request(url, { method: "POST", headers, signal, agent }, (answer) => {
       let text = "";
       answer.setEncoding("utf8");
       answer.on("data", (part: string) => {

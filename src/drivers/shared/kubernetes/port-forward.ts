@@ -8,7 +8,7 @@ import { AppError } from "../../../core/model/errors.ts";
 import type { ApiConnection } from "./api-connection.ts";
 import type { Upgraded } from "./http-responses.ts";
 import { acceptAnyHeaders } from "./transport.ts";
-import { clientFrame, messageReader, opcodes, websocketHandshake } from "./websocket.ts";
+import { attachWebSocket, websocketHandshake } from "./websocket.ts";
 
 export interface PodPort {
   readonly namespace: string;
@@ -60,19 +60,15 @@ function failure({ namespace, name, port }: PodPort, detail: string): AppError<"
 
 /** Wraps the WebSocket in a stream. It stays paused until the first read, so that no error precedes the caller's listener. */
 function streamOver({ socket, head }: Upgraded, pod: PodPort): Duplex {
-  const read = messageReader();
   const skipped = [0, 0];
-  let isOver = false;
   const stream = new Duplex({
     allowHalfOpen: false,
     read: () => void socket.resume(),
     write(chunk: Buffer, _, done) {
-      const frames: Buffer[] = [];
-      for (let at = 0; at < chunk.length; at += messageBytes) {
-        const part = chunk.subarray(at, at + messageBytes);
-        frames.push(clientFrame(opcodes.binary, Buffer.concat([Buffer.of(channels.data), part])));
-      }
-      socket.write(Buffer.concat(frames), done);
+      let rest = chunk;
+      for (; rest.length > messageBytes; rest = rest.subarray(messageBytes))
+        send(dataMessage(rest.subarray(0, messageBytes)));
+      send(dataMessage(rest), done);
     },
     destroy(error, done) {
       socket.destroy();
@@ -92,27 +88,21 @@ function streamOver({ socket, head }: Upgraded, pod: PodPort): Duplex {
     if (!stream.push(bytes)) socket.pause();
   }
 
-  function onData(chunk: Buffer): void {
-    try {
-      for (const { opcode, payload } of read(chunk)) {
-        if (opcode === opcodes.ping) socket.write(clientFrame(opcodes.pong, payload));
-        else if (opcode === opcodes.close) {
-          isOver = true;
-          stream.push(null);
-        } else if (opcode !== opcodes.pong) take(payload);
-      }
-    } catch (error) {
-      stream.destroy(error instanceof AppError ? error : failure(pod, String(error)));
-    }
-  }
-
   socket.pause();
   if (head.length > 0) socket.unshift(head);
-  socket.on("data", onData);
-  socket.once("error", (error) => stream.destroy(failure(pod, error.message)));
-  // Without a close frame, the data may be incomplete.
-  socket.once("close", () => {
-    if (!isOver) stream.destroy(failure(pod, "the connection broke off"));
+  const send = attachWebSocket(socket, {
+    onMessage(payload) {
+      try {
+        if (!stream.destroyed) take(payload);
+      } catch (error) {
+        stream.destroy(error instanceof AppError ? error : failure(pod, String(error)));
+      }
+    },
+    onEnd: (error) => void (error ? stream.destroy(failure(pod, error.message)) : stream.push(null)),
   });
   return stream;
+}
+
+function dataMessage(bytes: Buffer): Buffer {
+  return Buffer.concat([Buffer.of(channels.data), bytes]);
 }

@@ -1,7 +1,7 @@
 // Selects and connects through an HTTP proxy, with the rules of client-go and net/http (golang.org/x/net/http/httpproxy).
-import { request } from "node:http";
+import { EventEmitter } from "node:events";
+import type { ClientRequest } from "node:http";
 import { BlockList, isIP } from "node:net";
-import type { Duplex } from "node:stream";
 import { type ClusterSettings, kubeconfigUnusable } from "../../../core/kubeconfig/cluster-access.ts";
 import type { Dial } from "../network/dial.ts";
 import type { Environment } from "./kube-source.ts";
@@ -16,11 +16,24 @@ export function proxyFor(cluster: ClusterSettings, server: URL, environment: Env
     if (url) return url;
     throw kubeconfigUnusable(cluster.place, "proxy-unsupported", withoutPassword(cluster.proxyUrl));
   }
-  const [name, text] = given(environment, "HTTPS_PROXY", "https_proxy");
+  const found = proxyFromEnvironment(server, environment);
+  if (found === null || found instanceof URL) return found;
+  throw kubeconfigUnusable({ path: found.variable, entry: "" }, "proxy-unsupported", found.value);
+}
+
+/** A proxy variable whose value is not an http:// URL. The value has no password. */
+export interface UnsupportedProxy {
+  readonly variable: string;
+  readonly value: string;
+}
+
+/** Returns the proxy in HTTPS_PROXY; null if there is none or NO_PROXY excludes the server. */
+export function proxyFromEnvironment(server: URL, environment: Environment): URL | UnsupportedProxy | null {
+  const [variable, text] = given(environment, "HTTPS_PROXY", "https_proxy");
   if (text === "" || isExcepted(server, given(environment, "NO_PROXY", "no_proxy")[1])) return null;
-  const url = proxyUrl(text.includes("://") ? text : `http://${text}`);
-  if (url) return url;
-  throw kubeconfigUnusable({ path: name, entry: "" }, "proxy-unsupported", withoutPassword(text));
+  return (
+    proxyUrl(text.includes("://") ? text : `http://${text}`) ?? { variable, value: withoutPassword(text) }
+  );
 }
 
 function given(environment: Environment, ...names: readonly [string, string]): readonly [string, string] {
@@ -77,39 +90,44 @@ function isInNetwork(text: string, host: string): boolean {
   return list.check(host, isIP(host) === 6 ? "ipv6" : "ipv4");
 }
 
-/** Returns a `Dial` that tunnels through the proxy with CONNECT. It rejects with a system error or the proxy's status. */
+/**
+ * Returns a `Dial` that tunnels through the proxy with CONNECT. It rejects with a system error or the proxy's status.
+ *
+ * The library only opens the tunnel. As a request's agent, it would pass off the proxy's refusal as the server's response, and
+ * would not give TLS the IP address to verify.
+ */
 export function dialThroughProxy(proxy: URL): Dial {
-  return (target, signal) => {
+  return async (target, signal) => {
     if (target.kind === "unix") throw new TypeError("a proxy leads to no socket file");
-    const { host } = target;
-    const path = `${isIP(host) === 6 ? `[${host}]` : host}:${target.port}`;
-    const { username, password, hostname } = proxy;
-    const login = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
-    return new Promise<Duplex>((resolve, reject) => {
-      const asked = request({
-        host: hostname.replace(/^\[|\]$/g, ""),
-        port: proxy.port === "" ? 80 : Number(proxy.port),
-        method: "CONNECT",
-        path,
-        agent: false,
-        signal,
-        headers: {
-          host: path,
-          ...(username === ""
-            ? {}
-            : { "proxy-authorization": `Basic ${Buffer.from(login).toString("base64")}` }),
-        },
-      });
-      asked.once("connect", ({ statusCode }, socket) => {
-        if (statusCode === 200) {
-          resolve(socket);
-          return;
-        }
-        socket.destroy();
-        reject(new Error(`the proxy ${proxy.host} answers CONNECT with ${statusCode ?? 0}`));
-      });
-      asked.once("error", reject);
-      asked.end();
+    const { HttpsProxyAgent } = await import("https-proxy-agent");
+    signal.throwIfAborted();
+    // The signal applies only until the tunnel is open.
+    const opening = new AbortController();
+    const abort = (): void => opening.abort(signal.reason);
+    signal.addEventListener("abort", abort, { once: true });
+    // The credentials are passed as a header, because the library logs its URL if DEBUG is set.
+    const agent = new HttpsProxyAgent(proxy.origin, {
+      headers: proxyHeaders(proxy),
+      keepAlive: true,
+      signal: opening.signal,
     });
+    let status = 0;
+    const request = new EventEmitter().once(
+      "proxyConnect",
+      ({ statusCode }: { readonly statusCode: number }) => {
+        status = statusCode;
+      },
+    );
+    const socket = await agent
+      .connect(request as ClientRequest, { host: target.host, port: target.port, secureEndpoint: false })
+      .finally(() => signal.removeEventListener("abort", abort));
+    if (status === 200) return socket;
+    socket.destroy();
+    throw new Error(`the proxy ${proxy.host} answers CONNECT with ${status}`);
   };
+}
+
+function proxyHeaders({ username, password }: URL): Record<string, string> {
+  const login = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
+  return username === "" ? {} : { "Proxy-Authorization": `Basic ${Buffer.from(login).toString("base64")}` };
 }

@@ -141,7 +141,7 @@ const dialDeadlineMs = 15_000;
 const idleMs = 30_000;
 
 /** Creates a keep-alive agent that connects with `dial`, if given. */
-function agentOver(dial: Dial | undefined): Agent {
+export function agentOver(dial: Dial | undefined): Agent {
   const agent = new Agent({ keepAlive: true, timeout: idleMs });
   if (!dial) return agent;
   type Done = (error: unknown, socket?: unknown) => void;

@@ -3,12 +3,12 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { createServer, type Socket } from "node:net";
 import { join } from "node:path";
-import type { Duplex } from "node:stream";
+import { Duplex } from "node:stream";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { KubeClient } from "../../../../src/drivers/shared/kubernetes/client.ts";
 import { openKubeClient } from "../../../../src/drivers/shared/kubernetes/open-kube-client.ts";
-import { messageReader } from "../../../../src/drivers/shared/kubernetes/websocket.ts";
+import { attachWebSocket } from "../../../../src/drivers/shared/kubernetes/websocket.ts";
 import { makeAuthority } from "../../../../src/lab/lab-issuer.ts";
 import { errorOf } from "../../../support/errors.ts";
 import { freePorts } from "../../../support/etcd-server.ts";
@@ -130,12 +130,36 @@ describe("a port inside a pod", () => {
 });
 
 describe("WebSocket messages", () => {
-  /** Builds an unmasked frame with any of the three length encodings that fits. */
+  /** Builds an unmasked frame. Data frames use the longest length encoding, which control frames may not use. */
   const frame = (opcode: number, isLast: boolean, payload: Uint8Array): Buffer => {
-    const length = Buffer.alloc(9, 127);
-    length.writeBigUInt64BE(BigInt(payload.length), 1);
+    const long = Buffer.alloc(9, 127);
+    long.writeBigUInt64BE(BigInt(payload.length), 1);
+    const length = opcode < 8 ? long : Buffer.of(payload.length);
     return Buffer.concat([Buffer.of((isLast ? 0x80 : 0) | opcode), length, payload]);
   };
+
+  /** Attaches a client to a socket on which the test emits the server's bytes. */
+  function attach() {
+    const [found, written]: [string[], Buffer[]] = [[], []];
+    const socket = new Duplex({
+      read() {},
+      write(chunk: Buffer, _, done) {
+        written.push(chunk);
+        done();
+      },
+    });
+    const ended = new Promise<Error | undefined>((onEnd) => {
+      attachWebSocket(socket, { onMessage: (payload) => void found.push(payload.toString("hex")), onEnd });
+    });
+    return { socket, found, written, ended };
+  }
+
+  it("include pings, which are answered with a masked pong", () => {
+    const { socket, written } = attach();
+    socket.emit("data", frame(9, true, Buffer.of(7)));
+    const pong = Buffer.concat(written);
+    expect([pong[0], pong[1], pong[2]! ^ pong[6]!]).toEqual([0x8a, 0x81, 7]);
+  });
 
   it("are reassembled regardless of frame and chunk boundaries", () => {
     const parts = fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 4 });
@@ -149,11 +173,8 @@ describe("WebSocket messages", () => {
             ]),
           ),
         );
-        const read = messageReader();
-        const found: string[] = [];
-        for (let at = 0; at < bytes.length; at += step)
-          for (const { opcode, payload } of read(bytes.subarray(at, at + step)))
-            if (opcode === 2) found.push(payload.toString("hex"));
+        const { socket, found } = attach();
+        for (let at = 0; at < bytes.length; at += step) socket.emit("data", bytes.subarray(at, at + step));
         expect(found).toEqual(messages.map((each) => Buffer.concat(each).toString("hex")));
       }),
     );
@@ -162,7 +183,9 @@ describe("WebSocket messages", () => {
   it.each([
     ["a masked frame", [0x82, 0x80]],
     ["a continuation of nothing", [0x80, 0]],
-  ])("are rejected for %s", (_, bytes) => {
-    expect(() => messageReader()(Buffer.from(bytes))).toThrow(/WebSocket/);
+  ])("are rejected for %s", async (_, bytes) => {
+    const { socket, ended } = attach();
+    socket.emit("data", Buffer.from(bytes));
+    expect((await ended)?.message).toMatch(/WebSocket/);
   });
 });

@@ -1,0 +1,16 @@
+// Selects the agent for an outgoing request from the proxy variables of the environment.
+import type { Agent } from "node:https";
+import type { Environment } from "../../drivers/shared/kubernetes/kube-source.ts";
+import { dialThroughProxy, proxyFromEnvironment } from "../../drivers/shared/kubernetes/proxy.ts";
+import { agentOver } from "../../drivers/shared/kubernetes/transport.ts";
+
+/**
+ * Returns a new agent that tunnels through HTTPS_PROXY, or null if `url` is reached directly. The caller destroys the agent.
+ * @throws Error if the proxy is not an http:// URL
+ */
+export function createProxyAgent(url: URL, environment: Environment): Agent | null {
+  const proxy = url.protocol === "https:" ? proxyFromEnvironment(url, environment) : null;
+  if (proxy === null) return null;
+  if (proxy instanceof URL) return agentOver(dialThroughProxy(proxy));
+  throw new Error(`${url.host}: ${proxy.variable} is not an http:// URL`);
+}

@@ -1,0 +1,60 @@
+// The delivery of notifications through a proxy.
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { type AddressInfo, connect } from "node:net";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { createProxyAgent } from "../../src/app/session/proxy-agent.ts";
+import { post } from "../../src/daemon/post.ts";
+import { makeAuthority } from "../../src/lab/lab-issuer.ts";
+import { valid, years } from "../support/machine-time.ts";
+import { closeServers, https, servingPair } from "../support/tls-server.ts";
+
+const proxy = createServer();
+const tunnels: string[] = [];
+const environment = { HTTPS_PROXY: "" };
+
+beforeAll(async () => {
+  const authority = await makeAuthority("private", "ECDSA-P256", years);
+  const { port } = await https(await servingPair(authority, valid), (_, response) => void response.end());
+  proxy.on("connect", ({ url = "" }, socket) => {
+    tunnels.push(url);
+    socket.on("error", () => {});
+    if (url.startsWith("refused.")) {
+      socket.end("HTTP/1.1 403 Forbidden\r\n\r\n");
+      return;
+    }
+    const onward = connect(port, "127.0.0.1", () => socket.write("HTTP/1.1 200 OK\r\n\r\n"));
+    onward.on("error", () => {});
+    onward.pipe(socket).pipe(onward);
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  environment.HTTPS_PROXY = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+});
+
+afterAll(async () => {
+  proxy.close();
+  await closeServers();
+});
+
+it("tunnels to the receiver, and still verifies its certificate", async () => {
+  const sent = post({ url: "https://hook.invalid/token", body: "{}" }, environment);
+  await expect(sent).rejects.toThrow(/^hook\.invalid: .*certificate/);
+  expect(tunnels).toContain("hook.invalid:443");
+});
+
+it("reports the proxy's refusal without the URL's path", async () => {
+  const sent = post({ url: "https://refused.invalid/token", body: "{}" }, environment);
+  await expect(sent).rejects.toThrow(/^refused\.invalid: [^/]*CONNECT[^/]*403$/);
+});
+
+it("connects directly to http:// receivers and to hosts in NO_PROXY", () => {
+  expect(createProxyAgent(new URL("http://hook.invalid"), environment)).toBeNull();
+  expect(
+    createProxyAgent(new URL("https://hook.invalid"), { ...environment, NO_PROXY: ".invalid" }),
+  ).toBeNull();
+});
+
+it("rejects an unsupported proxy instead of bypassing it", async () => {
+  const sent = post({ url: "https://hook.invalid", body: "{}" }, { HTTPS_PROXY: "socks5://me:secret@p" });
+  await expect(sent).rejects.toThrow(/^hook\.invalid: HTTPS_PROXY is not an http:\/\/ URL$/);
+});
