@@ -10,7 +10,7 @@ const core = ["model", "pki", "kubeconfig", "codec", "profile", "policy", "plan"
 
 /** The packages that each directory may import. Any other external import is a violation. */
 const packages: Record<string, readonly string[]> = {
-  core: ["node:crypto", "node:buffer", "yaml", "valibot"],
+  core: ["node:crypto", "node:buffer", "yaml", "valibot", "get-east-asian-width"],
   engine: [],
   report: ["node:util"],
 };

@@ -44,6 +44,7 @@ describe("safe text", () => {
 
 describe("widths and tables", () => {
   it("counts two columns for wide characters and none for combining ones", () => {
+    expect(displayWidth("\u2705")).toBe(2);
     expect(displayWidth("abc")).toBe(3);
     expect(displayWidth("证书：")).toBe(6);
     expect(displayWidth("e\u0301")).toBe(1);

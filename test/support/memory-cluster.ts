@@ -85,10 +85,6 @@ export function memoryCluster(): MemoryCluster {
         return keep(path, merged(old, change) as Json, dryRun === true);
       },
       remove: async (path) => objects.delete(path),
-      // eslint-disable-next-line require-yield
-      async *watch() {
-        throw new TypeError("nothing is watched here");
-      },
       may: async () => true,
       connect: async () => {
         throw new TypeError("there are no pods here");

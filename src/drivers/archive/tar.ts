@@ -1,11 +1,13 @@
 // Builds tar headers in ustar format (POSIX.1-1988), with pax records (POSIX.1-2001) for values that do not fit. The output is
-// deterministic. Owners are numeric only, because a name can refer to a different user on another machine.
+// deterministic. Backups have numeric owners only, because a name can refer to a different user on another machine.
 export interface TarEntry {
   /** The path in the archive. Directories end with `/`. */
   readonly path: string;
   readonly mode: number;
   readonly uid: number;
   readonly gid: number;
+  /** The name of both the user and the group. Release archives use `root`. */
+  readonly ownerName?: string;
   /** The modification time in nanoseconds since the epoch. */
   readonly mtimeNs: bigint;
   /** The size of the content; 0 for directories. */
@@ -81,7 +83,7 @@ function paxRecord(key: string, value: string): string {
 }
 
 function block(
-  { mode, uid, gid, mtimeNs, sizeBytes }: TarEntry,
+  { mode, uid, gid, mtimeNs, sizeBytes, ownerName = "" }: TarEntry,
   { prefix, name }: { readonly prefix: string; readonly name: string },
   type: string,
 ): Uint8Array {
@@ -99,6 +101,8 @@ function block(
   bytes.fill(" ", 148, 156);
   bytes.write(type, 156);
   bytes.write("ustar\x0000", 257);
+  bytes.write(ownerName, 265, 31);
+  bytes.write(ownerName, 297, 31);
   bytes.write(prefix, 345);
   const sum = bytes.reduce((total, byte) => total + byte, 0);
   bytes.write(`${sum.toString(8).padStart(6, "0")}\0 `, 148);

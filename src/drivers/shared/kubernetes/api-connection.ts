@@ -26,8 +26,6 @@ export interface ApiConnection {
   readonly server: string;
   /** Sends a request and returns the whole response, whatever its status. @throws `api-answer-too-large` */
   request(asked: ApiRequest, options?: ApiCallOptions): Promise<ApiResponse>;
-  /** Opens a streaming response. The timeout applies only until it starts. @throws `api-refused` */
-  open(asked: ApiRequest, asking: KubeRequestOptions): Promise<IncomingMessage>;
   /** Upgrades the connection to another protocol. @throws `api-refused` */
   upgrade(asked: ApiRequest, asking: KubeRequestOptions): Promise<Upgraded>;
   refusal(asked: ApiRequest, answer: ApiResponse): AppError<"api-refused">;
@@ -73,12 +71,6 @@ export function connectApi(way: ApiTransport, asker: ApiClientDetails): ApiConne
           limitBytes,
           kubectl: asker.kubectl,
         });
-      }),
-    open: (asked, asking) =>
-      inTime(way, asking, async (attempt) => {
-        const answer = plain(await settled(way, asked, attempt));
-        if (answer.statusCode !== 200) throw await refused(asked, answer);
-        return answer;
       }),
     upgrade: (asked, asking) =>
       inTime(way, asking, async (attempt) => {

@@ -24,13 +24,8 @@ export interface KubeWriteOptions extends KubeRequestOptions {
 
 export interface ObjectList {
   readonly items: readonly Json[];
-  /** The version from which a watch continues. */
+  /** The collection's resource version. */
   readonly resourceVersion: string;
-}
-
-export interface WatchEvent {
-  readonly type: "ADDED" | "MODIFIED" | "DELETED" | "BOOKMARK";
-  readonly object: Json;
 }
 
 /** An action to authorize with a SelfSubjectAccessReview. */
@@ -75,14 +70,6 @@ export interface KubeClient {
     path: string,
     options?: KubeRequestOptions & { readonly resourceVersion?: string; readonly graceSeconds?: number },
   ): Promise<boolean>;
-  /**
-   * Watches a collection until the signal is aborted, which is not an error. If the version is too old (410), lists again and
-   * yields each object as ADDED. Waits up to two minutes for a restarting server.
-   */
-  watch(
-    path: string,
-    options: KubeListOptions & { readonly resourceVersion: string; readonly signal: AbortSignal },
-  ): AsyncIterable<WatchEvent>;
   /** Checks whether the client is authorized to perform an action. */
   may(access: Access, options?: KubeRequestOptions): Promise<boolean>;
   /**

@@ -86,10 +86,6 @@ function clientOver(api: ApiConnection, { context, namespace }: Named): KubeClie
       };
       return (await orMissing(api, { verb: "delete", method: "DELETE", path, body }, asking)) !== null;
     },
-    async *watch(path, options) {
-      const { watchObjects } = await import("./api-watch.ts");
-      yield* watchObjects({ api, path, options, list: () => list(path, options) });
-    },
     may: (access, options) => isAllowed(api, access, options),
     async connect(pod, signal): Promise<Duplex> {
       const { connectToPod } = await import("./port-forward.ts");

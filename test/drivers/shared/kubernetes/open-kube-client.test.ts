@@ -1,6 +1,5 @@
 // The Kubernetes client against fake API servers.
 import { chmodSync, readFileSync, writeFileSync } from "node:fs";
-import { once } from "node:events";
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import { connect } from "node:net";
 import { join } from "node:path";
@@ -357,90 +356,5 @@ describe("a list", () => {
     };
     expect((await listObjects(ask, things, {})).items).toMatchObject([{ kind: "Thing", name: "a" }]);
     expect(limits).toEqual(["250", "32", "4"]);
-  });
-});
-
-describe("a watch", () => {
-  const event = (type: string, resourceVersion: string): string =>
-    `${JSON.stringify({ type, object: { metadata: { resourceVersion } } })}\n`;
-
-  it("resumes after a disconnect, and relists if its resource version is too old", async () => {
-    const versions: string[] = [];
-    const kube = await clientOf((request, response) => {
-      const query = queryOf(request);
-      if (query.get("watch") === null) {
-        say(response, {
-          kind: "ThingList",
-          metadata: { resourceVersion: "20" },
-          items: [{ metadata: { resourceVersion: "19" } }],
-        });
-        return;
-      }
-      versions.push(query.get("resourceVersion") ?? "");
-      if (versions.length === 1) {
-        const text = event("ADDED", "2") + event("BOOKMARK", "5");
-        response.write(text.slice(0, 30));
-        setImmediate(() => response.end(text.slice(30)));
-      } else if (versions.length === 2)
-        response.end(`${JSON.stringify({ type: "ERROR", object: status(410, "Expired") })}\n`);
-      else response.write(event("DELETED", "21"));
-    });
-    const end = new AbortController();
-    const seen: string[] = [];
-    for await (const { type, object } of kube.watch(things, { resourceVersion: "1", signal: end.signal })) {
-      seen.push(`${type} ${(object["metadata"] as { readonly resourceVersion: string }).resourceVersion}`);
-      if (type === "DELETED") end.abort();
-    }
-    expect(versions).toEqual(["1", "5", "20"]);
-    expect(seen).toEqual(["ADDED 2", "BOOKMARK 5", "ADDED 19", "DELETED 21"]);
-  });
-
-  it("waits for a server that restarts", async () => {
-    const asked: string[] = [];
-    const start = async (version: string): Promise<number> => {
-      const answer: RequestListener = (request, response) => {
-        asked.push(queryOf(request).get("resourceVersion") ?? "");
-        response.write(event("ADDED", version));
-      };
-      return (await https(made.server, answer)).port;
-    };
-    const ports = [await start("2")];
-    const dialled: number[] = [];
-    const dial: Dial = async () => {
-      const port = ports.at(-1) ?? 0;
-      dialled.push(port);
-      const socket = connect(port, "127.0.0.1");
-      await once(socket, "connect");
-      return socket;
-    };
-    const kubeconfig = join(freshFolder(), "config");
-    writeFileSync(kubeconfig, kubeconfigText({ authority: made.authority, port: 6443 }));
-    const kube = await openKubeClient({ environment: {}, kubeconfig, context: null, dial });
-    open.push(kube);
-    const end = new AbortController();
-    for await (const { object } of kube.watch(things, { resourceVersion: "1", signal: end.signal })) {
-      const { resourceVersion } = object["metadata"] as { readonly resourceVersion: string };
-      if (resourceVersion === "3") end.abort();
-      else {
-        await closeServers();
-        // Nothing listens on this port for the first attempt.
-        void expect
-          .poll(() => dialled.length)
-          .toBe(2)
-          .then(async () => ports.push(await start("3")));
-      }
-    }
-    expect(asked).toEqual(["1", "2"]);
-    expect(dialled.length).toBeGreaterThan(2);
-  });
-
-  it("fails without permission", async () => {
-    const kube = await clientOf((_, response) => say(response, status(403, "Forbidden"), 403));
-    const options = { resourceVersion: "1", signal: AbortSignal.timeout(60_000) };
-    const events = kube.watch(things, options)[Symbol.asyncIterator]();
-    expect(await errorOf(events.next())).toMatchObject({
-      code: "api-refused",
-      params: { verb: "watch", status: 403 },
-    });
   });
 });

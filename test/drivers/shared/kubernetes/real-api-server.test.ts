@@ -59,26 +59,16 @@ describe("a real API server", needs("api-server"), () => {
     expect(await kube.remove(`${secrets}/web`)).toBe(false);
   });
 
-  it("supports a paginated list followed by a watch", async () => {
+  it("supports a paginated list", async () => {
     const { kube } = made;
     const names = Array.from({ length: 7 }, (_, index) => `page-${index}`);
     await Promise.all(names.map((name) => kube.create(secrets, secret(name))));
-    const { items, resourceVersion } = await kube.list(secrets, { pageSize: 3 });
+    const { items } = await kube.list(secrets, { pageSize: 3 });
     expect(items).toMatchObject(
       names.map((name) => ({ apiVersion: "v1", kind: "Secret", metadata: { name } })),
     );
     const only = await kube.list(secrets, { fieldSelector: "metadata.name=page-3" });
     expect(only.items).toHaveLength(1);
-
-    await kube.remove(`${secrets}/page-3`);
-    const end = new AbortController();
-    const seen: string[] = [];
-    for await (const { type, object } of kube.watch(secrets, { resourceVersion, signal: end.signal })) {
-      seen.push(`${type} ${String((object["metadata"] as { readonly name?: string }).name)}`);
-      if (seen.length === 1) await kube.create(secrets, secret("page-8"));
-      else end.abort();
-    }
-    expect(seen).toEqual(["DELETED page-3", "ADDED page-8"]);
   });
 
   it("reports permissions, and rejects requests with an error code", async () => {
