@@ -19,12 +19,15 @@ export async function withSimulatedDaemon<T>(
   action: (daemon: SimulatedDaemon) => Promise<T>,
 ): Promise<T> {
   const args = ["serve", "--simulate", String(clusters), "--listen", "127.0.0.1:0"];
-  const child = spawn(perennial, args, { stdio: ["ignore", "pipe", "inherit"] });
+  const child = spawn(perennial, args, { stdio: ["ignore", "pipe", "pipe"] });
+  // The daemon logs every simulated event. Keep only the end, to explain a failed start.
+  let log = "";
+  child.stderr.on("data", (chunk: Buffer) => (log = `${log}${chunk.toString()}`.slice(-2000)));
   try {
     const output = await new Promise<string>((resolve, reject) => {
       child.stdout.once("data", (chunk: Buffer) => resolve(chunk.toString()));
       child.once("error", reject);
-      child.once("exit", (code) => reject(new Error(`perennial serve exited with code ${code}`)));
+      child.once("close", (code) => reject(new Error(`perennial serve exited with code ${code}: ${log}`)));
     });
     const [url] = /http:\/\/[\d.:]+/.exec(output) ?? [];
     if (url === undefined || child.pid === undefined)
