@@ -46,7 +46,7 @@ describe("without a terminal", () => {
     const dead = /stop working until .*:\n +m1: kube-apiserver\n/;
     const silent = await runCli(["rollback", "--root", root]);
     expect(silent.err).toMatch(
-      /^error: rollback requires confirmation, .*\nhint: Run \S+ replaced certificates that have now expired/,
+      /^error: rollback requires confirmation, .*\nhint: Run \S+ replaced the following certificates, which have now expired/,
     );
     const meant = await runCli(["rollback", "--root", root], { answer: "yes" });
     expect(meant).toMatchObject({ code: 4 });

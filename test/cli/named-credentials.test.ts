@@ -152,7 +152,7 @@ describe("the first screen", () => {
     const { out } = await on(root);
     expect(out).toMatch(/^2 certificates are expired or unusable \(m1\)/);
     expect(out).toMatch(
-      /^Recovery: renew 1 certificate .*\nNot covered by that renewal: m1\/opt\/watch\/client.crt$/m,
+      /^Recovery: renew 1 certificate .*\nNot covered by the recommended renewal: m1\/opt\/watch\/client.crt$/m,
     );
   });
 });

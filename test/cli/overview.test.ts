@@ -96,7 +96,7 @@ describe("the recovery step", () => {
     const root = fixture("kubeadm-half-done/m1");
     const { out } = await runCli(["--root", root], { now });
     expect(out).toMatch(/^Recovery: renew 11 certificates/m);
-    expect(out).not.toContain("restore the missing files");
+    expect(out).not.toContain("cannot recreate some missing files");
     const command = `renew --recreate-authority front-proxy-ca --root ${root}`;
     expect(out).toContain(`Next: perennial ${command}\n`);
     expect((await runCli(command.replace("renew", "plan").split(" "), { now })).out).toMatch(
@@ -115,7 +115,9 @@ describe("the recovery step", () => {
   it("for a missing etcd CA is not a renewal", async () => {
     const root = fixture("kubeadm-ha-expired/m3");
     rmSync(join(root, "etc/kubernetes/pki/etcd/ca.crt"));
-    expect((await runCli(["--root", root], { now })).out).toMatch(/^Recovery: restore the missing files/m);
+    expect((await runCli(["--root", root], { now })).out).toMatch(
+      /^Recovery: a renewal cannot recreate some missing files/m,
+    );
   });
 });
 

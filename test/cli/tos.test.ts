@@ -111,7 +111,7 @@ describe("Transwarp TOS", () => {
     expect((await run("renew", "--yes")).code).toBe(0);
     cpSync(fixture("tos-expired/manager"), join(root, "manager"), { recursive: true });
     expect((await run()).out).toMatch(
-      /: the manager distributes these certificates to nodes when their roles change\.?\n/,
+      /: the cluster manager distributes these certificates to a node when the node's role changes\.?\n/,
     );
   });
 

@@ -29,7 +29,7 @@ describe("the preview of a rollback", () => {
   it("shows what expired when and what stops working, and asks for a specific confirmation", () => {
     expect(renderRollbackPreview(outlook, { lang: "en" })).toEqual({
       text: [
-        "Run R replaced certificates that have now expired. A rollback restores them:",
+        "Run R replaced the following certificates, which have now expired. A rollback restores these expired certificates:",
         "  apiserver, admin.conf (expired Jan 01, 2025)",
         "  etcd-server (expired Feb 01, 2025)",
         "These processes will stop working until the next renewal:",
@@ -52,7 +52,9 @@ describe("the preview of a rollback", () => {
     expect(renderRollbackPreview(many, { lang: "en" }).text).toContain(
       "  m1/apiserver, m2/apiserver (expired",
     );
-    expect(renderRollbackPreview(many, { lang: "en" }).text).toContain("No process depends on them.");
+    expect(renderRollbackPreview(many, { lang: "en" }).text).toContain(
+      "No process depends on the expired certificates.",
+    );
   });
 
   it("warns about the workloads that use restored API objects", () => {
@@ -63,7 +65,7 @@ describe("the preview of a rollback", () => {
       workloads: ["deployment/a/web"],
     };
     const { text } = renderRollbackPreview(objects, { lang: "en" });
-    expect(text).toMatch(/only until their next restart.*\n {2}deployment\/a\/web\n$/);
+    expect(text).toMatch(/when they next restart.*\n {2}deployment\/a\/web\n$/);
     expect(text).not.toContain("No process");
   });
 
@@ -81,7 +83,7 @@ describe("processes that are down after a rollback", () => {
       { node: "m1", consumer: "kubelet", reason: "ECONNREFUSED", isExpected: false },
     ];
     expect(renderDownProcesses(down, { lang: "en", ...commands })).toEqual([
-      "These processes cannot work with the restored certificates, which have expired: etcd. To recover them: perennial renew",
+      "These processes cannot work with the restored certificates, which have expired: etcd. To recover the processes: perennial renew",
       "Unhealthy: kubelet (ECONNREFUSED). To find the cause: perennial verify",
     ]);
     expect(renderDownProcesses(down, { lang: "zh", ...commands })[0]).toContain("恢复方法：perennial renew");

@@ -49,7 +49,7 @@ Steps, in this order:
   1. issue: generate 2 certificates in memory
   2. back up: copy these 3 files to /var/lib/perennial/runs/RUN/before
   3. stage: write 3 new files next to the old ones and verify them as a set
-  4. replace: rename them into place in the order shown, each key before its certificate
+  4. replace: rename the new files over the old ones in the order shown, each key before its certificate
   5. verify: read back and verify 2 certificates
 
 Note:

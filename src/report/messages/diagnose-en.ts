@@ -49,7 +49,7 @@ const services: Readonly<Record<Service["kind"], (subject: string | null) => str
   "aggregated-api": (subject) => `the certificate of the aggregated API ${subject ?? ""}`,
   oidc: (subject) => `the certificate of the identity provider ${subject ?? ""}`,
   page: (subject) => `the certificate of the web page ${subject ?? ""}`,
-  proxy: (subject) => `a certificate at a proxy ${subject ?? ""}`,
+  proxy: (subject) => `the certificate presented by a proxy ${subject ?? ""}`,
   service: (subject) => `the certificate of ${subject ?? "a service"}`,
   "api-server": (subject) => `the certificate of the API server ${subject ?? ""}`,
   "etcd-member": (subject) => `the certificate of the etcd member ${subject ?? ""}`,
@@ -68,7 +68,7 @@ const tokens: Readonly<Record<string, string>> = {
 
 const causes: Readonly<Record<CauseCode, (subject: string | null, view?: CauseView) => string>> = {
   "authority-expired": () =>
-    "a CA has expired: all certificates that it signed are rejected, including new ones",
+    "a CA has expired: all certificates that the CA signed are rejected, including new ones",
   "certificate-expired": () => "a certificate has expired",
   "certificate-not-yet-valid": () => "a certificate is not valid yet",
   "clock-wrong": (subject) =>
@@ -90,7 +90,7 @@ const causes: Readonly<Record<CauseCode, (subject: string | null, view?: CauseVi
     subject === "embedded"
       ? "kubelet.conf embeds an old certificate instead of using the rotated one"
       : subject === "other-node"
-        ? "the kubelet authenticates with another node's name: it has that node's certificate, or the host was renamed"
+        ? "the kubelet authenticates with another node's name: the certificate belongs to that node, or this host was renamed"
         : "the kubelet uses the wrong client certificate",
   "loopback-certificate-expired": () =>
     "the API server's loopback certificate (generated in memory at startup) is a year old",
@@ -127,7 +127,7 @@ const causes: Readonly<Record<CauseCode, (subject: string | null, view?: CauseVi
   misconfigured: () => "a TLS or authentication setting is wrong",
   "join-refused": (subject) =>
     subject === "certs"
-      ? "the CAs that kubeadm uploaded for new control-plane nodes have been deleted: they are kept for two hours"
+      ? "the CAs that kubeadm uploaded for new control-plane nodes have been deleted: the upload expires after two hours"
       : "a node failed to join: the token has expired, or the CA hash does not match this cluster",
   "log-unreadable": (subject, { unread } = {}) =>
     unread?.form === "damaged"
@@ -161,12 +161,12 @@ const ruledOut: Partial<Readonly<Record<CauseCode, string>>> = {
   "certificate-not-yet-valid":
     "a certificate that is not valid yet: no stored certificate has a start date in the future",
   "key-mismatch": "a key mismatch: every key on this node matches its certificate",
-  "wrong-name": "a missing name: the stored certificate includes the requested name",
+  "wrong-name": "a missing subject alternative name: the stored certificate includes the requested name",
   "file-missing": "a missing file: the file exists now",
   "etcd-unreachable":
-    "certificates between the API server and etcd: they are valid, so etcd is unreachable for another reason",
+    "the certificates that the API server and etcd use to connect: they are valid, so etcd is unreachable for another reason",
   "bootstrap-kubeconfig-missing": "the kubelet's client certificate: the one on disk is valid",
-  "wrong-kubelet-client": "the kubelet's client file: it is valid",
+  "wrong-kubelet-client": "the kubelet's client certificate file: the file is valid",
   "loopback-certificate-expired":
     "the API server's loopback certificate: the API server started less than a year ago",
 };
@@ -185,14 +185,15 @@ const findingWords: Partial<Readonly<Record<FindingCode, string>>> = {
   "kubeconfig-broken": "cannot be parsed",
   "key-does-not-match": "the key does not match the certificate",
   "authority-key-does-not-match": "the CA's key does not match its certificate",
-  "authority-renamed": "has the same key as before but a different name",
+  "authority-renamed": "the CA has the same key as before but a different subject name",
   "authority-differs-between-nodes": "is not the CA that the other nodes use",
   "wrong-issuer": "not signed by the CA on this node",
-  "kubeconfig-authority-differs": "trusts a different CA than this node's",
+  "kubeconfig-authority-differs": "the kubeconfig trusts a CA other than the CA on this node",
   "san-missing": "subject alternative names are missing",
   "usage-missing": "an extended key usage is missing",
   "service-account-pair-differs": "the private and public keys do not match",
-  "kubelet-embedded": "the certificate is embedded, so rotation does not update it",
+  "kubelet-embedded":
+    "the certificate is embedded in the kubeconfig, so kubelet certificate rotation does not update it",
 };
 
 const evidence: EvidenceMessages = {
@@ -201,8 +202,9 @@ const evidence: EvidenceMessages = {
   "later-success": ({ source, line, text }) => `a later line reports success (${source}:${line}): ${text}`,
   "last-error": ({ component, source, line, at, text }) =>
     `last error of ${component ?? "the process"}${at === null ? "" : ` at ${formatDate(at)}`}: ${text} (${source}:${line})`,
-  "not-repeated": ({ at }) => `it has not been logged again since ${formatDate(at)}`,
-  "verified-since": ({ at }) => `a renewal verified the running processes afterwards, at ${formatDate(at)}`,
+  "not-repeated": ({ at }) => `the error has not been logged again since ${formatDate(at)}`,
+  "verified-since": ({ at }) =>
+    `a renewal verified the running processes after the error, at ${formatDate(at)}`,
   "api-outage": outageMessages.en,
   finding: ({ finding, name, path }) => `${name}: ${findingWords[finding] ?? finding} (${path})`,
   ended: ({ name, notAfter }, at) =>
@@ -213,7 +215,8 @@ const evidence: EvidenceMessages = {
   "same-serial": ({ name, serialHex }) => `the log line contains serial ${serialHex}, which matches ${name}`,
   "same-date": ({ name, notAfter }) =>
     `the log line contains the expiry date ${formatDate(notAfter)}, which matches ${name}`,
-  "same-names": ({ name, wanted }) => `the log line lists the names of ${name}; ${wanted} is not among them`,
+  "same-names": ({ name, wanted }) =>
+    `the log line lists the subject alternative names of ${name}, and ${wanted} is not among them`,
   "name-is-there": ({ name, wanted }) => `${name} on disk includes ${wanted}`,
   "all-well": ({ names, firstEnd }) =>
     `valid, with matching keys and CA: ${shortList(names)}${firstEnd === null ? "" : ` (earliest expiry ${formatDate(firstEnd)})`}`,
@@ -229,7 +232,7 @@ const evidence: EvidenceMessages = {
     `${endpoint} reported ${formatDate(theirs)} when this node's clock showed ${formatDate(ours)}`,
   "clock-ahead": clockAheadEn,
   "clock-of-writer": ({ currentAt }) =>
-    `the clock of the host that logged this showed ${formatDate(currentAt)}`,
+    `the clock of the host that logged the error showed ${formatDate(currentAt)}`,
   "running-since": ({ consumer, startedAt }) => `${consumer} has been running since ${formatDate(startedAt)}`,
   "no-facts": () =>
     "no node was checked: to confirm, run this command on the node, or with --root on a copy of its files",
@@ -257,15 +260,15 @@ const harms: Readonly<Record<ImpactCode, string>> = {
   "api-address": "the API server's virtual IP address becomes unavailable",
   "etcd-probe": "etcdctl fails with this certificate, as does the liveness probe of older etcd versions",
   "everything-signed": "all certificates signed by the CA are rejected",
-  "old-in-memory": "connections to or from that process fail until it is restarted",
+  "old-in-memory": "connections to or from the affected process fail until it is restarted",
   tokens: "pods' service-account tokens are rejected",
-  "handed-out": "the manager distributes these certificates to nodes when their roles change",
-  "web-page": "browsers reject that page",
+  "handed-out": "the cluster manager distributes these certificates to a node when the node's role changes",
+  "web-page": "browsers reject the web page's certificate",
   "mesh-control": "mesh policies and new mesh resources are not accepted",
   metrics: "metrics-server and other clients that verify kubelets fail",
-  "new-pods": "new pods on that node do not start",
+  "new-pods": "new pods on the affected node do not start",
   join: "the new node cannot join",
-  soon: "none yet; its consumers fail when it expires",
+  soon: "none yet; processes that use the certificate fail when it expires",
   unknown: "the connection in the log line fails",
 };
 
@@ -303,7 +306,7 @@ export const diagnoseEn = {
     notAfter < at ? `expired ${formatDate(notAfter)}` : `expires ${formatDate(notAfter)}`,
   heading: (node: string | null, sources: number, lines: number) =>
     `${node === null ? "Logs only" : `Node ${node}`}: ${sources === 0 ? "files only, no logs" : `${lines} ${lines === 1 ? "line" : "lines"} in ${sources} ${sources === 1 ? "log" : "logs"}`}`,
-  logsThere: (command: string) => `To include its logs over SSH: ${command}`,
+  logsThere: (command: string) => `To include the node's logs over SSH: ${command}`,
   unread: (list: string) => `Failed to read: ${list}`,
   nothing: "No certificate problems found.",
   more: (count: number) => `${count} more: use -o json to list them`,
@@ -316,7 +319,7 @@ export const diagnoseEn = {
     renew: (count: number, isCluster: boolean) =>
       `Recovery: renew ${count} ${count === 1 ? "certificate" : "certificates"} ${isCluster ? "with the cluster's CAs" : "with the CAs on this node"}; the API server is not required`,
     leftOut: (names: readonly string[], count: number) =>
-      `Not covered by that renewal: ${names.join(", ")}${count > names.length ? ` and ${count - names.length} more` : ""}`,
+      `Not covered by the recommended renewal: ${names.join(", ")}${count > names.length ? ` and ${count - names.length} more` : ""}`,
     together: (members: number) =>
       `Scope: renew all control-plane nodes in one run: etcd has ${members} members and needs a quorum`,
     withWorkers: (nodes: number) =>
@@ -326,17 +329,17 @@ export const diagnoseEn = {
     elsewhere: (count: number) =>
       `Recovery: ${count} ${count === 1 ? "certificate is" : "certificates are"} signed by an external CA: generate CSRs and have that CA sign them`,
     compareClock:
-      "First check the clock: if it is ahead, correct it, and the certificates will be valid again",
-    clock: "Recovery: correct the clock first; expiry dates cannot be checked until then",
+      "First check the clock: if the clock is ahead, correcting it makes the certificates valid again",
+    clock: "Recovery: correct the clock first; expiry dates cannot be checked with a wrong clock",
     authority: "Recovery: renew the CA first; certificates signed by an expired CA are rejected",
     files:
-      "Recovery: restore the missing files that a renewal cannot recreate (from another control-plane node or a backup), then check again",
+      "Recovery: a renewal cannot recreate some missing files. Restore them from another control-plane node or a backup, then check again",
     copyAuthority:
-      "First check the other control-plane nodes: if one has front-proxy-ca, copy its certificate and key here. Do not create a second CA",
+      "First check the other control-plane nodes: if one has front-proxy-ca, copy that CA's certificate and key to this node. Do not create a second CA",
     kubelet:
       "Recovery: repair the kubelet's files first; the kubelet is required to restart the other components",
   },
-  orderInPods: "Order: etcd and the API server, then their clients",
+  orderInPods: "Order: restart etcd and the API server, then their clients",
   order: "Order: kubelet if it is down, etcd, kube-apiserver, kube-scheduler, kube-controller-manager last",
   others: (count: number) => `${count} more`,
   colon: ": ",

@@ -13,7 +13,7 @@ export type OwnerTitles = (attribution: Attribution, worded: Worded) => string;
 export const ownerTitlesEn: OwnerTitles = (attribution, { title, reason }) => {
   if (attribution.owner === "node" || attribution.owner === "service") return title;
   if (attribution.owner === "unknown")
-    return `${title}; the log line does not identify the certificate's owner`;
+    return `${title}; the log line does not show which host or program the certificate belongs to`;
   const because = reason === null ? "" : ` (${reason})`;
   const client =
     attribution.owner === "host"
@@ -21,9 +21,9 @@ export const ownerTitlesEn: OwnerTitles = (attribution, { title, reason }) => {
       : `${attribution.program ?? "a program"}, which is not part of the control plane,`;
   switch (attribution.role) {
     case "client":
-      return `${client} presents credentials that are rejected${because}; it may use an old copy`;
+      return `${client} presents credentials that are rejected${because}; the client may be using an old copy of the credentials`;
     case "verifier":
-      return `${client} rejects this node's certificate${because}; the stored one is valid, so the client may trust another CA`;
+      return `${client} rejects this node's certificate${because}; the stored certificate is valid, so the client may trust another CA`;
     case "writer":
     case "server":
       return `on ${attribution.host}, not on this node: ${title}`;

@@ -13,22 +13,22 @@ export const stepNotesEn: StepNotes = {
       ? `reissues the certificate with ${sans.join(", ")} added, after you confirm the plan`
       : slots.length > 0
         ? "reissues the certificate after you confirm the plan"
-        : "renews all certificates that are due, after you confirm the plan",
+        : "renews all expired or expiring certificates after you confirm the plan",
   recreate: ({ authority }) =>
-    `if another control-plane node has CA ${authority}, copy it from there instead; after confirmation, this restores it from a backup or creates a new one, and renews due certificates`,
+    `after you confirm, restores CA ${authority} from a backup or creates a new CA, and renews expired or expiring certificates. If another control-plane node has the CA, copy it from there instead`,
   replace: ({ repair }) =>
-    `repairs ${repair.repairs.map(({ file }) => file.path).join(", ")}, and keeps a replaced file as FILE.damaged; ${repair.renewal === undefined ? "then shows the remaining steps" : "then shows the renewal plan for confirmation"}`,
+    `repairs ${repair.repairs.map(({ file }) => file.path).join(", ")}, and keeps each old file as FILE.damaged; ${repair.renewal === undefined ? "then shows the remaining steps" : "then shows the renewal plan for confirmation"}`,
   request: () =>
-    "the CA's key is not on this node: this writes CSRs to the directory requests, for the external CA to sign",
+    "writes CSRs to ./requests for the external CA to sign, because the CA's key is not on this node",
   init: ({ members }) =>
-    `${members === null ? "other control-plane nodes probably have to be renewed too" : `etcd has ${members} members, which must be recovered together`}: this lists the nodes in cluster.yaml and shows the next step`,
+    `${members === null ? "other control-plane nodes probably have to be renewed too" : `etcd has ${members} members, which must be recovered together`}. This command writes the node list to cluster.yaml and shows the next step`,
   run: () =>
-    "a Perennial run is unfinished or still running on this node: this shows the run and how to continue",
-  "as-root": () => "this user does not have permission to read some files",
+    "a Perennial run is unfinished or still running on this node. This command shows the run and how to continue",
+  "as-root": () => "the current user does not have permission to read some files",
   authority: ({ members }) =>
-    `a CA has expired or expires soon: after you confirm the plan, this renews the CA with its existing key, and its certificates that are due${members === undefined ? "" : ` on all ${members} etcd members, which must be recovered together`}`,
+    `a CA has expired or expires soon. After you confirm the plan, this command renews the CA with its existing key, and renews the expired or expiring certificates that the CA signed${members === undefined ? "" : ` on all ${members} etcd members, which must be recovered together`}`,
   find: ({ path }) =>
-    `${path} is missing and must not be regenerated: this searches for a copy; other control-plane nodes and backups also have one`,
+    `${path} is missing and must not be regenerated. This command searches this node for a copy. Other control-plane nodes and backups also have the file`,
   check: () => "checks this node's certificates and suggests fixes",
   "check-there": () => "on a control-plane node: checks its certificates and suggests fixes",
   "other-host": ({ host }) =>
@@ -36,76 +36,78 @@ export const stepNotesEn: StepNotes = {
       ? "on each control-plane node other than this one: checks its certificates and logs"
       : `on ${host}, if it is one of your nodes: checks its certificates and logs`,
   address: ({ address }) =>
-    `shows the pod or node that has the address ${address}; no output means that it is outside the cluster`,
+    `shows the pod or node that has the address ${address}; no output means that the address is outside the cluster`,
   copies: () =>
-    "lists the Secrets that hold etcd's CA or client certificates: update the one that the client mounts; if none is listed, its copy is a file on its host",
+    "lists the Secrets that hold etcd's CA or client certificates. Update the Secret that the client mounts. If no Secret is listed, update the certificate files on the client's host",
   "client-config": () =>
-    "where the client runs: shows the CA and client certificate of its kubeconfig, with their dates; if they are outdated, replace that file with a current one",
+    "on the client's host: shows the CA and client certificate in the client's kubeconfig, with their dates. If they are outdated, replace the kubeconfig with a current one",
   owner: ({ title, addName, isCopy }) =>
     isCopy
-      ? `on the node: replaces the copy with the current kubeconfig of ${title}, and keeps the old one as .old`
+      ? `on the node: replaces the copied kubeconfig with the current kubeconfig of ${title}, and keeps the old file with the suffix .old`
       : addName === undefined
-        ? `on the node: ${title} renews this certificate itself, and this is its procedure`
+        ? `on the node: ${title} renews this certificate itself. Use the following procedure`
         : `on the node: first add ${addName.name} to ${addName.setting} in ${addName.file}; ${title} then reissues the certificate`,
   verify: () =>
     "checks the health of the running processes and the certificates that they use, and suggests fixes",
   "verify-there": () =>
     "on the node itself: checks which certificates the running processes use, and lists the processes to restart",
-  clock: () => "compare with an accurate clock, and correct this node's clock before you renew",
+  clock: () => "compare the output with an accurate clock, and correct this node's clock before you renew",
   "compare-clock": () =>
-    "compare with an accurate clock; correct this node's clock if needed, and renew only when it is correct",
+    "compare the output with an accurate clock. If this node's clock is wrong, correct it before you renew",
   "other-fault": ({ fault }) => faultNotesEn[fault],
   diagnose: () => "reads this node's own logs",
   "diagnose-writer": () =>
-    "on the node that logged this: checks its certificates and logs, and shows the repair",
+    "on the node that logged the error: checks its certificates and logs, and suggests a fix",
   "add-name-there": ({ name }) =>
-    `on each control-plane node: adds ${name} to the API server's certificate after showing the plan; where an installer manages the certificates, use its setting instead`,
-  requestheader: () => "shows the allowed names and the front-proxy CA that extension API servers use",
+    `on each control-plane node: adds ${name} to the API server's certificate after showing the plan. If an installer manages the certificates, add the name to the installer's configuration instead`,
+  requestheader: () => "shows the allowed client names and the front-proxy CA that extension API servers use",
   "kubelet-access": () => "shows which users are bound to a role for the kubelet's API",
-  "proxy-settings": () => "where the client runs: shows its proxy settings; a service has them in its unit",
-  "join-url": () => "on the node that logged this: shows the server URL in its configuration",
+  "proxy-settings": () =>
+    "on the client's host: shows the proxy settings. If the client is a systemd service, check its unit file instead",
+  "join-url": () => "on the node that logged the error: shows the server URL in that node's configuration",
   "compare-nodes": () =>
-    "this node's certificates match its own CAs, but other control-plane nodes may have different ones: lists the nodes in cluster.yaml and compares their CAs over SSH",
+    "this node's certificates match its own CAs, but other control-plane nodes may have different CAs. This command writes the node list to cluster.yaml and compares the nodes' CAs over SSH",
   "move-leftover": ({ path }) => `renames ${path} to ${path}.unused; nothing is deleted`,
   inspect: ({ target, isOnWriter }) =>
-    `${isOnWriter === true ? "on the host or in the pod that logged this: " : ""}shows the expiry date, names and issuer of the certificate that ${target} presents`,
+    `${isOnWriter === true ? "on the host or in the pod that logged the error: " : ""}shows the expiry date, names and issuer of the certificate that ${target} presents`,
   listeners: () =>
-    "first identify the process that serves the certificate; this lists the listening processes on this node",
+    "first identify the process that serves the certificate. This command lists the listening processes on this node",
   secrets: ({ namespace }) => `shows the certificates in the Secrets of namespace ${namespace}`,
   "api-services": () => "shows the failing API and its Service",
   webhooks: () => "lists the webhooks; the certificate belongs to the webhook's Service",
   "oldest-pods": () =>
-    "lists pods, oldest first: delete the pod that still has the old token or CA, and its controller recreates it",
+    "lists pods, oldest first. Delete the pod that still has the old token or CA, so that its controller recreates the pod",
   nodes: () =>
-    "a client on another host has the rejected certificate; if it is a kubelet, this shows its node as NotReady",
-  identity: () => "shows your identity in the cluster: log in again at your identity provider",
+    "a client on another host has the rejected certificate. If the client is a kubelet, this command shows its node as NotReady",
+  identity: () => "shows your identity in the cluster. Log in again at your identity provider",
   requests: () =>
-    "lists the kubelets' CSRs: approve one with kubectl certificate approve NAME; a kubelet requests a serving certificate only if serverTLSBootstrap is true in its configuration",
+    "lists the kubelets' CSRs. Approve a CSR with kubectl certificate approve NAME. A kubelet requests a serving certificate only if serverTLSBootstrap is true in its configuration",
   "plugin-pods": ({ plugin = "Calico" }) =>
-    `lists the pods of ${plugin}: delete the one on the node where pods do not start; its replacement writes a new token and CA`,
+    `lists the pods of ${plugin}. Delete the listed pod on the node where new pods do not start. The replacement pod writes a new token and CA`,
   join: ({ isForCerts }) =>
     isForCerts
       ? "on a control-plane node: uploads the CAs again and shows the key for the join command"
       : "on a control-plane node: creates a new token and shows the full join command",
   "service-account-keys": () =>
-    "compare the output on all control-plane nodes: it must be identical; restore the original key pair, and never generate a new one",
+    "compare the output on all control-plane nodes. If the output differs, restore the original service-account key pair. Never generate a new pair",
   "container-log": ({ component }) =>
-    `this node's certificates are not the cause; shows the end of the log of ${component}`,
+    `this node's certificates are not the cause. This command shows the end of the log of ${component}`,
   "unit-log": ({ isMeant, unit }) =>
     isMeant
-      ? "shows the same lines without truncation"
-      : `this node's certificates are not the cause; shows the end of the journal of ${unit}`,
+      ? "shows the same log lines without truncation"
+      : `this node's certificates are not the cause. This command shows the end of the journal of ${unit}`,
   "renew-there": ({ host }) =>
-    `on a control-plane node: ${host} presents the wrong certificate; this issues a separate certificate to each etcd member over SSH`,
-  kubeconfig: ({ to }) => `replaces ${to} with this cluster's admin.conf, and keeps the old file as .old`,
+    `on a control-plane node: ${host} presents the wrong certificate. This command issues a separate certificate to each etcd member over SSH`,
+  kubeconfig: ({ to }) =>
+    `replaces ${to} with this cluster's admin.conf, and keeps the old file with the suffix .old`,
   "restart-platform": () => "restarts the component, which loads its certificate only at startup",
   mesh: () =>
-    "shows the certificates of the mesh's API server; to renew them, follow the mesh's runbook (in this order: etcd, hosted-apiserver, ckube-remote, istiod)",
+    "shows the certificates of the mesh's API server. To renew them, follow the mesh's runbook (restart order: etcd, hosted-apiserver, ckube-remote, istiod)",
   meshes: () => "the entries named MESH_ID-kube-certs contain the meshes' certificates",
   unpack: ({ form: { form } }) =>
     form === "damaged"
-      ? "the file is truncated: copy it again; this command reports whether it is still damaged"
+      ? "the file is truncated: copy the file again. This command reports whether the file is still damaged"
       : form === "image" || form === "binary"
-        ? "the file contains no text; run this on the node to read the same log"
+        ? "the file contains no text. Run this command on the node to read the log directly"
         : "extracts the file and reads it",
 };

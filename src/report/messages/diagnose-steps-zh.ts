@@ -11,7 +11,7 @@ export const stepNotesZh: StepNotes = {
         ? "重新签发；确认计划后才执行"
         : "续期所有到期的证书；确认计划后才执行",
   recreate: ({ authority }) =>
-    `若其他控制平面节点存有 CA ${authority}，请改为从该节点复制；本命令用备份恢复它（没有则新建），并续期到期的证书；确认计划后才执行`,
+    `确认计划后，本命令用备份恢复 CA ${authority}（没有备份则新建），并续期到期的证书。若其他控制平面节点存有该 CA，请改为从该节点复制`,
   replace: ({ repair }) =>
     `修复 ${repair.repairs.map(({ file }) => file.path).join("、")}，被替换的文件保留为 FILE.damaged；${repair.renewal === undefined ? "然后显示还需要做什么" : "然后显示续期计划，确认后才执行"}`,
   request: () => "CA 私钥不在本节点：把 CSR 写入 requests 目录，交给外部 CA 签发",

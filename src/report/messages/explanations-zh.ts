@@ -105,7 +105,7 @@ export const explanationsZh: ExplanationMessages = {
   }),
   "proxy-as-user": ({ name }) => ({
     cause: `API 服务器的代理客户端证书（${name ?? ""}）被当作普通用户`,
-    fix: "让 --requestheader-client-ca-file 指向签发它的 CA（须与 --client-ca-file 不同），并把其名称列入 --requestheader-allowed-names。然后重启扩展 API 服务器。不要给该用户授权。",
+    fix: "让 --requestheader-client-ca-file 指向签发代理客户端证书的 CA（须与 --client-ca-file 不同），并把该证书的通用名称列入 --requestheader-allowed-names。然后重启扩展 API 服务器。不要给该用户授权。",
   }),
   "kubelet-forbidden": ({ name }) =>
     name === "system:anonymous"

@@ -10,9 +10,9 @@ export const manualStagesEn = {
   objects: (names: readonly string[]): string =>
     `Replace the outdated certificates and their keys in these objects: ${names.join(", ")}`,
   restart:
-    "Restart these workloads. After a CA renewal, first wait until kube-root-ca.crt holds the new certificate. A deleted pod without a controller is not recreated:",
+    "Restart these workloads. After a CA renewal, first wait until kube-root-ca.crt holds the new CA certificate. If you delete a pod that has no controller, the pod is not recreated:",
   findWorkloads:
-    "List the workloads, and restart those that use the API with kubectl rollout restart, starting with kube-proxy. A restart deletes emptyDir volumes:",
+    "List the workloads. Use kubectl rollout restart to restart each workload that connects to the API server, starting with kube-proxy. A restart deletes emptyDir volumes:",
 };
 
 export const manualStagesZh: typeof manualStagesEn = {

@@ -15,9 +15,9 @@ export const otherFaultsEn: Readonly<Record<OtherFault, string>> = {
     "this etcd member was removed from the cluster, and its old data prevents it from rejoining",
   "webhook-silent": "an admission webhook is not responding, so the API server rejects matching requests",
   "admin-unbound":
-    "kubernetes-admin is authenticated but has no permissions: its group's ClusterRoleBinding is missing",
+    "kubernetes-admin is authenticated but has no permissions: the ClusterRoleBinding of that user's group is missing",
   "out-of-memory": "the kernel killed a control-plane process: the node ran out of memory",
-  "handshake-timeout": "a TLS handshake timed out, which points to the network path or an overloaded server",
+  "handshake-timeout": "a TLS handshake timed out, which suggests a network problem or an overloaded server",
 };
 
 /** Chinese: the cause. */
@@ -40,25 +40,26 @@ export const otherFaultsZh: Readonly<Record<OtherFault, string>> = {
 /** English: what the command shows, and how to fix the problem. */
 export const faultNotesEn: Readonly<Record<OtherFault, string>> = {
   "etcd-full":
-    "on a control-plane node: compacts and defragments etcd, and allows writes again; if it fills up again soon, find the source of the writes or raise --quota-backend-bytes",
-  "disk-full": "shows which disk is full; free up space, and the processes restart automatically",
-  evicted: "shows disk usage; free up space, and the kubelet restarts the pod",
-  swap: "shows the active swap; disable it with swapoff -a and in /etc/fstab, then start the kubelet",
+    "on a control-plane node: compacts and defragments etcd, and allows writes again. If the database fills up again soon, find the source of the writes or raise --quota-backend-bytes",
+  "disk-full": "shows which disk is full. After you free up space, the processes restart automatically",
+  evicted: "shows disk usage. After you free up space, the kubelet restarts the evicted pod",
+  swap: "shows the active swap devices. Disable swap with swapoff -a and in /etc/fstab, then start the kubelet",
   "cgroup-driver":
-    "shows the kubelet's cgroup driver; set both drivers to systemd, then restart the runtime and the kubelet",
-  "too-many-files": "shows the limits; raise fs.inotify.max_user_instances and restart the kubelet",
+    "shows the kubelet's cgroup driver. Set the driver to systemd in both the kubelet and the container runtime, then restart the runtime and the kubelet",
+  "too-many-files": "shows the kernel limits. Raise fs.inotify.max_user_instances and restart the kubelet",
   "runtime-down": "shows the container runtime and its status; restart the runtime, then the kubelet",
   "etcd-damaged":
-    "shows the remaining data; if the other members are healthy, remove this member and add it again with an empty data directory; otherwise restore the latest snapshot",
+    "shows etcd's remaining data files. If the other members are healthy, remove this member and add it again with an empty data directory. Otherwise, restore the latest snapshot",
   "member-removed":
-    "on a healthy control-plane node: lists the current members; then move this member's old data away and add the member again",
+    "on a healthy control-plane node: lists the current etcd members. Then move the removed member's old data directory away and add the member again",
   "webhook-silent":
     "lists the webhooks and their Services; the webhook's pod must be running before other objects can be created",
-  "admin-unbound": "on the first control-plane node: restores the group's permissions, as kubeadm does",
+  "admin-unbound":
+    "on the first control-plane node: restores the permissions of the kubernetes-admin user's group, as kubeadm does",
   "out-of-memory":
-    "shows the available memory; stop the process that uses it up, and the control plane restarts automatically",
+    "shows the available memory. After you stop the process that exhausts the memory, the control plane restarts automatically",
   "handshake-timeout":
-    "where the client runs: shows each interface's MTU, which for the pod network must leave room for encapsulation; if it does, check proxies and the server's load",
+    "on the client's host: shows each interface's MTU. The pod network's MTU must leave room for encapsulation headers. If the MTU is correct, check proxies and the server's load",
 };
 
 /** Chinese: what the command shows, and how to fix the problem. */

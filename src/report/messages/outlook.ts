@@ -8,16 +8,17 @@ export const wordForExpired = "expired";
 
 const en = {
   comma: ", ",
-  ended: (run: string) => `Run ${run} replaced certificates that have now expired. A rollback restores them:`,
+  ended: (run: string) =>
+    `Run ${run} replaced the following certificates, which have now expired. A rollback restores these expired certificates:`,
   certificates: (names: string, at: number) => `${names} (expired ${formatDay(at)})`,
   dead: "These processes will stop working until the next renewal:",
-  noneDead: "No process depends on them.",
+  noneDead: "No process depends on the expired certificates.",
   notRestarted:
-    "Workloads that use these objects are not restarted. They keep the new certificates only until their next restart, or until they reload the files.",
+    "Workloads that use the restored objects are not restarted. They switch to the expired certificates when they next restart or reload the files.",
   on: (node: string, names: string) => `${node}: ${names}`,
   ask: `Only '${wordForExpired}' will be accepted to continue: `,
   downExpected: (names: string, renew: string) =>
-    `These processes cannot work with the restored certificates, which have expired: ${names}. To recover them: ${renew}`,
+    `These processes cannot work with the restored certificates, which have expired: ${names}. To recover the processes: ${renew}`,
   downOther: (names: string, verify: string) => `Unhealthy: ${names}. To find the cause: ${verify}`,
 };
 

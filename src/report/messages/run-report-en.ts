@@ -6,12 +6,12 @@ import { formatDate } from "../time.ts";
 import { silentEn } from "./readiness.ts";
 
 const states: Readonly<Record<RunState, string>> = {
-  "running-or-crashed": "open: running or interrupted (resume or rollback)",
+  "running-or-crashed": "open: running or interrupted (if interrupted, run resume or rollback)",
   succeeded: "succeeded",
   "rolled-back": "rolled back: all changes were reverted",
-  "rolling-back": "open: the rollback is running or was interrupted (resume)",
+  "rolling-back": "open: the rollback is running or was interrupted (if interrupted, run resume)",
   closed: "closed by an operator: neither finished nor rolled back",
-  abandoned: "abandoned: no live file was changed",
+  abandoned: "abandoned: no file in use was changed",
 };
 
 export const runReportEn = {
@@ -64,11 +64,11 @@ export const runReportEn = {
       `${ready} of ${of} nodes Ready${needed === null ? "" : `, ${needed} needed`}: ${step}${silent.length === 0 ? "" : `; not Ready: ${silentEn(silent)}`}`,
     minReady: (need: MinReady | null) =>
       `; nodes to wait for (${flags.minReady}): ${need === null ? "none" : need.form === "nodes" ? need.count : `${need.percent} %`}`,
-    reloaded: (step: string) => `reloaded its files without a restart: ${step}`,
+    reloaded: (step: string) => `the process reloaded its files without a restart: ${step}`,
     failed: (step: string, code: string, detail: string) =>
       step === "" ? `failed: ${code}: ${detail}` : `failed: ${step} (${code}: ${detail})`,
     resumed: (person: string) => `resumed by ${person}`,
-    adopted: (person: string, node: string) => `taken over by ${person} from the copy on ${node}`,
+    adopted: (person: string, node: string) => `taken over by ${person} from the copy of the run on ${node}`,
     rollback: (person: string, isFailure: boolean) =>
       isFailure ? "rollback started because of the failure" : `rollback started by ${person}`,
     ended: (outcome: string) => `finished: ${outcome}`,

@@ -44,7 +44,7 @@ export const phases = {
     line: ({ writesObjects }): string =>
       writesObjects
         ? "update each Secret and ConfigMap in a single write"
-        : "rename them into place in the order shown, each key before its certificate",
+        : "rename the new files over the old ones in the order shown, each key before its certificate",
   },
   prove: {
     name: "verify",
@@ -55,7 +55,7 @@ export const phases = {
     name: "roll",
     title: "one node at a time, etcd's leader last: check etcd, replace, verify, restart, check etcd",
     line: () =>
-      "one node at a time, etcd's leader last: replace, verify and restart, with etcd checked before and after; only a failed node is rolled back",
+      "one node at a time, etcd's leader last: replace, verify and restart, with etcd checked before and after; if a node fails, only that node is rolled back",
   },
   gate: {
     name: "gate",
@@ -65,13 +65,15 @@ export const phases = {
   restart: {
     name: "restart",
     title: "restart the affected processes, one at a time",
-    line: ({ processes }) => `${processes}; the next step begins when all of them are healthy and serving`,
+    line: ({ processes }) =>
+      `${processes}; the next step begins when these processes are healthy and serving`,
   },
   workers: {
     name: "workers",
-    title: "one batch in parallel: replace, verify, restart the kubelet, wait until the node is Ready",
+    title:
+      "one batch of workers in parallel: replace the files, verify, restart the kubelet, wait until the node is Ready",
     line: () =>
-      "in parallel: replace the files and run the restarts listed below; only a failed node is rolled back",
+      "in parallel: replace the files and run the restarts listed below; if a node fails, only that node is rolled back",
   },
   ready: {
     name: "ready",
@@ -92,7 +94,7 @@ export const phases = {
 export const steps = {
   issue: {
     line: (name: string, authority: string) => `${name}, signed by ${authority}`,
-    why: "the CA is missing and was selected by name; the certificates that it signs are issued next",
+    why: "the CA is missing, and you requested its creation by name. The certificates that the new CA signs are issued next",
     expected:
       "`pair ok` (twice), the same subject as before, the old extensions, `OK` from verify, `extensions ok`",
     stop: "the first certificate in the CA's file does not have the serial in the comment, a key pair does not match, or verify does not print OK",
@@ -105,21 +107,21 @@ export const steps = {
   },
   forget: {
     line: (name: string) => `${name}: remove the pending key`,
-    why: "the key is installed, so the pending copy is no longer needed",
+    why: "the private key is installed, so the copy that was saved with the CSR is no longer needed",
     expected: "no output",
-    stop: "any verification in this plan failed: the key is still needed",
+    stop: "any verification in this plan failed, because the pending key is still needed in that case",
   },
   take: {
     line: (name: string, serial: string) =>
-      `${name}: use the current certificate (serial ${serial}) for its copies`,
-    why: "the original is valid, and its copy must contain the same certificate",
-    expected: "`pair ok` and the serial of the plan",
+      `${name}: use the current certificate (serial ${serial}) to update its copies`,
+    why: "the source certificate is valid, and each copy must contain the same certificate",
+    expected: "`pair ok` and the serial number given in the plan",
     stop: "the serial differs or the key pair does not match",
   },
   "back-up": {
     why: "a rollback needs the backup",
     expected: "the file's name followed by `OK`",
-    stop: "sha256sum reports FAILED: the file changed after the plan was created; create a new plan",
+    stop: "sha256sum reports FAILED, which means that the file changed after the plan was created. Create a new plan",
   },
   archive: {
     line: ({ place, recipients, keysOf }: ArchiveWords) =>
@@ -127,24 +129,24 @@ export const steps = {
         ? `${place}, encrypted for ${recipients}`
         : `${place} on this machine, encrypted for ${recipients}; private keys are copied from ${keysOf.count === 1 ? "node" : "nodes"} ${keysOf.nodes}`,
     why: "the archive survives the loss of the node, and only the recipients can read it",
-    expected: "the new file, mode 0600, larger than the contents of `before`",
-    stop: "the file is missing or empty; no live file has been changed yet",
+    expected: "the new file, mode 0600, larger than the contents of the directory `before`",
+    stop: "the file is missing or empty; no file in use has been changed yet",
   },
   stage: {
     line: (object: string, mode: string) => `${object} (mode ${mode})`,
-    why: "all new files are on disk before the first live file changes",
+    why: "all new files are on disk before any file in use is replaced",
     expected: "the new file with mode and owner as planned; the old file is unchanged",
-    stop: "the new file is empty or its mode or owner differ",
+    stop: "the new file is empty or its mode or owner differs from the plan",
   },
   swap: {
     why: "a rename is atomic: readers see either the old file or the new one",
     expected: "`OK` for the hash, then no output",
-    stop: "sha256sum reports FAILED: the file was modified; roll back the files replaced so far",
+    stop: "sha256sum reports FAILED, which means that the file was modified. Roll back the files replaced so far",
   },
   prove: {
     why: "confirms that the new certificate is stored",
     expected: "a new serial, an expiry date in the future, and a line ending in `ok`",
-    stop: "the line begins with STOP; roll back all replaced files in reverse order",
+    stop: "the output begins with STOP. In that case, roll back all replaced files in reverse order",
   },
   snapshot: {
     line: (endpoints: string) => `etcd at ${endpoints}`,
@@ -155,10 +157,10 @@ export const steps = {
   bounce: {
     line: (consumer: string, seconds: number) => `restart ${consumer} (timeout ${seconds} s)`,
     ifNeeded: (consumer: string, seconds: number) =>
-      `${consumer} reloads its certificate within ${seconds} s, or is restarted`,
+      `${consumer} is restarted if it does not reload its certificate within ${seconds} s`,
     why: "the process holds the old certificate in memory",
     expected: "the ID of a new container (for the kubelet: `active`), then `healthy`",
-    stop: "no new container has started after a minute, or it is unhealthy after three: read its log before you continue",
+    stop: "no new container has started after a minute, or the container is unhealthy after three minutes. Read the container's log before you continue",
   },
   gate: {
     line: (demand: "stable" | "quorum"): string =>
@@ -172,7 +174,7 @@ export const steps = {
   ready: {
     line: (step: ReadyStep): string =>
       step.of === "node"
-        ? `its kubelet reports to the API server (timeout ${step.timeoutSeconds} s)`
+        ? `the node's kubelet reports to the API server (timeout ${step.timeoutSeconds} s)`
         : step.need === null
           ? "count the nodes that report to the API server"
           : `${needed(step.need)} of all nodes report to the API server (timeout ${step.timeoutSeconds} s; ${flags.minReady})`,
@@ -185,6 +187,6 @@ export const steps = {
       `${count === 1 ? "1 listener presents the expected certificate" : `${count} listeners present the expected certificates`}, all processes are healthy${writes ? ", an object is created and deleted" : ""}`,
     why: "a running process can still present the old certificate after its file is replaced",
     expected: "one line ending in `ok` per listener, and `ok` from /readyz",
-    stop: "a line begins with STOP: that process still holds the old certificate",
+    stop: "an output line begins with STOP, which means that the process on that line still holds the old certificate",
   },
 } satisfies Readonly<Record<Step["kind"], StepWords>>;

@@ -136,7 +136,7 @@ export const steps: typeof englishSteps = {
   prove: {
     why: "以当前存储的内容为准",
     expected: "新的序列号、未来的到期时间，以及以 `ok` 结尾的一行",
-    stop: "该行以 STOP 开头：从最后一个开始回滚全部替换",
+    stop: "输出以 STOP 开头：从最后一个开始回滚全部替换",
   },
   snapshot: {
     line: (endpoints) => `etcd，地址 ${endpoints}`,
