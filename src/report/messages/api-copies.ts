@@ -24,7 +24,7 @@ export const apiCopyFindingsEn: Messages = {
     [
       `the object contains the certificate ${stagesEn.dueLeaf(p.commonName, p.authority)}`,
       stagesEn.expiry(p.notAfter, at),
-      "it is not a copy of a node's certificate, so Perennial does not renew it",
+      "the certificate is not a copy of a node's certificate, so Perennial does not renew it",
       ...(p.hasKey ? [] : remarksEn["no-key"]),
       ...(p.managedBy === null ? [] : [stagesEn.managedBy(p.managedBy)]),
       ...(p.others === 0 ? [] : [`perennial plan -o json lists ${p.others} more`]),

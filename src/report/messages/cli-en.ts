@@ -35,9 +35,9 @@ export const cliEn = {
     scriptOfCluster:
       "--script cannot be used with -f, because a script cannot check etcd's quorum before it stops a member: run perennial plan --script on each node, in the order that plan -f --runbook shows",
     needsApiProfile: (ids: readonly string[]) =>
-      `job requires a control plane whose certificates are in Secrets: specify --profile ${ids.join(" or ")}`,
+      `perennial job requires a control plane whose certificates are in Secrets: specify --profile ${ids.join(" or ")}`,
     jobNeedsBuiltinProfile: (ids: readonly string[]) =>
-      `job cannot use a profile file, because the pod does not have it: use --profile ${ids.join(" or ")} with --set, or run renew from this machine`,
+      `perennial job cannot use a profile file, because the file is not available in the Job's pod: use --profile ${ids.join(" or ")} with --set, or run renew from this machine`,
     needsRun: "--wait requires --run",
     excludes: (a: string, b: string) => `${a} and ${b} are mutually exclusive`,
     other: (text: string) => text,
@@ -54,16 +54,16 @@ export const cliEn = {
       `The time on this machine is ${formatDate(at)}. Is that correct? Only 'yes' will be accepted: `,
     reconstructed: (names: string) =>
       `No old certificate was found for ${names}; the subject and SANs were derived from this cluster's files.`,
-    areNamesRight: "Are they correct and complete? Only 'yes' will be accepted: ",
+    areNamesRight: "Are the subject and SANs correct and complete? Only 'yes' will be accepted: ",
     close: (run: string) =>
-      `Close run ${run}? Files and processes stay as they are, and it cannot be resumed or rolled back afterwards. Only 'yes' will be accepted to continue: `,
+      `Close run ${run}? Files and processes stay as they are, and the run cannot be resumed or rolled back afterwards. Only 'yes' will be accepted to continue: `,
     prune: (count: number) =>
       `${count === 1 ? "This run and its backup" : "These runs and their backups"} will be deleted. Rollback will no longer be possible. Only 'yes' will be accepted to continue: `,
     rollback: (run: string) =>
       `Roll back all changes made by run ${run}? Only 'yes' will be accepted to continue: `,
   },
   nothingButApi:
-    "This run changes nothing, but the certificates in the API that are listed above need attention.",
+    "This run changes nothing, but the certificates listed above, which are stored in Kubernetes API objects, need attention.",
   nothingToDo: "Nothing is due for renewal. No file was changed.",
   nothingChanged: "Nothing was changed.",
   nothingPossible: (count: number) =>
@@ -73,13 +73,13 @@ export const cliEn = {
   authorityDue: (names: readonly string[], hasEnded: boolean) =>
     hasEnded
       ? `the CA has expired: ${names.join(", ")}; all certificates that it signed are rejected`
-      : `the CA expires soon: ${names.join(", ")}; all certificates that it signed will then be rejected`,
+      : `the CA expires soon: ${names.join(", ")}; all certificates that it signed will be rejected after it expires`,
   leftOut: (slot: string, reason: string) => `skipped, not renewed: ${slot}: ${reason}`,
   leftOutUnread: (count: number) =>
     `skipped, not renewed: ${count} ${count === 1 ? "certificate" : "certificates"} whose files are unreadable: run as root (sudo)`,
   askOutside: (command: string, then: string) =>
-    `have the external CA sign them: ${command}, then ${then} (docs/guides/external-ca.md)`,
-  askedAlready: (command: string) => `their CSRs already exist; after they are signed: ${command}`,
+    `have the external CA sign these certificates: ${command}, then ${then} (docs/guides/external-ca.md)`,
+  askedAlready: (command: string) => `the CSRs for these certificates already exist; after the CSRs are signed: ${command}`,
   requests: {
     heading: (count: number, folder: string) =>
       `${count} ${count === 1 ? "CSR" : "CSRs"} in ${folder}. No file in use was changed.`,
@@ -91,7 +91,7 @@ export const cliEn = {
       kept: "existing key",
     },
     none: (renew: string) =>
-      `No CSR was created: no certificate that is due needs an external CA. To renew with the local CA: ${renew}`,
+      `No CSR was created: no certificate that is due for renewal needs an external CA. To renew with the local CA: ${renew}`,
     next: (command: string) =>
       `Have the CA sign each CSR without changing its names or key usages, then run: ${command}`,
     keys: (folder: string) => `The private keys are stored in ${folder} and never leave this node.`,
@@ -101,7 +101,7 @@ export const cliEn = {
     "some signed certificates were not installed or some CSRs are still pending; see the notes above",
   signedMissing: "No certificate in the directory matches a pending CSR. No file was changed.",
   signedNothing: "All certificates in the directory are already installed. No file was changed.",
-  leftOutHint: (command: string, next: string) => `${command} shows how to fix each one; then ${next}`,
+  leftOutHint: (command: string, next: string) => `${command} shows how to fix each skipped certificate; then ${next}`,
   leftOutAgain: "repeat this command",
   leftOutRenew: (command: string) => `renew the remaining certificates: ${command}`,
   leftOutPlan: (command: string) => `create a new plan: ${command}`,
@@ -109,7 +109,7 @@ export const cliEn = {
     `Script saved to ${path}; on the node: ${check}, then ${apply}`,
   /** `nodes` includes the nodes that could not be reached. */
   bundled: (path: string, nodes: number, extract: string) =>
-    `${path} contains the facts of ${nodes} ${nodes === 1 ? "node" : "nodes"} and the output of check, verify, plan and runs. It includes names, addresses and certificates, but no private keys or passwords. To review it: ${extract}\n`,
+    `${path} contains the data collected from ${nodes} ${nodes === 1 ? "node" : "nodes"} and the output of check, verify, plan and runs. It includes names, addresses and certificates, but no private keys or passwords. To review it: ${extract}\n`,
   planSaved: (path: string, digest: string) => `Plan saved to ${path}, digest ${digest}`,
   reportSaved: (path: string) => `Report saved to ${path}`,
   applySaved: (command: string) => `To apply it: ${command}`,
@@ -127,12 +127,12 @@ export const cliEn = {
   },
   stopping: (signal: string) =>
     `${signal}: stopping at the next safe point. A second signal exits immediately; use resume or rollback afterwards`,
-  planRoot: (root: string) => `applying the plan to ${root}, the root directory that it was created for`,
+  planRoot: (root: string) => `applying the plan to ${root}, the root directory for which the plan was created`,
   undoWith: (command: string, wasExpired: boolean) =>
     `To roll back${wasExpired ? " (restores the expired certificates)" : ""}: ${command}`,
   restart: (names: string) => `These processes use the old certificates until they are restarted: ${names}`,
   skipped: (nodes: string, renew: string) =>
-    `Unreachable and not renewed: ${nodes}. When they are reachable: ${renew}`,
+    `Unreachable and not renewed: ${nodes}. When these nodes are reachable, run: ${renew}`,
   /** `restarted` is null if only files were restored. `verify` is null if the running processes were already checked. */
   rolledBack: (run: string, restarted: readonly string[] | null, verify: string | null) =>
     restarted === null
@@ -142,7 +142,7 @@ export const cliEn = {
           ...(restarted.length === 0
             ? []
             : [`Restarted with the old certificates: ${restarted.join(", ")}.`]),
-          ...(verify === null ? [] : [`To check their health: ${verify}`]),
+          ...(verify === null ? [] : [`To check the health of the processes: ${verify}`]),
         ].join(" "),
   failedRolledBack: "All files were restored.",
   failedAbandoned: "No file in use was changed.",
@@ -174,7 +174,7 @@ export const cliEn = {
     /** Comments above the manifests. */
     head: ({ job, image, again }: JobWords): readonly string[] => [
       `Job ${job} renews the certificates that are due as soon as you apply this file: kubectl apply -f FILE. The nodes need the image ${image}.`,
-      `Applying it again changes nothing. To renew again: ${again}`,
+      `Applying the file again changes nothing. To renew again: ${again}`,
     ],
     written: (folder: string, apply: string) => `Wrote ${folder}. To start the renewal: ${apply}`,
     begun: (job: string, follow: string) => `Job ${job} was created. To follow its log: ${follow}`,
@@ -191,7 +191,7 @@ export const cliEn = {
       "Review this file and add any missing nodes. perennial -f FILE works on every node listed here.",
     ],
     ssh: [
-      "Nodes without local: or root: are reached at their address with the system's ssh. To configure SSH for all nodes:",
+      "Perennial uses the system's ssh command to connect to each node that has no local: or root: field. To configure SSH for all nodes:",
       "ssh: {user: root, port: 22, identityFile: ~/.ssh/id_ed25519, jump: bastion, sudo: false}",
     ],
     server: (url: string, source: string) =>
@@ -210,11 +210,11 @@ export const cliEn = {
     noMemberList: (why: "files-only" | "no-etcd" | { readonly reason: string }) =>
       why === "no-etcd"
         ? "This node runs no etcd member, so etcd could not be queried for the other nodes."
-        : `${why === "files-only" ? "etcd's member list was not queried (files only)" : `Failed to query etcd's member list (${why.reason})`}. Members that joined later are missing.`,
+        : `${why === "files-only" ? "etcd's member list was not queried (files only)" : `Failed to query etcd's member list (${why.reason})`}. Members that joined the cluster after this node may be missing from this file.`,
     noNodeList: "The node list could not be read. Add any workers with roles: [worker].",
     written: (path: string, nodes: string) => `Wrote ${path} (nodes: ${nodes}).`,
     alone: (command: string) =>
-      `No other node was found in this node's files. If there are others, specify them: ${command}`,
+      `No other node was found in this node's files. If the cluster has other nodes, specify them: ${command}`,
     next: (command: string, isComplete: boolean) =>
       `Next${isComplete ? "" : ", if these are all the control-plane nodes"}: ${command}`,
   },

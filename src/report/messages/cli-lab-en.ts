@@ -53,7 +53,7 @@ export const cliLabEn = {
       `${filesOf(count)} with a key type that cannot be generated: the node's original certificates are used`,
     content: (count: number) => `the contents of ${filesOf(count)}`,
     name: (count: number) =>
-      `${count === 1 ? "1 entry" : `${count} entries`} known only by name: empty in the lab`,
+      `${count === 1 ? "1 entry" : `${count} entries`} of which only the name was collected: empty in the lab`,
     unread: (count: number) => `${filesOf(count)} that could not be read on the node: omitted`,
     "left-out": (count: number) => `${filesOf(count)} at paths that the lab itself uses: omitted`,
     more: (count: number) => `and ${count} more`,

@@ -8,12 +8,12 @@ export const namedClusterEn = {
     return {
       same: `read the files of ${read}: ${named} is the same cluster, with the same CA key`,
       different: `read the files of ${read}, not the cluster of ${named}: that cluster has a different CA key`,
-      unknown: `read the files of ${read}, and cannot confirm that ${named} is the same cluster: the kubeconfig or the nodes have no readable cluster CA certificate`,
+      unknown: `read the files of ${read}, but failed to confirm that ${named} is the same cluster: the kubeconfig or the nodes have no readable cluster CA certificate`,
     }[match];
   },
   unused: (flag: string, command: string): string => `${command} does not use ${flag}: omit it`,
   conflict: (flag: string, path: string): string =>
-    `${flag} differs from the value in ${path}: omit it, or pass that file instead of its directory`,
+    `${flag} differs from the value in ${path}: omit the option, or pass that cluster file instead of its directory`,
 };
 
 export const namedClusterZh: typeof namedClusterEn = {

@@ -12,7 +12,7 @@ export const oldCaFindingsEn: OldCaMessages = {
       notAfter === null
         ? "once the old certificate has expired"
         : `${notAfter < at ? "because the old certificate expired" : "once the old certificate expires"} on ${formatDate(notAfter)}`;
-    return `${pods === 1 ? "1 running pod mounts" : `${pods} running pods mount`} the cluster CA and started before it was renewed: those that loaded it at startup cannot connect to the API server ${when}`;
+    return `${pods === 1 ? "1 running pod mounts" : `${pods} running pods mount`} the cluster CA and started before the CA was renewed: pods that loaded the CA certificate at startup cannot connect to the API server ${when}`;
   },
 };
 

@@ -40,8 +40,8 @@ export const verifyEn = {
   skipped: {
     "read-only": "--read-only: nothing is written",
     "no-identity": "no API server on this node, or no usable admin.conf or etcd client certificate",
-    "pod-ip-only": "it listens on the pod IP only, which a port-forward cannot reach",
-    "no-global-cluster": "the cluster file has no globalCluster",
+    "pod-ip-only": "the component listens on the pod IP only, which a port-forward cannot reach",
+    "no-global-cluster": "the cluster file has no globalCluster field",
   } satisfies Readonly<Record<SkipReason, string>>,
   nothingThere: "nothing to verify",
   summary: (proved: number, failed: number, skipped: number) =>

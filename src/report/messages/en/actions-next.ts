@@ -3,11 +3,11 @@ import type { Texts } from "../types.ts";
 
 export const nextActions = {
   next: "",
-  "restart-named-pods": "to restart them (a pod that is replaced loses its emptyDir)",
+  "restart-named-pods": "to restart the pods (a pod that is replaced loses the data in its emptyDir volumes)",
   "describe-workload": "find the cause",
-  "restart-workloads-again": "to restart them again once the cause is fixed",
-  "close-without-api": "if the API cannot be recovered, close the run and leave its objects unchanged",
-  "resume-with-api": "when the API responds again",
+  "restart-workloads-again": "to restart the workloads again once the cause is fixed",
+  "close-without-api": "if the API cannot be recovered, close the run and leave the Kubernetes API objects as they are",
+  "resume-with-api": "when the API server responds again, resume the run",
   "request-signing": (p: { readonly authorities: readonly string[] }) =>
     `the key of CA ${p.authorities.join(", ")} was not found on any checked node, so write certificate signing requests`,
   "restore-lost-files": (p: { readonly files: readonly string[] }) =>
@@ -16,9 +16,9 @@ export const nextActions = {
   "restore-replaced-files": (p: { readonly files: readonly string[] }) =>
     `the installed CA has signed none of the certificates; if it was replaced by mistake, restore ${p.files.join(", ")} from another control-plane node or a backup`,
   "adopt-new-ca":
-    "only if the whole cluster is to use the new CA, which the other nodes and the pods do not trust yet",
+    "the other nodes and the pods do not trust the new CA yet. Renew with the new CA only if you intend to move the whole cluster to it",
   "repair-and-check": (p: { readonly files: readonly string[] }) =>
-    `repair ${p.files.join(", ")}, keeping a replaced file as FILE.damaged, then check again`,
+    `repair ${p.files.join(", ")} (each replaced file is kept as FILE.damaged), then check again`,
   "repair-and-renew": (p: { readonly files: readonly string[] }) =>
     `move ${p.files.join(", ")} aside, then renew (asks you to confirm the plan)`,
   "renewal-refused": (p: Texts<"renewal">) => `at present, ${p.renewal} would be refused`,

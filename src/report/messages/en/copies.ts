@@ -12,7 +12,7 @@ export const copies = {
     Record<CopyLocation["holds"], string>
   >,
   kept: (count: number) =>
-    `Kubernetes updates ${count} more automatically: service account tokens, kube-root-ca.crt`,
+    `Kubernetes updates ${count} more ${count === 1 ? "copy" : "copies"} automatically: service account tokens, kube-root-ca.crt`,
   none: "No copies found.",
   apiSkipped: (reason: string | null) =>
     `The cluster's API was not searched${reason === null ? "" : ` (${reason})`}. To search it, add ${flags.kubeconfig} FILE.`,

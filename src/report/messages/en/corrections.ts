@@ -7,9 +7,9 @@ import type { MessagesOf } from "../types.ts";
 
 const regenerated: Readonly<Record<NonNullable<Correction["anew"]>, string>> = {
   "old-version":
-    "it is issued as X.509 v3 with the extensions for its role; the old one has an earlier version and no extensions",
-  "extension-twice": "its extensions are regenerated; the old one has a duplicate extension",
-  "was-authority": "it is issued as a leaf certificate; the old one is a CA certificate",
+    "it is issued as X.509 v3 with the extensions for its role, whereas the old certificate has an earlier version and no extensions",
+  "extension-twice": "its extensions are regenerated, because the old certificate has a duplicate extension",
+  "was-authority": "it is issued as a leaf certificate, whereas the old certificate is a CA certificate",
 };
 
 function changes({ subject, addedUsages = [], ...rest }: Correction): readonly string[] {
@@ -45,5 +45,5 @@ export const correctionNotices: MessagesOf<Extract<Notice, { readonly code: Code
   "manifests-copied": (n) =>
     `the kubelet on ${n.node} may start an outdated copy of a manifest instead of the original: move the copy out of the directory before any restart`,
   "signing-bundle": (n) =>
-    `kube-controller-manager will fail to restart: it signs with ${n.flag}, which contains several certificates, but it accepts only one`,
+    `kube-controller-manager will fail to restart: it signs with ${n.flag}, which contains several certificates, but the file must contain exactly one`,
 };

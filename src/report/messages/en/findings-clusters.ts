@@ -14,7 +14,7 @@ export function reasonOf({ params: { error } }: FindingView<"node-unreachable">)
 export const findingsClusters = {
   "named-cluster": ({ params }) => namedClusterEn.sentence(params),
   "node-unreachable": ({ params: { reach, where, roles, error } }) =>
-    `failed to connect to or read the node (${reach === "local" ? "this machine" : `${reach} ${where}`}): ${saidError(error, errors)}; its certificates were not checked and cannot be renewed` +
+    `failed to connect to or read the node (${reach === "local" ? "this machine" : `${reach} ${where}`}): ${saidError(error, errors)}; the node's certificates were not checked and cannot be renewed` +
     (roles.includes("etcd") ? "; its etcd member does not count toward the quorum" : ""),
   "authority-differs-between-nodes": ({ params: { path, others } }) =>
     `${path} differs from the CA on ${others.join(", ")}: these nodes reject each other's certificates`,

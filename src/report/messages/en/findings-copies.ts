@@ -32,13 +32,13 @@ export const findingsCopies = {
   "replica-differs": ({ params, node, at, path, entry }) =>
     entry.startsWith("clusters/")
       ? `${path} contains the previous certificate of CA ${withoutNode(params.original, node)}, which ${expiry(params.notAfter, at)}; after that date, clients that use the file reject the API server`
-      : `this copy differs from its original: it ${expiry(params.notAfter, at)}, and ${withoutNode(params.original, node)} ${expiry(params.originalNotAfter, at)}; clients of the copy use ${params.notAfter < params.originalNotAfter ? "an outdated" : "a different"} certificate`,
+      : `this copy differs from its source certificate: the copy ${expiry(params.notAfter, at)}, and ${withoutNode(params.original, node)} ${expiry(params.originalNotAfter, at)}; clients of the copy use ${params.notAfter < params.originalNotAfter ? "an outdated" : "a different"} certificate`,
   "copy-of-nothing": ({ params, path }) =>
-    `${path} contains a client certificate for ${params.subject} that is not a copy of any known certificate; it is not updated automatically`,
+    `${path} contains a client certificate for ${params.subject} that is not a copy of any known certificate; Perennial does not update this certificate`,
   "service-account-pair-differs": ({ params }) =>
     `service account key ${params.path} does not match the other key of its pair, or differs between nodes; tokens signed by one API server are rejected by another`,
   "trusted-file-differs": ({ params }) =>
-    `${params.path} trusts ${params.found}, which contains no valid certificate of this node's CA; clients that use it reject API servers signed by that CA`,
+    `${params.path} trusts ${params.found}, which contains no valid certificate of this node's CA; clients that use this kubeconfig reject API server certificates signed by this node's CA`,
   "kubelet-embedded": ({ params }) =>
     `${params.path} embeds the kubelet's certificate, so certificate rotation does not update it (kubeadm before 1.17)`,
   "mode-too-open": ({ params }) =>
@@ -46,7 +46,7 @@ export const findingsCopies = {
   "owner-unexpected": ({ params }) =>
     `${params.path} is owned by uid ${params.uid}, gid ${params.gid} instead of root`,
   "link-leaves-tree": ({ params }) =>
-    `${params.path} links to ${params.target}, which is outside the managed directory; Perennial does not modify it`,
+    `${params.path} links to ${params.target}, which is outside the managed directory; Perennial does not modify the symlink's target`,
   "left-over-temporary": ({ params }) =>
     `${params.path} is a temporary file from an interrupted run; it may contain a private key`,
   "name-not-utf8": ({ params }) =>
@@ -60,13 +60,13 @@ export const findingsCopies = {
   "authority-shared": ({ params }) =>
     `clusters ${params.clusters.join(", ")} share one CA key: an administrator of one cluster has full access to all of them`,
   "externally-managed": ({ params }) =>
-    `the private key of CA ${params.authority} is not on this node: its certificates must be signed externally (external CA)`,
+    `the private key of CA ${params.authority} is not on this node: the certificates of this CA must be signed externally (external CA)`,
   "external-etcd": ({ params }) =>
     params.source.startsWith("http://")
       ? `the connection to etcd does not use TLS (${params.source}): no etcd certificates were checked`
-      : `etcd does not run on this node (${params.source}): its certificates were not checked`,
+      : `etcd does not run on this node (${params.source}): etcd's certificates were not checked`,
   "etcd-unit-unclear": ({ params }) =>
-    `failed to determine the certificates of the etcd systemd unit ${params.path}: ${params.reason}; they were not checked`,
+    `failed to determine the certificates of the etcd systemd unit ${params.path}: ${params.reason}; the unit's certificates were not checked`,
   "credential-without-certificate": ({ params }) =>
     params.kind === "no credential"
       ? `${params.path} contains no credentials: nothing to renew`

@@ -41,9 +41,9 @@ export const findingsIdentity = {
   "common-name-unexpected": ({ params }) =>
     `common name is ${params.found}, expected ${params.expected.join(" or ")}`,
   "organization-unexpected": ({ params }) =>
-    `organization is ${orNone(params.found)}, expected ${params.expected.map((value) => (value === "" ? "none" : value)).join(" or ")}; RBAC uses it as the group name`,
+    `organization is ${orNone(params.found)}, expected ${params.expected.map((value) => (value === "" ? "none" : value)).join(" or ")}; RBAC uses the organization as the group name`,
   "san-missing": ({ params }) =>
-    `certificate is missing the SAN ${params.missing.map((san) => `${san.kind.toUpperCase()}:${san.value} (needed by ${san.source})`).join(", ")}; clients that connect by that name reject it`,
+    `certificate is missing the SAN ${params.missing.map((san) => `${san.kind.toUpperCase()}:${san.value} (needed by ${san.source})`).join(", ")}; clients that connect by that name reject the certificate`,
   "usage-missing": ({ params }) =>
     params.isUnlimited === true
       ? `certificate has no extended key usage (expected ${params.missing.join(", ")}); etcd and Kubernetes accept it for any purpose`
@@ -53,7 +53,7 @@ export const findingsIdentity = {
   "is-authority": () =>
     "expected a leaf certificate, found a CA certificate; its key can sign certificates for any identity",
   "authority-renamed": ({ name, params: { subject, issuer } }) =>
-    `CA ${name} has the same key as before, but ${subject === issuer ? "its subject is encoded differently (for example by openssl req -x509)" : `its subject changed from ${issuer} to ${subject}`}: Kubernetes and etcd reject the certificates that it signed earlier, and other nodes would reject new ones`,
+    `CA ${name} has the same key as before, but ${subject === issuer ? "its subject is encoded differently (for example by openssl req -x509)" : `its subject changed from ${issuer} to ${subject}`}: Kubernetes and etcd reject the certificates that the CA signed before the change, and other nodes would reject newly signed certificates`,
   "authority-is-leaf": ({ name }) =>
     `CA ${name} is not a CA certificate (basic constraints); all certificates that it signed are rejected`,
   "more-than-one-certificate": ({ params, path }) =>
@@ -67,6 +67,6 @@ export const findingsIdentity = {
   "certificate-anomaly": ({ params }) => `certificate does not conform to RFC 5280: ${params.anomaly}`,
   "kubeconfig-authority-differs": ({ params }) =>
     params.endedAt === undefined
-      ? `${params.path} trusts a different CA than this node's CA ${params.authority}; clients that use it reject the API server`
-      : `${params.path} contains the previous certificate of CA ${params.authority}, which expired on ${formatDate(params.endedAt)}; clients that use it reject the API server`,
+      ? `${params.path} trusts a different CA than this node's CA ${params.authority}; clients that use this kubeconfig reject the API server`
+      : `${params.path} contains the previous certificate of CA ${params.authority}, which expired on ${formatDate(params.endedAt)}; clients that use this kubeconfig reject the API server`,
 } satisfies FindingMessages<Codes>;

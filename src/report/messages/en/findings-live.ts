@@ -23,7 +23,7 @@ const staleReasons: Readonly<Record<StaleProcessReason, (what: string) => string
   "started-before": (what) => `${what} changed after the process started, and is loaded only at startup`,
   "serves-other": (what) => `${what} serves a different certificate than the one on disk`,
   "loopback-certificate": () =>
-    "the loopback certificate that it generated at startup has expired or expires soon",
+    "the loopback certificate that the process generated at startup has expired or expires soon",
 };
 
 export const findingsLive = {
@@ -44,7 +44,7 @@ export const findingsLive = {
   "etcd-unwell": ({ params: p }) =>
     ({
       "no-read": `etcd responds, but a quorum read failed: ${p.detail}`,
-      alarm: `etcd has raised an alarm (type and member: ${p.detail}): it rejects writes until the alarm is disarmed`,
+      alarm: `etcd has raised an alarm (type and member: ${p.detail}): etcd rejects writes until the alarm is disarmed`,
       "no-leader": "the etcd member has no leader: there is no quorum",
       errors: `the etcd member reports: ${p.detail}`,
       "no-status": `failed to get the status of the etcd member: ${p.detail}`,
@@ -56,7 +56,7 @@ export const findingsLive = {
   "pod-crashing": ({ params: p }) =>
     `container ${p.container} of pod ${p.pod} is in CrashLoopBackOff, ${p.restarts} restarts`,
   "api-backend-old": ({ params: p }) =>
-    `pod ${p.pod} serves ${p.apiServices.join(", ")} and has been running since ${formatDate(p.runsSince)}: a certificate that it generated at startup is valid for one year, and it trusts the front-proxy CA from that time`,
+    `pod ${p.pod} serves ${p.apiServices.join(", ")} and has been running since ${formatDate(p.runsSince)}. If the pod generated its certificate at startup, the certificate is valid for one year. The pod trusts the front-proxy CA that it loaded at startup`,
   "log-unauthorized": ({ params: p }) =>
     `container ${p.container} of pod ${p.pod} logs authentication errors (${p.count} recent ${p.count === 1 ? "line" : "lines"}): ${p.line}`,
   "sweep-incomplete": ({ params: p }) =>

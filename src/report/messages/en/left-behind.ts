@@ -16,11 +16,11 @@ export const leftBehind: MessagesOf<
   >
 > = {
   "hard-links-left": (n) =>
-    `${n.path} on ${n.node} has ${n.others === 1 ? "another hard link, which keeps" : `${n.others} other hard links, which keep`} the old content. Copy the renewed file over each name that is in use`,
+    `${n.path} on ${n.node} has ${n.others === 1 ? "another hard link, which keeps" : `${n.others} other hard links, which keep`} the old content. Copy the renewed file over each hard link that is in use`,
   "hard-links-split": (n) =>
-    `the renewal turns the hard links ${n.paths.join(", ")} on ${n.node} into separate files. Each is renewed, and a later change to one does not affect the others`,
+    `the renewal turns the hard links ${n.paths.join(", ")} on ${n.node} into separate files. Each file is renewed, and a later change to one file does not affect the other files`,
   "pod-restart-needed": (n) =>
-    `container ${n.container} of pod ${n.namespace}/${n.pod} on ${n.node} keeps the old certificate until you restart it`,
+    `container ${n.container} of pod ${n.namespace}/${n.pod} on ${n.node} keeps the old certificate until you restart the container`,
   "unit-failed": (n) => `${n.unit} on ${n.node} is in the failed state, and the run does not start it`,
   "readers-unknown": (n) =>
     `no process was found that reads ${n.slots.join(", ")}. Any pod or service that uses ${n.slots.length === 1 ? "it" : "them"} needs a restart after the renewal`,

@@ -21,7 +21,7 @@ export function renewsEn({ title, renews, withinDays }: Owner): string {
 }
 
 const purposes: Readonly<Record<OwnerProcedure["for"], string>> = {
-  all: "to renew them",
+  all: "to renew the certificates",
   sooner: "to also renew certificates that do not expire soon",
   serving: "to renew only the API server's certificate",
   "after-outage": "after a long outage, approve the pending CSRs",

@@ -18,20 +18,20 @@ export const platformFindings = {
   "platform-recognised": ({ params: { platform, role, cluster } }) =>
     `created by ${names[platform]}: ${roles[role]}${cluster === null ? "" : `, named ${cluster.name} in ${cluster.source}`}; the platform also renews certificates automatically, and stores copies in the API`,
   "manager-unread": ({ params }) =>
-    `the manager of this ${params.profile} cluster was not checked; it redistributes its own copies of the certificates when roles change`,
+    `the manager node of this ${params.profile} cluster was not checked; the manager distributes its own copies of the certificates to the nodes when their roles change`,
   "platform-left-alone": ({ params: { platform, why } }) =>
     why.code === "no-marks"
-      ? `no ${names[platform]} files were found on this node: it was imported, or is not managed by the platform; Perennial does not modify it`
-      : `${why.version === null ? `${why.path ?? ""} was written by ${names[platform]} before 1.2.5` : `${names[platform]} ${why.version} is older than 1.2.5`}: its certificate layout is unknown, so Perennial does not modify it`,
+      ? `no ${names[platform]} files were found on this node: the cluster was imported, or is not managed by the platform; Perennial does not modify the cluster`
+      : `${why.version === null ? `${why.path ?? ""} was written by ${names[platform]} before 1.2.5` : `${names[platform]} ${why.version} is older than 1.2.5`}: the certificate layout of that version is unknown, so Perennial does not modify the cluster`,
   "token-kubeconfig-left": ({ params: { path, platform } }) =>
-    `${path} is ${names[platform]}'s token-based kubeconfig: certificate expiry does not affect it, and it is not modified`,
+    `${path} is ${names[platform]}'s token-based kubeconfig: certificate expiry does not affect it, and Perennial does not modify it`,
 } satisfies FindingMessages<Codes>;
 
 type NoticeCodes = "platform-renews" | "token-kubeconfig-left";
 
 export const platformNotices: Pick<MessagesOf<Notice>, NoticeCodes> = {
   "platform-renews": (n) =>
-    `${names[n.platform]} also renews certificates automatically (EnsureRenewCerts runs kubeadm over SSH, from 30 days before expiry) and stores credentials whenever ${n.cluster === null ? "the cluster" : `cluster ${n.cluster}`} is updated: do not update, scale or upgrade it until this renewal has finished`,
+    `${names[n.platform]} also renews certificates automatically (EnsureRenewCerts runs kubeadm over SSH, from 30 days before expiry) and stores credentials whenever ${n.cluster === null ? "the cluster" : `cluster ${n.cluster}`} is updated: do not update, scale or upgrade the cluster until this renewal has finished`,
   "token-kubeconfig-left": (n) =>
     `${n.paths.join(", ")}: ${names[n.platform]}'s token-based kubeconfig is not modified; do not overwrite it with admin.conf`,
 };
@@ -39,10 +39,10 @@ export const platformNotices: Pick<MessagesOf<Notice>, NoticeCodes> = {
 export const platformRefusals: Pick<RefusalMessages, "platform-too-old" | "platform-not-here"> = {
   "platform-too-old": (r) =>
     r.version === null
-      ? `${r.path ?? ""} was written by TKEStack before 1.2.5: its certificate layout is unknown, so Perennial does not modify it`
-      : `TKEStack ${r.version} is older than 1.2.5: its certificate layout is unknown, so Perennial does not modify it`,
+      ? `${r.path ?? ""} was written by TKEStack before 1.2.5: the certificate layout of that version is unknown, so Perennial does not modify the cluster`
+      : `TKEStack ${r.version} is older than 1.2.5: the certificate layout of that version is unknown, so Perennial does not modify the cluster`,
   "platform-not-here": () =>
-    "no TKEStack files were found on this node: the cluster was imported, or is not a TKEStack cluster; Perennial does not modify it",
+    "no TKEStack files were found on this node: the cluster was imported, or is not a TKEStack cluster; Perennial does not modify the cluster",
 };
 
 /** The messages for manual steps. `object` and `slot` are printed unchanged. */
@@ -64,10 +64,10 @@ export const manual = {
     ].join("; "),
   expected: ({ store }: ManualStep): string =>
     store === "config-map"
-      ? "the last serial shown matches the second one; every pod that mounts it has been restarted, APIs first"
-      : "the last serial shown matches the second one; TKEStack 1.3.0 and later does this automatically at the next cluster update",
+      ? "the last serial shown matches the second serial; every pod that mounts the ConfigMap has been restarted, starting with the API pods"
+      : "the last serial shown matches the second serial; TKEStack 1.3.0 and later updates this copy automatically at the next cluster update",
   undo: (command: string) =>
-    `${command}; the file contains private keys: remove it once the cluster is healthy`,
+    `${command}; the saved file contains private keys: remove it once the cluster is healthy`,
   stopLabel: "stop if",
   expectedLabel: "expected",
   undoLabel: "undo",
