@@ -229,7 +229,9 @@ describe("the layering of imports", () => {
           .split("\n")
           .map((line) => line.replace(/\/\/.*$|^\s*\*.*$|^\s*\/\*\*.*\*\/$/, ""))
           .flatMap((line, index) =>
-            /\bDate\.now\(|new Date\(\)|Math\.random\(|randomBytes|performance\.now|(?<![/-])process\./.test(line)
+            /\bDate\.now\(|new Date\(\)|Math\.random\(|randomBytes|performance\.now|(?<![/-])process\./.test(
+              line,
+            )
               ? [`${relative(src, file)}:${index + 1}`]
               : [],
           ),

@@ -170,7 +170,7 @@ describe("a plan created with --root and applied without it", () => {
     const applied = await runCli(["apply", plan, "--yes"]);
     expect(applied).toMatchObject({ code: 0 });
     expect(applied.err).toBe(
-      `hint: applying the plan to ${root}, the root directory that it was created for\n`,
+      `hint: applying the plan to ${root}, the root directory for which the plan was created\n`,
     );
     expect((await runsOf(root)).map(({ state }) => state)).toEqual(["succeeded"]);
   });

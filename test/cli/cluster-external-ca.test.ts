@@ -225,7 +225,9 @@ describe("three control-plane nodes with an external CA", () => {
     expect(renewed.err).toMatch(/hint: .*perennial renew --csr-dir DIR --all -f \S+prod\.yaml/);
     await ask(here, "--all", ...ecdsa);
     const again = await runCli(here.words("renew", "--all", "--yes", ...ecdsa));
-    expect(again.err).toMatch(/hint: their CSRs already exist.*perennial renew --signed DIR -f/);
+    expect(again.err).toMatch(
+      /hint: the CSRs for these certificates already exist.*perennial renew --signed DIR -f/,
+    );
   });
 
   it(

@@ -90,7 +90,7 @@ describe("a cluster run that was interrupted midway", () => {
         "m",
       ),
     );
-    expect(english.out).toContain(`to finish it: perennial resume -f ${scene.file}\n`);
+    expect(english.out).toContain(`to finish the run: perennial resume -f ${scene.file}\n`);
     const chinese = await runCli(["check", "-f", scene.file], { lang: "zh" });
     expect(chinese.out).toMatch(new RegExp(`^严重 m[123]/${run}：运行 ${run} 已中断`, "m"));
     const bare = await runCli(["-f", scene.file]);

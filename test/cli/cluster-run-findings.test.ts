@@ -45,13 +45,13 @@ describe("an interrupted single-node run", () => {
     expect(findings[0]?.next).toEqual([
       `show the changes made by the run: perennial runs show ${run} --root ${root}`,
       `to roll back the run: perennial rollback ${run} --root ${root}`,
-      `to finish it: perennial resume --root ${root}`,
+      `to finish the run: perennial resume --root ${root}`,
     ]);
     expect(await verified(scene)).toMatchObject([
       { code: "run-unfinished", params: { run, own: { reach: "root" } } },
     ]);
     const bare = await runCli(["-f", scene.file]);
-    expect(bare.out).toContain(`\n  -> to finish it: perennial resume --root ${root}\nDetails:`);
+    expect(bare.out).toContain(`\n  -> to finish the run: perennial resume --root ${root}\nDetails:`);
   });
 
   it("is also found over SSH, and reported with how to reach its node, in both languages", async () => {
@@ -182,7 +182,9 @@ describe("a corrupt journal", () => {
         params: { run, isEnded: false, error: { code: "journal-damaged", params: { path: copy, line: 1 } } },
       },
     ]);
-    expect(findings[1]?.next.at(-1)).toMatch(/^on m2: once that is resolved, move it aside; .*: mv \S+ \S+$/);
+    expect(findings[1]?.next.at(-1)).toMatch(
+      /^on m2: the unreadable journal blocks new runs\. .* move the run's directory aside: mv \S+ \S+$/,
+    );
     expect((await verified(scene)).map((one) => [one.code, one.node === "m2"])).toEqual([
       ["run-unfinished", false],
       ["journal-unreadable", true],

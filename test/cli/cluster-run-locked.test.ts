@@ -80,8 +80,8 @@ describe("a run whose lock is held", () => {
     ]);
     expect(texts[0]?.next).toEqual([
       expect.stringMatching(/^on laptop: wait for it, or ask ann; to see the process: ps -fp \d+$/),
-      "only if that process is no longer running, finish the run: perennial resume --break-lock -f prod.yaml",
-      `or, only if that process is no longer running, roll back the run: perennial rollback ${run} --break-lock -f prod.yaml`,
+      "only if the process that holds the lock is no longer running, finish the run: perennial resume --break-lock -f prod.yaml",
+      `or, only if the process that holds the lock is no longer running, roll back the run: perennial rollback ${run} --break-lock -f prod.yaml`,
     ]);
   });
 

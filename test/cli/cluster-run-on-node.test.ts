@@ -26,7 +26,7 @@ describe("an interrupted cluster run, seen from one of its nodes", () => {
       new RegExp(`^run ${run} of cluster prod, started by \\S+ on \\S+ at .*, was interrupted`),
     );
     expect(found?.next).toEqual([
-      expect.stringContaining("FILE below is the file of cluster prod"),
+      expect.stringContaining("FILE is the cluster file of prod"),
       expect.stringMatching(new RegExp(`^on \\S+: .*: perennial runs show ${run} -f FILE$`)),
       expect.stringMatching(new RegExp(`^on \\S+: .*: perennial rollback ${run} -f FILE$`)),
       expect.stringMatching(/^on \S+: .*: perennial resume -f FILE$/),
@@ -36,7 +36,7 @@ describe("an interrupted cluster run, seen from one of its nodes", () => {
 
   it("comes first in the bare command, and is not treated as a single-node run", async () => {
     const bare = await runCli(["--root", root]);
-    expect(bare.out).toMatch(/^Next:\n(?: .*\n)* +-> on \S+: to finish it: perennial resume -f FILE$/m);
+    expect(bare.out).toMatch(/^Next:\n(?: .*\n)* +-> on \S+: to finish the run: perennial resume -f FILE$/m);
     const list = await runCli(["runs", "list", "--root", root]);
     expect(list).toMatchObject({ code: 0, err: "" });
     expect(list.out).toMatch(

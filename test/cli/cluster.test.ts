@@ -390,7 +390,7 @@ describe("plan -f", () => {
     expect(out).toContain("\nScope:     all reachable nodes; renew afterwards: m3\n");
     // The last line is the operator's next step.
     const next = `perennial renew -f ${path} ${state.join(" ")}`;
-    expect(out).toMatch(/\nUnreachable and not renewed: m3\. When they are reachable: .*\n$/);
+    expect(out).toMatch(/\nUnreachable and not renewed: m3\. When these nodes are reachable, run: .*\n$/);
     expect(out.trimEnd().endsWith(next)).toBe(true);
     const { certificates } = await json("check", "-f", path);
     const renewed = certificates.filter(
@@ -595,7 +595,7 @@ describe("init", () => {
     expect([done.code, done.err]).toEqual([0, ""]);
     expect(done.out).toBe(
       `Wrote ${out} (nodes: m1).\n` +
-        `No other node was found in this node's files. If there are others, specify them: rm ${out} && perennial init --out ${out} --node NAME=ADDRESS --worker NAME=ADDRESS --root ${root}\n` +
+        `No other node was found in this node's files. If the cluster has other nodes, specify them: rm ${out} && perennial init --out ${out} --node NAME=ADDRESS --worker NAME=ADDRESS --root ${root}\n` +
         `Next, if these are all the control-plane nodes: perennial renew -f ${out}\n`,
     );
     const text = readFileSync(out, "utf8");

@@ -108,7 +108,9 @@ describe("a node with an external CA", () => {
     expect(renewed.err).toContain(`perennial renew --csr-dir DIR --all --root ${here.root}, then`);
     await ask(here, "--all");
     const again = await on(here.root, "renew", "--all", "--yes");
-    expect(again.err).toMatch(/hint: their CSRs already exist.*perennial renew --signed DIR --root/);
+    expect(again.err).toMatch(
+      /hint: the CSRs for these certificates already exist.*perennial renew --signed DIR --root/,
+    );
   });
 
   it("returns the same CSR again, and a new one if the request changes", needs("openssl"), async () => {

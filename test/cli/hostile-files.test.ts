@@ -150,7 +150,7 @@ describe("modes and owners", needs("root"), () => {
     expectClean(check);
     expect(check.code).toBe(3);
     expect(check.out).toMatch(/^CRITICAL \d+ files are unreadable: run as root \(sudo\): /m);
-    expect(check.out).not.toMatch(/common name|cannot sign it now/);
+    expect(check.out).not.toMatch(/common name|cannot sign the certificate; repair/);
     const renew = run("renew", "--yes");
     expectClean(renew);
     expect(renew.code).toBe(3);

@@ -241,7 +241,7 @@ describe("units as installation guides create them", () => {
     await run(root, "renew", "--yes");
     const today = (verb: string) => runCli([verb, "--root", root]);
     expect((await today("diagnose")).out).toContain("LIKELY a certificate has expired");
-    expect((await today("check")).out).toContain("move it to another directory");
+    expect((await today("check")).out).toContain("move the file to another directory");
     renameSync(join(root, ssl, "old.pem"), join(root, "old.pem"));
     expect((await today("check")).code).toBe(0);
   });

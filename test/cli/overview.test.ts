@@ -131,7 +131,7 @@ describe("a missing front-proxy CA", () => {
     const word = `perennial renew --recreate-authority front-proxy-ca --root ${root}`;
     const { out } = await runCli(["check", "--root", root], { now });
     expect(out).toContain(word);
-    expect(out).not.toMatch(/do not create a new CA|cannot sign it now/);
+    expect(out).not.toMatch(/do not create a new CA|cannot sign the certificate; repair/);
     const { code, err } = await runCli(["renew", "--yes", "--root", root], { now });
     expect(code).toBe(3);
     expect(err).toContain(
@@ -153,7 +153,7 @@ describe("files that the user may not read", () => {
     const text = renderCheck(result, { lang: "en", wide: false, color: false });
     const first = text.split("\n").find((line) => line.startsWith("CRITICAL"));
     expect(first).toMatch(/^CRITICAL \d+ files are unreadable: run as root \(sudo\): /);
-    expect(text).not.toMatch(/cannot sign it now|ls -l/);
+    expect(text).not.toMatch(/cannot sign the certificate; repair|ls -l/);
     expect(text).toContain("sudo perennial check");
     const diagnoses = diagnose([], nodeKnowledge(nodeAt(root), facts, result));
     const overview = renderOverview(

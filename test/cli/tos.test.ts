@@ -101,8 +101,10 @@ describe("Transwarp TOS", () => {
     expect(out).toContain("the manager node is not in this plan");
     await run("renew", "--yes", "--authority", "etcd-ca", "--authority-key", key);
     for (const words of [["check"], []])
-      expect((await run(...words)).out).toContain("cluster was not checked; it redistributes");
-    expect((await cluster().run("check")).out).not.toContain("cluster was not checked; it redistributes");
+      expect((await run(...words)).out).toContain("cluster was not checked; the manager distributes");
+    expect((await cluster().run("check")).out).not.toContain(
+      "cluster was not checked; the manager distributes",
+    );
   });
 
   it("reports no outage if only the manager's copies have expired", async () => {

@@ -192,7 +192,11 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
     expect(code).toBe(6);
     expect(err).toContain("alarm NOSPACE of member m2 (");
     expect(err).toContain(`member ${learner} is a learner`);
-    expect(err).toMatch(new RegExp(`once the learner has caught up: .* member promote ${learner}\n`));
+    expect(err).toMatch(
+      new RegExp(
+        `once the etcd learner has caught up with the leader, promote it: .* member promote ${learner}\n`,
+      ),
+    );
     await typeAdvice("finding etcd-cluster-unwell: perennial diagnose", () =>
       runCli(lab.words("verify", "-o", "json")),
     );

@@ -178,7 +178,7 @@ describe.sequential("a single-host control plane", needs("lab"), () => {
       }
       await expect.poll(ailments, { timeout: 60_000 }).toEqual(allWell);
       expect(asked).toContain(`--kubeconfig ${root}/etc/kubernetes/admin.conf`);
-      expect(type(asked.replace("query the API server's readiness with the same identity: ", ""))).toMatch(
+      expect(type(asked.replace("query the API server's readiness with the same credentials: ", ""))).toMatch(
         /\bok\b/,
       );
     },
@@ -270,8 +270,9 @@ describe.sequential("a single-host control plane", needs("lab"), () => {
     const [old, ...others] = await verified();
     expect([old?.code, old?.name, others]).toEqual(["process-holds-old", "kube-scheduler", []]);
     const byHand =
-      /^or stop its container manually; the kubelet restarts it: (.*)/.exec(old?.next.at(-1) ?? "")?.[1] ??
-      "";
+      /^or stop the container manually, so that the kubelet restarts it: (.*)/.exec(
+        old?.next.at(-1) ?? "",
+      )?.[1] ?? "";
     expect(type(byHand)).toMatch(/^\S+\n$/);
     await expect.poll(() => verified(), { timeout: 180_000, interval: 700 }).toEqual([]);
     expect(await spawnCli(["renew", "scheduler.conf", "--yes", "--root", root])).toMatchObject({ code: 0 });

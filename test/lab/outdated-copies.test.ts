@@ -202,7 +202,7 @@ describe.sequential(
         });
         expect(service.plan(id, "zh")?.stages[0]?.title).toContain("集群 API");
         const findings = JSON.stringify(service.cluster("lab", "en")?.findings);
-        expect(findings).toContain("add it to copies in the cluster file");
+        expect(findings).toContain("add it to the copies field of the cluster file");
 
         await service.approve(id, { start: "now", ticket: "", allowed: false }, admin);
         await expect.poll(() => service.cluster("lab", "en")?.row.standing, patience).toBe("well");

@@ -30,7 +30,7 @@ describe("on one screen", () => {
         `    -> renew all nodes in one run: perennial init --root ${root} && perennial renew -f cluster.yaml\n`,
     );
     expect(out).toContain(
-      "WARNING root/.kube/config: this copy differs from its original: it expired on Nov 01, 2024, and admin.conf expired on Nov 01, 2025; clients of the copy use an outdated certificate\n",
+      "WARNING root/.kube/config: this copy differs from its source certificate: the copy expired on Nov 01, 2024, and admin.conf expired on Nov 01, 2025; clients of the copy use an outdated certificate\n",
     );
     // The node is behind a load balancer, so nothing advises renewing it alone.
     expect(out).not.toContain("perennial renew --root");

@@ -56,7 +56,9 @@ describe("a plan", () => {
     const etcd = "etcd (unless it reloads)";
     expect(text).toContain(`Restarts:  kubelet, ${etcd}\n`);
     expect(text).toContain(`restart: kubelet, ${etcd}; the next step begins`);
-    expect(renderPlan(plan, { ...plain, lang: "zh" })).toContain("重启（restart）：kubelet、etcd（未自动重新加载时）");
+    expect(renderPlan(plan, { ...plain, lang: "zh" })).toContain(
+      "重启（restart）：kubelet、etcd（未自动重新加载时）",
+    );
   });
 });
 
@@ -110,7 +112,7 @@ describe("a check with an interrupted run", () => {
   it("names the other machine if the run belongs to it", () => {
     const own = { reach: "ssh", where: "m2" } as const;
     expect(lastLine({ ...open, params: { ...open.params, own } })).toBe(
-      "  -> on m1: to finish it: perennial resume",
+      "  -> on m1: to finish the run: perennial resume",
     );
   });
 });

@@ -79,7 +79,8 @@ export const cliEn = {
     `skipped, not renewed: ${count} ${count === 1 ? "certificate" : "certificates"} whose files are unreadable: run as root (sudo)`,
   askOutside: (command: string, then: string) =>
     `have the external CA sign these certificates: ${command}, then ${then} (docs/guides/external-ca.md)`,
-  askedAlready: (command: string) => `the CSRs for these certificates already exist; after the CSRs are signed: ${command}`,
+  askedAlready: (command: string) =>
+    `the CSRs for these certificates already exist; after the CSRs are signed: ${command}`,
   requests: {
     heading: (count: number, folder: string) =>
       `${count} ${count === 1 ? "CSR" : "CSRs"} in ${folder}. No file in use was changed.`,
@@ -101,7 +102,8 @@ export const cliEn = {
     "some signed certificates were not installed or some CSRs are still pending; see the notes above",
   signedMissing: "No certificate in the directory matches a pending CSR. No file was changed.",
   signedNothing: "All certificates in the directory are already installed. No file was changed.",
-  leftOutHint: (command: string, next: string) => `${command} shows how to fix each skipped certificate; then ${next}`,
+  leftOutHint: (command: string, next: string) =>
+    `${command} shows how to fix each skipped certificate; then ${next}`,
   leftOutAgain: "repeat this command",
   leftOutRenew: (command: string) => `renew the remaining certificates: ${command}`,
   leftOutPlan: (command: string) => `create a new plan: ${command}`,
@@ -127,7 +129,8 @@ export const cliEn = {
   },
   stopping: (signal: string) =>
     `${signal}: stopping at the next safe point. A second signal exits immediately; use resume or rollback afterwards`,
-  planRoot: (root: string) => `applying the plan to ${root}, the root directory for which the plan was created`,
+  planRoot: (root: string) =>
+    `applying the plan to ${root}, the root directory for which the plan was created`,
   undoWith: (command: string, wasExpired: boolean) =>
     `To roll back${wasExpired ? " (restores the expired certificates)" : ""}: ${command}`,
   restart: (names: string) => `These processes use the old certificates until they are restarted: ${names}`,

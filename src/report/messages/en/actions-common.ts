@@ -4,7 +4,8 @@ import type { Texts } from "../types.ts";
 export const commonActions = {
   "check-again": "then check again",
   "run-as-root": "run as root, or set sudo: true for the node in the cluster file",
-  "find-backup": "restore the file from a backup. Each earlier run has a backup of the files that it replaced",
+  "find-backup":
+    "restore the file from a backup. Each earlier run has a backup of the files that it replaced",
   "inspect-file": "inspect the file",
   "list-unreadable": "check the file's permissions as root (for an I/O error, see dmesg)",
   "read-log": (p: Texts<"consumer">) => `read the log of ${p.consumer}`,
@@ -22,7 +23,8 @@ export const commonActions = {
   "renew-control-plane": "renew all nodes in one run",
   "renew-all-nodes": "then renew all nodes in one run",
   "renew-ca": "renew the CA with its existing key; the certificates that it signed stay valid",
-  "renew-worker": "list this worker in the cluster file (roles: [worker]) and run renew with that cluster file",
+  "renew-worker":
+    "list this worker in the cluster file (roles: [worker]) and run renew with that cluster file",
   "owner-by-hand": (p: Texts<"tools">) =>
     `reissue the certificates with the same CA, following the installation guide (${p.tools}), then restart the processes that use them`,
   "owner-documentation": (p: Texts<"title">) => `see the ${p.title} documentation on certificates`,

@@ -18,7 +18,8 @@ export const findingActions = {
     "the unreadable journal blocks new runs. After you have resolved the run's changes, move the run's directory aside",
   "update-copy": "update the copy",
   "restrict-mode": "restrict access",
-  "find-run-of-leftovers": "check for an unfinished run, because resume or rollback removes the run's temporary files",
+  "find-run-of-leftovers":
+    "check for an unfinished run, because resume or rollback removes the run's temporary files",
   "remove-leftovers": "if there is no unfinished run, remove the temporary files",
   "protect-admin-credentials":
     "keep the credentials readable by root only, and give each user a separate kubeconfig instead of a copy",
@@ -36,7 +37,8 @@ export const findingActions = {
     `if the certificate is needed, have its issuer renew it; otherwise, remove the user from ${p.path}`,
   "compare-service-account-keys":
     "copy sa.key and sa.pub from the node whose tokens are accepted. To compare the keys, run on every control-plane node",
-  "keep-service-account-keys": "never create a new service account key pair: all service account tokens would become invalid",
+  "keep-service-account-keys":
+    "never create a new service account key pair: all service account tokens would become invalid",
   "set-trusted-ca": (p: Texts<"wanted" | "path">) =>
     `unless the server uses a different CA, set certificate-authority to ${p.wanted} in ${p.path}, and restart the process that reads the kubeconfig`,
   "renew-once-expired": "if the embedded certificate expires, renew it",
@@ -58,7 +60,8 @@ export const findingActions = {
   "show-etcd-arguments":
     "until the unit starts etcd with flags, an EnvironmentFile or --config-file, renew etcd's certificates manually. To see which files the running process uses",
   "restore-if-needed": "if the file is needed, restore it from a backup or recreate it",
-  "watch-credential": (p: Texts<"kind">) => `if the ${p.kind} has an expiry date, monitor it in the system that issues it`,
+  "watch-credential": (p: Texts<"kind">) =>
+    `if the ${p.kind} has an expiry date, monitor it in the system that issues it`,
   "check-stale-copies": (p: { readonly places: readonly string[] }) =>
     `the distribution's renewal does not update the following locations, so check them afterwards: ${p.places.join(", ")}`,
   "path-only-in-process":
@@ -90,11 +93,13 @@ export const findingActions = {
   "do-not-create-ca": "do not create a new CA: all certificates in the cluster depend on the existing one",
   "copy-service-account-keys":
     "or copy sa.key and sa.pub from another control-plane node; never create a new service account key pair: all service account tokens would become invalid",
-  "add-ca-key": (p: Texts<"option">) => `the CA's private key was not found: specify the key file with ${p.option}`,
+  "add-ca-key": (p: Texts<"option">) =>
+    `the CA's private key was not found: specify the key file with ${p.option}`,
   "compare-clock":
     "compare the system clock with a reliable time source, and correct the clock if necessary before you renew",
   "plan-maintenance": "plan a maintenance window before the expiry date",
-  "compare-installed-ca": "if the clock is correct, the wrong CA was installed; compare the CA certificate on all nodes",
+  "compare-installed-ca":
+    "if the clock is correct, the wrong CA was installed; compare the CA certificate on all nodes",
   "renew-ca-before": (p: { readonly notAfter: number; readonly authority: string }) =>
     `treat ${formatDate(p.notAfter)} as the certificate's effective expiry date, and renew CA ${p.authority} before that date`,
   "copy-ca": "restore the file from a backup, or copy it from another control-plane node",
@@ -112,13 +117,15 @@ export const findingActions = {
     `correct ${p.path}; the kubelet fails to start with an invalid configuration, and logs the reason`,
   "correct-manifest": "correct the manifest; the kubelet ignores an invalid manifest, and logs the reason",
   "kubelet-renews": "the kubelet renews these certificates automatically before they expire",
-  "renew-cas-before": "treat the CA's expiry date as the expiry date of these certificates, and renew the CA before that date",
+  "renew-cas-before":
+    "treat the CA's expiry date as the expiry date of these certificates, and renew the CA before that date",
   "list-node-reasons": "show the error for each node",
   "restore-object": (p: Texts<"object">) => `restore ${p.object} from a backup`,
   "inspect-object": "inspect the object",
   "remove-value": "remove the damaged value",
   "read-workload-log": "read the workload's log",
-  "renew-if-named-ca-right": (p: Texts<"authority">) => `if CA ${p.authority} is correct, renew the certificate`,
+  "renew-if-named-ca-right": (p: Texts<"authority">) =>
+    `if CA ${p.authority} is correct, renew the certificate`,
   "restore-replaced-ca": (p: Texts<"object">) =>
     `if the CA was replaced by mistake, restore ${p.object} from a backup`,
   "remove-value-with-copy": (p: Texts<"namespace">) =>
@@ -139,7 +146,8 @@ export const findingActions = {
   "keep-name": (p: Texts<"name">) =>
     `no component on this node uses that common name, so a renewal keeps the name. If the name is not intended, restore ${p.name} of this node from a backup`,
   "correct-organization": "a renewal corrects the organization, and shows the change for confirmation",
-  "list-bindings": "as an administrator of this cluster, check the permissions of the group in the certificate's organization",
+  "list-bindings":
+    "as an administrator of this cluster, check the permissions of the group in the certificate's organization",
   "keep-organization": (p: Texts<"name">) =>
     `a renewal keeps the organization; restore ${p.name} from a backup only if requests that use it fail with Forbidden`,
   "add-names": "renew the certificate with the missing SANs",
@@ -151,10 +159,11 @@ export const findingActions = {
     `restore the old ${p.path} from another node or a backup, even if it has expired`,
   "extract-old-ca": "restore the old certificate, even if it has expired",
   "replace-leaf-with-ca": (p: Texts<"path">) =>
-    `copy ${p.path} from another control-plane node or a backup, and compare the two files`,
+    `copy ${p.path} from another control-plane node or a backup. To show the subject, issuer and CA flag of the file`,
   "chain-is-kept":
     "a renewal replaces the leaf certificate and keeps the rest of the chain; before you use kubeadm older than 1.24, remove the rest of the chain from the file",
-  "reorder-chain": "back up the file, then edit it so that the leaf certificate comes before the intermediate certificates",
+  "reorder-chain":
+    "back up the file, then edit it so that the leaf certificate comes before the intermediate certificates",
   "single-signing-certificate":
     "kube-controller-manager does not start when its --cluster-signing-cert-file contains more than one certificate: point that flag at a file with only the signing certificate before kube-controller-manager next restarts",
   "anomaly-in-ca":
@@ -242,7 +251,8 @@ export const findingActions = {
   "repair-ca-first": (p: Texts<"authority">) =>
     `CA ${p.authority} cannot sign the certificate; repair the CA first, as described in the finding for the CA`,
   "key-not-read": "the private key of the certificate or of its CA could not be read",
-  "decrypt-first": "decrypt the private key first, as described in the finding for the key; then renew the certificate",
+  "decrypt-first":
+    "decrypt the private key first, as described in the finding for the key; then renew the certificate",
   "borrow-ca-key": "or copy the CA key to this node, renew, and remove the key afterwards",
   "recreate-ca": (p: Texts<"authority">) =>
     `if no other control-plane node has CA ${p.authority}, restore the CA from an old copy or create a new CA (asks you to confirm the plan)`,
@@ -254,7 +264,8 @@ export const findingActions = {
   "recreate-damaged":
     "or move the file aside and recreate it (an old copy is used as the template, if there is one)",
   "recreate-directory": "remove the empty directory and recreate the file",
-  "roll-back-abandoned-run": "or, only if the process that holds the lock is no longer running, roll back the run",
+  "roll-back-abandoned-run":
+    "or, only if the process that holds the lock is no longer running, roll back the run",
   "restore-from-backup": "restore the file from a backup",
   "convert-public-key":
     "the file must contain a public key in PEM format. To print an OpenSSH public key in that format",

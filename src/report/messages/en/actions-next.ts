@@ -6,7 +6,8 @@ export const nextActions = {
   "restart-named-pods": "to restart the pods (a pod that is replaced loses the data in its emptyDir volumes)",
   "describe-workload": "find the cause",
   "restart-workloads-again": "to restart the workloads again once the cause is fixed",
-  "close-without-api": "if the API cannot be recovered, close the run and leave the Kubernetes API objects as they are",
+  "close-without-api":
+    "if the API cannot be recovered, close the run and leave the Kubernetes API objects as they are",
   "resume-with-api": "when the API server responds again, resume the run",
   "request-signing": (p: { readonly authorities: readonly string[] }) =>
     `the key of CA ${p.authorities.join(", ")} was not found on any checked node, so write certificate signing requests`,

@@ -6,8 +6,10 @@ export const kubeletServing = {
     verified: "the API server verifies kubelet certificates, so kubectl logs and exec fail for this node",
     withheld:
       'the kubelet does not serve an expired certificate that it requested, so kubectl logs and exec fail for this node with "tls: internal error"',
-    unverified: "the API server does not verify kubelet certificates, so the expiry does not affect kubectl logs and exec",
-    unknown: "the expiry affects kubectl logs and exec only if the API server has --kubelet-certificate-authority",
+    unverified:
+      "the API server does not verify kubelet certificates, so the expiry does not affect kubectl logs and exec",
+    unknown:
+      "the expiry affects kubectl logs and exec only if the API server has --kubelet-certificate-authority",
   },
   requested: (address: string): string =>
     `the kubelet requests ${address} from the API (serverTLSBootstrap), and each CSR must be approved`,
