@@ -9,16 +9,16 @@ function memberText(name: string, id: string): string {
 }
 
 export const objectionsEn: MessagesOf<EtcdGateProblem> = {
-  "member-unreachable": (o) => `the member on ${o.node} is not responding: ${o.reason}`,
-  "member-unhealthy": (o) => `the member on ${o.node} is unhealthy: ${o.reason}`,
-  "no-leader": (o) => `the member on ${o.node} has no leader`,
-  "leaders-differ": (o) => `the members follow different leaders (${o.leaders.join(", ")})`,
-  "terms-differ": (o) => `the members are in different raft terms (${o.terms.join(", ")})`,
-  "clusters-differ": (o) => `the members belong to different clusters (${o.clusters.join(", ")})`,
-  behind: (o) => `the member on ${o.node} is ${o.entries} entries behind`,
+  "member-unreachable": (o) => `the etcd member on ${o.node} is not responding: ${o.reason}`,
+  "member-unhealthy": (o) => `the etcd member on ${o.node} is unhealthy: ${o.reason}`,
+  "no-leader": (o) => `the etcd member on ${o.node} has no leader`,
+  "leaders-differ": (o) => `the etcd members follow different leaders (${o.leaders.join(", ")})`,
+  "terms-differ": (o) => `the etcd members are in different raft terms (${o.terms.join(", ")})`,
+  "clusters-differ": (o) => `the etcd members belong to different clusters (${o.clusters.join(", ")})`,
+  behind: (o) => `the etcd member on ${o.node} is ${o.entries} raft log entries behind`,
   alarm: (o) => `alarm ${o.kind} is active on member ${memberText(o.on ?? "", o.memberId)}`,
   learner: (o) => `member ${memberText(o.name, o.memberId)} is a learner`,
-  "members-differ": (o) => `the members on ${o.nodes.join(", ")} report different member lists`,
+  "members-differ": (o) => `the etcd members on ${o.nodes.join(", ")} report different member lists`,
   "member-unknown": (o) => `member ${memberText(o.name, o.memberId)} is not on any node in the plan`,
   "no-spare-voter": (o) =>
     `only ${o.healthy} of ${o.voters} voting members are healthy and ${o.needed} are required (${o.voters}/2+1=${quorumSize(o.voters)}): stopping one would lose quorum`,

@@ -2,88 +2,88 @@
 import type { Texts } from "../types.ts";
 
 export const planActions = {
-  "split-signing-bundle": "before its restart, give it a file with only the signing certificate",
-  "keep-lifetime": (p: Texts<"option">) => `to keep it, add ${p.option}`,
+  "split-signing-bundle": "before the component restarts, configure it with a file that contains only the signing certificate",
+  "keep-lifetime": (p: Texts<"option">) => `to keep the current validity period, add ${p.option}`,
   "longest-lifetime": (p: Texts<"option">) => `for the longest validity that the CAs allow, add ${p.option}`,
   "keep-setting": (p: Texts<"option">) => `to leave the setting unchanged, add ${p.option}`,
-  "shorten-ca-validity": (p: Texts<"option">) => `for ten years, add ${p.option}`,
-  "override-start-command": (p: Texts<"option">) => `to start it with another command, add ${p.option}`,
+  "shorten-ca-validity": (p: Texts<"option">) => `for a CA validity of ten years, add ${p.option}`,
+  "override-start-command": (p: Texts<"option">) => `to start the process with another command, add ${p.option}`,
   "check-nodes-soon": "within five minutes, check the nodes with a valid kubeconfig",
   "copy-key-pair": (p: Texts<"name">) =>
     `copy the key pair ${p.name} from another control-plane node or a backup`,
-  "use-old-key": "an old copy exists on this node",
-  "bind-kubelet-client": "if requests for pod logs are Forbidden afterwards, create its binding",
-  "install-again": "replace this certificate with the new one, then install it",
+  "use-old-key": "restore the key from the old copy on this node",
+  "bind-kubelet-client": "if requests for pod logs fail with Forbidden after the renewal, create a ClusterRoleBinding for the API server's kubelet client",
+  "install-again": "replace the rejected certificate with a newly signed one, then install the new certificate",
   "sign-unchanged":
     "have the CSR signed unchanged, with its subject and extensions (openssl x509 -req -copy_extensions copyall); see docs/guides/external-ca.md",
   "sign-again": "have the CSR signed again, unless the clock of this node is wrong",
   "read-clock": "compare this node's time with a correct clock and with another node",
-  "set-clock": "if it is wrong, set it before anything is renewed",
+  "set-clock": "if the clock is wrong, correct it before you renew any certificate",
   "synchronize-clock": "or, if a time server can be reached",
   "step-clock": "or, if chrony runs here",
   "accept-clock": (p: Texts<"option">) =>
     `only if the clock is correct (the files were copied from another host, or the clock used to be ahead), repeat the command with ${p.option}`,
   "name-ca-key":
-    "specify a file that contains the key (it is only read); other control-plane nodes, backups and the installer's directory may have one",
-  "use-old-ca": "an old copy exists on this node",
-  "copy-ca-with-key": "restore it with its key from a backup, or copy both from another control-plane node",
+    "specify a file that contains the CA's private key (Perennial does not modify the file); other control-plane nodes, backups or the installer's directory may have the key",
+  "use-old-ca": "restore the CA from the old copy on this node",
+  "copy-ca-with-key": "restore the CA certificate and key from a backup, or copy both from another control-plane node",
   "recreate-with-kubeadm":
-    "or move its remaining certificate and key files away, and recreate it from kubeadm's configuration",
+    "or move the remaining certificate and key files away, and recreate the certificate from kubeadm's configuration",
   "resume-rollout": "resume the rollout, then repeat the command",
   "allow-workload-patch":
-    "use a context that may restart it (--context), or request the permission to patch deployments, statefulsets and daemonsets there",
+    "use a context that is allowed to restart the workload (--context), or request permission to patch deployments, statefulsets and daemonsets in its namespace",
   "allow-pod-restart":
     "use a context that may patch and delete pods in that namespace (--context); for a Job, generate and apply its manifests again",
   "move-etcd-data": "take a snapshot of etcd, restore it onto a persistent volume, then repeat this command",
   "name-start-command": (p: Texts<"option">) =>
-    `repeat the command with ${p.option} (and .stop=, .status=) to specify how it is started; see docs/guides/recover-single-node.md`,
-  "unmask-unit": "or unmask its unit, then repeat the command",
-  "start-yourself": "or start it yourself, as root, then repeat the command",
+    `repeat the command with ${p.option} (and .stop=, .status=) to specify how the process is started; see docs/guides/recover-single-node.md`,
+  "unmask-unit": "or unmask the systemd unit, then repeat the command",
+  "start-yourself": "or start the process yourself, as root, then repeat the command",
   "stop-etcd":
-    "or stop etcd on its node, so that its files are copied, and repeat this command, which starts it again",
+    "or stop etcd on its node and repeat this command; Perennial then copies etcd's data files as a backup and starts etcd again",
   "sign-snapshot-client":
-    "have the client certificate signed with the others, because the snapshot uses it too; then repeat this command for the certificates of other CAs",
+    "have the external CA also sign the etcd client certificate, which is needed to take the snapshot; then repeat this command for the certificates of other CAs",
   "renew-files-only": "or renew only the files, and restart the processes yourself",
   "shorten-validity": (p: Texts<"option">) =>
-    `the maximum is ${p.option}; without --validity it is 365 days, or less if the CA expires earlier`,
+    `the maximum is ${p.option}; without --validity, certificates are valid for 365 days, or less if the CA expires earlier`,
   "compare-ca-pair":
     "compare the certificate and key with another control-plane node (sha256sum), and copy the right pair",
-  "omit-keep-key": "if you passed --keep-key, omit it: a corrupt key in a separate file is then replaced",
-  "list-names": "specify certificate names, or omit them to renew all that are due; to list the names",
+  "omit-keep-key": "if you passed --keep-key, omit it, so that Perennial can replace a corrupt key file with a new key",
+  "list-names": "specify certificate names, or omit them to renew all certificates that are due for renewal; to list the names",
   "add-manager-with-key":
-    "the manager has the key, and needs the new certificates too: add it to the cluster file (roles: [worker]) and repeat the command; use the next command only if there is no manager",
+    "the manager node has the CA's key and also needs the new certificates: add that node to the cluster file (roles: [worker]) and repeat the command; use the next command only if there is no manager node",
   "resign-intermediate":
-    "have its parent CA sign it again, for the same key and subject, and install the new certificate on every node",
+    "have the parent CA sign this CA's certificate again, with the same key and subject, and install the new certificate on every node",
   "issuer-signs-again":
-    "a file is renewed only if a CA of the cluster signed it and its own key is in its directory; otherwise its issuer signs it again, and you restart the processes that use it",
-  "issuer-procedure": (p: Texts<"procedure">) => `use the procedure of its issuer: ${p.procedure}`,
+    "Perennial renews a certificate file only if a CA of the cluster signed it and its private key is in the same directory; otherwise, have its issuer sign it again, and restart the processes that use it",
+  "issuer-procedure": (p: Texts<"procedure">) => `use the renewal procedure of the certificate's issuer: ${p.procedure}`,
   "check-ca": "check the CA for problems",
-  "accept-outage": (p: Texts<"option">) => `if that is acceptable now, repeat the command with ${p.option}`,
+  "accept-outage": (p: Texts<"option">) => `if an API outage is acceptable now, repeat the command with ${p.option}`,
   "skip-unreachable": (p: Texts<"option">) =>
-    `restore the connection, or renew the others now and this one later: add ${p.option} (no etcd member is stopped then)`,
+    `restore the connection, or add ${p.option} to skip this node and renew its certificates later; with this option, no etcd member is stopped`,
   "reach-node-first": "restore the connection first",
   "reach-enough-members": (p: Texts<"nodes">) =>
-    `make enough of ${p.nodes} reachable for a quorum, then repeat the same command`,
+    `restore the connection to enough of these nodes for an etcd quorum, then repeat the same command: ${p.nodes}`,
   "accept-outage-if-valid": (p: Texts<"option">) =>
-    `only if etcd is running there with valid certificates, add ${p.option}`,
+    `only if etcd is running on the unreachable nodes with valid certificates, add ${p.option}`,
   "accept-missing-members": (p: Texts<"option">) =>
     `only if those members are being repaired at the same time, or have left the cluster, repeat the command with ${p.option}`,
   "add-nodes": (p: Texts<"nodes">) =>
     `add these nodes to the cluster file, then repeat the same command: ${p.nodes}`,
   "install-manifest": (p: Texts<"path">) => `copy the manifest to ${p.path}, then repeat the same command`,
   "restore-worker-pair":
-    "if the worker needs this identity, restore a certificate that the CA signed together with its key, even an expired one, and renew again",
+    "if the worker needs this identity, restore a CA-signed certificate for it (even an expired one) and the matching key, then renew again",
   "investigate-worker": "otherwise find out who put the file there, and remove it",
-  "run-on-its-node": "run the command there; never copy such a certificate between nodes",
-  "expired-copy-will-do": "an expired copy is enough",
+  "run-on-its-node": "run the command on the node that the certificate belongs to; never copy a node-specific certificate between nodes",
+  "expired-copy-will-do": "restore the file from a backup first; an expired certificate is sufficient",
   "sign-with-node-ca":
     "have the CSR signed by the CA whose certificate is on this node; put any intermediates into the same directory",
-  "await-validity": "wait until it becomes valid, or replace it",
-  "install-for-current-key": "if that is intended",
+  "await-validity": "wait until the certificate becomes valid, or replace it",
+  "install-for-current-key": "if you intend to keep the current key, install the certificate with it",
   "list-current-requests":
-    "it belongs to another node, or to a CSR that was replaced; to write the current CSRs",
-  "install-the-others": "to install the others, move it out of the directory first",
-  "install-one": "remove the unwanted one from the directory, then install the other",
+    "the certificate belongs to another node, or to a CSR that was replaced; to write the current CSRs",
+  "install-the-others": "to install the other certificates, first move this certificate out of the directory",
+  "install-one": "remove the unwanted certificate from the directory, then install the remaining one",
   "stop-pod-container":
     "after the renewal, stop the container; the kubelet restarts it according to the pod's restartPolicy",
   "find-hard-links": "list the hard links (if the file is on another file system, start at its mount point)",

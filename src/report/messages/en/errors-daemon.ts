@@ -18,7 +18,7 @@ const notNow: Readonly<Record<RequestConflict, (detail: string) => string>> = {
   answered: () =>
     "this plan is no longer awaiting approval: it was already approved or rejected, or a newer plan replaced it",
   "plan-ambiguous": (detail) =>
-    `this ID is a plan digest, and several clusters have a plan with that digest: ${detail}`,
+    `this ID is a plan digest (hash), and several clusters have a plan with that digest: ${detail}`,
   "nothing-due": (detail) => `no certificate of ${detail} is due for renewal`,
   "not-allowed": () => "this plan stops etcd and the API server, but the approval does not allow an outage",
   "no-such-start": (detail) => `${detail} is not an available start time for this plan`,
@@ -35,11 +35,11 @@ export const errorsDaemon = {
   "listen-refused": ({ address, path, lacks }) =>
     `${address} is reachable from other hosts, but ${path === "" ? "there is no web config file with TLS and users" : lacks === "tls" ? `${path} has no tls_server_config: passwords would be sent unencrypted` : `${path} has no basic_auth_users: anyone could renew certificates`}`,
   "web-restart-needed": ({ path }) =>
-    `${path} enables or disables TLS or client certificates, which requires a restart`,
+    `the change to ${path} enables or disables TLS or client certificates, which requires a restart of the daemon`,
   "not-now": ({ why, detail }) => notNow[why](detail),
   "tool-failed": ({ command, said }) => `perennial ${command} failed: ${said}`,
   "name-shared": ({ path, other, name }) =>
-    `${path} and ${other} have the same name: ${name}; their runs would be stored in the same directory`,
+    `${path} and ${other} have the same cluster name: ${name}; their runs would be stored in the same directory`,
   "state-not-written": ({ path, cause }) => `failed to write ${path}: ${cause}`,
   "daemon-runs": ({ path, pid }) => `another daemon (pid ${pid}) is already using ${path}`,
   "listen-failed": ({ address, cause }) => `failed to listen on ${address}: ${cause}`,

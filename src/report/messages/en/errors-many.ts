@@ -36,13 +36,13 @@ export const errorsMany = {
   "node-failed": (p) =>
     `renewal failed on ${p.node}${p.step === "" ? "" : ` (step ${p.step})`}; ${outcomes[p.outcome]}${p.done.length === 0 ? "" : `; renewed and verified: ${p.done.join(", ")}`}`,
   "run-lacks-quorum": (p) =>
-    `run ${p.run} cannot finish: etcd has no quorum without members that its plan does not include (${p.members})`,
+    `run ${p.run} cannot finish: to reach quorum, etcd needs members that are not in the run's plan (${p.members})`,
   "nodes-not-ready": (p) =>
     p.problem === ""
       ? `${p.ready} of ${p.of} nodes are Ready, but ${p.needed} are required to continue${p.silent.length === 0 ? "" : `; waiting for: ${silentEn(p.silent)}`}`
       : `failed to get the node status from any API server: ${p.problem}`,
   "workers-failed": (p) =>
-    `renewal failed on ${p.failures.length} of ${p.of} workers: ${p.failures.map(failure).join("; ")}${p.left.length === 0 ? "; all others succeeded" : `; not started: ${p.left.join(", ")}`}`,
+    `renewal failed on ${p.failures.length} of ${p.of} workers: ${p.failures.map(failure).join("; ")}${p.left.length === 0 ? "; all other workers were renewed" : `; not started: ${p.left.join(", ")}`}`,
   "run-unfinished-elsewhere": (p) =>
-    `run ${p.run} ${whose(p)} is not finished: its staged files are still on the node and must not be changed`,
+    `run ${p.run} ${whose(p)} is not finished: the replacement files that it prepared are still on the node and must not be changed`,
 } satisfies Partial<ErrorMessages>;

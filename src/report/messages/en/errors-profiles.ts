@@ -30,11 +30,11 @@ const faults: { readonly [C in ProfileFaultCode]: (fault: ProfileFault) => strin
   "unknown-parameter": ({ value, expected }) =>
     `${value} is not defined in params; defined: ${expected.join(", ") || "none"}`,
   "parameter-cycle": () => "the parameters refer to each other in a cycle",
-  "extends-cycle": ({ value }) => `${value} leads back to this file`,
-  "no-supervisor": () => "specify how to restart it: manifest, unit, or commands with stop, start and status",
+  "extends-cycle": ({ value }) => `${value} extends this file, which creates a cycle`,
+  "no-supervisor": () => "specify how to restart the process: manifest, unit, or commands with stop, start and status",
   "fixed-for-component": ({ value }) => `cannot be set for the Kubernetes component ${value}`,
-  "fixed-in-api": () => "cannot be set for a workload in a cluster (the profile has place)",
-  "restarts-too-early": ({ value }) => `${value} is restarted later than this consumer; increase order`,
+  "fixed-in-api": () => "cannot be set for a workload in a cluster (the profile sets the place field)",
+  "restarts-too-early": ({ value }) => `${value} is restarted later than this process; increase the order field of this process`,
 };
 
 export const errorsProfiles = {

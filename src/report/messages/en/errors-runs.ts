@@ -52,12 +52,12 @@ export const errorsRuns = {
       ? `${p.holder} has been working manually on ${p.node ?? "this node"} since ${formatDate(p.sinceAt)} (${p.what}) and holds the lock ${p.path}`
       : `another run holds the lock ${p.path}${p.node === undefined ? "" : ` on ${p.node}`}: ${p.what} by ${p.holder} on ${p.host} (pid ${p.pid}) since ${formatDate(p.sinceAt)}, ${p.alive ? "still running" : "process state unknown from this host"}`,
   "lock-lost": (p) =>
-    `the lock ${p.path} was taken over by another run (token ${p.token}, now ${p.found}); this run has stopped`,
+    `the lock ${p.path} was taken over by another run (lock token ${p.token}, now ${p.found}); this run has stopped`,
   "plan-stale": (p) => `the plan is stale:${staleFiles(p.differences, stale)}`,
   "plan-done": (p) => `run ${p.run} has already applied this plan; nothing was changed`,
   "plan-invalid": (p) => `${p.path} is not a valid plan: ${p.reason}`,
   "outside-window": (p) =>
-    `the current time is ${formatDate(p.at)}, ${p.at < p.fromAt ? "before" : "after"} the window from ${formatDate(p.fromAt)} to ${formatDate(p.toAt)}`,
+    `the current time is ${formatDate(p.at)}, ${p.at < p.fromAt ? "before" : "after"} the maintenance window from ${formatDate(p.fromAt)} to ${formatDate(p.toAt)}`,
   "clock-stepped": (p) =>
     `the clock was set ${p.byMs < 0 ? "back" : "forward"} by ${Math.round(Math.abs(p.byMs) / 60_000)} minutes while the certificates were being issued`,
   "digest-differs": (p) => `the plan is not the approved one: approved ${p.approved}, found ${p.found}`,
@@ -66,11 +66,11 @@ export const errorsRuns = {
   "run-not-open": (p) => `run ${p.run} cannot be resumed or rolled back: its state is ${p.state}`,
   "journal-damaged": (p) => `the journal ${p.path} is corrupt at line ${p.line}: ${p.reason}`,
   "rollback-refused": (p) =>
-    `run ${p.run} was not rolled back, because ${p.later ? "later runs have" : "another writer has"} changed these objects: ${p.changed.join(", ")}`,
+    `run ${p.run} was not rolled back, because ${p.later ? "later runs have" : "another process or user has"} changed these objects: ${p.changed.join(", ")}`,
   "stage-api-lost": (p) =>
     p.isRollback
-      ? `run ${p.run} is rolled back on the nodes, but its objects in the API could not be restored: ${p.reason}`
-      : `the nodes are done, but run ${p.run} cannot finish its stage ${p.stage}, because the API server is not responding: ${p.reason}`,
+      ? `run ${p.run} is rolled back on the nodes, but the Kubernetes API objects that it changed could not be restored: ${p.reason}`
+      : `the changes on the nodes are complete, but run ${p.run} cannot finish updating Kubernetes API objects (stage ${p.stage}), because the API server is not responding: ${p.reason}`,
   "rollback-expired": (p) =>
     `rolling back run ${p.run} would restore expired certificates: ${p.names.join(", ")}`,
   "proof-failed": (p) => `verification of ${p.slot} failed: ${p.reason}`,

@@ -10,7 +10,7 @@ export const errorsStore = {
   "store-link-refused": (p) =>
     `${p.address} is a link to ${p.target}, outside the managed directories; the link was not followed`,
   "store-conflict": (p) =>
-    `${p.address} was changed by another writer: expected ${p.expected}, found ${p.found}; it was not written`,
+    `${p.address} was changed by another process or user: expected ${p.expected}, found ${p.found}; it was not written`,
   "store-write-failed": (p) => `failed to write ${p.address} (${p.operation}): ${p.cause}`,
   "store-mismatch": (p) =>
     `${p.address} does not match the data just written: expected ${p.expected}, found ${p.found}`,

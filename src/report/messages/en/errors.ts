@@ -17,7 +17,7 @@ import { renewsEn } from "./owners.ts";
 const factsFaults = {
   "no-beginning":
     "the first line (=== perennial facts 1 ===) is missing, or this is not output of perennial collect",
-  "other-version": "they were written by an unsupported version of perennial collect",
+  "other-version": "the data was written by an unsupported version of perennial collect",
   "no-end": "the last line (=== perennial facts end N ===) is missing: the text is truncated",
   missing: "is missing",
   unfinished: "is truncated",
@@ -74,13 +74,13 @@ export const errors: ErrorMessages = {
   "input-unreadable": (p) => `failed to read ${p.path}: ${p.reason}`,
   "secret-open": (p) =>
     `${p.path} contains a password and is readable by other users (mode ${p.mode}); it was not used`,
-  "not-collected": (p) => `${p.path} is not in the collected facts`,
+  "not-collected": (p) => `${p.path} is not in the output of perennial collect`,
   "no-password": () => "standard input ended before a password was read",
   "input-packed": (p) => `${p.path} is compressed (${p.form}), and Perennial supports only gzip`,
   "facts-damaged": (p) =>
-    `the collected facts in ${p.path} are incomplete or corrupt: ${p.damages.map(factsDamage).join("; ")}`,
+    `the output of perennial collect in ${p.path} is incomplete or corrupt: ${p.damages.map(factsDamage).join("; ")}`,
   refused: (p) =>
-    `refused for ${p.refusals.length === 1 ? "one reason" : `${p.refusals.length} reasons`}; nothing was changed`,
+    `the plan was refused for ${p.refusals.length === 1 ? "one reason" : `${p.refusals.length} reasons`}; nothing was changed`,
   "out-failed": (p) => `failed to write ${p.path}: ${p.cause}`,
   "output-lost": (p) =>
     `failed to write the complete result to standard output: ${p.cause}; ${outputWork[p.work]}`,

@@ -15,10 +15,10 @@ export type HostErrorCode =
 export const hostErrors: ErrorMessages<HostErrorCode> = {
   "ssh-missing": (p) => `failed to connect to ${p.host}: ${p.program} is not installed on this machine`,
   "host-key-unknown": (p) =>
-    `the host key of ${p.host} (${p.address}) is unknown: ${p.keyType} ${p.fingerprint}; nothing was sent`,
+    `the host key of ${p.host} (${p.address}) is unknown: ${p.keyType} ${p.fingerprint}; no credentials or commands were sent`,
   "host-key-changed": (p) =>
     `the host key of ${p.host} (${p.address}) does not match the known key` +
-    `${p.file === null ? "" : ` (${p.file}, line ${p.line})`}: it is now ${p.keyType} ${p.fingerprint}; nothing was sent`,
+    `${p.file === null ? "" : ` (${p.file}, line ${p.line})`}: it is now ${p.keyType} ${p.fingerprint}; no credentials or commands were sent`,
   "login-refused": (p) => `SSH authentication to ${p.host} failed: ${p.detail}`,
   "host-unreachable": (p) => `failed to connect to ${p.host}: ${faultText(p.reason)} (${p.detail})`,
   "host-unfit": (p) =>

@@ -29,7 +29,7 @@ export const refusalsNodes: Pick<RefusalMessages, Codes> = {
       : `failed to connect to ${names(r)}: ${cause}`;
   },
   "quorum-out-of-reach": (r) =>
-    `etcd needs ${r.needed} of ${r.voters} members for a quorum, and ${names(r)} cannot be reached: renewing only ${r.coveredNodes.join(", ")} would not restore it`,
+    `etcd needs ${r.needed} of ${r.voters} members for a quorum, and ${names(r)} cannot be reached: renewing only ${r.coveredNodes.join(", ")} would not restore the quorum`,
   "members-missing": (r) =>
     `etcd needs ${r.needed} of ${r.voters} members for a quorum, and this plan covers only ${r.coveredNodes.join(", ")}; these members are down or have expired certificates: ${names(r)}`,
   "manifest-missing": (r) =>

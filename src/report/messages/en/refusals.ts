@@ -11,7 +11,7 @@ function notRecreatable(address: string, because: Refusal<"authority-not-recreat
   if (because === "there") return `CA certificate ${address} exists; only a missing CA can be recreated`;
   if (because === "key-there")
     return `CA certificate ${address} is missing but its key exists; recreating the CA would overwrite the key`;
-  return `CA ${address} is never recreated: every certificate of the cluster depends on it`;
+  return `CA ${address} is never recreated, because every certificate of the cluster depends on it`;
 }
 
 function notStartable(why: NotStartable): string {
@@ -47,9 +47,9 @@ export const refusals: RefusalMessages = {
   "key-encrypted": (r) => `the private key ${r.address} is encrypted (${r.format})`,
   "key-not-usable": (r) => `the private key ${r.address} can neither be kept nor replaced: ${r.reason}`,
   "certificate-damaged": (r) =>
-    `${r.address} is corrupt, so the subject and names for the new certificate are unknown: ${r.reason}`,
+    `${r.address} is corrupt, so the subject and SANs for the new certificate are unknown: ${r.reason}`,
   "certificate-not-usable": (r) =>
-    `the old certificate ${r.address}, the template of the new one, cannot be used: ${r.reason}`,
+    `the old certificate ${r.address} cannot be used as the template for the new certificate: ${r.reason}`,
   "san-lost": (r) =>
     `the certificate in ${r.address} lacks requested subject alternative names: ${r.missing.join(", ")}`,
   "eku-lost": (r) =>
@@ -85,7 +85,7 @@ export const refusals: RefusalMessages = {
   "clock-differs": (r) =>
     `the clocks differ: ${r.url} reported the time ${formatDate(r.at)}; one of the two clocks is wrong`,
   "snapshot-impossible": (r) =>
-    `etcd is running, but no snapshot can be taken: the key of its CA is not on this node (${r.address}), and the stored client certificate ${r.clientExpiredAt === null ? "cannot be used" : `expired on ${formatDate(r.clientExpiredAt)}`}`,
+    `etcd is running, but no snapshot can be taken: the key of its CA is not on this node (${r.address}), and the etcd client certificate on disk ${r.clientExpiredAt === null ? "cannot be used" : `expired on ${formatDate(r.clientExpiredAt)}`}`,
   "missing-not-requested": (r) =>
     `${r.path} does not exist: a certificate from an external CA can only replace an existing certificate, which may be expired`,
   "answer-not-signed": (r) => `${r.address} does not chain to the CA on this node (${r.reason})`,
@@ -95,7 +95,7 @@ export const refusals: RefusalMessages = {
     `the certificate in ${r.address} (serial ${r.serialHex}) has CA:TRUE: its key could sign any certificate`,
   "answer-unmatched": (r) =>
     r.isForCurrentKey
-      ? `the certificate in ${r.address} matches the current key, not a pending CSR`
+      ? `the certificate in ${r.address} matches the private key in use, not the new key of a pending CSR`
       : `the certificate in ${r.address} matches no pending CSR`,
   "answers-differ": (r) =>
     `two different certificates match the same CSR: ${r.address} and ${r.other.path}, ${r.other.serialHex}`,
