@@ -180,8 +180,8 @@ describe("refusals before anything is written", () => {
     const before = wholeTree(root);
     const out = freshFolder();
     for (const [words, reason] of [
-      [["--backup-to", out], "--backup-to needs --backup-recipient"],
-      [["--backup-recipient", reader().recipient], "--backup-recipient needs --backup-to"],
+      [["--backup-to", out], "--backup-to requires --backup-recipient"],
+      [["--backup-recipient", reader().recipient], "--backup-recipient requires --backup-to"],
       [["--csr-dir", join(out, "csr"), ...to(out)], "--csr-dir and --backup-to are mutually exclusive"],
     ] as const)
       expect(await on(root, ...renewal, ...words)).toMatchObject({

@@ -195,7 +195,7 @@ describe("the maintenance window of a run", () => {
     const before = wholeTree(root);
     const refused = await on(root, "resume");
     expect(refused.code).toBe(4);
-    expect(refused.err).toMatch(/^error: it is .*, after the window from /);
+    expect(refused.err).toMatch(/^error: the current time is .*, after the maintenance window from /);
     expect(refused.err).toMatch(/perennial resume \S+ --window \d{4}-\d\d-\d\dT\d\d:\d\dZ\/\S+ --root /);
     expect(refused.err).toMatch(/perennial rollback \S+ --root /);
     expect(Object.keys(wholeTree(root)).filter((path) => !path.includes("/lock/"))).toEqual(

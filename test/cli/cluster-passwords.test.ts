@@ -85,7 +85,9 @@ describe("SSH and sudo passwords", { ...needs("ssh-passwords"), timeout: 90_000 
     const { code, err } = await piped(["check", "-f", file, "-k"], "");
     expect([code, err]).toEqual([
       1,
-      expect.stringMatching(/standard input ended before a password was read\nhint: type it at a terminal/),
+      expect.stringMatching(
+        /standard input ended before a password was read\nhint: type the password at a terminal/,
+      ),
     ]);
   });
 

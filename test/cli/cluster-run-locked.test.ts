@@ -51,14 +51,14 @@ describe("a run whose lock is held", () => {
       new RegExp(`^run ${run} is in progress: renew by ann on ${host} \\(pid ${pid}\\) since `),
     );
     expect(findings[0]?.next).toEqual([
-      `on ${host}: wait for it, or ask ann; to see the process: ps -fp ${pid}`,
+      `on ${host}: wait for the other run to finish, or ask ann; to see its process: ps -fp ${pid}`,
       `then check again: perennial check -f ${scene.file}`,
     ]);
     expect(await verified(scene)).toMatchObject([{ code: "run-locked", params: { run, life: "alive" } }]);
     const bare = await runCli(["-f", scene.file]);
     expect(bare.out).toContain("is in progress");
     expect(bare.out).not.toMatch(/resume|cut off|interrupted|perennial renew/);
-    expect(bare.out).toMatch(/^Next:\n.*wait for it/m);
+    expect(bare.out).toMatch(/^Next:\n.*wait for the other run/m);
   });
 
   it("by a recently active process on another machine is assumed to be running", async () => {
@@ -79,7 +79,9 @@ describe("a run whose lock is held", () => {
       { code: "run-locked", severity: "critical", params: { run, life: "silent" } },
     ]);
     expect(texts[0]?.next).toEqual([
-      expect.stringMatching(/^on laptop: wait for it, or ask ann; to see the process: ps -fp \d+$/),
+      expect.stringMatching(
+        /^on laptop: wait for the other run to finish, or ask ann; to see its process: ps -fp \d+$/,
+      ),
       "only if the process that holds the lock is no longer running, finish the run: perennial resume --break-lock -f prod.yaml",
       `or, only if the process that holds the lock is no longer running, roll back the run: perennial rollback ${run} --break-lock -f prod.yaml`,
     ]);

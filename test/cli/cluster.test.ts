@@ -416,7 +416,7 @@ describe("nodes that are recognised as different distributions", () => {
         1,
         [
           "error: the nodes of cluster mixed appear to run different distributions: kubeadm (m1); tkestack (m2)",
-          "hint: set profile: in the cluster file",
+          "hint: set the profile field in the cluster file",
           "hint: see the available profiles: perennial profile list",
           "",
         ],
@@ -700,7 +700,7 @@ describe("init", () => {
     for (const path of [out, link]) {
       const { code, err } = await runCli(["init", "--root", root, "--out", path], { now });
       expect([code, err]).toEqual([4, expect.stringContaining(`${path} already exists`)]);
-      expect(err).toContain(`continue with this one: perennial check -f ${path}\n`);
+      expect(err).toContain(`use the existing file: perennial check -f ${path}\n`);
     }
     expect([readFileSync(out, "utf8"), existsSync(join(folder, "elsewhere"))]).toEqual(["mine\n", false]);
   });

@@ -318,7 +318,7 @@ describe("collected facts of a node with every kind of problem", needs("openssl"
     const inspected = await runCli(["inspect", "--facts", path, "/etc/kubernetes/pki/ca.crt"], { now });
     expect(inspected.out).toContain("CN=kubernetes");
     const lost = await runCli(["inspect", "--facts", path, "/etc/shadow"], { now });
-    expect(lost.err).toContain("/etc/shadow is not in the collected facts");
+    expect(lost.err).toContain("/etc/shadow is not in the output of perennial collect");
     const diagnosed = await runCli(["diagnose", "--facts", path, "-o", "json"], { now });
     expect(diagnosed.err).toBe("");
     expect(JSON.parse(diagnosed.out)).toMatchObject({

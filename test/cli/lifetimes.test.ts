@@ -132,7 +132,7 @@ describe("the summary of a plan", () => {
   it("shows the old and the new lifetime, and the flag that keeps the old one", async () => {
     const root = await nodeWithLifetime(730);
     expect(await summary("--root", root)).toEqual([
-      "Lifetime:  365 days instead of 730 days for 1 certificate; to keep it, add --validity 730d",
+      "Lifetime:  365 days instead of 730 days for 1 certificate; to keep the current validity period, add --validity 730d",
     ]);
     expect(await summary("--root", root, "--validity", "730d")).toEqual([]);
   });

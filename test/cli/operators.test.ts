@@ -48,10 +48,10 @@ describe.concurrent("a second operator", () => {
         expect(second.err).toContain(String(first.pid));
         expect(second.err).toContain("renew");
         expect(second.err).toMatch(/\d{2}:\d{2}/);
-        expect(second.err).toContain(`wait for it, or ask `);
+        expect(second.err).toContain(`wait for the other run to finish, or ask `);
         expect(second.err).toContain(`ps -fp ${first.pid}`);
         expect(second.err).toContain(
-          `hint: if it hangs, kill that process, then resume its run: perennial resume --root ${root}\nhint: only if it cannot be killed, repeat the command with --break-lock: the other run stops at its next write\n`,
+          `hint: if that process hangs, kill it, then resume its run: perennial resume --root ${root}\nhint: only if that process cannot be killed, repeat the command with --break-lock: the other run stops at its next write\n`,
         );
       }
       expect(wholeTree(root)).toEqual(before);

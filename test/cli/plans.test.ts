@@ -205,7 +205,9 @@ describe("a saved plan", () => {
     const result = await on(root, "apply", plan, "--yes", "--window", window);
     expect(result).toMatchObject({ code: 4, out: "" });
     expect(result.err).toMatch(
-      new RegExp(`^error: it is .* UTC, ${when} the window from .* UTC to .* UTC\n`),
+      new RegExp(
+        `^error: the current time is .* UTC, ${when} the maintenance window from .* UTC to .* UTC\n`,
+      ),
     );
     expect(everything(root)).toEqual(before);
   });

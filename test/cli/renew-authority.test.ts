@@ -256,5 +256,8 @@ it("is refused without a CA, as is an unknown CA name", async () => {
   const root = await controlPlane(ended);
   expect((await renew(root, "--authority", "etcd", "--yes")).err).toContain("etcd-ca");
   const alone = await renew(root, "--authority-key", "/tmp/key");
-  expect([alone.code, alone.err]).toEqual([2, expect.stringContaining("--authority-key needs --authority")]);
+  expect([alone.code, alone.err]).toEqual([
+    2,
+    expect.stringContaining("--authority-key requires --authority"),
+  ]);
 });

@@ -94,8 +94,12 @@ describe("Transwarp TOS", () => {
 
   it("points to the manager if the cluster file lacks it", async () => {
     const { root, run } = cluster("manager");
-    expect((await run()).out).toMatch(/^Next:\n.*renew --authority etcd-ca.*\n.*the manager has the key/m);
-    expect((await run("renew", "--authority", "etcd-ca")).err).toContain("hint: the manager has the key");
+    expect((await run()).out).toMatch(
+      /^Next:\n.*renew --authority etcd-ca.*\n.*the manager node has the CA's key/m,
+    );
+    expect((await run("renew", "--authority", "etcd-ca")).err).toContain(
+      "hint: the manager node has the CA's key",
+    );
     const key = join(root, "manager", templates, "etcd-ca-key.pem");
     const { out } = await run("plan", "--authority", "etcd-ca", "--authority-key", key);
     expect(out).toContain("the manager node is not in this plan");

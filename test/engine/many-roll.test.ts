@@ -108,7 +108,7 @@ describe("a health gate", () => {
     [
       "2 of 3 members are well",
       (scene: ManyScene) => scene.many.sick.add("m3"),
-      "the member on m3 has no leader",
+      "the etcd member on m3 has no leader",
     ],
     ["there is an alarm", (scene: ManyScene) => (scene.many.twist = alarm), "alarm NOSPACE of member m2 (2)"],
     ["there is a learner", (scene: ManyScene) => (scene.many.twist = learner), "member m9 (9) is a learner"],

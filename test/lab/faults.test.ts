@@ -161,8 +161,8 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
       const refused = async (): Promise<CliResult> => {
         const gated = await runCli(lab.words("apply", plan, "--yes", "--verbose"));
         expect(gated.code).toBe(6);
-        expect(gated.err).toContain("nothing was stopped; make the members healthy first");
-        expect(gated.err).toContain(`the member on ${last} is not responding`);
+        expect(gated.err).toContain("nothing was stopped; make the etcd members healthy first");
+        expect(gated.err).toContain(`the etcd member on ${last} is not responding`);
         expect(gated.err).toContain("only 2 of 3 voting members are healthy and 2 are required (3/2+1=2)");
         expect(gated.err).toContain("perennial resume");
         expect(gated.out).not.toContain(`${first} kube-scheduler: stopping`);

@@ -51,7 +51,7 @@ describe.sequential("one of three expired control-plane nodes", needs("lab-hosts
     writeFileSync(lab.file, whole);
     const resumed = await runCli(lab.words("resume"));
     expect(resumed.code).toBe(6);
-    expect(resumed.err).toContain("cannot finish: etcd has no quorum");
+    expect(resumed.err).toContain("cannot finish: to reach quorum, etcd needs members");
     await typeAdvice("error run-lacks-quorum: perennial runs close, perennial renew", () =>
       runCli(lab.words("renew", "--yes")),
     );

@@ -225,7 +225,9 @@ describe("a rehearsal of collected files", needs("openssl"), () => {
     const up = (...words: readonly string[]) => runCli(["lab", "up", "--dir", dir, ...words], { now });
     expect((await up("--files-only")).err).toContain("--like as well");
     expect((await up("--like", facts, "--hosts", "3")).err).toContain("use without --like");
-    expect((await up("--like", facts, facts, "--files-only")).err).toContain("one facts file per node");
+    expect((await up("--like", facts, facts, "--files-only")).err).toContain(
+      "one file of perennial collect output per node",
+    );
     writeFileSync(facts, readFileSync(facts, "utf8").replace(/=== perennial facts end.*/, ""));
     expect(await up("--like", facts, "--files-only")).toMatchObject({ code: 1 });
     expect(() => lstatSync(dir)).toThrow("ENOENT");

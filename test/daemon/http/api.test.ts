@@ -92,7 +92,7 @@ describe("documents", () => {
       expect(answer.status).toBe(404);
       expect(await answer.json()).toEqual({
         error: `there is no ${path}`,
-        hint: "it may have been removed since the page was loaded: reload it",
+        hint: "the item may have been removed since the page was loaded; reload the page",
         actions: [expect.objectContaining({ code: "reload-removed" })],
       });
     },

@@ -3,8 +3,7 @@ import type { Texts } from "../types.ts";
 
 export const errorActions = {
   "open-tunnel": "from another machine, open a tunnel, then browse to http://localhost:9793",
-  "sign-in":
-    "sign in on the web page; in a script, use HTTP basic authentication (curl --user NAME)",
+  "sign-in": "sign in on the web page; in a script, use HTTP basic authentication (curl --user NAME)",
   "check-users": "the users are listed in the web config file under basic_auth_users",
   "request-role": (p: Texts<"role">) =>
     `ask a user who has the role ${p.role}, or set NAME: ${p.role} under perennial_roles in the web config file`,
@@ -17,8 +16,10 @@ export const errorActions = {
   "reopen-plans": "open the list of plans again; nothing was changed",
   "use-plan-id":
     "open the plan from the page of its cluster, or take its id from GET /api/plans; nothing was changed",
-  "renew-anyway": "the cluster page shows the expiry dates; to renew certificates that are not yet due for renewal",
-  "allow-outage": "select the checkbox that allows an outage on the plan's page, or choose a time at which the Kubernetes API is not needed",
+  "renew-anyway":
+    "the cluster page shows the expiry dates; to renew certificates that are not yet due for renewal",
+  "allow-outage":
+    "select the checkbox that allows an outage on the plan's page, or choose a time at which the Kubernetes API is not needed",
   "choose-start": "reload the page and choose one of the start times that it shows",
   "open-run-page": "the run's page shows the result and how to roll the run back",
   "reload-last-run": "reload the page to see the result of the last run",
@@ -39,7 +40,8 @@ export const errorActions = {
   "stop-other-daemon": "stop that daemon first, or specify another directory with --state-dir",
   "find-port-user": "see which program uses that port",
   "listen-elsewhere": "specify another address with --listen",
-  "show-fingerprints": (p: Texts<"host">) => `on the console of ${p.host}, check that the host key has the fingerprint shown above`,
+  "show-fingerprints": (p: Texts<"host">) =>
+    `on the console of ${p.host}, check that the host key has the fingerprint shown above`,
   "accept-host-key": "only if the key matches, connect and answer yes",
   "connect-by-hand": "try the same connection manually",
   "reinstalled-or-attacked": "the host was reinstalled, or this is a man-in-the-middle attack",
@@ -51,16 +53,19 @@ export const errorActions = {
   "ask-ssh-password": (p: Texts<"option">) =>
     `or use a password: ${p.option} (-k) prompts once for all nodes`,
   "host-requirements": "the host needs only POSIX sh and coreutils (or busybox)",
-  "renew-mounted": "if these programs cannot be installed, mount or copy the host's files to this machine, preserving owners and modes, and renew them here",
+  "renew-mounted":
+    "if these programs cannot be installed, mount or copy the host's files to this machine, preserving owners and modes, and renew them here",
   "ask-sudo-password": (p: Texts<"option">) =>
     `provide a password: ${p.option} (-K) prompts once for all nodes`,
-  "disable-requiretty": "add Defaults:USER !requiretty to /etc/sudoers on that host, where USER is the login user",
+  "disable-requiretty":
+    "add Defaults:USER !requiretty to /etc/sudoers on that host, where USER is the login user",
   "list-sudo-rights": "list the sudo permissions of this user",
   "outcome-unknown":
     "it is unknown whether the last command finished on the host; Perennial checks the current state before it repeats a step",
   "work-on-context":
     "to work on the cluster of that context, run this command on one of its control-plane nodes, or pass its cluster file with -f FILE",
-  "work-on-nodes": "to work on the nodes whose files Perennial has just read, omit --kubeconfig and --context",
+  "work-on-nodes":
+    "to work on the nodes whose files Perennial has just read, omit --kubeconfig and --context",
   "inspect-damage": "restore the file from a backup; to list its PEM blocks and locate the error",
   "list-profiles": "see the available profiles",
   "correct-or-restore": "correct the file, or restore it from a backup",
@@ -83,14 +88,16 @@ export const errorActions = {
   "declare-in-profile":
     "a path must be the absolute path of a PEM certificate or a kubeconfig on the node; other layouts can be declared in a profile file, which you pass with --profile: see docs/distributions/writing-a-profile.md",
   "list-root": "check the path",
-  "correct-reach": "check the node's connection settings in the cluster file, or its root field if the node is a local directory",
+  "correct-reach":
+    "check the node's connection settings in the cluster file, or its root field if the node is a local directory",
   "name-nodes":
     "run Perennial on a control-plane node; or, on your own machine, specify the nodes to connect to over SSH",
   "name-root-or-profile":
     "for files in another directory, add --root DIR; for another distribution, add --profile ID; to list the profile IDs",
   "choose-other-context": "specify another context with --context NAME; to list the contexts",
   "choose-place": "",
-  "collected-files": (p: { readonly known: readonly string[] }) => `the output of perennial collect contains: ${p.known.join(", ")}`,
+  "collected-files": (p: { readonly known: readonly string[] }) =>
+    `the output of perennial collect contains: ${p.known.join(", ")}`,
   "collect-again":
     "to include other files, collect again on the node as root (perennial-collect does the same without Node.js)",
   "give-password":
@@ -134,7 +141,8 @@ export const errorActions = {
     "correct the name or the address of the node in the cluster file: names must match kubectl get nodes",
   "set-profile": "set the profile field in the cluster file",
   "use-existing-file": "write another file with --out FILE, or use the existing file",
-  "await-holder": (p: Texts<"holder">) => `wait for the other run to finish, or ask ${p.holder}; to see its process`,
+  "await-holder": (p: Texts<"holder">) =>
+    `wait for the other run to finish, or ask ${p.holder}; to see its process`,
   "await-pod": "wait for the pod that holds the lock to finish; to read its log",
   "delete-locking-pod": "if the pod hangs, delete it; its Job then starts another pod, which resumes the run",
   "await-runbook": (p: Texts<"holder">) =>
@@ -197,12 +205,14 @@ export const errorActions = {
   "check-archive-place": "check the path, and whether the right file system is mounted",
   "name-other-archive": (p: Texts<"option">) => `or specify another location: ${p.option}`,
   "avoid-failing-disk": "that disk is failing (see dmesg): specify another location",
-  "derive-recipient": "do not store the age identity (private key) on this machine; to print its recipient (public key)",
+  "derive-recipient":
+    "do not store the age identity (private key) on this machine; to print its recipient (public key)",
   "recipient-format":
     "a recipient is a public key from age-keygen: age1 followed by 58 characters (age1pq1 and longer for post-quantum keys)",
   "no-node-changed": "nothing was changed on any node",
   "resume-when-healthy": "nothing was stopped; make the etcd members healthy first, then resume the run",
-  "close-if-member-expired": "if an etcd member is down because its own certificates have expired, close this run",
+  "close-if-member-expired":
+    "if an etcd member is down because its own certificates have expired, close this run",
   "renew-after-close": "then plan again",
   "plan-with-outage": (p: Texts<"option">) =>
     `if a temporary etcd outage is acceptable, create a new plan with ${p.option}`,
@@ -227,7 +237,8 @@ export const errorActions = {
   "replace-token-pod": "the token of this pod's service account is not accepted; a new pod gets a new one",
   "inspect-credentials":
     "the credentials have expired or belong to another cluster; to see their expiry date",
-  "request-permission": "this user lacks the required RBAC permission; request it, then check that it was granted",
+  "request-permission":
+    "this user lacks the required RBAC permission; request it, then check that it was granted",
   "list-kinds": "the API server does not serve this resource type; to list the available types",
   "parent-missing": "an object that the request depends on, such as the namespace, does not exist",
   "repeat-after-conflict": "another client has changed or created the object; run the command again",
@@ -237,8 +248,10 @@ export const errorActions = {
   "list-sockets": "see which sockets exist",
   "check-manifest-and-kubelet":
     "check that the component's static pod manifest is in the kubelet's manifest directory, and that the kubelet is running",
-  "find-other-pods": "only one of these pods can be this node's static pod; find out what created the other pods",
-  "find-manifest": "find the component's static pod manifest; resume and rollback restore any manifest that the run has moved",
+  "find-other-pods":
+    "only one of these pods can be this node's static pod; find out what created the other pods",
+  "find-manifest":
+    "find the component's static pod manifest; resume and rollback restore any manifest that the run has moved",
   "run-by-hand": "run that command manually and read its output",
   "read-etcd-unit-log": "or, if systemd runs etcd, read the log of its unit",
   "describe-job": "find the cause",
@@ -248,7 +261,8 @@ export const errorActions = {
   "name-image": (p: Texts<"option">) => `or specify an image that the cluster can pull: ${p.option}`,
   "measure-response": "check the size of the response",
   "other-server": "the response came from an unexpected server",
-  "leader-is-reelected": "nothing was changed; when the etcd leader is stopped, the other members elect a new leader",
+  "leader-is-reelected":
+    "nothing was changed; when the etcd leader is stopped, the other members elect a new leader",
   "check-snapshot-disk":
     "check the disk for space and errors, then take the snapshot again, preferably from another member",
   "make-mutable": "make the object mutable; its data is preserved",

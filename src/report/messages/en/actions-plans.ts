@@ -2,18 +2,22 @@
 import type { Texts } from "../types.ts";
 
 export const planActions = {
-  "split-signing-bundle": "before the component restarts, configure it with a file that contains only the signing certificate",
+  "split-signing-bundle":
+    "before the component restarts, configure it with a file that contains only the signing certificate",
   "keep-lifetime": (p: Texts<"option">) => `to keep the current validity period, add ${p.option}`,
   "longest-lifetime": (p: Texts<"option">) => `for the longest validity that the CAs allow, add ${p.option}`,
   "keep-setting": (p: Texts<"option">) => `to leave the setting unchanged, add ${p.option}`,
   "shorten-ca-validity": (p: Texts<"option">) => `for a CA validity of ten years, add ${p.option}`,
-  "override-start-command": (p: Texts<"option">) => `to start the process with another command, add ${p.option}`,
+  "override-start-command": (p: Texts<"option">) =>
+    `to start the process with another command, add ${p.option}`,
   "check-nodes-soon": "within five minutes, check the nodes with a valid kubeconfig",
   "copy-key-pair": (p: Texts<"name">) =>
     `copy the key pair ${p.name} from another control-plane node or a backup`,
   "use-old-key": "restore the key from the old copy on this node",
-  "bind-kubelet-client": "if requests for pod logs fail with Forbidden after the renewal, create a ClusterRoleBinding for the API server's kubelet client",
-  "install-again": "replace the rejected certificate with a newly signed one, then install the new certificate",
+  "bind-kubelet-client":
+    "if requests for pod logs fail with Forbidden after the renewal, create a ClusterRoleBinding for the API server's kubelet client",
+  "install-again":
+    "replace the rejected certificate with a newly signed one, then install the new certificate",
   "sign-unchanged":
     "have the CSR signed unchanged, with its subject and extensions (openssl x509 -req -copy_extensions copyall); see docs/guides/external-ca.md",
   "sign-again": "have the CSR signed again, unless the clock of this node is wrong",
@@ -26,9 +30,10 @@ export const planActions = {
   "name-ca-key":
     "specify a file that contains the CA's private key (Perennial does not modify the file); other control-plane nodes, backups or the installer's directory may have the key",
   "use-old-ca": "restore the CA from the old copy on this node",
-  "copy-ca-with-key": "restore the CA certificate and key from a backup, or copy both from another control-plane node",
+  "copy-ca-with-key":
+    "restore the CA certificate and key from a backup, or copy both from another control-plane node",
   "recreate-with-kubeadm":
-    "or move the remaining certificate and key files away, and recreate the certificate from kubeadm's configuration",
+    "or move any remaining certificate or key file of this pair away, and recreate the pair from kubeadm's configuration",
   "resume-rollout": "resume the rollout, then repeat the command",
   "allow-workload-patch":
     "use a context that is allowed to restart the workload (--context), or request permission to patch deployments, statefulsets and daemonsets in its namespace",
@@ -48,17 +53,21 @@ export const planActions = {
     `the maximum is ${p.option}; without --validity, certificates are valid for 365 days, or less if the CA expires earlier`,
   "compare-ca-pair":
     "compare the certificate and key with another control-plane node (sha256sum), and copy the right pair",
-  "omit-keep-key": "if you passed --keep-key, omit it, so that Perennial can replace a corrupt key file with a new key",
-  "list-names": "specify certificate names, or omit them to renew all certificates that are due for renewal; to list the names",
+  "omit-keep-key":
+    "if you passed --keep-key, omit it, so that Perennial can replace a corrupt key file with a new key",
+  "list-names":
+    "specify certificate names, or omit them to renew all certificates that are due for renewal; to list the names",
   "add-manager-with-key":
     "the manager node has the CA's key and also needs the new certificates: add that node to the cluster file (roles: [worker]) and repeat the command; use the next command only if there is no manager node",
   "resign-intermediate":
     "have the parent CA sign this CA's certificate again, with the same key and subject, and install the new certificate on every node",
   "issuer-signs-again":
     "Perennial renews a certificate file only if a CA of the cluster signed it and its private key is in the same directory; otherwise, have its issuer sign it again, and restart the processes that use it",
-  "issuer-procedure": (p: Texts<"procedure">) => `use the renewal procedure of the certificate's issuer: ${p.procedure}`,
+  "issuer-procedure": (p: Texts<"procedure">) =>
+    `use the renewal procedure of the certificate's issuer: ${p.procedure}`,
   "check-ca": "check the CA for problems",
-  "accept-outage": (p: Texts<"option">) => `if an API outage is acceptable now, repeat the command with ${p.option}`,
+  "accept-outage": (p: Texts<"option">) =>
+    `if an API outage is acceptable now, repeat the command with ${p.option}`,
   "skip-unreachable": (p: Texts<"option">) =>
     `restore the connection, or add ${p.option} to skip this node and renew its certificates later; with this option, no etcd member is stopped`,
   "reach-node-first": "restore the connection first",
@@ -74,7 +83,8 @@ export const planActions = {
   "restore-worker-pair":
     "if the worker needs this identity, restore a CA-signed certificate for it (even an expired one) and the matching key, then renew again",
   "investigate-worker": "otherwise find out who put the file there, and remove it",
-  "run-on-its-node": "run the command on the node that the certificate belongs to; never copy a node-specific certificate between nodes",
+  "run-on-its-node":
+    "run the command on the node that the certificate belongs to; never copy a node-specific certificate between nodes",
   "expired-copy-will-do": "restore the file from a backup first; an expired certificate is sufficient",
   "sign-with-node-ca":
     "have the CSR signed by the CA whose certificate is on this node; put any intermediates into the same directory",

@@ -91,7 +91,8 @@ const reasons: Readonly<Partial<Record<ReasonTemplate, string>>> = {
   "IP address of a wrong length": "invalid IP address length",
   "the signature of the request does not verify": "the CSR has an invalid signature",
   "request too large": "CSR too large",
-  "request without its three parts": "CSR does not consist of request data, signature algorithm and signature",
+  "request without its three parts":
+    "CSR does not consist of request data, signature algorithm and signature",
   "request too short": "CSR too short",
   "extensions asked for twice": "duplicate extension request",
   "extension request without one value": "extension request must have exactly one value",
@@ -128,7 +129,8 @@ const reasons: Readonly<Partial<Record<ReasonTemplate, string>>> = {
   "public key with too many parts": "public key has too many fields",
   "basic constraints with too many parts": "basic constraints extension has too many fields",
   "inner and outer signature algorithm differ": "the certificate's two signature algorithm fields differ",
-  "certificate without its three parts": "certificate does not consist of certificate data, signature algorithm and signature",
+  "certificate without its three parts":
+    "certificate does not consist of certificate data, signature algorithm and signature",
   "public key without its two parts": "public key does not consist of an algorithm and key data",
   "neither UTCTime nor GeneralizedTime": "time is neither UTCTime nor GeneralizedTime",
   "the modulus is not the product of the primes": "the RSA modulus is not the product of the key's primes",
@@ -159,7 +161,8 @@ const reasons: Readonly<Partial<Record<ReasonTemplate, string>>> = {
   "the digest is not that of the content": "the digest does not match the content",
   "this version of the tool does not know such a step":
     "this version of Perennial does not support this step",
-  "a step uses it but there is no guard": "a step uses this file or object, but the plan does not record its expected state",
+  "a step uses it but there is no guard":
+    "a step uses this file or object, but the plan does not record its expected state",
   "nothing is issued for {}": "no certificate is issued for {}",
   "it is swapped without a step {}": "the plan replaces this file or object but has no {} step for it",
   "it is decided without a step {}": "the plan lists this certificate but has no {} step for it",
@@ -179,7 +182,8 @@ const reasons: Readonly<Partial<Record<ReasonTemplate, string>>> = {
   "{} holds {}": "{} contains {}",
   "no private key stands beside it": "no private key was found in the same directory",
   "its private key is damaged": "its private key is corrupt",
-  "no certificate of this node is its original": "it is a copy of a certificate that was not found on this node",
+  "no certificate of this node is its original":
+    "it is a copy of a certificate that was not found on this node",
   "no authority is known for it": "its CA is unknown",
   "other nodes have its key under another name":
     "on other nodes, the CA with this key has a different subject",
@@ -215,7 +219,8 @@ const reasons: Readonly<Partial<Record<ReasonTemplate, string>>> = {
   "there is no certificate number {}": "the file has no certificate at position {}",
   "there is no key to keep": "there is no existing private key to reuse",
   "the key to keep does not match the certificate": "the existing private key does not match the certificate",
-  "the original's key does not match its certificate": "the source certificate of this copy does not match its key",
+  "the original's key does not match its certificate":
+    "the source certificate of this copy does not match its key",
   "the original has no embedded key": "the source kubeconfig of this copy has no embedded key",
   "the journal has no staged file for it": "the run's journal records no replacement file for it",
   "{} needs {}": "{} requires {}",
@@ -289,7 +294,8 @@ const reasons: Readonly<Partial<Record<ReasonTemplate, string>>> = {
     "it signs service-account tokens; keep the key with --keep-key",
   "root, namespaces, iproute2 and sshd": "root privileges, Linux namespaces, iproute2 and sshd",
   "another writer changed it during the run": "another client changed the object during the run",
-  "this command works on files only": "this command was limited to files and cannot access the Kubernetes API",
+  "this command works on files only":
+    "this command was limited to files and cannot access the Kubernetes API",
   "a disruption budget forbids evicting pod {}": "a PodDisruptionBudget does not allow evicting pod {}",
   "--backup-recipient needs --backup-to": "--backup-recipient requires --backup-to",
   "--backup-to needs --backup-recipient": "--backup-to requires --backup-recipient",

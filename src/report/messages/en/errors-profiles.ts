@@ -31,10 +31,12 @@ const faults: { readonly [C in ProfileFaultCode]: (fault: ProfileFault) => strin
     `${value} is not defined in params; defined: ${expected.join(", ") || "none"}`,
   "parameter-cycle": () => "the parameters refer to each other in a cycle",
   "extends-cycle": ({ value }) => `${value} extends this file, which creates a cycle`,
-  "no-supervisor": () => "specify how to restart the process: manifest, unit, or commands with stop, start and status",
+  "no-supervisor": () =>
+    "specify how to restart the process: manifest, unit, or commands with stop, start and status",
   "fixed-for-component": ({ value }) => `cannot be set for the Kubernetes component ${value}`,
   "fixed-in-api": () => "cannot be set for a workload in a cluster (the profile sets the place field)",
-  "restarts-too-early": ({ value }) => `${value} is restarted later than this process; increase the order field of this process`,
+  "restarts-too-early": ({ value }) =>
+    `${value} is restarted later than this process; increase the order field of this process`,
 };
 
 export const errorsProfiles = {

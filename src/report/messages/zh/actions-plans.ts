@@ -2,8 +2,8 @@
 import type { planActions as english } from "../en/actions-plans.ts";
 
 export const planActions: typeof english = {
-  "split-signing-bundle": "请在它重启之前，为它提供只含签名证书的文件",
-  "keep-lifetime": (p) => `若要保持不变，请加上 ${p.option}`,
+  "split-signing-bundle": "请在该组件重启之前，为它提供只含签名证书的文件",
+  "keep-lifetime": (p) => `若要保持当前有效期，请加上 ${p.option}`,
   "longest-lifetime": (p) => `若要使用 CA 允许的最长有效期，请加上 ${p.option}`,
   "keep-setting": (p) => `如需保持该设置不变，请加上 ${p.option}`,
   "shorten-ca-validity": (p) => `如需十年有效期，请加上 ${p.option}`,
@@ -53,7 +53,7 @@ export const planActions: typeof english = {
   "check-ca": "检查该 CA 的问题",
   "accept-outage": (p) => `如果现在可以接受，请加上 ${p.option} 重新执行`,
   "skip-unreachable": (p) =>
-    `请恢复连接；或加上 ${p.option}，先为其他节点续期，之后再处理它（此时不会停止任何 etcd 成员）`,
+    `请恢复连接；或加上 ${p.option}，跳过该节点，之后再为它续期；使用该选项时不会停止任何 etcd 成员`,
   "reach-node-first": "请先恢复与它的连接",
   "reach-enough-members": (p) => `请让 ${p.nodes} 中足够多的节点恢复连接以达到法定人数，然后重新执行同一命令`,
   "accept-outage-if-valid": (p) => `仅当那里的 etcd 正以有效证书运行时，才加上 ${p.option}`,
@@ -67,8 +67,8 @@ export const planActions: typeof english = {
   "expired-copy-will-do": "已过期的副本也可以",
   "sign-with-node-ca": "请由本节点上的 CA 签发该 CSR；如有中间证书，请放入同一目录",
   "await-validity": "请等它生效，或更换它",
-  "install-for-current-key": "如果确属有意",
-  "list-current-requests": "它属于其他节点，或对应的 CSR 已被取代；生成当前有效的 CSR",
+  "install-for-current-key": "如果确实要保留当前私钥，请用它安装该证书",
+  "list-current-requests": "该证书属于其他节点，或对应的 CSR 已被取代；生成当前有效的 CSR",
   "install-the-others": "若要安装其余证书，请先把它移出该目录",
   "install-one": "请从目录中删除不需要的那一份，然后安装",
   "stop-pod-container": "续期后停止该容器，kubelet 会按 Pod 的 restartPolicy 重启它",

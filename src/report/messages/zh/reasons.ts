@@ -188,7 +188,7 @@ export const reasons: Readonly<Record<ReasonTemplate, string>> = {
   "there is no node {} in the cluster": "集群中没有节点 {1}",
   "the processes of {} cannot be reached": "无法访问 {1} 上的进程",
   "it is for the nodes of cluster {}: give its cluster.yaml with -f":
-    "它针对集群 {1} 的多个节点：请用 -f 指定其 cluster.yaml",
+    "该计划是为集群 {1} 生成的；请用 -f 指定其集群文件",
   "it was made for the root {}, not {}": "它是为根目录 {1} 制定的，而不是 {2}",
   "it is not the plan that the journal names": "与操作日志记录的计划不符",
   "the checksum does not follow": "校验和不连续",
