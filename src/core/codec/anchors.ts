@@ -6,7 +6,10 @@ import { authorityIdentity } from "../pki/fingerprints.ts";
 import { encodePem, type PemBlock, parsePem, replacePemBlocks } from "../pki/pem.ts";
 import { withDescription } from "./described-block.ts";
 
-/** Returns the identity of a root CA certificate. Returns null if another CA issued it, because it then has a different chain. */
+/**
+ * Returns a hash of the subject and public key of a root CA certificate. Returns null if the certificate is not self-issued,
+ * because a certificate that another CA issued has a different chain.
+ */
 export function rootCaIdentity({ issuerDer, subjectDer, spkiDer }: Certificate): string | null {
   return equalBytes(issuerDer, subjectDer) ? authorityIdentity({ subjectDer, spkiDer }) : null;
 }

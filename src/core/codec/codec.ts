@@ -4,7 +4,9 @@ import type { SlotId } from "../model/inventory.ts";
 import type { Content } from "../model/plan.ts";
 import type { Reason } from "../model/reason.ts";
 
-/** What was issued for a slot. Holds a private key: memory only, zeroed by its owner. */
+/**
+ * A newly issued certificate and its private key. The key must stay in memory, and the code that holds it must zero it after use.
+ */
 export interface IssuedMaterial {
   readonly certificateDer: Uint8Array;
   /** The key as PEM, in the old key's format. If `keyKept`, it is only used for copies that hold a different key. */
@@ -17,14 +19,17 @@ export interface IssuedMaterial {
   readonly chainDer?: readonly Uint8Array[];
 }
 
-/** The position of a slot's certificate or key in an object. A kubeconfig user holds both. */
+/** The position of a certificate or key within a stored file or Secret. A kubeconfig user holds both a certificate and a key. */
 export type Part = { readonly slot: SlotId } & (
   | { readonly kind: "certificate"; readonly index: number }
   | { readonly kind: "key" }
   | { readonly kind: "user"; readonly user: string }
 );
 
-/** The PEM that an object holds for a part. A field is null if the part has no certificate or no key. */
+/**
+ * The PEM certificate and key that are stored at one position in a file or Secret. A field is null if that position holds no
+ * certificate or no key.
+ */
 export interface StoredPart {
   readonly part: Part;
   readonly certificates: Uint8Array | null;

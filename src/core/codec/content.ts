@@ -41,7 +41,7 @@ export function listContentParts(content: Content): readonly Part[] {
   return content.form === "anchors" ? [] : (codecOf(content).pem?.parts(content) ?? []);
 }
 
-/** Returns the formatted addresses of the other objects that the content is built from. */
+/** Returns the formatted addresses of the other files or Secrets that must be read to build the new content. */
 export function sourcesOfContent(content: Content): readonly string[] {
   return content.form === "anchors" ? [] : (codecOf(content).sources?.(content) ?? []);
 }
@@ -50,7 +50,7 @@ export function anchorsOf(content: Content): readonly Anchor[] {
   return "anchors" in content ? (content.anchors ?? []) : [];
 }
 
-/** Returns the slots whose certificates or keys are written to the object. */
+/** Returns the IDs of the certificates that the new content contains, or contains the private key of. */
 export function slotsOfContent(content: Content): readonly SlotId[] {
   return [...new Set([...listContentParts(content), ...anchorsOf(content)].map(({ slot }) => slot))];
 }
@@ -61,20 +61,23 @@ export function getsCertificate(content: Content, slot: SlotId): boolean {
   );
 }
 
-/** Returns the slot if the object receives only its key or only its certificate; otherwise null. */
+/** Returns a certificate's ID if the new content replaces only that certificate or only its key. Otherwise returns null. */
 export function singlePartSlot(content: Content): SlotId | null {
   const [part, ...others] = listContentParts(content);
   return part === undefined || part.kind === "user" || others.length > 0 ? null : part.slot;
 }
 
-/** Returns the kubeconfig users that receive `slot`, or any slot if it is omitted. */
+/**
+ * Returns the kubeconfig users that receive the certificate with the ID `slot`. If `slot` is omitted, returns the users that
+ * receive any certificate.
+ */
 export function listContentUsers(content: Content, slot?: SlotId): readonly string[] {
   return listContentParts(content).flatMap((part) =>
     part.kind === "user" && part.slot === (slot ?? part.slot) ? [part.user] : [],
   );
 }
 
-/** Checks whether the replaced object may contain a private key. */
+/** Checks whether the file or Secret that `content` replaces may contain a private key. */
 export function replacesKey(content: Content): boolean {
   return codecOf(content).hidesKeys ?? listContentParts(content).some(({ kind }) => kind !== "certificate");
 }
@@ -88,8 +91,8 @@ export interface ComposeRequest {
 }
 
 /**
- * Returns an object's new bytes, in which only the planned certificates and keys change.
- * @throws AppError `step-failed` if the old bytes lack a part to replace or nothing was issued for a slot
+ * Returns the new bytes of a file or Secret. Only the planned certificates and keys differ from the old bytes.
+ * @throws AppError `step-failed` if a certificate or key to replace is not in the old bytes, or its replacement was not issued
  * @throws the errors of `spliceKubeconfig`
  */
 export function composeObject({ old, content, issued: all, read = noOther }: ComposeRequest): Uint8Array {
@@ -112,7 +115,10 @@ function noOther(address: string): never {
   throw stepFailedError("stage", makeReason("{} was not read", address));
 }
 
-/** Returns the PEM that an object holds for each part. @throws AppError for a parse error; `step-failed` if a part is missing */
+/**
+ * Returns the PEM that `bytes` holds for each certificate and key that `content` replaces.
+ * @throws AppError for a parse error, or `step-failed` if one of these certificates or keys is missing
+ */
 export function storedParts(bytes: Uint8Array, content: Content): readonly StoredPart[] {
   return codecOf(content).pem?.read(bytes, listContentParts(content)) ?? [];
 }
@@ -132,7 +138,10 @@ export function extractSlots(bytes: Uint8Array, content: Content): readonly Extr
   }));
 }
 
-/** Returns the content's certificates from an object. It does not parse keys, so it works even if they are damaged. */
+/**
+ * Returns the certificates in `bytes` at the positions that `content` replaces. Private keys are not parsed, so a damaged key
+ * does not cause an error.
+ */
 export function extractCertificates(
   bytes: Uint8Array,
   content: Content,
@@ -145,7 +154,7 @@ export function extractCertificates(
   ];
 }
 
-/** Returns every certificate in an object that belongs to one of the content's renewed CAs. */
+/** Returns every certificate in `bytes` that has the subject and key of a CA that `content` renews. */
 export function anchorsIn(
   bytes: Uint8Array,
   content: Content,

@@ -8,7 +8,10 @@ const ofCertificates =
 const ofKeys =
   /^(?:(?:RSA )?Private-Key: .*|Key Attributes.*|Bag Attributes.*|(?:modulus|publicExponent|privateExponent|prime\d|exponent\d|coefficient|priv|pub|ASN1 OID|NIST CURVE):.*| {4,}\S.*)$/;
 
-/** Returns the block with its range extended over the lines that describe it. Comments and other text are not included. */
+/**
+ * Returns a PEM block with its range extended over adjacent lines that describe the certificate or key in text form. Comments and
+ * other text are not included.
+ */
 export function withDescription(bytes: Uint8Array, block: PemBlock): PemBlock {
   const isKey = block.label.endsWith("PRIVATE KEY");
   const describes = isKey ? ofKeys : ofCertificates;

@@ -24,7 +24,10 @@ export function blocksInField(field: Field): readonly PemBlock[] {
 /** Returns the new PEM of a block, or null to keep it. */
 export type BlockChange = (block: PemBlock) => Uint8Array | null;
 
-/** Returns the field's new value. Its decoded content stays byte for byte, except for the changed blocks. */
+/**
+ * Applies `change` to the PEM blocks in a field of a Kubernetes API object, and returns the field's new value. All other bytes of
+ * the decoded value are preserved.
+ */
 export function changeField(field: Field, change: BlockChange): string {
   const text = changeBlocks(decodeField(field), change)
     .toString("latin1")
@@ -44,7 +47,10 @@ function changeBlocks(pem: Buffer, change: BlockChange): Buffer {
   return Buffer.from(replacePemBlocks(pem, new Map(changes)));
 }
 
-/** Returns the hash that stands for the values of some fields in a journal. A field that is absent has no value. */
+/**
+ * Returns one SHA-256 hash of the fields that `pointers` select. The journal records this hash instead of the values. An absent
+ * field is hashed as null.
+ */
 export function hashFields(
   pointers: readonly { readonly pointer: string }[],
   fields: readonly Field[],
@@ -59,8 +65,9 @@ export interface ObjectState {
 }
 
 /**
- * Compares an object with a step's original and updated values. `updated` is the hash of the values that the step writes, once it
- * is known. A recreated object counts as `other`.
+ * Determines whether a Kubernetes API object has the values from before an update step (`original`), the values that the step
+ * writes (`updated`), or neither (`other`). The parameter `updated` is the hash of the written values, if known. An object that
+ * was deleted and recreated counts as `other`.
  */
 export function compareObject(
   step: UpdateObjectStep,

@@ -28,7 +28,7 @@ export interface ClusterAccess {
   readonly user: UserSettings;
 }
 
-/** Absent fields are undefined; paths are as written. */
+/** The settings of an entry in a kubeconfig's `clusters` list. Absent fields are undefined, and paths are not resolved. */
 export interface ClusterSettings {
   readonly place: EntryLocation;
   readonly server: string;
@@ -50,7 +50,7 @@ export interface UserSettings {
   readonly impersonation?: Impersonation | undefined;
 }
 
-/** `as`, `as-uid`, `as-groups` and `as-user-extra`. */
+/** The impersonation settings of a kubeconfig user: `as`, `as-uid`, `as-groups` and `as-user-extra`. */
 export interface Impersonation {
   readonly user: string;
   readonly uid: string | undefined;
@@ -58,7 +58,7 @@ export interface Impersonation {
   readonly extra: ReadonlyMap<string, readonly string[]>;
 }
 
-/** client.authentication.k8s.io */
+/** The `exec` credential plugin of a kubeconfig user (API group client.authentication.k8s.io). */
 export interface CredentialPlugin {
   readonly apiVersion: string;
   readonly command: string;

@@ -9,7 +9,9 @@ const excluded = /^\/(?:dev|proc|sys|var\/log)\/|\.log$/;
 
 const maxBases = 8;
 
-/** Returns the arguments that name a configuration file, by their option or by their extension. */
+/**
+ * Returns the arguments that appear to be configuration files, judging by the option that they follow or by their file extension.
+ */
 export function configurationPaths(words: readonly string[]): readonly string[] {
   const paths = words.flatMap((word, index) => {
     const [, option = words[index - 1] ?? "", value = word] = /^(-[^=]+)=(.*)$/.exec(word) ?? [];
@@ -20,7 +22,10 @@ export function configurationPaths(words: readonly string[]): readonly string[] 
   return [...new Set(paths)];
 }
 
-/** Returns the arguments that name a configuration file by both their option and their extension, unlike `vi FILE`. */
+/**
+ * Returns the arguments that both follow a configuration option and have a configuration file extension. A file that is only
+ * opened, as in `vi FILE`, does not match.
+ */
 export function configurationOptions(words: readonly string[]): readonly string[] {
   return optionValues(words, configurationOption).filter((value) => configurationEnding.test(value));
 }
@@ -59,8 +64,9 @@ const absolutePath = /(?<![\w./~})*-])\/[\w.@+-][\w.@+/-]*/g;
 const relativeCredential = /(?<![^\s"'=])[\w.][\w.@+/-]*\.(?:pem|crt|cer|cert|key)(?![^\s"';,])/g;
 
 /**
- * Returns the paths outside comments that may be certificates or keys. Those with a usual extension come first. A relative name
- * is tried in `directory`, which holds the file, and in each directory that a setting such as haproxy's `crt-base` may name.
+ * Returns the paths in a configuration file that may be certificates or keys, ignoring comments. Paths with a common certificate
+ * or key extension come first. A relative path is resolved against `directory`, which contains the configuration file, and
+ * against each base directory that a setting such as haproxy's `crt-base` may specify.
  */
 export function credentialPaths(text: string, directory: string): readonly PathInText[] {
   const lines = new Map<string, number>();
@@ -84,7 +90,10 @@ export function credentialPaths(text: string, directory: string): readonly PathI
   );
 }
 
-/** Keeps the line breaks. A block comment must start its line, because the same characters are common in URL patterns. */
+/**
+ * Removes comments from a configuration file and keeps the line breaks. A block comment is recognized only at the start of a
+ * line, because the same characters are common in URL patterns.
+ */
 export function withoutComments(text: string): string {
   return text
     .replaceAll(/^[ \t]*(?:\/\*[^]*?(?:\*\/|(?![^]))|<!--[^]*?(?:-->|(?![^]))|;.*)/gm, (comment) =>

@@ -159,8 +159,8 @@ const verifiers: Readonly<Record<string, readonly [Component, string]>> = {
 };
 
 /**
- * Returns the component that verifies a certificate and the purpose of its CA file, or null if unknown. The API server verifies
- * kubeconfigs.
+ * Returns the Kubernetes component that verifies a referenced certificate, and the purpose of the CA file that the component uses
+ * to do so. Returns null if the component is unknown. The client certificate in a kubeconfig is verified by the API server.
  */
 export function findVerifier(
   component: Component | null,

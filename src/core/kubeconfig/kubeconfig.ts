@@ -13,7 +13,10 @@ export interface Kubeconfig {
   readonly users: readonly KubeconfigUser[];
 }
 
-/** `cluster` and `user` are names, empty when the context has none. */
+/**
+ * An entry in a kubeconfig's `contexts` list. `cluster` and `user` are entry names, and are empty if the context does not set
+ * them.
+ */
 export interface KubeconfigContext {
   readonly name: string;
   readonly cluster: string;
@@ -50,8 +53,8 @@ const others = [
 ] as const satisfies readonly OtherCredential[];
 
 /**
- * Reads YAML or JSON. As in client-go, `*-data` wins over a path and an empty value is none; names must be unique in their list.
- * Source: k8s.io/client-go/tools/clientcmd/api/v1 types.go and conversion.go.
+ * Parses a kubeconfig in YAML or JSON. As in client-go, a `*-data` field takes precedence over a path, an empty value counts as
+ * unset, and names must be unique within their list. Source: k8s.io/client-go/tools/clientcmd/api/v1 types.go and conversion.go.
  * @throws AppError `yaml-malformed`, `kubeconfig-malformed`
  */
 export function parseKubeconfig(bytes: Uint8Array): Kubeconfig {

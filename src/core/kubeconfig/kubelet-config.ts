@@ -4,7 +4,10 @@ import { readFlags, splitWords } from "./command-line.ts";
 import { decodeYaml, parseYaml } from "./yaml-source.ts";
 import { child, type YamlMap } from "./yaml-tree.ts";
 
-/** A field that the file does not set is absent; the kubelet's defaults are not filled in. */
+/**
+ * The settings read from a KubeletConfiguration file. A field is absent if the file does not set it, because the kubelet's
+ * defaults are not applied.
+ */
 export interface KubeletConfig {
   /** `authentication.x509.clientCAFile`. */
   readonly clientCaFile?: string;

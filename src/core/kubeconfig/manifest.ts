@@ -34,7 +34,10 @@ export interface StaticContainer {
   readonly environment?: ReadonlyMap<string, string>;
 }
 
-/** `host` is absent when the kubelet uses the pod's address; a named port that the container does not declare stays a name. */
+/**
+ * A container probe. `host` is absent if the kubelet uses the pod's address. `port` is a string if it is a port name that the
+ * container does not declare.
+ */
 export type Probe =
   | {
       readonly kind: ProbeKind;
@@ -50,7 +53,7 @@ export type Probe =
 
 export type ProbeKind = "liveness" | "readiness" | "startup";
 
-/** One mount of a hostPath volume; a `subPath` is already part of `hostPath`. */
+/** One mount of a hostPath volume. `hostPath` already includes the mount's `subPath`. */
 export interface HostPath {
   readonly container: string;
   readonly mountPath: string;
@@ -77,7 +80,7 @@ export function resolveHostPath(pod: StaticPod, containerPath: string, container
   return mountedPath(pod, containerPath, container) ?? containerPath;
 }
 
-/** Maps a container path to its path on the node. Returns null if no hostPath volume provides it, so it is not on the node. */
+/** Maps a container path to its path on the node. Returns null if no hostPath volume provides the path. */
 export function mountedPath(pod: StaticPod, containerPath: string, container?: string): string | null {
   const holding = pod.hostPaths.filter((mount) => {
     return (

@@ -2,7 +2,7 @@
 import type { Reason } from "../model/reason.ts";
 import { AppError } from "../model/errors.ts";
 
-/** The limits of one call, defaults filled in; see YamlLimits. */
+/** The size and complexity limits for parsing one YAML text: `YamlLimits` with all defaults applied. */
 export interface YamlBounds {
   readonly sizeBytes: number;
   readonly depth: number;

@@ -8,7 +8,8 @@ import { AppError } from "./errors.ts";
 export type NodeName = string;
 
 /**
- * The released form of an address. It is enough to route a read or a write, but it does not say what kind of thing is addressed.
+ * The location of a file, Kubernetes API object or database value, in the format used by plans, journals and JSON output. This
+ * format is sufficient to read or write the value, but does not specify which of the three kinds it is.
  */
 export interface StoredAddress {
   /**
@@ -22,12 +23,12 @@ export interface StoredAddress {
   readonly entry?: string;
 }
 
-/** `path` is absolute, as seen on the node. */
+/** The address of a file. `path` is the absolute path on the node. */
 export interface FileAddress extends StoredAddress {
   readonly kind: "file";
 }
 
-/** `path` is `/NAMESPACE/RESOURCE/NAME[/FIELD]`. */
+/** The address of a Kubernetes API object or one of its fields. `path` is `/NAMESPACE/RESOURCE/NAME[/FIELD]`. */
 export interface ObjectAddress extends StoredAddress {
   readonly kind: "object";
   /** null if the path names no object, for example a file in a container's image. */
@@ -36,7 +37,7 @@ export interface ObjectAddress extends StoredAddress {
   readonly field: string | null;
 }
 
-/** `path` is `FILE!/DATABASE/TABLE/KEYCOLUMN=KEY/COLUMN`. */
+/** The address of a value in a database. `path` is `FILE!/DATABASE/TABLE/KEYCOLUMN=KEY/COLUMN`. */
 export interface RowAddress extends StoredAddress {
   readonly kind: "row";
   /** The file on the node that holds the database's connection settings. */
@@ -47,7 +48,7 @@ export interface RowAddress extends StoredAddress {
 
 export type Address = FileAddress | ObjectAddress | RowAddress;
 
-/** One column of one row. */
+/** Identifies one column of one row in a database table. */
 export interface RowName {
   readonly database: string;
   readonly table: string;
@@ -62,12 +63,18 @@ export function fileAddress(node: NodeName, path: string): FileAddress {
   return { kind: "file", store: "file", node, path };
 }
 
-/** Returns the address of a path in a place. The place decides how the path is read. */
+/**
+ * Returns the address of a path on a node or in a Kubernetes API. If `place` stores API objects, the path is parsed as an object
+ * path.
+ */
 export function addressAt(place: PlaceKind & { readonly node: NodeName }, path: string): Address {
   return resolveAddress({ store: "file", node: place.node, path }, place);
 }
 
-/** Gives a stored address its kind. `place` is the place that it belongs to; the default is a node. */
+/**
+ * Determines whether a stored address refers to a file, a Kubernetes API object or a database row, and adds that `kind`. `place`
+ * specifies whether the address belongs to a node (the default) or to a Kubernetes API.
+ */
 export function resolveAddress(stored: StoredAddress, place: PlaceKind = {}): Address {
   const { store, path } = stored;
   if (store !== "file") return { ...stored, kind: "file" };
@@ -77,7 +84,7 @@ export function resolveAddress(stored: StoredAddress, place: PlaceKind = {}): Ad
   return { ...stored, kind: "row", file: path.slice(0, border), row: parseRowPath(path.slice(border + 1)) };
 }
 
-/** Returns the released form, for JSON output. */
+/** Returns only the fields of an address that belong to the stable JSON output format. */
 export function encodeAddress({ store, node, path, entry }: StoredAddress): StoredAddress {
   return { store, node, path, ...(entry !== undefined && { entry }) };
 }
@@ -99,7 +106,10 @@ export function parseAddress(text: string): StoredAddress {
   throw new AppError("value-invalid", { what: "address", value: text, expected: "STORE:NODE:PATH[#ENTRY]" });
 }
 
-/** Reads the `address` of an error or a refusal, which may also be a bare path. `place` is as for {@link resolveAddress}. */
+/**
+ * Parses the `address` field of an error or a refusal, which is a formatted address or a plain path. `place` specifies whether
+ * the address belongs to a node (the default) or to a Kubernetes API.
+ */
 export function decodeAddress(text: string, place?: PlaceKind): Address {
   return resolveAddress(tryParseAddress(text) ?? { store: "file", node: "", path: text }, place);
 }
@@ -117,14 +127,14 @@ export function localPart(text: string): string {
   return text.replace(/^file:[^:]*:/, "");
 }
 
-/** The resources whose keys are addressed as fields. */
+/** The Kubernetes resources whose data keys can be addressed individually. */
 export const dataResources = ["secrets", "configmaps"] as const;
-/** The resources that start pods from a template. They are addressed as a whole. */
+/** The Kubernetes resources that start pods from a template. Their addresses refer to the whole object, not to a field. */
 export const workloadResources = ["deployments", "statefulsets", "daemonsets"] as const;
 
 /**
- * Returns the segments of an object's path, or of a prefix or pattern of one, without validating them. null if there are too
- * many.
+ * Splits the path of a Kubernetes API object into its segments, without validating them. Also accepts a prefix or a pattern of
+ * such a path. Returns null if there are too many segments.
  */
 export function splitObjectPath(
   path: string,
@@ -136,7 +146,10 @@ export function splitObjectPath(
 /** A name that the API accepts: no slash, and never `.` or `..`. */
 const segment = /^(?!\.{1,2}$)[-._a-zA-Z0-9]{1,253}$/;
 
-/** Reads a path that is known to belong to an API, such as that of a workload. */
+/**
+ * Parses `/NAMESPACE/RESOURCE/NAME[/FIELD]`. The caller must know that the path refers to a Kubernetes API object, such as a
+ * workload.
+ */
 export function parseObjectPath(path: string): Pick<ObjectAddress, "object" | "field"> {
   const { namespace = "", resource = "", name = "", field = null } = splitObjectPath(path) ?? {};
   const isWorkload = field === null && workloadResources.some((one) => one === resource);

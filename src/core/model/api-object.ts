@@ -13,7 +13,7 @@ export interface ObjectName extends Resource {
   readonly name: string;
 }
 
-/** An object, and the API version in which its fields are addressed. */
+/** Identifies a Kubernetes API object, and the API version that its field paths refer to. */
 export interface ObjectRef extends ObjectName {
   readonly version: string;
 }
@@ -25,7 +25,7 @@ export interface CustomResource extends Resource {
   readonly mayHoldCertificates: boolean;
 }
 
-/** A string in an object. */
+/** Identifies a string field in a Kubernetes API object. */
 export interface FieldRef {
   /** A JSON pointer (RFC 6901), such as `/data/tls.crt`. */
   readonly pointer: string;
@@ -95,7 +95,7 @@ export interface Field extends FieldRef {
   readonly value: string;
 }
 
-/** An object as it was read. Holds private keys: it stays in memory. */
+/** An object that was read from a Kubernetes API. It may contain private keys, so it must never be written to disk or logged. */
 export interface ApiObject {
   readonly ref: ObjectRef;
   readonly uid: string;
@@ -111,7 +111,7 @@ export interface ApiObject {
   readonly defines?: CustomResource;
 }
 
-/** A tool that can write its own version of an object back. */
+/** A tool that manages a Kubernetes API object, such as Helm or Argo CD, and may therefore revert changes to the object. */
 export interface ObjectOwner {
   readonly tool: "helm" | "argo-cd" | "flux" | "operator";
   readonly name: string;

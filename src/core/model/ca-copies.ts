@@ -10,7 +10,7 @@ export interface PublishedCa {
   readonly writtenAt: number | null;
 }
 
-/** What has to be restarted so that a pod loads the CA again. */
+/** The workload that must be restarted so that a pod reloads the CA certificate. */
 export interface Workload {
   readonly namespace: string;
   /** `pod` if no Deployment, DaemonSet or StatefulSet controls it. */

@@ -1,6 +1,6 @@
 // How a place differs from a node, and the stored flag that records it.
 
-/** A node has none of these. */
+/** The ways in which a renewal target, such as a hosted control plane, differs from a node. For a node, no field is set. */
 export interface Capabilities {
   /** Its paths name objects of a Kubernetes API. */
   readonly storesObjects?: true;
@@ -8,7 +8,7 @@ export interface Capabilities {
   readonly runsWorkloads?: true;
 }
 
-/** A control plane that runs in another cluster, such as a hosted mesh or Karmada. */
+/** The capabilities of a control plane that runs as workloads in another cluster, such as a hosted mesh or Karmada. */
 export const hostedControlPlane: Capabilities = { storesObjects: true, runsWorkloads: true };
 
 /** The form of {@link Capabilities} in plans, refusals, errors and JSON output. Read it with {@link decodeCapabilities}. */
@@ -24,7 +24,7 @@ export function decodeCapabilities({ isInApi }: StoredCapabilities): Capabilitie
   return isInApi ? hostedControlPlane : {};
 }
 
-/** Returns the capabilities that all of these places have. */
+/** Returns the capabilities that every entry in `places` has. Returns none for an empty list. */
 export function sharedCapabilities(places: readonly Capabilities[]): Capabilities {
   const have = (name: keyof Capabilities): boolean => places.length > 0 && places.every((one) => one[name]);
   return {

@@ -117,7 +117,10 @@ export interface RemovePendingKeyStep {
   readonly file: string;
 }
 
-/** A name for a recreated certificate and its sources: `ip 192.0.2.11 from --advertise-address of ...`. */
+/**
+ * A name to include in a recreated certificate, and the settings that it was found in. Example: the IP address 192.0.2.11, found
+ * in `--advertise-address`.
+ */
 export interface NamedSource {
   readonly kind: string;
   readonly value: string;
@@ -150,7 +153,7 @@ export interface RenewedAuthority {
   readonly below: readonly { readonly slot: SlotId; readonly template: Template }[];
 }
 
-/** Reads an unchanged certificate and its key, so that a stale copy can be updated from them. */
+/** A step that reads an existing certificate and its key without renewing them, so that outdated copies can be updated. */
 export interface ReuseCertificateStep {
   readonly kind: "take";
   readonly id: string;

@@ -8,7 +8,7 @@ import type { ApiOutage } from "./outage.ts";
 
 export type StoredState = "ok" | "missing" | "unreadable" | "broken";
 
-/** One certificate as stored. Times are ms since the epoch; null when the state is not `ok`. */
+/** One stored certificate in the result of a check. Times are ms since the epoch, and are null if the state is not `ok`. */
 export interface CertificateRow {
   readonly slot: SlotId;
   readonly node: NodeName;

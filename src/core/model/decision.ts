@@ -62,7 +62,10 @@ export type KeepReason =
 
 export type IdentityGap = "not-used-here" | "names" | "server" | "authority";
 
-/** The action for one slot and its reasons. The reasons are only displayed; they never affect execution. */
+/**
+ * The planned action for one certificate, and the reasons for that action. The reasons are only displayed and never affect
+ * execution.
+ */
 export type Decision =
   | { readonly slot: SlotId; readonly action: "renew" | "follow"; readonly reasons: readonly RenewReason[] }
   | { readonly slot: SlotId; readonly action: "keep"; readonly reasons: readonly KeepReason[] };

@@ -3,7 +3,10 @@
 import { ComposedReason, type ReasonOrText, isFixedReason, makeReason, reasonFields } from "./reason.ts";
 import { reasonTemplates } from "./reasons.ts";
 
-/** Returns a copy of parsed JSON in which the fields that hold a reason are decoded. The copy serializes to the same JSON. */
+/**
+ * Returns a copy of parsed JSON in which the stored explanations of errors, findings and decisions are converted back to `Reason`
+ * values, so that they can be translated. The copy serializes to the same JSON.
+ */
 export function decodeReasons<T>(record: T): T;
 export function decodeReasons(record: unknown): unknown {
   if (Array.isArray(record)) return record.map((item: unknown) => decodeReasons(item));
@@ -16,7 +19,10 @@ export function decodeReasons(record: unknown): unknown {
   );
 }
 
-/** Returns the text itself if it is a fixed reason or matches no template. */
+/**
+ * Converts the English text of an explanation back to a `Reason`, so that it can be translated. Returns the text unchanged if the
+ * message has no arguments or matches no known template.
+ */
 export function decodeReason(text: string): ReasonOrText {
   if (isFixedReason(text)) return text;
   return decodeTemplate(text) ?? decodeQuote(text) ?? decodeSubject(text) ?? text;

@@ -129,8 +129,8 @@ const decoders: { readonly [C in RefusalCode]: (stored: Stored) => Omit<Refusal<
 };
 
 /**
- * Reverses `encodeRefusal`. A code of a later version is left as it is, so that it cannot block the rollback of that version's
- * run.
+ * Converts a refusal from its stored JSON format, reversing `encodeRefusal`. A refusal with an unknown code is left unchanged, so
+ * that a run of a later Perennial version can still be rolled back.
  */
 export function decodeRefusal(stored: StoredRefusal): Refusal {
   const { code, slot, address, detail, ...optional } = stored;
@@ -142,7 +142,7 @@ export function decodeRefusal(stored: StoredRefusal): Refusal {
   return decoded as Refusal;
 }
 
-/** Reverses `encodePlan`. */
+/** Converts a plan from its stored JSON format, reversing `encodePlan`. */
 export function decodePlan(plan: StoredPlan): Plan {
   return {
     ...plan,
@@ -165,7 +165,7 @@ function decodeDecision(decision: StoredDecision): Decision {
   return { ...decision, reasons };
 }
 
-/** Reverses `encodeError`. */
+/** Converts an error from its stored JSON format, reversing `encodeError`. */
 export function decodeError({ code, params }: StoredError): AppError {
   return code === "refused"
     ? new AppError(code, { refusals: params.refusals.map(decodeRefusal) })

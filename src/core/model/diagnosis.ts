@@ -222,7 +222,7 @@ export type RejectionReason = Extract<
   "expired" | "not-yet-valid" | "unknown-authority" | "wrong-name" | "wrong-usage" | "refused"
 >;
 
-/** How certain a diagnosis is. `rejected` means that the facts rule the cause out, whatever the log suggests. */
+/** How certain a diagnosis is. `rejected` means that the data read from the node rules out the cause that the log suggests. */
 export type Certainty = "confirmed" | "likely" | "possible" | "rejected";
 
 /** A certificate that a diagnosis is about. Times are null when nothing could be read. */
@@ -345,7 +345,10 @@ export interface Diagnosis {
   readonly step: DiagnosisStep;
 }
 
-/** The recommended next step. Followed literally on the diagnosed node, it either fixes something or is harmless. */
+/**
+ * The next step that a diagnosis recommends. Running the step as written on the diagnosed node either fixes a problem or is
+ * harmless.
+ */
 export type DiagnosisStep =
   | { readonly code: "none" }
   /** `slots` lists certificates that are not due and must be named. If it is empty, everything that is due is renewed. */

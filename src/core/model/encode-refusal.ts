@@ -12,8 +12,8 @@ import {
 import type { ReasonOrText } from "./reason.ts";
 
 /**
- * The released form. The meaning of `slot`, `address` and `detail` depends on the code; the other fields are those of {@link
- * Refusal}.
+ * A refusal in the stable format of plan files and JSON output. The meaning of `slot`, `address` and `detail` depends on the
+ * code. The other fields are the same as in {@link Refusal}.
  */
 export interface StoredRefusal {
   readonly code: RefusalCode;
@@ -121,7 +121,7 @@ const encoders: RefusalTable<Pair> = {
   "authority-key-here": withAuthority,
 };
 
-/** Returns the released form of a refusal. */
+/** Converts a refusal to the stable format of plan files and JSON output. */
 export function encodeRefusal(refusal: Refusal): StoredRefusal {
   // A code of a later version: the decoder has left it as it was stored.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion

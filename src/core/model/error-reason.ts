@@ -10,7 +10,10 @@ import {
 } from "./reason.ts";
 import { errorCodeReasons, faultReasons } from "./reasons.ts";
 
-/** Returns why a runtime, a server or a connection failed, including the other side's message. */
+/**
+ * Returns the explanation of why a call to a container runtime or a server failed, including any message from the runtime or
+ * server.
+ */
 export function toFailureReason(error: AppError): ReasonOrText {
   const fault = describeFault(error);
   if (fault !== null) return fault;

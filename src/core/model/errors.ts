@@ -485,7 +485,7 @@ export interface ErrorParams {
 
 export type ErrorCode = keyof ErrorParams;
 
-/** An error as data, for a finding or a refusal that repeats it. */
+/** The code and parameters of an error as plain data, for inclusion in a finding or a refusal. */
 export type CodedError = {
   readonly [C in ErrorCode]: { readonly code: C; readonly params: ErrorParams[C] };
 }[ErrorCode];

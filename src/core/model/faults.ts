@@ -18,7 +18,10 @@ export type KubeconfigFault =
 
 export type PemFault = "truncated" | "bad-base64" | "label-differs" | "nested-begin";
 
-/** Damage in one section of collected facts. `section` is its number, or null for the whole text. */
+/**
+ * Describes damage in the output of `perennial collect`. `section` is the number of the damaged section, or null if the damage
+ * affects the whole output.
+ */
 export interface FactsDamage {
   readonly section: number | null;
   /** The section's title, or that of the preceding section if this one is missing. */
@@ -37,8 +40,11 @@ export type FactsFault =
   | "not-understood";
 
 /**
- * The state of a node that failed. `untouched`: nothing was replaced or stopped. `rolled-back`: its previous files are restored.
- * `left`: it was not rolled back, because its previous certificates have expired. `stuck`: the rollback failed too.
+ * The state of a node after its renewal failed:
+ * - `untouched`: no file was replaced and no process was stopped.
+ * - `rolled-back`: the previous files were restored.
+ * - `left`: the node was not rolled back, because its previous certificates have expired.
+ * - `stuck`: the rollback also failed.
  */
 export type NodeFailureOutcome = "untouched" | "rolled-back" | "left" | "stuck";
 
@@ -61,7 +67,7 @@ export type RecipientProblem =
   | "file-unreadable"
   | "file-empty";
 
-/** A difference between the planned and the current state of an object. */
+/** A difference between the state of a file or API object that a plan expects and its current state. */
 export interface PlanDifference {
   readonly address: string;
   readonly what: "bytes" | "mode" | "owner" | "link" | "presence";

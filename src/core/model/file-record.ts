@@ -83,7 +83,10 @@ export function guardedRecord(file: Permissions | undefined): GuardedRecord {
   return file ? { mode: octal(file.mode), uid: file.uid, gid: file.gid } : {};
 }
 
-/** Returns the planned and the current value of each guarded property. */
+/**
+ * Returns the file mode and owner that the plan expects, each with the file's current value. Returns an empty list if `file` is
+ * undefined.
+ */
 export function guardedValues(
   guard: GuardedRecord,
   file: Permissions | undefined,
@@ -95,7 +98,7 @@ export function guardedValues(
   ];
 }
 
-/** The record that format v1 stores for an object that did not exist. */
+/** The placeholder metadata that backup format v1 stores for a file that did not exist. */
 export const absentRecord: BackupMetadata = { mode: "0000", uid: 0, gid: 0, mtimeMs: 0, xattrs: {} };
 
 export function toBackupMetadata(file: Attributes | undefined): BackupMetadata {

@@ -51,7 +51,10 @@ export type Obstacle =
   | { readonly code: "not-read" }
   | { readonly code: "key-encrypted" };
 
-/** How to replace a truncated file that `renew` cannot recreate with the nodes that were read. `files` are paths on the node. */
+/**
+ * How to replace a truncated file that `renew` cannot recreate using only the nodes that were read. `files` are paths on the
+ * affected node.
+ */
 export type TruncationRepair =
   | { readonly code: "copy-from-control-plane" | "restart-kubelet"; readonly files: readonly string[] }
   | { readonly code: "renew-from-control-plane" | "reissue" };
@@ -446,7 +449,10 @@ export interface NodeTarget {
   readonly where: string;
 }
 
-/** The cluster run that a journal copy on a node belongs to: who started it, where and when (ms). */
+/**
+ * Identifies the multi-node run that a node's copy of the journal belongs to: who started the run, on which machine and when (ms
+ * since the epoch).
+ */
 export interface RunOfCluster {
   readonly name: string;
   readonly user: string;
@@ -455,8 +461,10 @@ export interface RunOfCluster {
 }
 
 /**
- * The state of a lock's holder. `alive`: its process was seen. `heard`: it cannot be looked up from here, but was recently
- * active. `silent`: it cannot be looked up, and shows no recent activity.
+ * The state of the process that holds a lock:
+ * - `alive`: the process is running.
+ * - `heard`: the process cannot be checked from this machine, but was recently active.
+ * - `silent`: the process cannot be checked from this machine, and shows no recent activity.
  */
 export type LockHolderState = "alive" | "heard" | "silent";
 

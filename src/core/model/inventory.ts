@@ -8,10 +8,13 @@ import type { ConfiguredProcess } from "./processes.ts";
 import type { StoredMember } from "./quorum.ts";
 import type { ReasonOrText } from "./reason.ts";
 
-/** `NODE/NAME`, e.g. `m1/apiserver`, `m1/admin.conf`, `m1/root/.kube/config#users/kubernetes-admin`. */
+/**
+ * The ID of a certificate location (a "slot"), in the form `NODE/NAME`. Examples: `m1/apiserver`, `m1/admin.conf`,
+ * `m1/root/.kube/config#users/kubernetes-admin`.
+ */
 export type SlotId = string;
 
-/** How a path became known; shown by `check -o wide` and by the plan. */
+/** How a certificate's path was discovered, for example from a flag or a default. Plans and `check -o wide` display it. */
 export interface Origin {
   readonly kind: "flag" | "kubelet-config" | "kubeconfig" | "default" | "scan";
   /** The file that names the path; absent for a default. */
@@ -53,20 +56,26 @@ export interface ExpectedSan {
 }
 
 /**
- * How a slot is renewed:
- * - `renew`: this tool renews it by default.
- * - `kubelet`: the kubelet rotates it while it is valid; this tool renews it once it has expired.
- * - `copy`: it is updated together with its original.
- * - `observe`: this tool never writes it.
+ * How a certificate is renewed:
+ * - `renew`: Perennial renews it by default.
+ * - `kubelet`: the kubelet rotates it while it is valid. Perennial renews it once it has expired.
+ * - `copy`: it is a copy of another certificate, and is updated together with that certificate.
+ * - `observe`: Perennial only monitors it and never writes it.
  */
 export type Management = "renew" | "kubelet" | "copy" | "observe";
 
-/** Checks whether a renewal issues a certificate for the slot, that is, whether it is neither a copy nor only observed. */
+/**
+ * Checks whether a renewal issues a new certificate for this location. Returns false for copies and for certificates that are
+ * only monitored.
+ */
 export function isIssued({ management }: { readonly management: Management }): boolean {
   return management === "renew" || management === "kubelet";
 }
 
-/** Checks whether a certificate that no profile lists is renewed by a run, or may be renewed with another node's CA. */
+/**
+ * Checks whether Perennial renews a certificate although no profile lists it. Also returns true if the certificate's CA is not on
+ * its node, because another node may have that CA.
+ */
 export function isAdoptable({ isAdopted, isSignerUnknown }: CertificateSlot): boolean {
   return isAdopted === true || isSignerUnknown === true;
 }
@@ -130,7 +139,10 @@ export interface AuthoritySlot {
   readonly isRenewedWhenDue?: true;
 }
 
-/** The service-account pair: not X.509, never renewed, identical on all control-plane nodes. */
+/**
+ * The location of the service account key pair. The pair has no X.509 certificate, is never renewed, and is identical on all
+ * control-plane nodes.
+ */
 export interface KeyPairSlot {
   readonly id: SlotId;
   readonly node: NodeName;
@@ -140,7 +152,7 @@ export interface KeyPairSlot {
   readonly origin: Origin;
 }
 
-/** A container of a pod that came from the API. */
+/** Identifies a container of a pod that was created through the Kubernetes API, as opposed to a static pod. */
 export interface ApiPod {
   /** The socket of the container runtime. */
   readonly socket: string;

@@ -2,7 +2,10 @@
 import { AppError } from "./errors.ts";
 import type { Reason } from "./reason.ts";
 
-/** PostgreSQL's names, from the weakest to the strictest. */
+/**
+ * A TLS mode for a database connection, named as in PostgreSQL's `sslmode`. The modes are listed from the weakest to the
+ * strictest.
+ */
 export type TlsMode = "disable" | "allow" | "prefer" | "require" | "verify-ca" | "verify-full";
 
 export interface DatabaseHost {
@@ -58,7 +61,10 @@ export function parseJdbcUrl(url: string, path: string): JdbcUrl {
   };
 }
 
-/** Returns the mode that applies when a CA is given. */
+/**
+ * Returns the TLS mode to use if a CA certificate is configured: `verify-full` stays unchanged, and any other mode becomes
+ * `verify-ca`.
+ */
 export function withVerification(mode: TlsMode): TlsMode {
   return mode === "verify-full" ? mode : "verify-ca";
 }

@@ -31,8 +31,8 @@ export interface SnapshotStep {
 }
 
 /**
- * The certificate that an endpoint must present: the one issued for `slot`, or else the one with the hash `sha256`. If both are
- * null, the endpoint only has to respond.
+ * The certificate that an endpoint must present. If `slot` is set, it is the certificate that the run issued for that location.
+ * Otherwise it is the certificate with the hash `sha256`. If both are null, the endpoint only has to respond.
  */
 export interface ServedExpectation {
   readonly id: string;
@@ -107,7 +107,7 @@ export interface ApiAccess {
   readonly endpoint: Endpoint;
 }
 
-/** Waits until nodes are Ready, and counts them. The API is always queried again. */
+/** A step that waits until nodes are Ready, and counts them. The step always queries the API server, even in a resumed run. */
 export interface ReadyStep {
   readonly kind: "ready";
   readonly id: string;
@@ -124,7 +124,7 @@ export interface ReadyStep {
   readonly apis: readonly ApiAccess[];
 }
 
-/** An etcd member that gates check, and how to connect to it. */
+/** An etcd member that is queried by a run's etcd health checks, and how to connect to the member. */
 export interface GateMember {
   readonly node: NodeName;
   readonly access: EtcdAccess;

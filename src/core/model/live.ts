@@ -24,7 +24,7 @@ export function formatEndpointUrl(endpoint: Endpoint): string {
   return `${endpoint.scheme}://${hostPort(endpoint)}`;
 }
 
-/** One listener of a process, and the slot whose certificate it has to present. */
+/** One network endpoint of a process, and the ID of the certificate that the endpoint must present. */
 export interface ServingEndpoint {
   /** Such as `m1/kube-apiserver:6443`, followed by `@NAME` if a server name is sent. */
   readonly id: string;
@@ -42,7 +42,7 @@ export type HealthCheck =
   | { readonly form: "supervisor" }
   | { readonly form: "none" };
 
-/** A process of the node, as its manifest and configuration describe it. */
+/** A process on a node, as described by its manifest and configuration. */
 export interface ProcessSlot {
   readonly node: NodeName;
   /** `etcd`, `kube-apiserver`, `kube-controller-manager`, `kube-scheduler`, `kubelet`. */
@@ -84,7 +84,7 @@ export interface ProcessSlot {
 }
 
 /**
- * What a profile says about the restart of a consumer. Each field replaces the default of its kind (core/policy/consumers.ts).
+ * A profile's settings for restarting a process. Each field overrides the default for that component in core/policy/consumers.ts.
  */
 export interface DeclaredRules {
   readonly order?: number;
@@ -128,10 +128,10 @@ export interface ProcessCommands {
   readonly status?: string;
 }
 
-/** Custom commands by consumer name. */
+/** The operator's custom commands for controlling processes, keyed by process name. */
 export type CommandsByProcess = Readonly<Record<string, ProcessCommands>>;
 
-/** Why this tool could not start a process again after stopping it. */
+/** Why Perennial would be unable to start a process again if it stopped the process. */
 export type NotStartable =
   | "not-known"
   | "launch-unreadable"
@@ -164,7 +164,8 @@ export interface Container {
 }
 
 /**
- * What runs a process, used to suggest commands. If no field is set, the process is the kubelet or a static pod of its own name.
+ * The systemd unit, workload or container that runs a process, used to suggest commands. If no field is set, the process is the
+ * kubelet, or a static pod with the same name as the process.
  */
 export interface SupervisorRef {
   readonly unit?: string;

@@ -55,8 +55,8 @@ export interface Renewal {
 }
 
 /**
- * The evidence for other nodes: the number of etcd's members, the number of registered nodes, or an API endpoint that is not this
- * node's.
+ * Evidence that the cluster has other nodes: the number of etcd members, the number of registered nodes, or an API endpoint that
+ * does not belong to this node.
  */
 export type Peers = { readonly members: number } | { readonly nodes: number } | { readonly endpoint: string };
 
@@ -73,7 +73,10 @@ export type NodeAccess =
   /** `ssh` are the arguments of ssh, ending with the host. */
   | { readonly ssh: readonly string[]; readonly sudo: boolean };
 
-/** `exists`: the file is there but unusable, and is kept under another name. */
+/**
+ * A suggested repair for a missing or damaged CA or service account key file. `exists` is true if an unusable file is present, in
+ * which case the repair keeps that file under another name.
+ */
 export type FileRepair = { readonly file: NodeFile } & (
   | { readonly code: "move-aside" | "replace-directory" }
   | { readonly code: "copy"; readonly from: NodeFile; readonly isPrivate: boolean; readonly exists: boolean }

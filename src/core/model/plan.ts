@@ -96,7 +96,10 @@ export interface ArchiveChoice {
   readonly recipients: readonly string[];
 }
 
-/** The state of one object that the plan relies on: re-read after taking the lock and before each write. */
+/**
+ * A precondition of a plan: the expected state of one file or Secret. A run checks the state again after taking the lock and
+ * before each write.
+ */
 export type Guard = GuardedRecord & {
   /** formatAddress of the object. */
   readonly address: string;
@@ -108,7 +111,10 @@ export type Guard = GuardedRecord & {
   readonly use: "written" | "read";
 };
 
-/** A CA that this plan renews. `identity` is the hash of its name and key, which identifies its certificates in any file. */
+/**
+ * A CA that the plan renews. `identity` is the hash of the CA's subject and public key, and is used to find the CA's certificates
+ * in any file.
+ */
 export interface Anchor {
   readonly slot: SlotId;
   readonly identity: string;
@@ -119,7 +125,7 @@ interface Anchored {
   readonly anchors?: readonly Anchor[];
 }
 
-/** How an object's new bytes are made from its old ones and the issued certificates. */
+/** How the new bytes of a file or Secret are built from its old bytes and the issued certificates. */
 export type Content =
   | ({ readonly form: "pem-certificate"; readonly slot: SlotId; readonly index: number } & Anchored)
   | { readonly form: "pem-key"; readonly slot: SlotId }
@@ -212,7 +218,10 @@ export type Step =
   | ReadyStep
   | VerifyLiveStep;
 
-/** Steps of any stage. Those in an API occur only in later stages, so no saved plan has them. */
+/**
+ * A step in any stage of a run. Steps that update Kubernetes API objects or restart workloads are planned only when a later stage
+ * starts, so a saved plan never contains them.
+ */
 export type AnyStep = Step | UpdateObjectStep | RestartWorkloadStep;
 
 export type PhaseId =
@@ -240,7 +249,10 @@ export interface Phase<S extends AnyStep = Step> {
   readonly nodes: readonly { readonly node: NodeName; readonly steps: readonly S[] }[];
 }
 
-/** The plan of a later stage. It is made when the stage starts, and kept in the journal. */
+/**
+ * The plan of a stage that follows the renewal of the nodes, such as updating copies in the API. This plan is created when the
+ * stage starts, and is stored in the journal.
+ */
 export interface StagePlan {
   readonly survey: Survey;
   readonly phases: readonly Phase<AnyStep>[];

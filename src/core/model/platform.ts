@@ -2,7 +2,10 @@
 import type { NodeName } from "./address.ts";
 import type { SlotId } from "./inventory.ts";
 
-/** The cluster's role in its platform. `global`: it runs the platform. `unknown`: no file gives the platform's name for it. */
+/**
+ * A cluster's role in a management platform such as TKEStack. `global` means that the cluster runs the platform. `unknown` means
+ * that no file contains the name under which the platform manages the cluster.
+ */
 export type PlatformRole = "global" | "standalone" | "unknown";
 
 export interface PlatformFacts {
@@ -24,7 +27,7 @@ export type PlatformSkipReason =
   /** The node has no files of the platform. It belongs to an imported or unrelated cluster. */
   | { readonly code: "no-marks" };
 
-/** A copy of a slot's certificate and key that a platform stores in a cluster's API. */
+/** A copy of a node's certificate and key that a management platform, such as TKEStack, stores in a Kubernetes API object. */
 export interface ApiCopy {
   /** The name in the profile, such as `tke-certs`. */
   readonly name: string;

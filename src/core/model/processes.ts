@@ -16,7 +16,7 @@ export type Component = (typeof components)[number];
 /** What the process does with a file. A `token-key` signs or verifies service-account tokens: it is never replaced. */
 export type FileRole = "certificate" | "authority" | "kubeconfig" | "token-key";
 
-/** A file that a process names by a flag, a variable, or a field of a file that it was given. */
+/** A file that a process refers to in a flag, an environment variable or a configuration file. */
 export interface NamedFile {
   readonly role: FileRole;
   /**
@@ -48,7 +48,7 @@ export interface UnreadableReference {
   readonly isHidden?: true;
 }
 
-/** A program that runs on the node outside of containers, as the system shows it. */
+/** A program that runs on the node outside of containers, as reported by the operating system. */
 export interface RunningCommand {
   readonly pid: number;
   readonly words: readonly string[];

@@ -19,7 +19,10 @@ export interface ProfileRef extends StoredCapabilities {
 /** Plans that were stored before `isInApi` existed have only an id. This list is complete and never grows. */
 const releasedApiProfiles: ReadonlySet<string> = new Set(["hosted-mesh", "karmada"]);
 
-/** Returns the capabilities of the place that a plan is for. The plan may have been stored by an earlier release. */
+/**
+ * Returns the capabilities of a plan's target, which is a set of nodes or a hosted control plane. Also accepts plans that an
+ * earlier release stored.
+ */
 export function planCapabilities({ profile }: { readonly profile: ProfileRef }): Capabilities {
   return releasedApiProfiles.has(profile.id) ? hostedControlPlane : decodeCapabilities(profile);
 }

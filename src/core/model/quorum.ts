@@ -85,7 +85,7 @@ export interface StoredMember {
   readonly isOwn?: true;
 }
 
-/** A voter on a node that a plan does not include. */
+/** A voting etcd member that runs on a node that the plan does not include. */
 export interface OutsideMember {
   readonly name: string;
   readonly host: string;

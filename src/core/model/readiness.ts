@@ -8,7 +8,7 @@ export type MinReady =
 /** The number of workers renewed in parallel: a count, or a percentage of all workers, and at least one. */
 export type BatchSize = MinReady;
 
-/** One Node as the API server has it. */
+/** The status of one Node object, as reported by the API server. */
 export interface NodeReport {
   readonly name: string;
   /** Whether the Ready condition is True, as last written by the kubelet or the controller-manager. */

@@ -3,13 +3,15 @@ import { type Connective, type ReasonTemplate, connectives, reasonTemplates } fr
 
 type TemplateWithArguments = Extract<ReasonTemplate, `${string}{}${string}`> | Connective;
 
-/** A reason without arguments. It is its own identifier. */
+/** A translatable explanation that has no arguments. Its English text is also its identifier. */
 export type FixedReason = Exclude<ReasonTemplate, TemplateWithArguments>;
 
-/** One of this program's reasons. */
+/** A translatable explanation of an error, a finding or a decision, taken from Perennial's message templates. */
 export type Reason = FixedReason | ComposedReason;
 
-/** A reason, or text from another source: a path, the error code of a system call, another program's message. */
+/**
+ * A translatable explanation, or untranslated text such as a path, the error code of a system call or another program's message.
+ */
 export type ReasonOrText = string | ComposedReason;
 
 /** One argument for each `{}`. */
@@ -21,8 +23,8 @@ type Arguments<T extends string> = T extends `${string}{}${infer Rest}`
 const brand: unique symbol = Symbol.for("perennial.reason");
 
 /**
- * A reason with arguments. Create it with {@link makeReason}. Two equal reasons are different objects: compare them with {@link
- * isSameReason}.
+ * A translatable explanation that consists of a message template and its arguments. Create one with {@link makeReason}. Compare
+ * two with {@link isSameReason}, because equal explanations are distinct objects.
  */
 export class ComposedReason {
   readonly id: TemplateWithArguments;
@@ -48,7 +50,7 @@ export class ComposedReason {
   }
 }
 
-/** Carries a reason to a caller that reports it as data. */
+/** An exception that carries a translatable explanation. The caller catches it and includes the explanation in its result. */
 export class ReasonError extends Error {
   readonly reason: ReasonOrText;
 
@@ -66,12 +68,15 @@ export function makeReason(id: TemplateWithArguments, ...args: (ReasonOrText | n
   );
 }
 
-/** Returns the empty string for an empty list. */
+/** Joins explanations into one, separated as in `connective`. Returns the empty string for an empty list. */
 export function joinReasons(parts: readonly ReasonOrText[], connective: "{}: {}" | "{}; {}"): ReasonOrText {
   return parts.length === 0 ? "" : parts.reduceRight((rest, part) => makeReason(connective, part, rest));
 }
 
-/** Applies `change` to a text, or to every text among the arguments of a reason. */
+/**
+ * Applies `change` to `value` if it is a string. If `value` is a message template with arguments, applies `change` to every
+ * string among the arguments.
+ */
 export function mapReasonText(value: ReasonOrText, change: (text: string) => string): ReasonOrText {
   if (typeof value === "string") return change(value);
   return new ComposedReason(
@@ -92,7 +97,10 @@ export function isFixedReason(text: string): text is FixedReason {
   return !text.includes("{}") && (reasonTemplates as readonly string[]).includes(text);
 }
 
-/** Checks whether a value is one of this program's reasons, and not other text or two parts joined only by punctuation. */
+/**
+ * Checks whether a value is one of Perennial's translatable explanations. Returns false for other text, and for two values that
+ * are only joined by punctuation.
+ */
 export function isReason(value: ReasonOrText): value is Reason {
   return typeof value === "string" ? isFixedReason(value) : !connectives.some((id) => id === value.id);
 }
@@ -102,7 +110,7 @@ export function isSameReason(a: ReasonOrText, b: ReasonOrText): boolean {
   return a.id === b.id && a.args.every((arg, index) => isSameReason(arg, b.args[index] ?? ""));
 }
 
-/** Checks whether `id` identifies the reason itself or one of its causes. */
+/** Checks whether an explanation, or one of the causes nested in it, uses the message template `id`. */
 export function hasReason(value: ReasonOrText, id: ReasonTemplate): boolean {
   if (typeof value === "string") return value === id;
   return value.id === id || value.args.some((arg) => hasReason(arg, id));

@@ -35,7 +35,7 @@ export const faultReasons = {
   "read-back-differs": "the file does not hold what was written",
 } as const satisfies Readonly<Record<EndpointFault | HostFault | SudoFault | SnapshotFault, string>>;
 
-/** The reasons for errors whose parameters may contain no reason. */
+/** The default explanation for each of these error codes, used if the error's parameters contain no explanation. */
 export const errorCodeReasons = {
   "ssh-missing": "there is no ssh on this machine",
   "host-key-unknown": "its host key is not known here",
@@ -481,7 +481,7 @@ export const reasonTemplates = [
 
 export type ReasonTemplate = (typeof reasonTemplates)[number];
 
-/** Punctuation that joins a subject to its reason, a reason to another program's message, and one reason to the next. */
+/** The templates that only join two values with punctuation, such as a path and its error, or two explanations. */
 export const connectives = ["{}: {}", "{} ({})", "{}; {}"] as const;
 
 export type Connective = (typeof connectives)[number];

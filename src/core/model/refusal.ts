@@ -15,7 +15,10 @@ interface ForNodes {
   readonly nodes: readonly NodeName[];
 }
 
-/** `address` is a file, an API object or a row, as `formatAddress` writes it. */
+/**
+ * The certificates that a refusal applies to, and where they are stored. `address` is a file, a Kubernetes API object or a
+ * database row, in the format of `formatAddress`.
+ */
 export interface SlotsAt extends ForSlots {
   readonly address: string;
 }
@@ -154,12 +157,12 @@ interface RefusalFields {
 
 export type RefusalCode = keyof RefusalFields;
 
-/** One reason why nothing was planned or done. */
+/** One reason why Perennial refuses to plan or run an operation. */
 export type Refusal<C extends RefusalCode = RefusalCode> = {
   readonly [K in C]: RefusalFields[K] & StoredCapabilities & { readonly code: K };
 }[C];
 
-/** One function for each code. */
+/** A table that has one handler function for each refusal code. */
 export type RefusalTable<R, A extends readonly unknown[] = []> = {
   readonly [K in RefusalCode]: (refusal: Refusal<K>, ...args: A) => R;
 };

@@ -4,7 +4,9 @@ import type { SlotId } from "./inventory.ts";
 import type { RunId } from "./run.ts";
 import type { ReasonOrText } from "./reason.ts";
 
-/** A certificate that a run replaced and that has since expired. */
+/**
+ * A certificate in a run's backup that has expired since the run replaced it. A rollback would restore this expired certificate.
+ */
 export interface ExpiredBackupCertificate {
   readonly slot: SlotId;
   readonly node: NodeName;
@@ -32,7 +34,7 @@ export interface RollbackImpact {
   readonly workloads?: readonly string[];
 }
 
-/** A process that does not work after a rollback. `reason` is its own error or the system's. */
+/** A process that does not work after a rollback. `reason` is the error reported by the process or by the operating system. */
 export interface DownProcess extends NodeProcess {
   readonly reason: ReasonOrText;
   /** True if its restored certificates have expired, so that the failure was unavoidable. */

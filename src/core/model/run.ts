@@ -71,7 +71,7 @@ export interface Archive {
   readonly files: number;
 }
 
-/** Public facts of an issued certificate. */
+/** The properties of an issued certificate that contain no secrets. */
 export interface IssuedCertificateInfo {
   readonly slot: SlotId;
   readonly serialHex: string;
@@ -87,7 +87,10 @@ export interface ChangeWindow {
   readonly toAt: number;
 }
 
-/** An entry with `inStage` belongs to the steps of that stage. All others belong to the run and its first stage. */
+/**
+ * The content of a journal entry. If `inStage` is set, the entry belongs to that later stage of the run. Otherwise it belongs to
+ * the run as a whole or to the first stage, which renews the nodes.
+ */
 export type JournalBody = EntryBody & { readonly inStage?: Stage["id"] };
 
 type EntryBody =

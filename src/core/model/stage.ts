@@ -10,14 +10,14 @@ import type { ReasonOrText } from "./reason.ts";
 export const copiesModes = ["known", "all", "none"] as const;
 export type CopiesMode = (typeof copiesModes)[number];
 
-/** An API that holds copies. */
+/** A Kubernetes API that stores copies of certificates, and how to connect to that API. */
 export type ApiPlace =
   /** The cluster's own API. The servers are tried in order, each with the kubeconfig that its node stores at that moment. */
   | { readonly id: "cluster"; readonly servers: readonly ApiAccess[] }
   /** The API of the cluster that manages this one. `kubeconfig` is a path on the machine that runs Perennial. */
   | { readonly id: "global"; readonly kubeconfig: string | null; readonly context: string | null };
 
-/** One object, or objects of one resource in all namespaces. */
+/** Selects one Kubernetes API object, or the objects of one resource type in all namespaces. */
 export interface ObjectSelector extends Resource {
   readonly namespace: string | null;
   readonly name: string | null;
@@ -27,7 +27,7 @@ export interface ObjectSelector extends Resource {
   readonly isRequired?: true;
 }
 
-/** The certificate that the first stage replaces. */
+/** The hash and expiry date of a certificate that the run replaces on the nodes. */
 export interface ReplacedCertificate {
   readonly sha256: string;
   readonly notAfter: number;
@@ -89,7 +89,7 @@ export interface Stage {
   readonly rule: CopyRule;
 }
 
-/** An object that holds an earlier certificate than the nodes. */
+/** A Kubernetes API object that holds an older version of a certificate than the nodes have. */
 export interface StaleCopy {
   readonly object: ObjectRef;
   readonly uid: string;
@@ -106,7 +106,10 @@ export interface StaleCopy {
   readonly keyless?: Pick<StaleCopy, "sources" | "notAfter">;
 }
 
-/** A leaf certificate that a cluster CA signed and that is due. It is no copy of a node's certificate, so no run replaces it. */
+/**
+ * A leaf certificate in a Kubernetes API object that was signed by a cluster CA and is due for renewal. Perennial does not
+ * replace it, because it is not a copy of a certificate on a node.
+ */
 export interface DueLeaf {
   readonly object: ObjectRef;
   readonly commonName: string;
@@ -148,7 +151,7 @@ export interface UncheckedItem {
   readonly isMissing?: true;
 }
 
-/** What a stage's rule selects at one moment. */
+/** The result of one search of a Kubernetes API for objects and workloads that hold outdated certificates. */
 export interface Survey {
   readonly stage: Stage["id"];
   /** False if its gate was closed. `unchecked` then has the reason. */
@@ -190,7 +193,7 @@ export interface RestartWorkloadStep {
   readonly isUnconditional: boolean;
 }
 
-/** What a run has done in a stage. */
+/** The result of one stage of a run, such as the stage that updates certificate copies in the Kubernetes API. */
 export interface StageOutcome {
   readonly survey: Survey;
   readonly updated: readonly ObjectRef[];

@@ -97,7 +97,7 @@ export interface RunningState {
   readonly client?: EtcdClient;
 }
 
-/** The result of one verification. `subject` is an endpoint's id, a consumer, or the name of the query. */
+/** The result of one verification. `subject` is the ID of an endpoint, the name of a process or the name of a query. */
 export interface VerificationResult {
   /** The node, if several were verified; absent for a cluster-wide result. */
   readonly node?: NodeName;

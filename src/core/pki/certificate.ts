@@ -230,10 +230,10 @@ function readCertificate(der: Uint8Array): Certificate {
 }
 
 /**
- * Reads one certificate. Accepts what Go's crypto/x509 accepts; what some version of Go refuses although it can be
- * read (negative serial, duplicate extension, ...) is an anomaly ({@link findAnomalies}).
+ * Parses one certificate, accepting everything that Go's crypto/x509 accepts. Defects that only some Go versions reject, such as
+ * a negative serial number or a duplicate extension, are reported as anomalies ({@link findAnomalies}) instead of errors.
  * @param der exactly one DER certificate
- * @throws AppError certificate-malformed, its cause a der-malformed with the offset
+ * @throws AppError `certificate-malformed`, whose cause is a `der-malformed` error with the offset
  */
 export function parseCertificate(der: Uint8Array): Certificate {
   try {

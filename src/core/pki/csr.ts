@@ -98,9 +98,9 @@ export function matchesCsrContent(
 }
 
 /**
- * Reads one request; the signature is not checked (`isSelfSignedRequest`).
+ * Parses one certificate signing request (CSR). The signature is not verified: use `isSelfSignedRequest` for that.
  * @param der exactly one DER CertificationRequest
- * @throws AppError certificate-malformed, its cause a der-malformed with the offset
+ * @throws AppError `certificate-malformed`, whose cause is a `der-malformed` error with the offset
  */
 export function parseRequest(der: Uint8Array): CertificationRequest {
   try {

@@ -106,7 +106,10 @@ function base128(arc: number): readonly number[] {
   return bytes;
 }
 
-/** @throws AppError value-invalid */
+/**
+ * Encodes dotted text, such as `2.5.29.17`, as a DER OBJECT IDENTIFIER.
+ * @throws AppError value-invalid
+ */
 export function encodeOid(oid: string): Uint8Array {
   const arcs = /^[0-2](\.(0|[1-9]\d{0,14}))+$/.test(oid) ? oid.split(".").map(Number) : [];
   const [first, second, ...rest] = arcs;

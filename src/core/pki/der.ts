@@ -133,7 +133,7 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return true;
 }
 
-/** Joins byte arrays into a fresh one. */
+/** Concatenates byte arrays into a new array. */
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   const joined = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
   let at = 0;
@@ -151,7 +151,10 @@ function encodeLength(length: number): readonly number[] {
   return [0x80 | bytes.length, ...bytes];
 }
 
-/** Writes one value around the joined contents. `tag` is the identifier octet (0x30 for SEQUENCE). */
+/**
+ * Encodes one DER tag-length-value whose value is the concatenation of `contents`. `tag` is the identifier octet (0x30 for
+ * SEQUENCE).
+ */
 export function encodeTlv(tag: number, ...contents: readonly Uint8Array[]): Uint8Array {
   const length = contents.reduce((sum, part) => sum + part.length, 0);
   return concatBytes([Uint8Array.of(tag, ...encodeLength(length)), ...contents]);

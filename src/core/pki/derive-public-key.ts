@@ -24,8 +24,8 @@ export interface PublicKeyInfo {
 
 /**
  * Returns the public key of a private key file, with the same results and errors as `readPrivateKey(bytes)`. `pem` is the result
- * of `parsePem` for the same bytes. Unlike OpenSSL, it also checks RSA keys against their primes (RFC 8017 appendix A.1.2) and
- * P-256 keys against their point, and throws `key-malformed` for a damaged key.
+ * of `parsePem` for the same bytes. Unlike OpenSSL, this function also checks RSA keys against their primes (RFC 8017 appendix
+ * A.1.2) and P-256 keys against their public point, and throws `key-malformed` for a damaged key.
  */
 export function derivePublicKey(bytes: Uint8Array, pem: PemFile = parsePem(bytes)): PublicKeyInfo {
   const spkiDer = fromPlain(pem);

@@ -74,7 +74,7 @@ export type KeyUsageBit =
   | "encipherOnly"
   | "decipherOnly";
 
-/** In the order of RFC 5280 section 4.2.1.3. */
+/** The key usage names, in the bit order of RFC 5280 section 4.2.1.3. */
 export const keyUsageBits: readonly KeyUsageBit[] = [
   "digitalSignature",
   "nonRepudiation",

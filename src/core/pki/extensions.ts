@@ -28,7 +28,10 @@ function read<T>(certificate: Certificate, oid: string, decode: (extension: Exte
   return extension && decode(extension);
 }
 
-/** Returns the SANs, or an empty list. Like all readers here it cannot throw, as `parseCertificate` has validated the value. */
+/**
+ * Returns a certificate's subject alternative names, or an empty list. Never throws, because `parseCertificate` has already
+ * validated the extension.
+ */
 export function subjectAltNames(certificate: Certificate): readonly SanEntry[] {
   return read(certificate, extensionOids.subjectAltName, (e) => decodeSubjectAltNames(e.valueDer)) ?? [];
 }

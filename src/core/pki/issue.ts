@@ -178,8 +178,9 @@ export function renewCertificate(request: RenewRequest): Uint8Array {
 }
 
 /**
- * Issues a new self-signed certificate for a CA. With the same key, existing leaf certificates stay valid; with a new key, this
- * is the first half of a rollover. The serial is kept by default, even kubeadm 1.20's zero.
+ * Issues a new self-signed certificate for a CA. If the key is unchanged, existing leaf certificates stay valid. If the key is
+ * new, the leaf certificates must be reissued afterwards. The serial number is kept by default, even the serial number 0 that
+ * kubeadm 1.20 uses.
  * @returns DER
  * @throws AppError issue-refused
  */

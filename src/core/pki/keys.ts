@@ -100,13 +100,19 @@ export function parseKeySpec(text: string): KeySpec {
   throw new AppError("value-invalid", { what: "key algorithm", value: text, expected });
 }
 
-/** Returns the storage format for a key of this type: `format` if the type supports it, or else the type's own. */
+/**
+ * Returns the format in which to store a private key. Returns PKCS#8 if that format is requested or the key is Ed25519. Otherwise
+ * returns PKCS#1 for RSA and SEC1 for ECDSA.
+ */
 export function formatFor(spec: KeySpec, format: KeyFormat): KeyFormat {
   if (format === "pkcs8" || spec.kind === "ed25519") return "pkcs8";
   return spec.kind === "rsa" ? "pkcs1" : "sec1";
 }
 
-/** Wraps a freshly made private key; `format` is how it will be stored (kubeadm's: PKCS#1 for RSA, SEC1 for EC). */
+/**
+ * Wraps a newly generated private key. `format` is the format in which the key will be stored. kubeadm uses PKCS#1 for RSA and
+ * SEC1 for ECDSA.
+ */
 export function asPrivateKey(keyObject: KeyObject, format: KeyFormat = "pkcs1"): PrivateKey {
   if (keyObject.type !== "private") throw new TypeError("not a private key");
   const spkiDer = exportSpki(createPublicKey(keyObject));

@@ -22,7 +22,10 @@ export interface NameAttribute {
   readonly value: string;
 }
 
-/** RDNs in the order of the encoding; nearly all have one attribute. */
+/**
+ * A parsed X.509 subject or issuer name. Its relative distinguished names (RDNs) are in encoding order, and usually have one
+ * attribute each.
+ */
 export interface DistinguishedName {
   readonly rdns: readonly (readonly NameAttribute[])[];
 }
@@ -122,7 +125,10 @@ function readRdns(der: Uint8Array): AttributeTlv[][] {
   });
 }
 
-/** Re-encodes the strings of a Name that Go rejects as UTF8String, and keeps all others. @throws AppError der-malformed */
+/**
+ * Finds the strings in an X.509 Name that Go's parser rejects, and re-encodes them as UTF8String. All other strings are
+ * unchanged.
+ */
 export function repairNameStrings(der: Uint8Array): Uint8Array {
   if (nameStringFaults(der).length === 0) return der;
   const attribute = ({ oid, value }: AttributeTlv): Uint8Array => {

@@ -32,7 +32,7 @@ function repairCriticalFlag(extension: Extension): Uint8Array {
   return isFaulty ? withValue(extension, valueDer) : der;
 }
 
-/** The issuer's values for a certificate's authority key identifier (AKI). */
+/** The values of the issuing CA that are written to a certificate's authority key identifier (AKI). */
 export interface IssuerIdentity {
   readonly keyId: Uint8Array;
   readonly issuerDer: Uint8Array;

@@ -35,7 +35,9 @@ import {
   nodeReady,
 } from "./readiness.ts";
 
-/** The planner's input other than stored files: running processes, etcd's state, and the operator's cluster options. */
+/**
+ * The inputs of the planner other than stored files: running processes, the state of etcd, and the operator's cluster options.
+ */
 export interface ClusterPlanInput {
   /** True for a single-node plan: nothing is known about other nodes, and etcd's health is not checked before it is stopped. */
   readonly isAlone?: true;
@@ -66,7 +68,10 @@ export interface ClusterPlanInput {
 /** The timeout of a gate. A restarted member needs time to reach its peers and for an election. */
 const gateSeconds = 90;
 
-/** Returns the cluster section of a plan: the rolling or outage order, and the etcd members that its gates query. */
+/**
+ * Returns the cluster section of a plan: the order of renewal (`rolling` or `outage`), and the etcd members that the run's health
+ * checks query.
+ */
 export function buildPlanCluster(
   facts: Facts,
   part: ClusterPlanInput,
@@ -100,7 +105,7 @@ function needsOutage(facts: Facts, { live, members }: ClusterPlanInput): boolean
   return etcds.length > 0 && valid.length < quorumSize(etcds.length);
 }
 
-/** The steps and facts that `arrange` puts in order. */
+/** The steps and the node data from which `arrange` builds the ordered phases of a plan. */
 export interface ArrangeInput {
   readonly facts: Facts;
   /** The phases that change files. Their step IDs begin with the node name. */
@@ -303,7 +308,10 @@ function withoutEtcdHealthCheck(step: RestartStep): RestartStep {
   return step.consumer === "etcd" ? { ...step, health: { form: "none" }, access: null } : step;
 }
 
-/** Returns the nodes whose etcd member the plan stops at the cost of the quorum. Empty if the plan causes no such outage. */
+/**
+ * Returns the nodes whose etcd member the plan stops, if stopping these members makes etcd lose quorum. Returns an empty list if
+ * the plan causes no loss of quorum.
+ */
 export function outageMembers(phases: readonly Phase[], { members, part }: OutageCase): readonly NodeName[] {
   // A quorum that is already lost cannot be lost by the plan.
   if (part.members.length > 0 && checkEtcdQuorum(part.members).length > 0) return [];
@@ -322,8 +330,9 @@ interface OutageCase {
 }
 
 /**
- * Returns the nodes that no other node depends on. The running processes decide, because a node listed as a worker may have
- * joined the control plane since. The cluster file is used only for nodes whose processes are unknown.
+ * Returns the worker nodes, on which no other node depends. Nodes are classified by their running processes, because a node that
+ * the cluster file lists as a worker may have joined the control plane later. The cluster file is used only for nodes whose
+ * processes are unknown.
  */
 export function findWorkerNodes(
   { live, workers = [] }: ClusterPlanInput,

@@ -11,7 +11,10 @@ import { parsePem } from "../pki/pem.ts";
 /** The placeholder for the hash and serial number of a CA certificate that the plan itself issues. */
 export const issuedHere = "issued";
 
-/** Returns the ID of a step's CA, which is also the slot ID of the step that issues that CA. */
+/**
+ * Returns the ID (`NODE/NAME`) of the CA that signs a step's certificate. If the plan also issues that CA, the issuing step has
+ * this ID in its `slot` field.
+ */
 export function authoritySlotOf(step: Pick<IssueStep, "authority" | "authorityCertificate">): SlotId {
   return `${parseAddress(step.authorityCertificate).node}/${step.authority}`;
 }

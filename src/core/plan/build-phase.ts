@@ -2,7 +2,7 @@
 import type { NodeName } from "../model/address.ts";
 import type { Phase, PhaseId, Step } from "../model/plan.ts";
 
-/** The swap and prove steps of each node. */
+/** The steps that replace files (`swaps`) and the steps that verify the new files (`proofs`), by node. */
 export interface FileSteps {
   readonly swaps: ReadonlyMap<NodeName, readonly Step[]>;
   readonly proofs: ReadonlyMap<NodeName, readonly Step[]>;

@@ -10,8 +10,9 @@ import { locateRefusedSlot } from "./refusals.ts";
 const clockToleranceMs = 5 * 60_000;
 
 /**
- * Returns a refusal for each piece of evidence against the node's time, `at` (ms since the epoch). A clock that is ahead is
- * refused only if another machine disagrees with it; clock-ahead.ts handles weaker evidence.
+ * Returns a refusal for each piece of evidence that the node's clock is wrong. `at` is the node's time in ms since the epoch. A
+ * clock that appears to be ahead causes a refusal only if another machine reports a different time. Weaker evidence is handled in
+ * clock-ahead.ts.
  */
 export function checkClockWitnesses(
   witnesses: readonly ClockWitness[],

@@ -2,7 +2,10 @@
 import { type ReasonOrText, makeReason } from "../model/reason.ts";
 import type { CertificateFacts, Stored } from "../policy/facts.ts";
 
-/** Returns the reason why a certificate is unreadable. For a truncated file it adds an explanation to the bare size. */
+/**
+ * Returns the reason why a certificate is unreadable. For a truncated file, the result states that the file is truncated in
+ * addition to its size.
+ */
 export function describeCertificateDamage(
   stored: Extract<Stored<CertificateFacts>, { readonly reason: ReasonOrText }>,
 ): ReasonOrText {

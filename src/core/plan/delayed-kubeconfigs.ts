@@ -6,7 +6,10 @@ import type { LiveFacts } from "../model/live.ts";
 import type { Step } from "../model/plan.ts";
 import { type Facts, isSlotRefused } from "../policy/facts.ts";
 
-/** Returns the slot IDs and addresses of kubeconfigs that only controller-managers read and whose certificate is now rejected. */
+/**
+ * Finds the kubeconfigs that only controller-managers read and whose client certificate the API server currently rejects. Returns
+ * their certificate IDs and file addresses in one set.
+ */
 export function findDelayedKubeconfigs(facts: Facts, live: readonly LiveFacts[]): ReadonlySet<string> {
   const held = live.flatMap(({ inventory: { processes } }) => {
     const others = new Set(
@@ -22,7 +25,9 @@ export function findDelayedKubeconfigs(facts: Facts, live: readonly LiveFacts[])
   return new Set(objects);
 }
 
-/** Checks whether a swap or prove step concerns one of the delayed kubeconfigs in `held`. */
+/**
+ * Checks whether a step replaces or verifies one of the kubeconfigs in `held`, which is the result of `findDelayedKubeconfigs`.
+ */
 export function isDelayedStep(held: ReadonlySet<string>, step: Step): boolean {
   if (step.kind === "swap") return held.has(step.object);
   return step.kind === "prove" && held.has(step.slot);

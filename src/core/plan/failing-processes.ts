@@ -17,8 +17,8 @@ export interface NodeExpiryState {
 }
 
 /**
- * Returns the processes that fail because of the expired certificates, in start order. Includes their dependents, such as an API
- * server without etcd or a scheduler without an API server.
+ * Returns the processes that fail because of the expired certificates, in start order. Includes processes that fail indirectly,
+ * such as an API server whose etcd is down or a scheduler whose API server is down.
  */
 export function findFailingProcesses(
   {

@@ -7,7 +7,10 @@ import { trustObjects } from "./trust.ts";
 import type { PlannedWrite } from "./planned-write.ts";
 import { guardedRecord } from "../model/file-record.ts";
 
-/** Returns a guard for each written object and for each input needed to write it: CAs, templates and kept keys. */
+/**
+ * Returns the preconditions of a plan: the expected state of each file or Secret that the plan writes or reads. The inputs
+ * include CAs, old certificates that serve as templates, and private keys that are reused.
+ */
 export function buildGuards(
   facts: Facts,
   {

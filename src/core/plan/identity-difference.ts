@@ -25,7 +25,9 @@ export interface IdentityDifference {
   readonly keyUsages: readonly string[];
 }
 
-/** Compares a signed certificate with the requested identity and returns what it lacks. */
+/**
+ * Compares a signed certificate with the requested identity, and returns the parts of the identity that the certificate lacks.
+ */
 export function compareIdentity(asked: CertificateIdentity, found: CertificateIdentity): IdentityDifference {
   const lacking = (read: (identity: CertificateIdentity) => readonly string[]): readonly string[] => {
     const present = new Set(read(found));

@@ -3,8 +3,9 @@ import { findConsumerKind } from "../policy/consumers.ts";
 import type { SlotId } from "../model/inventory.ts";
 
 /**
- * Returns the slots that a process loads. A kubelet with a rotated certificate ignores the one embedded in kubelet.conf
- * (kubeadm#1753); `isUsed` decides whether the rotated one counts. Other processes load all of `slots`.
+ * Returns the IDs in `slots` of the certificates that a process actually loads. A kubelet that uses a rotated client certificate
+ * ignores the certificate embedded in kubelet.conf (kubeadm#1753). `isUsed` reports whether the rotated certificate is in use.
+ * Any other process loads all of `slots`.
  */
 export function loadedSlots(
   consumer: string,

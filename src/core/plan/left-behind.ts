@@ -6,7 +6,10 @@ import { isKubeletServer } from "../policy/kubelet-serving.ts";
 import type { PlannedNodeState } from "./still-expired.ts";
 import type { PlannedWrite } from "./planned-write.ts";
 
-/** Reports hard links that keep the old content or become separate files. A file is replaced by a rename, which does not affect its other names. */
+/**
+ * Returns notices about hard links to files that the plan replaces. A file is replaced by a rename, so its other hard links keep
+ * the old content or become separate files.
+ */
 export function hardLinkNotices(written: readonly PlannedWrite[]): readonly Notice[] {
   const inodes = new Map<string, { readonly first: PlannedWrite["facts"]; readonly paths: Set<string> }>();
   for (const { facts } of written) {
@@ -58,7 +61,10 @@ export function podRestartNotices(
     .flatMap(({ node, apiPod }) => (apiPod ? { code: "pod-restart-needed", node, ...apiPod } : []));
 }
 
-/** Reports certificates of workers, of network plugins and in named files that no known process reads. */
+/**
+ * Returns notices about changed certificates that no known process reads. Covers certificates of workers, certificates of network
+ * plugins, and certificates in explicitly specified files.
+ */
 export function unknownReaderNotices(facts: Facts, changed: readonly SlotFacts[]): readonly Notice[] {
   const { nodes } = facts.inventory;
   const read = new Set(nodes.flatMap(({ consumers }) => consumers.flatMap(({ slots }) => slots)));
@@ -88,7 +94,9 @@ function hasKnownReaders({ holder }: SlotFacts["slot"]): boolean {
   return holder.form === "pem" && holder.certificate.kind === "object";
 }
 
-/** Reports the failed units that no profile lists and that read a certificate which the plan renews. */
+/**
+ * Returns notices about failed systemd units that read a certificate that the plan renews, if the profile does not list the unit.
+ */
 export function failedUnitNotices({ live, changed }: PlannedNodeState): readonly Notice[] {
   return live.inventory.processes
     .filter(({ isOther, reads }) => isOther === true && reads.some((slot) => changed.has(slot)))

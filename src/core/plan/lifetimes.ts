@@ -10,7 +10,7 @@ const daySeconds = 86_400;
 /** Backdating and leap years change a lifetime by less than this. */
 const toleranceSeconds = 2 * daySeconds;
 
-/** Returns one notice for each pair of old and new lifetime. */
+/** Returns notices about certificates whose lifetime the renewal changes, one for each combination of old and new lifetime. */
 export function lifetimeNotices(
   facts: Facts,
   renewed: readonly SlotFacts[],

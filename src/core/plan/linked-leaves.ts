@@ -6,8 +6,9 @@ import { isNamed } from "./named.ts";
 import { linkRefusals } from "./refusals.ts";
 
 /**
- * Changes the decisions for unlisted certificates behind links that are not allowed into `keep`, unless they were named. If
- * neither `decisions` nor `others` would change anything else, they are returned unchanged and the plan is refused.
+ * Skips the renewal of certificates that the profile does not list and that would be written through a disallowed symlink. A
+ * certificate that the operator named is never skipped. If neither `decisions` nor `others` would then change anything, returns
+ * `decisions` unchanged, so that the plan is refused.
  */
 export function withoutLinkedLeaves(
   facts: Facts,

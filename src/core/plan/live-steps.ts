@@ -76,7 +76,7 @@ export const noLiveSteps: LiveSteps = {
   refusals: [],
 };
 
-/** The slots that a plan changes, and the externally signed certificates that it installs. */
+/** The certificates that a plan changes, and the externally signed certificates that the plan installs. */
 export interface PlannedSlotChanges {
   readonly changed: ReadonlySet<SlotId>;
   readonly installs?: readonly SignedInstall[];
@@ -86,7 +86,9 @@ export interface PlannedSlotChanges {
 /** The restart timeout in seconds for processes that are not Kubernetes components. */
 const defaultTimeout = 90;
 
-/** Returns a node's snapshot, restart and verification steps. There are none if no slot changes and no restart is needed. */
+/**
+ * Returns a node's snapshot, restart and verification steps. There are none if no certificate changes and no restart is needed.
+ */
 export function liveSteps(
   facts: Facts,
   part: LiveNodeInput,
@@ -327,7 +329,10 @@ export interface AdminKubeconfig {
   readonly objects: readonly ObjectFacts[];
 }
 
-/** Returns the node's admin kubeconfig, the only identity there with write access. Returns null if none will be valid. */
+/**
+ * Returns the node's admin kubeconfig, which is the only credential on the node with write access to the API. Returns null if the
+ * node will have no valid admin kubeconfig after the plan is applied.
+ */
 export function findAdminKubeconfig(outcome: PlannedNodeState): AdminKubeconfig | null {
   const { facts, live, changed } = outcome;
   const usual = ["admin.conf", "super-admin.conf"].map((name) => `${live.inventory.node}/${name}`);

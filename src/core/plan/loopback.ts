@@ -10,7 +10,10 @@ const dayMs = 86_400_000;
 const oneYearMs = 365 * dayMs;
 const dueWithinMs = 30 * dayMs;
 
-/** Returns a restart reason if an API server's loopback certificate is due or would expire before its renewed certificates. */
+/**
+ * Returns a reason to restart an API server if its in-memory loopback certificate is due for renewal or would expire before the
+ * server's renewed certificates.
+ */
 export function loopbackReasons(
   outcome: PlannedNodeState,
   component: ProcessSlot,
@@ -22,7 +25,10 @@ export function loopbackReasons(
   return isDue ? [{ code: "loopback-certificate", startedAt: running.startedAt ?? 0, notAfter }] : [];
 }
 
-/** Warns if even the loopback certificate of a restarted API server expires before the new certificates. */
+/**
+ * Warns if the new loopback certificate that an API server generates on restart would still expire before the renewed
+ * certificates.
+ */
 export function loopbackNotices(outcome: PlannedNodeState, component: ProcessSlot): readonly Notice[] {
   const running = outcome.live.processes.get(component.consumer);
   if (running === undefined || component.consumer !== "kube-apiserver") return [];

@@ -7,9 +7,9 @@ import type { Facts, ObjectFacts } from "../policy/facts.ts";
 import { absentObject, type PlannedWrite } from "./planned-write.ts";
 
 /**
- * Returns the writes and notices that restore moved manifests. A pod without a manifest may run for hours while its kubelet
- * cannot reach an API server, and is stopped once it can (kubernetes/kubernetes#88402). Without this, etcd could disappear right
- * after a verified renewal.
+ * Returns the writes and notices that restore static pod manifests that were moved out of the manifest directory. A static pod
+ * without a manifest may keep running while its kubelet cannot reach an API server, and is stopped as soon as the kubelet
+ * reconnects (kubernetes/kubernetes#88402). If the manifest were not restored, etcd could stop right after a verified renewal.
  */
 export function planManifestRestores({ movedManifests = [] }: Pick<Facts, "movedManifests">): {
   readonly written: readonly PlannedWrite[];
@@ -35,8 +35,8 @@ export function planManifestRestores({ movedManifests = [] }: Pick<Facts, "moved
 }
 
 /**
- * Refuses the plan if a manifest cannot be found and the node's API server is unhealthy, because it would not recover. A healthy
- * API server shows that etcd is running, however it was started.
+ * Refuses the plan if a static pod manifest is missing and the node's API server is unhealthy, because the API server would not
+ * recover after the renewal. A healthy API server shows that etcd is running, even if etcd has no manifest.
  */
 export function manifestRefusals({ inventory }: Facts, live: readonly LiveFacts[]): readonly Refusal[] {
   return live.flatMap(({ inventory: { node }, processes }) => {

@@ -6,8 +6,9 @@ import type { Notice } from "../model/notice.ts";
 import type { Facts, SlotFacts } from "../policy/facts.ts";
 
 /**
- * Returns one manual step per API object, in execution order. The first renewed node supplies the certificate and key; any
- * control-plane node would do, because they share a CA.
+ * Returns one manual step for each Kubernetes API object that holds a copy of a renewed certificate, in execution order. The
+ * certificate and key are taken from the first renewed node. Those of any control-plane node would work, because the nodes share
+ * a CA.
  */
 export function manualSteps(facts: Facts, renewed: readonly SlotFacts[]): readonly ManualStep[] {
   const all = facts.inventory.nodes.flatMap(({ node, platform, apiCopies = [] }) =>
@@ -43,7 +44,10 @@ function manualStep(
   ];
 }
 
-/** Reports that the platform also renews certificates, and which token kubeconfigs are skipped. Empty if nothing is renewed. */
+/**
+ * Returns notices that the management platform, such as TKEStack, also renews certificates, and that token-based kubeconfigs are
+ * skipped. Returns an empty list if nothing is renewed.
+ */
 export function platformNotices(facts: Facts, renewed: readonly SlotFacts[]): readonly Notice[] {
   if (renewed.length === 0) return [];
   const platforms = facts.inventory.nodes.flatMap(({ platform }) => platform ?? []);
@@ -56,7 +60,7 @@ export function platformNotices(facts: Facts, renewed: readonly SlotFacts[]): re
   ];
 }
 
-/** Refuses nodes whose platform is absent or too old. */
+/** Refuses nodes on which the management platform that the profile expects, such as TKEStack, is absent or too old. */
 export function platformRefusals(facts: Facts): readonly Refusal[] {
   return facts.inventory.nodes.flatMap(({ node, platform }): readonly Refusal[] => {
     const why = platform?.leftAlone;
@@ -68,7 +72,7 @@ export function platformRefusals(facts: Facts): readonly Refusal[] {
   });
 }
 
-/** Returns the manual steps that no stage carries out. */
+/** Returns the manual steps that the operator still has to perform, because no stage of the plan performs them automatically. */
 export function remainingManualSteps({ manual = [], stages = [] }: Plan): readonly ManualStep[] {
   const isStaged = ({ store }: ManualStep): boolean =>
     stages.some(({ id }) => id === (store === "config-map" ? "copies" : "platform-copies"));

@@ -66,7 +66,7 @@ export interface SignedInstall {
   readonly pending: PendingFacts | null;
 }
 
-/** The result of matching signed certificates to slots. */
+/** The result of matching certificates from an external CA to the locations where they will be installed. */
 export interface SignedMatchResult {
   readonly installs: ReadonlyMap<SlotId, SignedInstall>;
   readonly refusals: readonly Refusal[];
@@ -81,7 +81,10 @@ interface AwaitedKey {
   readonly pending: PendingFacts | null;
 }
 
-/** Matches signed certificates to slots. Each leaf certificate is installed, refused or reported in a notice. */
+/**
+ * Matches certificates from an external CA to the locations where they will be installed. Each leaf certificate is accepted for
+ * installation, refused or reported in a notice.
+ */
 export function matchSignedCertificates(
   facts: Facts,
   answers: SignedInput,

@@ -6,7 +6,9 @@ import type { Phase } from "../model/plan.ts";
 import type { Facts } from "../policy/facts.ts";
 import { findOriginalSlot } from "../policy/originals.ts";
 
-/** Returns the copies that a pod reads and that the file phases replace. */
+/**
+ * Returns the IDs of the certificate copies that the phases in `files` replace and that a pod or another consuming process reads.
+ */
 export function findWrittenCopies(
   facts: Facts,
   live: readonly LiveFacts[],
@@ -27,7 +29,10 @@ export function findWrittenCopies(
   });
 }
 
-/** Returns the kubeconfig copies of a hosted control plane. Where there is no admin.conf, the API is verified with one of them. */
+/**
+ * Returns the IDs of the kubeconfigs in a hosted control plane that hold a copy of a managed certificate. If there is no
+ * admin.conf, one of these kubeconfigs is used to verify the API server.
+ */
 export function findPodLogins(facts: Facts, { inventory }: LiveFacts): readonly SlotId[] {
   if (!inventory.processes.some(({ isInPod }) => isInPod)) return [];
   return [...facts.slots.values()]

@@ -13,7 +13,7 @@ import { hasChanges } from "./steps.ts";
 import { type Planner, renewalOfDue } from "./trial-renewal.ts";
 import type { Refusal } from "../model/refusal.ts";
 
-/** The facts and findings from which the next step is chosen. */
+/** The node data and findings from which the operator's next step is chosen. */
 export interface Situation {
   /** Null if no node could be read. */
   readonly facts: Facts | null;

@@ -4,7 +4,10 @@ import type { LiveFacts, NotStartable } from "../model/live.ts";
 import type { Notice } from "../model/notice.ts";
 import type { LiveSteps } from "./live-steps.ts";
 
-/** Returns a refusal for each planned restart that cannot succeed. Without a kubelet, no stopped static pod would start again. */
+/**
+ * Returns a refusal for each planned restart of a process that could not be started again. For example, a stopped static pod
+ * cannot start if the kubelet is not running.
+ */
 export function startRefusals(
   { bounces }: LiveSteps,
   { inventory, processes }: LiveFacts,

@@ -7,8 +7,8 @@ import { refuseUnreachableNode } from "./plan-nodes.ts";
 import { isManagerUnread } from "../policy/platform-checks.ts";
 
 /**
- * Adjusts refusals about a missing CA key when the key may be on a node outside the plan. Copying the key, the usual advice,
- * would renew every node except that one.
+ * Adjusts refusals about a missing CA key if the key may be on a node that the plan does not include. The usual advice is to copy
+ * the key from that node, but the operator would then renew every node except the one that had the key.
  */
 export function adjustForOmittedNodes(
   refusals: readonly Refusal[],
@@ -23,7 +23,10 @@ export function adjustForOmittedNodes(
   );
 }
 
-/** Warns that a controller-manager or etcd members are outside the plan. Call it only for a plan that writes something. */
+/**
+ * Warns that a controller-manager or etcd members run on nodes that the plan does not include. Call this function only for a plan
+ * that writes files.
+ */
 export function reportOmittedNodes(facts: Facts, part: ClusterPlanInput): readonly Notice[] {
   const etcds = facts.inventory.nodes.flatMap(({ consumers }) =>
     consumers.filter(({ name }) => name === "etcd"),

@@ -12,7 +12,10 @@ export interface PlannedWrite {
   readonly isKept?: true;
 }
 
-/** Returns the facts of an object that does not exist yet. A file gets `mode` and the owner of `like`, or root without `like`. */
+/**
+ * Returns the hash and attributes that represent a file or Secret that does not exist yet. A file gets the mode `mode` and the
+ * same owner as `like`. If `like` is omitted, the owner is root.
+ */
 export function absentObject(address: Address, mode: number, like?: ObjectFacts): ObjectFacts {
   const owner = like ? like.permissions : { uid: 0, gid: 0 };
   return {

@@ -3,7 +3,10 @@ import type { CertificateSlot } from "../model/inventory.ts";
 import type { RenewRequest } from "../model/plan.ts";
 import type { SlotFacts } from "../policy/facts.ts";
 
-/** Checks whether the existing key is kept. A service account signing key always is: replacing it would invalidate all tokens. */
+/**
+ * Checks whether a renewal reuses the existing private key. A key that signs service account tokens is always reused, because
+ * replacing it would invalidate all tokens.
+ */
 export function keepsKey(
   { signsTokens }: CertificateSlot,
   { keepKey }: Pick<RenewRequest, "keepKey">,
@@ -12,7 +15,8 @@ export function keepsKey(
 }
 
 /**
- * Returns the new certificate's lifetime in seconds: the requested one, or the old one if the slot keeps it and none was chosen.
+ * Returns the new certificate's lifetime in seconds. Returns the old lifetime if this certificate is configured to keep its
+ * lifetime and the operator did not specify one. Otherwise returns the lifetime in the request.
  */
 export function chooseValiditySeconds(
   { slot, certificate }: SlotFacts,

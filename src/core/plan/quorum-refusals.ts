@@ -6,8 +6,8 @@ import { quorumSize, countVoters } from "../policy/quorum.ts";
 import type { ClusterPlanInput } from "./arrange.ts";
 
 /**
- * Refuses an outage recovery if too few etcd nodes are reachable: it would renew the certificates and then fail at the quorum
- * gate. With `--accept-outage` the operator states that etcd is running on the other nodes.
+ * Refuses an outage recovery if too few etcd nodes are reachable, because the run would renew the certificates and then fail
+ * while waiting for etcd's quorum. With `--accept-outage`, the operator confirms that etcd is running on the unreachable nodes.
  */
 export function refuseUnreachableQuorum(
   { order, acceptOutage }: PlanCluster,
@@ -37,7 +37,7 @@ export function refuseUnreachableQuorum(
   ];
 }
 
-/** Refuses a plan whose nodes, together with the other members that are still available, are fewer than a quorum. */
+/** Refuses a plan if the etcd members on its nodes and the available members on other nodes together are too few for a quorum. */
 export function refuseMissingMembers({
   live,
   outsideMembers = [],

@@ -10,9 +10,9 @@ import { findAdminKubeconfig } from "./live-steps.ts";
 import { staysUnhealthy } from "./still-expired.ts";
 
 /**
- * The share of nodes that must be ready before controller-managers start. A controller-manager slows or stops evictions only when
- * at least 55% of nodes are down (kubernetes/cmd/kube-controller-manager, --unhealthy-zone-threshold), so a threshold just over
- * half would start it at the most dangerous moment.
+ * The share of nodes that must be Ready before controller-managers are started. A controller-manager slows or stops evictions
+ * only if at least 55% of nodes are down (kube-controller-manager, --unhealthy-zone-threshold). With a threshold just over 50%,
+ * it would start while almost half of the nodes are down, and evict their pods at full speed.
  */
 export const defaultMinReady: MinReady = { form: "share", percent: 75 };
 export const defaultBatch: BatchSize = { form: "nodes", count: 10 };
@@ -76,8 +76,9 @@ export function nodeReady(node: NodeName, { apis }: Waiting): ReadyStep {
 }
 
 /**
- * Returns a step that counts the cluster's ready nodes and waits for `need` of them. `name` makes the step ID unique: `enough`
- * before the controller-managers start, `count` at the end.
+ * Returns a step that counts the cluster's Ready nodes and waits until there are as many as `need` requires. `name` makes the
+ * step ID unique. It is `enough` for the step before the controller-managers start, and `count` for the step at the end of the
+ * run.
  */
 export function clusterReady(
   node: NodeName,

@@ -57,7 +57,7 @@ function withOneLimit(refusals: readonly Refusal[]): readonly Refusal[] {
   return refusals.map((each) => (each.code === "outlives-authority" ? { ...each, atMostDays } : each));
 }
 
-/** Returns the fields that name the slot in a refusal. `address` defaults to the file of its certificate. */
+/** Returns the fields of a refusal that identify the affected certificate. `address` defaults to the certificate's file. */
 export function locateRefusedSlot(
   slot: SlotFacts["slot"] | AuthorityFacts["slot"],
   address?: string,
@@ -158,7 +158,10 @@ function impossibleToMake(facts: Facts, slot: SlotFacts, request: RenewRequest):
   return [{ code: "missing-not-recreated", ...locateRefusedSlot(slot.slot), path }];
 }
 
-/** Records the capabilities of the place, which are needed to decode the address of a refusal. */
+/**
+ * Records in each refusal whether the target is a set of nodes or a hosted control plane. This information is needed to decode
+ * the refusal's address.
+ */
 export function withCapabilities(refusals: readonly Refusal[], { inventory }: Facts): readonly Refusal[] {
   const stored = encodeCapabilities(sharedCapabilities(inventory.nodes));
   return refusals.map((one) => ({ ...one, ...stored }));
@@ -337,7 +340,7 @@ export function sharedKeyRefusals(facts: Facts, slot: SlotFacts, request: RenewR
     : [];
 }
 
-/** Returns the reasons why a slot's private key cannot be kept or replaced as requested. */
+/** Returns the reasons why a certificate's private key cannot be kept or replaced as requested. */
 export function keyRefusals(slot: SlotFacts, request: RenewRequest): readonly Refusal[] {
   const { key, certificate } = slot;
   // A missing certificate is recreated with a new key.

@@ -22,7 +22,7 @@ import { isNamed } from "./named.ts";
 import { select } from "./select.ts";
 import { isIssued } from "../model/inventory.ts";
 
-/** The content of a CSR to create for one slot. */
+/** The content of the CSR to create for one certificate. */
 export interface PlannedCsr {
   readonly slot: SlotFacts;
   /** The existing certificate that the CSR is meant to replace. */

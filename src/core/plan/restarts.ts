@@ -12,8 +12,9 @@ import { trustToCorrect } from "./trust.ts";
 import { hasReason } from "../model/reason.ts";
 
 /**
- * Returns one decision per process, in restart order. `isGated` means that the run checks etcd's quorum before it stops a member;
- * without it, a running member of a multi-member etcd is normally not restarted.
+ * Decides for each process whether to restart it, and returns the decisions in restart order. `isGated` means that the run checks
+ * etcd's quorum before stopping a member. If `isGated` is false, a running member of a multi-member etcd cluster is normally not
+ * restarted.
  */
 export function decideRestarts(outcome: PlannedNodeState, isGated = false): readonly RestartDecision[] {
   const { processes } = outcome.live.inventory;

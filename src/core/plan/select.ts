@@ -31,7 +31,8 @@ import {
 import { expiresWithin, isExpired, isNotYetValid } from "../model/validity.ts";
 
 /**
- * Returns one decision per slot, in inventory order. Missing optional slots are omitted.
+ * Decides for each certificate whether to renew it, and returns the decisions in inventory order. Optional certificates that are
+ * missing are omitted.
  * @throws AppError `name-unknown` if the request names an unknown certificate
  */
 export function select(
@@ -96,7 +97,10 @@ function askedThroughCopies(facts: Facts, request: RenewRequest): ReadonlySet<st
   );
 }
 
-/** Merges the renewals of slots that share a file, such as etcd's server and peer certificates. Later slots follow the first. */
+/**
+ * Ensures that certificates that are stored in the same files are issued only once, for example if etcd uses one file as both its
+ * server and peer certificate. The first one is renewed, and the others get the action `follow`.
+ */
 export function mergeSharedFileRenewals(facts: Facts, decisions: readonly Decision[]): readonly Decision[] {
   const place = (id: string): string => slotStorageKey(facts, id);
   const renewed = new Map<string, string>();
@@ -265,13 +269,13 @@ function wouldFollow(facts: Facts, copy: SlotFacts, original: Original): boolean
   return isValid && isWhole && (!isMatching || (differs && original.leaf.notAfter >= leaf.notAfter));
 }
 
-/** The request and the slots that it renews, on which the decision about a copy depends. */
+/** The input for deciding whether to update a copy of a certificate: the renewal request, and the certificates that it renews. */
 export interface CopyDecisionInput {
   readonly renewed: ReadonlySet<string>;
   readonly request: RenewRequest;
 }
 
-/** Decides whether a copy is updated from its original or kept. */
+/** Decides whether a copy of a certificate is updated from the source certificate or left unchanged. */
 export function decideCopy(facts: Facts, copy: SlotFacts, { renewed, request }: CopyDecisionInput): Decision {
   const id = copy.slot.id;
   const keep = (reason: KeepReason): Decision => ({ slot: id, action: "keep", reasons: [reason] });

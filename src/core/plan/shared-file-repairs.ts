@@ -14,7 +14,7 @@ import {
   type SlotFacts,
 } from "../policy/facts.ts";
 
-/** A repair, or a file of which no node has a usable copy. */
+/** A suggested repair for a CA or service account key file, or `lost` if no node has a usable copy of the file. */
 export type SharedFileRepair = FileRepair | { readonly code: "lost"; readonly file: NodeFile };
 
 const damageCodes: ReadonlySet<AnyFinding["code"]> = new Set([
@@ -50,7 +50,10 @@ export function repairNamed(facts: Facts, damaged: ReadonlySet<string>): readonl
   ];
 }
 
-/** Returns the files of each CA that has signed none of the certificates below it, while another CA has signed several. */
+/**
+ * Returns the files of CAs that appear to have been replaced. Such a CA has signed none of the certificates that it is expected
+ * to sign, and at least two of those certificates have a different issuer.
+ */
 export function replacedAuthorities(facts: Facts, findings: readonly AnyFinding[]): readonly NodeFile[] {
   const foreign = findings.filter((finding) => finding.code === "wrong-issuer");
   return byName([...facts.authorities.values()]).flatMap((copies) => {

@@ -6,7 +6,10 @@ import type { LiveFacts } from "../model/live.ts";
 import type { Facts } from "../policy/facts.ts";
 import { slotStorageKey } from "./skip-unsignable.ts";
 
-/** Maps each slot that changes only because it shares its files to the slot that is renewed. */
+/**
+ * Finds the certificates that change only because they are stored in the same files as a renewed certificate. Maps the ID of each
+ * to the ID of the renewed certificate.
+ */
 export function mapSharedFileSlots(
   facts: Facts,
   decisions: readonly Decision[],
@@ -24,7 +27,10 @@ export function mapSharedFileSlots(
   );
 }
 
-/** Returns the live facts with each slot in `shared` replaced by the renewed slot whose files it shares. */
+/**
+ * Returns the data about a node's running processes, with each certificate ID that is a key of `shared` replaced by the mapped
+ * ID. `shared` is the result of `mapSharedFileSlots`.
+ */
 export function substituteRenewedSlots(live: LiveFacts, shared: ReadonlyMap<SlotId, SlotId>): LiveFacts {
   if (shared.size === 0) return live;
   const real = (slot: SlotId): SlotId => shared.get(slot) ?? slot;

@@ -6,7 +6,10 @@ import type { Refusal } from "../model/refusal.ts";
 import { locateRefusedSlot } from "./refusals.ts";
 import { sharesCertificate } from "../policy/shared-certificates.ts";
 
-/** Extends each renewal to all slots that share the certificate, even those that are not due. */
+/**
+ * Extends the renewal of a shared certificate to all locations that share it, even if their current certificate is not due for
+ * renewal.
+ */
 export function extendToSharedSlots(facts: Facts, decisions: readonly Decision[]): readonly Decision[] {
   const slotOf = ({ slot }: Decision): readonly SlotFacts[] => {
     const found = facts.slots.get(slot);
@@ -27,8 +30,8 @@ export function extendToSharedSlots(facts: Facts, decisions: readonly Decision[]
 }
 
 /**
- * Refuses to renew a shared certificate if one copy is unreadable. That copy could not be replaced and would be distributed
- * again.
+ * Refuses to renew a shared certificate if one of its copies is unreadable. The unreadable copy could not be replaced, so the old
+ * certificate might be distributed again.
  */
 export function unsharedRefusals(facts: Facts, decisions: readonly Decision[]): readonly Refusal[] {
   const renewed = decisions.flatMap(({ slot, action }) =>
@@ -45,7 +48,10 @@ export function unsharedRefusals(facts: Facts, decisions: readonly Decision[]): 
   });
 }
 
-/** Returns the slot whose newly issued certificate this slot reuses, or undefined if it is issued for this slot. */
+/**
+ * Returns the ID of the location whose newly issued certificate is also installed at `slot`. Returns undefined if a certificate
+ * is issued for `slot` itself.
+ */
 export function findIssuingSlot(
   facts: Facts,
   slot: SlotFacts,

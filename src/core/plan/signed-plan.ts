@@ -19,7 +19,10 @@ import type { SignedCertificate, SignedInstall, SignedMatchResult } from "./matc
 import { keyRefusals, linkRefusals, locateRefusedSlot, sharedKeyRefusals } from "./refusals.ts";
 import { decideCopy, mergeSharedFileRenewals } from "./select.ts";
 
-/** Selects the slots that have a signed certificate, and their copies. All other slots are kept. */
+/**
+ * Selects the certificates for which an external CA has returned a replacement, and their copies. All other certificates are left
+ * unchanged.
+ */
 export function selectSigned(
   facts: Facts,
   request: RenewRequest,

@@ -10,7 +10,10 @@ const consumer = "kube-controller-manager";
 
 type SigningBundle = Extract<Notice, { readonly code: "signing-bundle" }>;
 
-/** Returns a notice if the controller-manager's signing file is a bundle. Null if it holds one certificate or is unknown. */
+/**
+ * Returns a notice if the controller-manager's cluster signing certificate file contains several certificates. Returns null if
+ * the file contains one certificate or is unknown.
+ */
 export function signingBundle(facts: Facts, node: NodeName): SigningBundle | null {
   const own = facts.inventory.nodes.find((each) => each.node === node);
   const manager = own?.consumers.find(({ name }) => name === consumer);
@@ -26,7 +29,10 @@ export function signingBundle(facts: Facts, node: NodeName): SigningBundle | nul
   return { code: "signing-bundle", node, ...signing, alone, number, manifest: manifest.path };
 }
 
-/** Refuses to restart a controller-manager whose signing file is a bundle, unless it has already started with that file. */
+/**
+ * Refuses to restart a controller-manager whose cluster signing certificate file contains several certificates. There is no
+ * refusal if the running controller-manager started after the file was last modified.
+ */
 export function signingRefusals(
   facts: Facts,
   node: NodeName,

@@ -18,9 +18,9 @@ const ofTheDisk = [
 type Fault = Refusal<(typeof ofTheDisk)[number]>;
 
 /**
- * Changes the renewals that stored files prevent into `keep` decisions, with the refusal as their reason. Applies only to the
- * default selection. Slots that share a CA or a file are skipped together. If no renewal would remain, the decisions are returned
- * unchanged and the plan is refused.
+ * Skips the certificates that cannot be renewed because of a problem with stored files, and records the refusal as the reason.
+ * Applies only if the operator selected no certificates explicitly. Certificates that share a CA or a file are skipped together.
+ * If no renewal would remain, returns the decisions unchanged, so that the plan is refused.
  */
 export function skipUnsignable(
   facts: Facts,
@@ -53,7 +53,10 @@ function faultOf(facts: Facts, id: string, request: RenewRequest): Fault | undef
   return refusals.find((refusal): refusal is Fault => ofTheDisk.some((code) => code === refusal.code));
 }
 
-/** Returns a key that is equal for slots stored in the same files, such as etcd's server and peer certificates. */
+/**
+ * Returns a map key that is equal for certificates that are stored in the same files, as etcd's server and peer certificates can
+ * be.
+ */
 export function slotStorageKey(facts: Facts, id: string): string {
   return JSON.stringify(facts.slots.get(id)?.slot.holder ?? id);
 }

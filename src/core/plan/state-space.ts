@@ -20,7 +20,10 @@ const entriesBytes = 1024;
 const marginBytes = 64 * 1024;
 const marginFiles = 16;
 
-/** The space that a lock needs: its directory and parents, a claim, and the temporary file for its release. */
+/**
+ * The disk space and number of files that acquiring and releasing the run lock needs, including the lock's directory and its
+ * parents.
+ */
 export const lockStateSpace: StateSpace = { bytes: 32 * 1024, files: 8 };
 
 /**

@@ -57,7 +57,10 @@ export function snapshotSteps(plan: Plan): readonly SnapshotStep[] {
   return allSteps(plan).filter((step) => step.kind === "snapshot");
 }
 
-/** Returns the addresses that an install step reads. They are needed only until everything is staged. */
+/**
+ * Returns the addresses of the signed certificate, chain and pending key that an install step reads. These inputs are needed only
+ * until all new files are staged.
+ */
 export function listInstallSources({ answer, chain, key }: InstallStep): readonly string[] {
   const pending = key.mode === "pending" ? [key.file] : [];
   return [answer.file, ...chain.map(({ file }) => file), ...pending];
@@ -87,7 +90,10 @@ export function nodesOfSteps({ phases }: Pick<Plan, "phases">): ReadonlyMap<stri
   );
 }
 
-/** Returns the nodes whose files a later stage reads, or that keep its backups. */
+/**
+ * Returns the nodes that a stage needs in order to update Kubernetes API objects: the node that stores the stage's backups, the
+ * nodes whose API servers it calls, and the nodes whose certificates it reads.
+ */
 export function nodesOfStage({ node, place, rule }: Stage): readonly NodeName[] {
   const files = [
     ...rule.authorities.map(({ certificate }) => certificate),
@@ -107,8 +113,8 @@ export function planOfNode(plan: Plan, node: NodeName): Plan {
 }
 
 /**
- * Returns the plan without the staging and issuing of objects that are swapped after the phase of step `id`. Those objects are
- * still unchanged and cannot be verified yet.
+ * Returns the plan without the steps that issue and stage files that are replaced only after the phase containing step `id`.
+ * Those files are still unchanged at that point and cannot be verified yet.
  */
 export function planUpTo(plan: Plan, id: string): Plan {
   const here = plan.phases.findIndex(({ nodes }) =>
@@ -142,7 +148,8 @@ export function objectsOfTemplate(template: IssueTemplate): readonly string[] {
 }
 
 /**
- * Returns the addresses of the credentials that a step uses for etcd or the API. Replacing one would change the step's identity.
+ * Returns the addresses of the credentials that a step uses to connect to etcd or the API server. Replacing one of these files
+ * would change the identity with which the step authenticates.
  */
 export function liveSources(step: Step): readonly string[] {
   if (step.kind === "ready") return step.apis.map(({ kubeconfig }) => kubeconfig);
@@ -166,8 +173,9 @@ export function swapSteps(plan: Plan): readonly SwapStep[] {
 }
 
 /**
- * Groups the swap steps that must be applied together: the key and certificate of one slot on one node. Groups are in plan order,
- * and each step is in exactly one. `only` limits the steps and must contain whole groups.
+ * Groups the file replacement steps that must be applied together, namely those for one certificate and its key on one node.
+ * Groups are in plan order, and each step is in exactly one group. `only` restricts the steps, and must not contain part of a
+ * group.
  */
 export function swapGroups(
   plan: Plan,

@@ -28,7 +28,7 @@ export interface PlannedNodeState {
   readonly renewedUntil?: number | undefined;
 }
 
-/** Checks whether a slot's certificate has expired and the plan does not replace it. */
+/** Checks whether a certificate has expired and the plan does not replace it. */
 export function staysExpired({ facts, changed }: PlannedNodeState, slot: SlotId): boolean {
   return !changed.has(slot) && isSlotExpired(facts, slot) && !isRenewedAuthority(facts, slot);
 }
@@ -44,7 +44,10 @@ function isRenewedAuthority({ slots, authorities }: Facts, id: SlotId): boolean 
   );
 }
 
-/** Returns a slot that the process loads at its start, and that has no usable certificate and key even after the plan. */
+/**
+ * Returns the ID of a certificate that the process loads at startup, and whose certificate or key will still be unusable after
+ * the plan is applied. Returns undefined if there is none.
+ */
 export function findUnusableSlot(outcome: PlannedNodeState, component: ProcessSlot): SlotId | undefined {
   const { facts, changed } = outcome;
   return component.reads.find((id) => {
@@ -61,7 +64,7 @@ export function findUnusableSlot(outcome: PlannedNodeState, component: ProcessSl
   });
 }
 
-/** Returns the slots without which the process is unhealthy. */
+/** Returns the IDs of the certificates that must be valid for the process to pass its health check. */
 export function vitalSlots({ reads }: ProcessSlot): readonly SlotId[] {
   return reads.filter((slot) => !nonVitalSlotNames.some((name) => slot.endsWith(`/${name}`)));
 }

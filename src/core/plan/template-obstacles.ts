@@ -8,7 +8,10 @@ import { readKeySpec } from "../pki/keys.ts";
 import { findCorrections } from "../policy/correction.ts";
 import type { CertificateFacts, Facts, SlotFacts } from "../policy/facts.ts";
 
-/** Returns the reason to skip a slot even if it is due or requested, or null if its certificate is a usable template. */
+/**
+ * Returns the reason why a stored certificate cannot serve as the template for its replacement, or null if it can. A certificate
+ * with such a defect is skipped even if it is due for renewal or was requested.
+ */
 export function findTemplateDefect(facts: Facts, slot: SlotFacts, stored: CertificateFacts): Reason | null {
   const { correction } = findCorrections(facts, slot, stored.leaf);
   if (basicConstraints(stored.leaf)?.isCa === true && correction?.anew === undefined)
@@ -18,7 +21,10 @@ export function findTemplateDefect(facts: Facts, slot: SlotFacts, stored: Certif
   return findKeyFileObstacle(slot);
 }
 
-/** Returns an obstacle that matters only if the slot is about to be renewed, or null if there is none. */
+/**
+ * Returns the reason why a certificate that is selected for renewal cannot be reissued, such as unwritable files or an
+ * unsupported key algorithm. Returns null if it can be reissued.
+ */
 export function findReissueObstacle(
   facts: Facts,
   slot: SlotFacts,

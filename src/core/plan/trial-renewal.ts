@@ -16,7 +16,10 @@ export type ClusterScope = Pick<ClusterPlanInput, "unreachable" | "workers">;
 /** A function that plans a renewal, or returns null if it is invalid. The files in `removed` are treated as missing. */
 export type Planner = (renewal: Renewal, removed?: readonly NodeFile[]) => Plan | null;
 
-/** Returns a planner for these facts. It returns null for a request that is invalid, such as one for an unknown name. */
+/**
+ * Returns a function that plans renewals for the nodes in `facts`. The function returns null for an invalid request, such as one
+ * with an unknown certificate name.
+ */
 export function trialPlanner(facts: Facts, cluster: ClusterScope | null): Planner {
   return (renewal, removed = []) => {
     const { skipsUnreachable } = renewal;

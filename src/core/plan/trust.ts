@@ -21,7 +21,8 @@ export interface TrustToCorrect {
 }
 
 /**
- * Returns the correction for a kubeconfig's embedded CA. Null if the CA is correct or is referenced by path instead of embedded.
+ * Returns the change that corrects the CA certificate embedded in a kubeconfig. Returns null if that certificate is correct, or
+ * if the kubeconfig refers to a CA file instead of embedding the certificate.
  */
 export function trustToCorrect(facts: Facts, slot: SlotFacts): TrustToCorrect | null {
   const authority = findSigningAuthority(facts, slot.slot);
@@ -32,8 +33,8 @@ export function trustToCorrect(facts: Facts, slot: SlotFacts): TrustToCorrect | 
 }
 
 /**
- * Returns a reason to renew if the embedded CA is wrong or due. Until then it is kept, because a generated script cannot rewrite
- * it.
+ * Returns a reason to renew a kubeconfig if its embedded CA certificate is wrong, or is outdated and due for renewal. An outdated
+ * CA certificate that is not yet due is kept, because a generated renewal script cannot rewrite it.
  */
 export function trustReasons(
   facts: Facts,
@@ -49,7 +50,7 @@ export function trustReasons(
     : [];
 }
 
-/** Returns the CA certificate files that the corrections of these slots read. */
+/** Returns the CA certificate files that are read to correct the CA certificates embedded in these kubeconfigs. */
 export function trustObjects(facts: Facts, slots: readonly SlotFacts[]): readonly ObjectFacts[] {
   const authorities = slots.flatMap((slot): readonly AuthorityFacts[] => {
     const authority = trustToCorrect(facts, slot) === null ? null : findSigningAuthority(facts, slot.slot);

@@ -24,8 +24,8 @@ export interface WorkerScope {
 }
 
 /**
- * Skips worker renewals with an unverified identity, so that one worker cannot block the recovery of the others. Named
- * certificates stay selected and are refused.
+ * Skips the renewal of worker certificates whose identity cannot be verified, so that one worker cannot block the recovery of the
+ * other nodes. A certificate that the operator named stays selected, and causes the plan to be refused.
  */
 export function withoutUnprovenIdentities(
   facts: Facts,
@@ -43,7 +43,8 @@ export function withoutUnprovenIdentities(
 }
 
 /**
- * Returns a refusal for each renewal on a worker, unless the identity is that of its own kubelet or one that it verifiably holds.
+ * Returns a refusal for each certificate that another node's CA would sign for a worker. A certificate is allowed if it
+ * identifies the worker's own kubelet, or if the worker verifiably holds the same identity already.
  */
 export function unprovenIdentities(
   facts: Facts,

@@ -16,7 +16,10 @@ interface Options {
   readonly isNamed: boolean;
 }
 
-/** Returns the most urgent such certificate: one with its private key, and then the one that expires first. */
+/**
+ * Finds the leaf certificates in a Kubernetes API object that a cluster CA signed, that are due for renewal, and that are not
+ * copies of a node's certificate. Returns the most urgent one according to {@link byUrgency}, or null if there is none.
+ */
 export function findDueLeaf(object: ApiObject, sources: CopySources, options: Options): DueLeaf | null {
   const { stored } = sources;
   if (stored === undefined || object.isPublished) return null;
@@ -49,7 +52,10 @@ export function findDueLeaf(object: ApiObject, sources: CopySources, options: Op
   return due.toSorted(byUrgency)[0] ?? null;
 }
 
-/** Orders certificates with their private key first, because a tenant cannot forge them, and then by expiry date. */
+/**
+ * Compares certificates by urgency. Certificates that are stored with their private key come first, because a tenant cannot forge
+ * such an object. Certificates of equal rank are ordered by expiry date.
+ */
 export function byUrgency(a: DueLeaf, b: DueLeaf): number {
   return Number(b.hasKey) - Number(a.hasKey) || a.notAfter - b.notAfter;
 }

@@ -19,7 +19,7 @@ import { encodePem, type PemBlock } from "../../pki/pem.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { canSignFor, isSignedBy } from "../../pki/verify.ts";
 
-/** A certificate on the nodes. */
+/** A certificate on the nodes from which copies in Kubernetes API objects are updated. */
 export interface CopySource {
   /** The slot of a leaf certificate, or the name of a CA. */
   readonly id: string;
@@ -66,7 +66,7 @@ interface FieldPemBlock {
   readonly block: PemBlock;
 }
 
-/** Returns the outdated certificates in an API object, each with the source that replaces it. */
+/** Returns the outdated certificates in a Kubernetes API object, each with the certificate on the nodes that replaces it. */
 export function matchObject({ fields }: ApiObject, sources: CopySources): readonly CopyMatch[] {
   const held = fields.flatMap((field) =>
     blocksInField(field).map((block) => ({ pointer: field.pointer, block })),
@@ -86,7 +86,10 @@ export function matchObject({ fields }: ApiObject, sources: CopySources): readon
   });
 }
 
-/** Parses a certificate only if it contains a source's issuer name. Most do not, and the search is much cheaper than parsing. */
+/**
+ * Parses a PEM block if it is a certificate that contains the issuer name of a certificate on the nodes. Otherwise returns null.
+ * Most blocks contain no such name, and searching for the name is much cheaper than parsing.
+ */
 export function readCandidate({ label, der }: PemBlock, { authorities, leaves }: Stored): Certificate | null {
   if (label !== "CERTIFICATE") return null;
   const bytes = Buffer.from(der.buffer, der.byteOffset, der.byteLength);
@@ -96,7 +99,7 @@ export function readCandidate({ label, der }: PemBlock, { authorities, leaves }:
   return isAppError(certificate) ? null : certificate;
 }
 
-/** Checks whether the first stage has yet to replace the source certificate. */
+/** Checks whether the run is going to replace this certificate on the nodes and has not done so yet. */
 export function isPending({ certificate, replaces }: CopySource): boolean {
   return replaces?.sha256 === sha256Hex(certificate.der);
 }
@@ -136,8 +139,8 @@ function findLeaf(old: Certificate, leaves: CopySources["leaves"]): CopySource |
 }
 
 /**
- * Checks for the same identity and no added groups. Groups may shrink: kubeadm 1.29 removed `system:masters` from its etcd
- * clients.
+ * Checks whether `current` has the same identity as `old` and belongs to no additional Kubernetes groups. Fewer groups are
+ * allowed, because kubeadm 1.29 removed `system:masters` from its etcd client certificates.
  */
 export function grantsNoMore(current: Certificate, old: Certificate): boolean {
   const groups = organizations(parseName(old.subjectDer));
@@ -164,7 +167,7 @@ export function findKey(certificate: Certificate, held: readonly FieldPemBlock[]
   return blocks.length === 0 ? "absent" : { blocks };
 }
 
-/** Returns the fields that an update changes. */
+/** Returns the fields of a Kubernetes API object that contain the outdated certificates or keys in `matches`. */
 export function changedFields({ fields }: ApiObject, matches: readonly CopyMatch[]): readonly Field[] {
   const pointers = new Set(
     matches.flatMap(({ pointer, key }) => {
@@ -175,7 +178,10 @@ export function changedFields({ fields }: ApiObject, matches: readonly CopyMatch
   return fields.filter(({ pointer }) => pointers.has(pointer));
 }
 
-/** Returns the changed fields with their new values. `keys` has the private key of each source whose key is replaced, by its id. */
+/**
+ * Returns the fields of a Kubernetes API object that an update changes, with their new values. `keys` maps the ID of each
+ * certificate whose key is replaced to the new private key.
+ */
 export function updateFields(
   object: ApiObject,
   matches: readonly CopyMatch[],

@@ -5,7 +5,11 @@ import type { StaleCopy } from "../../model/stage.ts";
 import { decideRestart } from "./select.ts";
 
 /**
- * The action that resolves a finding. `renew` needs no option, `restart` needs the workload's name, and `other` is beyond a run.
+ * The action that resolves a finding about copies or workloads in the API:
+ * - `renew`: run a renewal without further options.
+ * - `copies-all`, `restart-workloads`: run a renewal with the corresponding option.
+ * - `restart`: run a renewal that names the workload to restart.
+ * - `other`: a renewal cannot resolve the finding.
  */
 export type Remedy = "renew" | "copies-all" | "restart-workloads" | "restart" | "other";
 

@@ -23,7 +23,10 @@ import {
 /** The name of the CA that Kubernetes publishes to pods. */
 export const clusterCaName = "ca";
 
-/** A stale object without its content, so that a search over many objects keeps no keys in memory. */
+/**
+ * Describes a Kubernetes API object that holds an outdated certificate. The object's content is omitted, so that a search over
+ * many objects keeps no private keys in memory.
+ */
 export interface FoundCopy {
   readonly copy: StaleCopy;
   readonly fields: readonly FieldRef[];

@@ -13,7 +13,10 @@ export interface StageSearchResult {
   readonly dueLeaves?: readonly DueLeaf[];
 }
 
-/** Returns the survey and the phases of a stage. `at` is the start of the stage, in ms since the epoch. */
+/**
+ * Plans the updates of Kubernetes API objects and the workload restarts for one stage of a run. Returns the phases together with
+ * the search result that they are based on. `at` is the start of the stage, in ms since the epoch.
+ */
 export function planStage(stage: Stage, found: StageSearchResult, at: number): StagePlan {
   const updates = found.copies
     .filter(({ copy }) => copy.verdict === "update")
@@ -104,12 +107,15 @@ function limit<T extends { readonly verdict: string }>(
   });
 }
 
-/** Returns the survey of a stage whose gate is closed. */
+/** Returns an empty search result for a stage whose Kubernetes API could not be searched. `unchecked` records the reason. */
 export function unreachedSurvey({ id }: Stage, unchecked: UncheckedItem): Survey {
   return { stage: id, isReached: false, copies: [], workloads: [], unchecked: [unchecked] };
 }
 
-/** Checks whether the search found a certificate that is outdated or due, even if no run replaces it. */
+/**
+ * Checks whether a search of the Kubernetes API found a certificate that is outdated or due for renewal, including certificates
+ * that Perennial does not replace.
+ */
 export function hasDueCertificates({ copies, dueLeaves = [] }: Survey): boolean {
   return copies.length + dueLeaves.length > 0;
 }

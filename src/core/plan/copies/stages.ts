@@ -26,7 +26,7 @@ import { buildSlotTemplate } from "../slot-template.ts";
 import { hasWork } from "./stage-plan.ts";
 
 const clusterInfo = { group: "", resource: "configmaps", namespace: "kube-public", name: "cluster-info" };
-/** The resource of the stage `platform-copies`. */
+/** TKEStack's ClusterCredential resource, whose objects the `platform-copies` stage updates. */
 export const credentials = { group: "platform.tkestack.io", resource: "clustercredentials" };
 const gateSeconds = 120;
 
@@ -44,7 +44,10 @@ export interface StageInput {
   readonly globalCluster?: KubeconfigSelection | undefined;
 }
 
-/** Returns the API stages of a plan. Empty if no API server of the session can be called as an administrator. */
+/**
+ * Returns the stages of a plan that update Kubernetes API objects after the nodes are renewed. Returns an empty list if Perennial
+ * cannot access any API server as an administrator.
+ */
 export function draftStages(input: StageInput): readonly Stage[] {
   const { facts, request } = input;
   const servers = findServers(input);
@@ -101,7 +104,7 @@ function toConfigMap({ store, namespace, object }: ApiCopy): readonly ObjectSele
   return store === "config-map" ? [{ group: "", resource: "configmaps", namespace, name: object }] : [];
 }
 
-/** Returns the API servers that can be called as an administrator. */
+/** Returns the API servers that Perennial can access as an administrator. */
 export function findServers({
   facts,
   live,
@@ -160,7 +163,7 @@ function listLeaves({ facts, request, replaced }: StageInput): readonly RuleLeaf
   });
 }
 
-/** Returns the slots to which the first stage of a plan gives a new certificate. */
+/** Returns the IDs of the certificates that a plan replaces on the nodes. */
 export function replacedSlots(plan: Plan): ReadonlySet<string> {
   return new Set(
     allSteps(plan).flatMap((step) => (step.kind === "issue" || step.kind === "install" ? [step.slot] : [])),
@@ -168,8 +171,9 @@ export function replacedSlots(plan: Plan): ReadonlySet<string> {
 }
 
 /**
- * Adds the stages and their preview. The stages are left out if neither the nodes nor the API have anything to change. If the API was
- * searched, `--copies all` is limited to the objects that the preview lists.
+ * Adds to a plan the stages that update Kubernetes API objects, and a preview of their changes. The stages are omitted if there
+ * is nothing to change on the nodes or in the API. If the API was searched, `--copies all` is limited to the objects that the
+ * preview lists.
  */
 export function withStages(plan: Plan, stages: readonly Stage[], preview: readonly Survey[]): Plan {
   if (allSteps(plan).length === 0 && !preview.some(hasWork)) return { ...plan, preview };

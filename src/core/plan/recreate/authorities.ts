@@ -65,7 +65,7 @@ export function noAuthorities(facts: Facts): PreparedAuthorities {
   return { facts, issues: [], written: [], read: [], notices: [], refusals: [] };
 }
 
-/** Combines two results. The facts of the second replace those of the first. */
+/** Combines two partial plans for CAs. Their steps, notices and refusals are concatenated, and `facts` is taken from `other`. */
 export function mergePreparedAuthorities(
   one: PreparedAuthorities,
   other: PreparedAuthorities,

@@ -16,7 +16,10 @@ import { equalBytes } from "../../pki/der.ts";
 import { resolveMissingIdentity } from "./identity.ts";
 import { kubeconfigServer } from "./recreate.ts";
 
-/** Decides whether to recreate a missing certificate. Like an expired one, it is due unless the request selects only others. */
+/**
+ * Decides whether to recreate a missing certificate. A missing certificate is selected by default, like an expired one, unless
+ * the request names only other certificates.
+ */
 export function decideMissing(
   facts: Facts,
   slot: SlotFacts,
@@ -60,8 +63,8 @@ export function decideMissing(
 }
 
 /**
- * Checks whether a slot's file is missing or truncated. A kubeconfig without a client certificate authenticates in another way
- * and does not count.
+ * Checks whether a certificate's file is missing or truncated. Returns false for a kubeconfig that has no client certificate,
+ * because such a kubeconfig uses another authentication method.
  */
 export function isLost(facts: SlotFacts): boolean {
   const { slot, certificate, objects } = facts;
@@ -89,12 +92,15 @@ function needsServer({ slot }: SlotFacts): boolean {
   return slot.holder.form === "kubeconfig";
 }
 
-/** Returns the slot that a copy follows, including a missing slot that this plan recreates. */
+/**
+ * Returns the location of the certificate from which `copy` is updated, even if that certificate is missing and the plan
+ * recreates it. Returns null if there is no such location.
+ */
 export function originalSlot(facts: Facts, copy: SlotFacts): CertificateSlot | null {
   return findOriginalSlot(facts, copy)?.slot ?? recreatedOriginal(facts, copy);
 }
 
-/** Returns the missing slot that would be recreated with the copy's subject, or null. */
+/** Returns the location of a missing certificate that would be recreated with the same subject as `copy`, or null. */
 export function recreatedOriginal(facts: Facts, copy: SlotFacts): CertificateSlot | null {
   if (copy.certificate.state !== "present") return null;
   const { subjectDer } = copy.certificate.value.leaf;

@@ -19,7 +19,10 @@ export interface OldCertificate {
   readonly kubeconfig: Kubeconfig | null;
 }
 
-/** Returns the suitable old certificate that expires last, or null. On a tie, the first location wins. */
+/**
+ * Returns the backup or copy of a missing certificate that is suitable as a template and expires last, or null. If several expire
+ * at the same time, returns the first one found.
+ */
 export function findOldCertificate(facts: Facts, slot: SlotFacts): OldCertificate | null {
   const remains = facts.remains?.certificates.get(slot.slot.id) ?? [];
   const fitting = remains.flatMap(certificatesOf).filter((old) => fits(facts, slot, old));

@@ -6,8 +6,9 @@ import type { RenewRequest } from "../../model/plan.ts";
 import { type AuthorityFacts, type Facts, findSigningAuthority } from "../../policy/facts.ts";
 
 /**
- * Returns one refusal for each missing CA. If `--recreate-authority` could recreate the CA, its certificates are skipped instead.
- * Returns nothing if certificates were named, because those are refused individually.
+ * Returns one refusal for each missing CA. There is no refusal for a CA that `--recreate-authority` could recreate: the
+ * certificates that it signs are skipped instead. Returns an empty list if the operator named certificates, because each named
+ * certificate gets its own refusal.
  */
 export function missingAuthorities(
   facts: Facts,

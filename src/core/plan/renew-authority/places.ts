@@ -17,8 +17,8 @@ interface Place {
 }
 
 /**
- * Adds the writes that replace renewed CA certificates. Objects that are written anyway get them in the same write. The other
- * objects are listed before those, starting with the CAs' own files.
+ * Adds the writes that replace renewed CA certificates in every file that contains them. If a file is already in `written`, the
+ * CA certificate is replaced in the same write. The additional writes come first in the result, starting with the CAs' own files.
  */
 export function withAnchors(facts: Facts, written: readonly PlannedWrite[]): readonly PlannedWrite[] {
   const renewed = [...facts.authorities.values()].filter(({ toBeMade }) => toBeMade?.isRenewed === true);

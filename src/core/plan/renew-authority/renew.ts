@@ -28,7 +28,7 @@ import { renewalObstacle } from "./refusals.ts";
 import { rootCaIdentity } from "../../codec/anchors.ts";
 
 /**
- * Plans the renewal of the requested CAs and of those that the profile renews when due.
+ * Plans the renewal of the requested CAs, and of CAs that are due for renewal if the profile renews them automatically.
  * @throws AppError `name-unknown` if no CA has a requested name
  */
 export function renewAuthorities(given: Facts, request: RenewRequest): PreparedAuthorities {
