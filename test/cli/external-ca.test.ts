@@ -345,7 +345,7 @@ describe("a wrong signed certificate", needs("openssl"), () => {
     const told = await install(here);
     expect(told.code).toBe(3);
     expect(told.out).toMatch(/not installed: CN=kube-apiserver .*it matches no pending key/);
-    expect(told.out).toMatch(/not read: \/.*pipe/);
+    expect(told.out).toMatch(/failed to read \/.*pipe/);
     expect(told.out).not.toContain("\u001b");
   });
 

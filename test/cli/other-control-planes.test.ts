@@ -172,7 +172,9 @@ describe("units as installation guides create them", () => {
       const root = await expiredMaster();
       mkdirSync(join(root, "home/me"), { recursive: true });
       renameSync(join(root, "root/.kube/config"), join(root, path));
-      expect((await run(root, "renew", "--yes", "--profile", "hard-way", ...words)).out).toContain(path);
+      expect(
+        (await run(root, "renew", "--yes", "--verbose", "--profile", "hard-way", ...words)).out,
+      ).toContain(path);
       expect(certificateIn(join(root, path)).notAfter > afterTheEnd).toBe(isRenewed);
     },
   );
