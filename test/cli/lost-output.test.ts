@@ -38,7 +38,7 @@ describe("stdout on a full disk", () => {
       expect(err).toMatch(
         /^error: failed to write the complete result .*no space left on device \(ENOSPC\); .*nothing was changed$/m,
       );
-      expect(err).not.toMatch(/internal|fault of perennial|rollback|resume/);
+      expect(err).not.toMatch(/internal|bug in Perennial|rollback|resume/);
       expect(snapshotTree(root, [])).toEqual(before);
     },
   );
