@@ -49,9 +49,11 @@ export type FactsFault =
 export type NodeFailureOutcome = "untouched" | "rolled-back" | "left" | "stuck";
 
 /**
- * Why a state directory is refused. `not-opened`: it could not be read. `of-root`: it belongs to root, and the caller is not
- * root. `in-use`: it holds unrelated files. `unsafe`: it is a link, belongs to or is writable by another user, or changed owner
- * while in use.
+ * Why a state directory is refused:
+ * - `not-opened`: the directory could not be read.
+ * - `of-root`: the directory belongs to root, and the caller is not root.
+ * - `in-use`: the directory holds unrelated files.
+ * - `unsafe`: the directory is a link, belongs to another user, is writable by another user, or changed owner while in use.
  */
 export type StateFault = "not-opened" | "of-root" | "in-use" | "unsafe";
 

@@ -43,7 +43,7 @@ export interface EtcdClient {
   readonly key: string;
 }
 
-/** A reason why etcd fails a health gate. IDs and indexes are as in {@link MemberStatus}. */
+/** A reason why etcd fails one of a run's health checks. IDs and indexes are decimal strings, as in {@link MemberStatus}. */
 export type EtcdGateProblem =
   | { readonly code: "member-unreachable"; readonly node: NodeName; readonly reason: ReasonOrText }
   | { readonly code: "member-unhealthy"; readonly node: NodeName; readonly reason: ReasonOrText }

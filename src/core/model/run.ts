@@ -36,7 +36,10 @@ export interface StagedFile {
   readonly unchanged: boolean;
 }
 
-/** The backup of one object in the run's directory. It is enough for a rollback, and readable without this tool. */
+/**
+ * The backup of one file or Secret in the run's directory. The backup is sufficient for a rollback, and can be read without
+ * Perennial.
+ */
 export type ObjectBackup = BackupMetadata & {
   readonly object: string;
   /** Path relative to the run's directory, `before/NODE/etc/kubernetes/...`; null if the object did not exist. */

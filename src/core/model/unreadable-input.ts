@@ -1,6 +1,6 @@
 // The formats of input files that were expected to be text but are not.
 
-/** A format that this tool cannot read. Other programs can convert most of them to text. */
+/** A file format that Perennial cannot read. Other programs can convert most of these formats to text. */
 export type UnsupportedFormat =
   | "xz"
   | "bzip2"

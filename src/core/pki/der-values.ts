@@ -23,7 +23,10 @@ export function integerFromBytes(content: Uint8Array): bigint {
   return (content[0] ?? 0) < 0x80 ? value : value - (1n << BigInt(content.length * 8));
 }
 
-/** @throws AppError der-malformed */
+/**
+ * Decodes a DER INTEGER.
+ * @throws AppError der-malformed
+ */
 export function decodeInteger(der: Uint8Array, tlv: Tlv): bigint {
   return integerFromBytes(readIntegerBytes(der, tlv));
 }
@@ -146,7 +149,10 @@ export function checkBitString(der: Uint8Array, tlv: Tlv): number {
   return unusedBits;
 }
 
-/** @throws AppError der-malformed */
+/**
+ * Decodes a DER BIT STRING.
+ * @throws AppError der-malformed
+ */
 export function decodeBitString(der: Uint8Array, tlv: Tlv): BitString {
   const unusedBits = checkBitString(der, tlv);
   return { unusedBits, bytes: der.subarray(tlv.contentStart + 1, tlv.end) };
@@ -156,7 +162,10 @@ export function encodeBitString(bytes: Uint8Array, unusedBits = 0): Uint8Array {
   return encodeTlv(tags.bitString, Uint8Array.of(unusedBits), bytes);
 }
 
-/** @throws AppError der-malformed */
+/**
+ * Returns the content bytes of a DER OCTET STRING.
+ * @throws AppError der-malformed
+ */
 export function decodeOctetString(der: Uint8Array, tlv: Tlv): Uint8Array {
   return contentOf(der, expectTag(tlv, tags.octetString));
 }

@@ -137,8 +137,8 @@ function validateChain(
 }
 
 /**
- * Verifies a chain from the leaf to one of the anchors as Go's crypto/x509 does, but ignores host names and usages. Returns a
- * valid chain if there is one, or else the error of the first chain found.
+ * Verifies a chain from the leaf certificate to one of the trusted CA certificates as Go's crypto/x509 does, but ignores host
+ * names and key usages. Returns a valid chain if there is one, or else the error of the first chain found.
  */
 export function verifyChain(request: ChainRequest): ChainResult {
   const results = findPaths(request).map((path) => validateChain(path, request));

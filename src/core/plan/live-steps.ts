@@ -48,7 +48,7 @@ export interface LiveNodeInput {
   readonly takesSnapshot: boolean;
   /** True if all etcd members are known and their health is checked before one is stopped. */
   readonly isGated?: boolean;
-  /** The etcd voters on nodes outside the plan. See `ManyPart`. */
+  /** The etcd voters on nodes outside the plan. See `ClusterPlanInput`. */
   readonly outsideMembers?: readonly OutsideMember[];
   /** The operator's custom commands for controlling processes. */
   readonly commands?: CommandsByProcess;

@@ -27,7 +27,7 @@ import { type ReasonOrText, makeReason } from "../model/reason.ts";
 /** A file returned by an external CA. */
 export interface SignedCertificateFile {
   readonly facts: ObjectFacts;
-  /** The certificates in the file, as returned by `answerCertificates`. */
+  /** The certificates in the file, as returned by `parseSignedFile`. */
   readonly certificates: readonly (Certificate | null)[];
 }
 

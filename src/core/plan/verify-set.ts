@@ -48,9 +48,9 @@ export interface SetToVerify {
 }
 
 /**
- * Parses the objects again and verifies that every copy holds the issued certificate, every key matches it, the stored CA signed
- * it, and it expires within the plan's limit.
- * @throws AppError `proof-failed` with the slot and the reason
+ * Parses the new files again and verifies that every copy holds the issued certificate and that every key matches the
+ * certificate. Also verifies that the stored CA signed the certificate, and that its expiry date is within the plan's limit.
+ * @throws AppError `proof-failed` with the certificate's ID and the reason
  */
 export function verifySet(set: SetToVerify): void {
   const extracts = stageSteps(set.plan).flatMap((step) => extractFrom(set, step));

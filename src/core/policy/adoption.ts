@@ -10,7 +10,9 @@ export interface Signer {
   readonly anchors: readonly Certificate[];
 }
 
-/** Returns the slot as one that `renew` issues with this CA. */
+/**
+ * Marks a certificate that no profile lists as one that Perennial renews with the given CA, and returns its updated description.
+ */
 export function adoptedSlot(
   given: CertificateSlot,
   leaf: Certificate,
@@ -32,7 +34,10 @@ export function adoptedSlot(
   };
 }
 
-/** Adopts the leaf certificates in use that no CA of their own node signed, if a CA of another node did. Only the signature decides. */
+/**
+ * Marks unlisted leaf certificates as renewable if they are in use and were signed by a CA that is stored only on another node.
+ * The CA is identified by verifying the signature, not by its name.
+ */
 export function adoptAcrossNodes(facts: Facts): Facts {
   const orphans = [...facts.slots.values()].filter(({ slot }) => slot.isSignerUnknown);
   if (orphans.length === 0) return facts;
@@ -43,7 +48,10 @@ export function adoptAcrossNodes(facts: Facts): Facts {
   return withSlots(facts, adopted);
 }
 
-/** Returns an untraced certificate as renewable, as when it is requested by name. Null if no known CA signed it. */
+/**
+ * Marks a certificate as renewable although it was not traced to a process that uses it. This is done when the operator requests
+ * the certificate by name. Returns null if no known CA signed the certificate, or if it is not marked `isUntraced`.
+ */
 export function adoptUntraced(facts: Facts, untraced: SlotFacts): SlotFacts | null {
   if (untraced.slot.isUntraced !== true) return null;
   const signers = findSigners(facts);
@@ -51,7 +59,10 @@ export function adoptUntraced(facts: Facts, untraced: SlotFacts): SlotFacts | nu
   return adoptBySigner(untraced, [...local, ...signers]);
 }
 
-/** Returns the facts with the untraced certificates among `ids` adopted. */
+/**
+ * Returns the node data with the certificates in `ids` marked as renewable, even if they were not traced to a process that uses
+ * them. See {@link adoptUntraced}.
+ */
 export function adoptNamed(facts: Facts, ids: readonly string[]): Facts {
   const adopted = ids
     .flatMap((id) => facts.slots.get(id) ?? [])

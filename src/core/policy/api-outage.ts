@@ -19,7 +19,10 @@ export interface ApiProbes {
 /** The lifetime of the loopback certificate that an API server generates at startup, before Kubernetes 1.33. */
 const loopbackMs = 365 * 86_400_000;
 
-/** Returns true if a finding can explain an outage. An administrator's kubeconfig cannot: no process reads it. */
+/**
+ * Returns true if any finding could explain an API server outage. A finding about an administrator's kubeconfig cannot, because
+ * no cluster component reads that file.
+ */
 export function mayExplainOutage(findings: readonly AnyFinding[]): boolean {
   return findings.some(
     ({ code, severity, name }) =>
@@ -68,7 +71,10 @@ function isOlderThanCertificates({ at, inventory, slots }: Facts, startedAt: num
   return at - startedAt > loopbackMs || objects.some(({ mtimeMs = 0 }) => mtimeMs > startedAt);
 }
 
-/** Returns the local API endpoint of a distribution that runs as one systemd unit: the one in the kubeconfigs that it writes. */
+/**
+ * Returns the local API server endpoint of a distribution that runs as one systemd unit, such as k3s. The endpoint is read from
+ * the kubeconfigs that the distribution writes. Returns null for other nodes.
+ */
 export function findOwnedApiEndpoint({ inventory, slots }: Facts): Endpoint | null {
   const [node] = inventory.nodes;
   if (node?.owner?.unit === undefined || node.isWorker === true) return null;

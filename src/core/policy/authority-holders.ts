@@ -13,7 +13,8 @@ export interface AuthorityHolder {
 }
 
 /**
- * Checks whether a process holds a CA: by its profile, through a file that it refers to, or through a kubeconfig that it reads.
+ * Checks whether a process loads a CA's certificate. It does if the profile says so, if the process refers to a file with the
+ * certificate, or if it reads a kubeconfig that trusts the certificate.
  */
 export function holdsAuthority(
   facts: Facts,

@@ -2,7 +2,10 @@
 // storage/file).
 import { decodeBase64 } from "../kubeconfig/base64.ts";
 
-/** Returns the PEM of `tls.crt`, or null if the bytes are not such a file. The private key next to it is never decoded. */
+/**
+ * Returns the PEM of `tls.crt` from a TLS Secret that is cached in a JSON file, such as `dynamic-cert.json` in k3s. Returns null
+ * for any other content. The Secret's private key is never decoded.
+ */
 export function readCachedCertificate(bytes: Uint8Array): Uint8Array | null {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("latin1");
   if (!text.trimStart().startsWith("{")) return null;

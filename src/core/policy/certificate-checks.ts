@@ -70,7 +70,9 @@ const checks: readonly SlotCheck[] = [
   trustedFileDiffers,
 ];
 
-/** Returns all findings for a slot. A slot whose certificate cannot be read gets only the finding that explains why. */
+/**
+ * Returns all findings for one stored certificate. If the certificate cannot be read, returns only the finding that explains why.
+ */
 export function checkSlot(facts: SlotFacts, context: CheckContext): readonly AnyFinding[] {
   const findings = runSlotChecks(facts, context).map((finding) => withRepair(finding, facts, context));
   if (isWritten(facts, context)) return findings;

@@ -12,7 +12,10 @@ const shortestMs = 7 * 86_400_000;
 
 type Ahead = FindingParams["clock-ahead"];
 
-/** Returns the strongest evidence of a long gap in recorded activity during which valid certificates expired, or null. */
+/**
+ * Returns the strongest evidence that the clock is set too far ahead, or null. The evidence is a long gap in the node's recorded
+ * activity during which certificates expired.
+ */
 export function clockAhead({ at: now, clock = [], slots, authorities }: Facts): Ahead | null {
   const certificates = [
     ...[...slots.values()].flatMap(({ certificate }) =>

@@ -9,7 +9,10 @@ export type CollectedKey =
   | { readonly state: "broken" }
   | { readonly state: "unread" };
 
-/** Returns the first key placeholder in PEM content, or null if there is none. */
+/**
+ * Parses the first placeholder that `perennial collect` wrote instead of a private key in PEM content. Returns null if there is
+ * none.
+ */
 export function parseCollectedKey(bytes: Uint8Array): CollectedKey | null {
   for (const { label, der } of parsePem(bytes).blocks) {
     switch (label) {

@@ -18,7 +18,7 @@ export interface CollectedSection {
 }
 
 /**
- * Returns all sections in order. `path` is used only in the error.
+ * Splits the output of `perennial collect` into its sections, in order. `path` is used only in the error.
  * @throws AppError `facts-damaged` with a list of all damage
  */
 export function parseCollectedText(text: Uint8Array, path: string): readonly CollectedSection[] {

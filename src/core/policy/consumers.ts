@@ -100,11 +100,14 @@ const byName: ReadonlyMap<string, ConsumerKind> = new Map(kinds.map((kind) => [k
 export const restartOrder: readonly string[] = [...componentOrder.keys()];
 
 /**
- * The controller-manager's name. It evicts pods from nodes that do not report, so it starts only after enough nodes are ready.
+ * The controller-manager's process name. The controller-manager evicts pods from nodes that do not report their status, so a run
+ * starts it only after enough nodes are Ready.
  */
 export const controllerManagerConsumer = "kube-controller-manager";
 
-/** Returns the defaults of a Kubernetes component, or undefined for any other consumer. */
+/**
+ * Returns the default restart and reload settings of a Kubernetes component, or undefined if `consumer` names any other process.
+ */
 export function findConsumerKind(consumer: string): ConsumerKind | undefined {
   return byName.get(consumer);
 }
@@ -123,7 +126,9 @@ function portsOf({ port, scheme, otherPorts = [] }: ConsumerKind): readonly numb
   return scheme === "https" ? [port, ...otherPorts] : otherPorts;
 }
 
-/** Sorts names into the restart order. `declared` holds the positions that a profile gives to its own consumers. */
+/**
+ * Sorts process names into the restart order. `declared` specifies the positions of additional processes that a profile defines.
+ */
 export function sortByRestartOrder(
   consumers: readonly string[],
   declared: readonly { readonly name: string; readonly order?: number | undefined }[] = [],
@@ -133,19 +138,20 @@ export function sortByRestartOrder(
   return consumers.toSorted((one, other) => position(one) - position(other));
 }
 
-/** Returns the name of the consumer whose health is part of this one's. */
+/** Returns the name of the process that must be healthy for the given process to be healthy, or undefined if there is none. */
 export function neededBy({ consumer, declared }: ProcessSlot): string | undefined {
   return declared?.needs ?? findConsumerKind(consumer)?.needs;
 }
 
 /**
- * Checks whether a consumer is restarted on one node at a time: API servers, and non-Kubernetes processes such as network agents.
+ * Checks whether a process is restarted on one node at a time. This applies to API servers and to non-Kubernetes processes, such
+ * as network agents.
  */
 export function restartsSerially(consumer: string): boolean {
   return consumer === "kube-apiserver" || findConsumerKind(consumer) === undefined;
 }
 
-/** Checks whether a consumer depends on the API server and has no dependents. Such consumers are restarted in parallel. */
+/** Checks whether a process depends on the API server and has no dependents. Such processes are restarted in parallel. */
 export function isClient(consumer: string): boolean {
   return findConsumerKind(consumer)?.needs === "kube-apiserver";
 }

@@ -26,7 +26,10 @@ export interface CorrectionResult {
   readonly addSans: readonly SanValue[];
 }
 
-/** Returns the corrections for a renewal. `leaf` is the slot's old certificate, or the template for a missing one. */
+/**
+ * Returns the changes that a renewal must make so that a certificate fits its role. `leaf` is the old certificate, or the
+ * template if the old certificate is missing.
+ */
 export function findCorrections(facts: Facts, slot: SlotFacts, leaf: Certificate): CorrectionResult {
   const { expected } = slot.slot;
   const subject = subjectOfRole(facts, slot, leaf);

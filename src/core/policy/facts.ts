@@ -19,7 +19,7 @@ import { equalBytes } from "../pki/der.ts";
 import type { HardLinks, Permissions } from "../model/file-record.ts";
 import type { Reason, ReasonOrText } from "../model/reason.ts";
 
-/** The raw result of reading one object. `Readings` maps formatted addresses to these. */
+/** The raw result of reading one file or Secret. `Readings` maps formatted addresses to values of this type. */
 export type ObjectReading =
   | {
       readonly state: "present";
@@ -33,7 +33,9 @@ export type ObjectReading =
 
 export type Readings = ReadonlyMap<string, ObjectReading>;
 
-/** The hash and attributes of a stored object, used by guards and by the checks of modes and owners. */
+/**
+ * The hash and attributes of a file or Secret. They are used for a plan's preconditions and for checking file modes and owners.
+ */
 export interface ObjectFacts {
   readonly address: Address;
   readonly sha256: string;
@@ -87,7 +89,7 @@ export interface CertificateFacts {
   readonly truncatedAtLine: number | null;
 }
 
-/** The public properties of a private key. Facts never hold the key itself. */
+/** The non-secret properties of a private key. The data read from a node never includes the key itself. */
 export interface KeyFacts {
   readonly spkiDer: Uint8Array;
   readonly spec: KeySpec;
@@ -179,8 +181,8 @@ export interface SuppliedAuthorityKey {
 }
 
 /**
- * Returns the CA that signs a slot. If the slot's node lacks the CA key, as workers do, returns the same CA from a node that has
- * it.
+ * Returns the CA that signs the certificate at `slot`. If the certificate's node lacks the CA's key, as workers do, returns the
+ * same CA from a node that has the key.
  */
 export function findSigningAuthority(facts: Facts, slot: CertificateSlot): AuthorityFacts | null {
   const own = namedAuthority(facts, slot);
@@ -188,13 +190,13 @@ export function findSigningAuthority(facts: Facts, slot: CertificateSlot): Autho
   return findAuthorityWithKey(facts, own) ?? own;
 }
 
-/** Returns the CA that a slot names, whether or not its key is stored with it. */
+/** Returns the CA that is configured for the certificate at `slot`, even if the CA's key is not on that node. */
 export function namedAuthority(facts: Facts, slot: CertificateSlot): AuthorityFacts | null {
   if (slot.authority === null) return null;
   return facts.authorities.get(`${slot.authorityNode ?? slot.node}/${slot.authority}`) ?? null;
 }
 
-/** Returns the CA's expiry date, or the one that the plan gives it. */
+/** Returns the new expiry date if the plan renews or recreates the CA, and otherwise the CA's current expiry date. */
 export function plannedExpiry(authority: AuthorityFacts | null): number | undefined {
   return authority?.toBeMade?.notAfter ?? authority?.signing?.notAfter;
 }
@@ -224,14 +226,14 @@ export function workerFlag({ inventory }: Facts, node: NodeName): { readonly isW
   return inventory.nodes.some((one) => one.node === node && one.isWorker) ? { isWorker: true } : {};
 }
 
-/** Checks whether peers reject a slot's certificate because it or its CA has expired. */
+/** Checks whether peers reject a stored certificate because the certificate or its CA has expired. */
 export function isSlotRefused(facts: Facts, slot: SlotId): boolean {
   const found = facts.slots.get(slot);
   const signing = found ? findSigningAuthority(facts, found.slot)?.signing : undefined;
   return isSlotExpired(facts, slot) || (signing != null && isExpired(signing, facts.at));
 }
 
-/** Checks whether a slot's stored certificate has expired. Returns false if it is missing or broken. */
+/** Checks whether a stored certificate has expired. Returns false if the certificate is missing or cannot be parsed. */
 export function isSlotExpired({ slots, at }: Facts, slot: SlotId): boolean {
   const certificate = slots.get(slot)?.certificate;
   return certificate?.state === "present" && isExpired(certificate.value.leaf, at);
@@ -244,7 +246,7 @@ export interface BackupFile {
   readonly facts: ObjectFacts;
 }
 
-/** The identity that a slot gets if no old certificate is found. */
+/** The identity with which a missing certificate is recreated if no old copy of it is found. */
 export interface RoleDefaults {
   /** The organizations that kubeadm sets in the installed version. */
   readonly organizations: readonly string[];

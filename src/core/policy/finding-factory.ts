@@ -11,7 +11,7 @@ export interface FindingSubject {
 
 /**
  * Returns a function that creates findings about one subject and address.
- * Example: `findingOf(slot, address)("certificate-expired", "critical", { notAfter })`.
+ * Example: `createFindingFactory(slot, address)("certificate-expired", "critical", { notAfter })`.
  */
 export function createFindingFactory(
   subject: FindingSubject,

@@ -5,7 +5,7 @@ import { decodeBase64 } from "../kubeconfig/base64.ts";
 import { parseYaml } from "../kubeconfig/yaml-source.ts";
 import { isNull, type YamlNode } from "../kubeconfig/yaml-tree.ts";
 
-/** One value of one object. */
+/** One data value of a Secret or ConfigMap. */
 export interface ObjectValue {
   /** The object's API path followed by the key, such as `secrets/istio-system/demo-kube-certs/ca.crt`. */
   readonly where: string;

@@ -4,7 +4,10 @@ import { isSamePublicKey } from "../pki/public-keys.ts";
 import { isSignedBy } from "../pki/verify.ts";
 import type { AuthorityFacts, SlotFacts } from "./facts.ts";
 
-/** Returns the CA with the matching intermediate as its signing certificate, if its key does not match its own certificate. */
+/**
+ * Handles a CA whose private key does not match its certificate file. If the key matches an intermediate CA certificate in
+ * `slots`, returns the CA with that intermediate as its signing certificate. Otherwise returns the CA unchanged.
+ */
 export function withIntermediate(authority: AuthorityFacts, slots: readonly SlotFacts[]): AuthorityFacts {
   const { certificate, key, signing, slot } = authority;
   if (certificate.state !== "present" || key.state !== "present" || signing === null) return authority;

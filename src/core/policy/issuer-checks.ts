@@ -51,8 +51,8 @@ export function wrongIssuer({ facts, stored, leaf, report, context }: ReadableSl
 const maxSignatureChecks = 100;
 
 /**
- * Checks whether a leaf chains to one of the anchors. Verifies signatures, because two CAs may share a subject. Each intermediate
- * is visited once.
+ * Checks whether a leaf certificate chains to one of the trusted CA certificates in `anchors`. Signatures are verified, because
+ * two CAs may have the same subject. Each intermediate is visited once.
  */
 export function chainsToAnchor(
   leaf: Certificate,
@@ -78,7 +78,10 @@ export function chainsToAnchor(
   return false;
 }
 
-/** Checks whether a kubeconfig trusts none of this node's CA certificates, so that its user rejects the API server. */
+/**
+ * Checks whether a kubeconfig trusts none of this node's CA certificates, in which case a client that uses the kubeconfig rejects
+ * the API server.
+ */
 export function trustsAnother(facts: Facts, slot: SlotFacts): boolean {
   const authority = findSigningAuthority(facts, slot.slot);
   // An adopted kubeconfig may be for another server, such as a webhook.
@@ -103,7 +106,10 @@ export function findOutdatedTrust(facts: Facts, { slot, trusted, cluster }: Slot
   return last !== undefined && last.notAfter < signing.notAfter ? last : null;
 }
 
-/** Warns that the old CA certificate in a kubeconfig expires soon. After its expiry, `kubeconfigAuthorityDiffers` reports it. */
+/**
+ * Warns if a kubeconfig embeds an outdated CA certificate that expires soon. Once that certificate has expired,
+ * `kubeconfigAuthorityDiffers` reports it instead.
+ */
 export function checkExpiringTrust({
   facts,
   context: { facts: all, withinMs },

@@ -23,8 +23,9 @@ function administratorOf(facts: Facts, { slot }: SlotFacts): SlotFacts | undefin
 }
 
 /**
- * Detects a copy that connects to this cluster's address but has another CA, left over from a previous cluster. Returns the path
- * of the current admin kubeconfig, or null otherwise, including for a kubeconfig of an unrelated cluster.
+ * Detects a kubeconfig that is left over from a previous cluster: it connects to this cluster's address but trusts another CA.
+ * For such a kubeconfig, returns the path of the current admin kubeconfig. Returns null for all other kubeconfigs, including
+ * those of unrelated clusters.
  */
 export function detectPreviousCluster(facts: Facts, slot: SlotFacts): { readonly original: string } | null {
   if (slot.slot.management !== "copy" || slot.certificate.state !== "present") return null;
@@ -50,9 +51,9 @@ export function checkPreviousCluster({ facts, report, context }: ReadableSlot): 
 }
 
 /**
- * Detects a kubelet client certificate that is a regular file instead of a symlink, which the kubelet refuses to replace
- * (client-go, certificate_store.go: updateSymlink). `dated` is the name that the kubelet would use for a certificate from
- * `notBefore`. Returns null for a symlink and for all other certificates.
+ * Detects a kubelet client certificate that is a regular file instead of a symlink. The kubelet refuses to replace such a file
+ * (client-go, certificate_store.go: updateSymlink). In the result, `dated` is the timestamped file name that the kubelet would
+ * use for a certificate issued at `notBefore`. Returns null for a symlink and for all other certificates.
  */
 export function findUnlinkedKubeletClient(
   { slot: { holder, management }, objects: [object] }: SlotFacts,

@@ -9,14 +9,18 @@ export function isKubeletServer({ name }: Pick<CertificateSlot, "name">): boolea
 }
 
 /**
- * Checks whether the kubelet stops serving the certificate when it expires. It does so with one that it requested from the API
- * (client-go util/certificate: `Current`), but not with a configured pair.
+ * Checks whether the kubelet stops presenting this serving certificate once it expires. The kubelet stops presenting a
+ * certificate that it requested from the API server (client-go util/certificate: `Current`), but keeps presenting one from
+ * configured files.
  */
 export function isWithheldOnExpiry(slot: CertificateSlot): boolean {
   return isKubeletServer(slot) && slot.isRotatedByKubelet === true && slot.origin.kind === "default";
 }
 
-/** Determines whether API servers verify kubelets. That needs `--kubelet-certificate-authority`, which kubeadm does not set. */
+/**
+ * Determines whether API servers verify the serving certificates of kubelets. Verification requires
+ * `--kubelet-certificate-authority`, which kubeadm does not set.
+ */
 export function kubeletVerification({ nodes }: Inventory): KubeletVerification {
   const servers = nodes
     .flatMap(({ processes = [] }) => processes)

@@ -4,8 +4,8 @@ import type { Facts, RecreationSources } from "./facts.ts";
 import { withSharedNames } from "./shared-certificates.ts";
 
 /**
- * Merges the facts of nodes, keeping their order.
- * @throws TypeError if there are no parts, they differ in profile or time, or a node occurs twice
+ * Merges the data read from several nodes, keeping the order of the nodes.
+ * @throws TypeError if `parts` is empty, its entries differ in profile or time, or a node occurs twice
  */
 export function mergeFacts(cluster: string, parts: readonly Facts[]): Facts {
   const [first] = parts;

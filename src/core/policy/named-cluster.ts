@@ -7,8 +7,9 @@ import { isSamePublicKey } from "../pki/public-keys.ts";
 import type { Facts } from "./facts.ts";
 
 /**
- * Compares the CAs that a kubeconfig trusts with those of each node. Public keys are compared, so a kubeconfig from before a CA renewal
- * still matches. Only a node's issuing CA counts, because clusters can share a root. A host that has only etcd's CA is no evidence.
+ * Checks whether a kubeconfig belongs to the same cluster as the nodes, by comparing the CAs that it trusts with the CAs of each
+ * node. Public keys are compared, so a kubeconfig from before a CA renewal still matches. Only a node's issuing CA is compared,
+ * because clusters can share a root CA. A host that has only etcd's CA never counts as a mismatch.
  */
 export function compareWithNodes(
   trusted: readonly Certificate[],
@@ -36,7 +37,7 @@ export function compareWithNodes(
   };
 }
 
-/** Returns the finding with which `check` reports the cluster that it read. */
+/** Returns the finding that reports whether the nodes that `check` read belong to the cluster in the operator's kubeconfig. */
 export function namedClusterFinding(named: NamedCluster): AnyFinding {
   const [node = ""] = named.nodes;
   return {

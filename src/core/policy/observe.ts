@@ -28,7 +28,10 @@ import type {
   Stored,
 } from "./facts.ts";
 
-/** Builds the facts of an inventory from the objects that were read. `at` is the time at which they will be evaluated. */
+/**
+ * Parses the files and Secrets that were read, and returns the state of every certificate, key and CA in the inventory. `at` is
+ * the time against which expiry is evaluated.
+ */
 export function observe(inventory: Inventory, readings: Readings, at: number): Facts {
   const slots = inventory.nodes.flatMap((node) =>
     node.certificates.map((slot) => observeSlot(slot, readings)),
@@ -76,7 +79,7 @@ function movedManifestsOf({ nodes }: Inventory, readings: Readings): Pick<Facts,
   return movedManifests.length === 0 ? {} : { movedManifests };
 }
 
-/** Returns the addresses of the files or Secrets that hold a slot's certificate and key. */
+/** Returns the addresses of the files or Secrets that hold a certificate and its key. */
 export function objectsOfSlot(slot: CertificateSlot): readonly Address[] {
   if (slot.holder.form === "kubeconfig") return [slot.holder.file];
   const { certificate, key } = slot.holder;

@@ -53,7 +53,10 @@ function obstacleOf(facts: Facts, slot: SlotFacts): Obstacle | null {
   return obstacleOfOwn(facts, own);
 }
 
-/** Checks whether `renew PATH` renews an untraced certificate: here, or on a control-plane node if only workers were read. */
+/**
+ * Checks whether `renew PATH` can renew a certificate that was not traced to a process that uses it. If only workers were read,
+ * returns true because the command can be run on a control-plane node.
+ */
 export function isRenewableByName(facts: Facts, slot: SlotFacts): boolean {
   if (slot.slot.isUntraced !== true || (slot.slot.management === "copy" && findOriginalSlot(facts, slot)))
     return false;
@@ -110,7 +113,10 @@ function canSign(facts: Facts, { slot, signing, key }: AuthorityFacts): boolean 
   return slot.isRenewedWhenDue === true || !isExpired(signing, facts.at);
 }
 
-/** Returns the `obstacle` field for a finding's parameters, or an empty object if there is no obstacle. */
+/**
+ * Returns the `obstacle` field for a finding's parameters, which specifies why `renew NAME` would not renew the certificate.
+ * Returns an empty object if nothing prevents the renewal.
+ */
 export function withObstacle(
   slot: SlotFacts,
   { facts }: { readonly facts: Facts },

@@ -12,8 +12,8 @@ export interface Original {
 }
 
 /**
- * Returns the slot whose identity a copy holds: the same public key, or the same subject and CA. The CA is identified by its
- * signature, so an expired copy still matches.
+ * Returns the managed certificate that `copy` is a copy of, or null. The two must have the same public key, or the same subject
+ * and CA. The CA is identified by verifying the signature, so an expired copy still matches.
  */
 export function findOriginalSlot(facts: Facts, copy: SlotFacts): Original | null {
   if (copy.certificate.state !== "present") return null;
@@ -37,8 +37,9 @@ export function findOriginalSlot(facts: Facts, copy: SlotFacts): Original | null
 }
 
 /**
- * Returns the slot that would be a copy's original if its certificate were not missing, unreadable or broken. The slot must
- * expect the copy's common name, and the cluster's CA must have signed the copy. Returns null if there is no such slot.
+ * Returns the location of the certificate that `copy` appears to be a copy of, if that certificate is missing, unreadable or
+ * damaged. The location must expect the copy's common name, and the cluster's CA must have signed the copy. Returns null if there
+ * is no such location.
  */
 export function findUnreadableOriginal(facts: Facts, copy: SlotFacts): SlotFacts | null {
   if (copy.certificate.state !== "present") return null;

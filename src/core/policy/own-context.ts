@@ -27,8 +27,11 @@ export interface ThisCluster {
 }
 
 /**
- * Chooses the user of a kubeconfig that belongs to this cluster. In order of preference: one whose certificate the cluster's CA
- * signed, one whose cluster trusts that CA, one with an expected name, and the current context's user, who also wins a tie.
+ * Chooses the user entry in a kubeconfig that belongs to this cluster. The order of preference is:
+ * - A user whose certificate was signed by the cluster's CA.
+ * - A user whose cluster entry trusts that CA.
+ * - A user whose certificate has an expected common name.
+ * - The user of the current context, who is also preferred among equally ranked users.
  */
 export function ownContext(kubeconfig: Kubeconfig, here: ThisCluster): OwnContext {
   const current = currentUser(kubeconfig);

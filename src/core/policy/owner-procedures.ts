@@ -13,7 +13,10 @@ const apiRoles: ReadonlySet<string> = new Set([
   "etcd-peer",
 ]);
 
-/** Returns the procedures for a certificate, most useful first. The first one for an expired certificate also covers the other expired ones. */
+/**
+ * Returns the procedures for renewing a certificate with the distribution's own tools, most useful first. If the certificate has
+ * expired, the first procedure also renews the node's other expired certificates.
+ */
 export function chooseProcedures(facts: Facts, given: SlotFacts, owner: Owner): readonly OwnerProcedure[] {
   const { slot, certificate, key } = given;
   const ways = proceduresOf(facts, given, owner);
@@ -41,7 +44,8 @@ export function chooseProcedures(facts: Facts, given: SlotFacts, owner: Owner): 
 }
 
 /**
- * Returns a certificate's issuer if it has expired. Applies to read-only distributions, where CAs are ordinary monitored slots.
+ * Returns the CA that issued a certificate if that CA has expired, and otherwise undefined. Applies only to distributions that
+ * Perennial monitors without renewing, where CAs are listed like any other certificate.
  */
 export function findExpiredIssuer(facts: Facts, { slot, certificate }: SlotFacts): SlotFacts | undefined {
   if (certificate.state !== "present" || slot.authority !== null) return undefined;

@@ -27,13 +27,16 @@ export function platformFindings({ node, platform: found }: NodeInventory): read
   ];
 }
 
-/** Checks whether the profile has a manager node that distributes certificates, and none was read. */
+/**
+ * Checks whether the profile defines a manager node, which distributes certificates to other nodes, and no such node was read.
+ */
 export function isManagerUnread({ profile, inventory }: Facts): boolean {
   return profile?.distributorFiles !== undefined && !inventory.nodes.some(({ handsOut }) => handsOut);
 }
 
 /**
- * Reports that no manager node was read. It is informational: no process reads a manager's copies, and a cluster may have none.
+ * Reports that no manager node, which distributes certificates to other nodes, was read. The finding is informational, because no
+ * process reads the copies on a manager node and a cluster may have no such node.
  */
 export function managerFindings(facts: Facts): readonly AnyFinding[] {
   const { inventory } = facts;

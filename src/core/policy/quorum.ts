@@ -43,7 +43,10 @@ export function countVoters(readings: readonly MemberReading[]): {
   return { healthy: healthyVoters(readings).length, voters: votersOf(readings) };
 }
 
-/** Returns an objection if etcd has lost a voter and cannot lose another. Empty if all are healthy or one can be spared. */
+/**
+ * Returns a problem if an etcd voting member is unhealthy and losing another one would cost the quorum. Returns an empty list if
+ * all voting members are healthy or etcd can tolerate another failure.
+ */
 export function checkSpareVoter(readings: readonly MemberReading[]): readonly EtcdGateProblem[] {
   const { voters, healthy } = countVoters(readings);
   const needed = quorumSize(voters);
@@ -52,8 +55,8 @@ export function checkSpareVoter(readings: readonly MemberReading[]): readonly Et
 }
 
 /**
- * Returns the reasons why the member on `node` must not be stopped now. The other healthy voters must form a quorum, and they
- * must be stable, because one of them may crash in the meantime.
+ * Returns the reasons why the etcd member on `node` must not be stopped now. The other healthy voting members must form a quorum.
+ * They must also be stable, because one of them may crash while this member is stopped.
  */
 export function stopObjections(
   readings: readonly MemberReading[],
@@ -68,7 +71,10 @@ export function stopObjections(
   return [...short, ...othersInstability(readings, node)];
 }
 
-/** Returns the instability of all members except the one on `node`, whose own problems are no reason not to restart it. */
+/**
+ * Returns the stability problems of all etcd members except the member on `node`. That member's own problems must not prevent its
+ * restart.
+ */
 export function othersInstability(
   readings: readonly MemberReading[],
   node: NodeName,
@@ -78,12 +84,15 @@ export function othersInstability(
   );
 }
 
-/** Checks whether the quorum is already lost, so that stopping a member cannot cost it. */
+/** Checks whether etcd has already lost its quorum, in which case stopping a member does not cause an outage. */
 export function lacksEtcdQuorum(readings: readonly MemberReading[]): boolean {
   return checkEtcdQuorum(readings).length > 0;
 }
 
-/** Returns the node of the leader that a quorum agrees on. Null if there is none or it is on no node of the plan. */
+/**
+ * Returns the node of the etcd leader that a quorum of members agrees on. Returns null if there is no such leader or the plan
+ * does not include its node.
+ */
 export function leaderNode(readings: readonly MemberReading[]): NodeName | null {
   const seen = answered(readings);
   const votes = new Map<string, number>();

@@ -14,7 +14,7 @@ export interface CheckContext extends CheckOptions {
   readonly facts: Facts;
 }
 
-/** A slot whose certificate was parsed, with the context that its checks need. */
+/** A stored certificate that was parsed successfully, with the context that is needed to check it. */
 export interface ReadableSlot {
   readonly facts: SlotFacts;
   readonly stored: CertificateFacts;

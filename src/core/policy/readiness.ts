@@ -5,8 +5,9 @@ import type { MinReady, NodeReport, Readiness, UnreadyNode } from "../model/read
 export type InitialHeartbeats = ReadonlyMap<string, string>;
 
 /**
- * Divides nodes into ready and silent ones. Heartbeats are compared with `first` instead of a clock, because node clocks may be
- * wrong. The Ready condition alone is not enough, because only a running controller-manager resets it.
+ * Divides nodes into those that are ready and those that are not reporting. Each heartbeat is compared with the node's first
+ * observed heartbeat in `first`, not with a clock, because node clocks may be wrong. The Ready condition alone is not reliable,
+ * because only a running controller-manager resets it. Nodes in `without` are ignored.
  */
 export function evaluateNodeReadiness(
   first: InitialHeartbeats,
@@ -29,7 +30,7 @@ function silenceOf(
   return first.get(name) === heartbeat ? { node: name, why: "no-heartbeat", reason: "" } : null;
 }
 
-/** Returns the number of nodes that `need` requires out of a total of `of`. The result never exceeds the total. */
+/** Returns the number of Ready nodes that `need` requires in a cluster with `of` nodes. The result never exceeds `of`. */
 export function countRequiredNodes(need: MinReady, of: number): number {
   if (need.form === "nodes") return Math.min(need.count, of);
   return Math.min(of, Math.ceil((of * need.percent) / 100));

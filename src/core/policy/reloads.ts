@@ -2,7 +2,10 @@
 import type { KeepRunningReason, ProcessSlot } from "../model/live.ts";
 import { findConsumerKind } from "./consumers.ts";
 
-/** Returns the reason why a process needs no restart. Null if it reads its files only once or its mounted files update late. */
+/**
+ * Returns the reason why a process reloads changed certificates without a restart. Returns null if the process reads its files
+ * only at startup, or reads them from mounted volumes that are updated with a delay.
+ */
 export function findReloadSupport({
   consumer,
   version,

@@ -4,22 +4,27 @@ import type { Consumer } from "../model/inventory.ts";
 import { type Facts, isSlotRefused } from "./facts.ts";
 
 /**
- * Returns the number of etcd members if only one node was read and its member's certificates have expired. If the others have
- * expired too, a quorum must be recovered together. Null for a sole member, valid certificates, or several nodes.
+ * Returns the number of etcd members if only one node was read and the certificates of its etcd member have expired. If the
+ * certificates of the other members have also expired, enough members for a quorum must be recovered together. Returns null if
+ * etcd has one member, the certificates are valid, or several nodes were read.
  */
 export function countMembersIfExpired(facts: Facts): number | null {
   return expiredMember(facts)?.members ?? null;
 }
 
-/** Returns the number of etcd's voters if a single node was read and its member is known to have peers. */
+/**
+ * Returns the number of voting etcd members if only one node was read and etcd is known to have members on other nodes. Otherwise
+ * returns null.
+ */
 export function memberCountBeyondNode({ inventory }: Facts): number | null {
   const [node, ...others] = inventory.nodes;
   return others.length > 0 ? null : (node?.consumers.find(({ name }) => name === "etcd")?.members ?? null);
 }
 
 /**
- * Checks whether a single node with an API server may have unknown control-plane peers: etcd is external, or only its manifest
- * was read, which on the first node never lists the others.
+ * Checks whether the only node that was read runs an API server and the cluster may have other, unknown control-plane nodes. This
+ * is possible if etcd is external, or if only etcd's manifest was read, because the manifest on the first node never lists the
+ * other members.
  */
 export function mayHaveUnknownPeers({ inventory }: Facts): boolean {
   const [node, ...others] = inventory.nodes;

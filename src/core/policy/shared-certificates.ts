@@ -8,7 +8,10 @@ import type { AuthorityFacts, SlotFacts } from "./facts.ts";
 type Slots = ReadonlyMap<SlotId, SlotFacts>;
 type Authorities = ReadonlyMap<SlotId, AuthorityFacts>;
 
-/** Extends the expected SANs of each shared slot to all SANs that any slot sharing its certificate expects or has. */
+/**
+ * For certificates that several locations share, extends the expected SANs of each location to all SANs that any of these
+ * locations expects or already has.
+ */
 export function withSharedNames(slots: Slots, authorities: Authorities): Slots {
   const shared = [...slots.values()].filter(({ slot }) => slot.sharing === "shared");
   if (shared.length < 2) return slots;
@@ -30,7 +33,10 @@ function namesOf({ slot, certificate }: SlotFacts): readonly ExpectedSan[] {
   ];
 }
 
-/** Checks whether two slots get the same certificate: both are shared and their CAs have the same key. */
+/**
+ * Checks whether two locations receive the same certificate. They do if both are marked as shared and their CAs have the same
+ * key.
+ */
 export function sharesCertificate(
   authorities: Authorities,
   { slot: one }: SlotFacts,

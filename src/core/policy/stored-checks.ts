@@ -6,7 +6,7 @@ import { withObstacle } from "./obstacle.ts";
 import { type CheckContext, type ReadableSlot, addressOf } from "./readable-slot.ts";
 import { isReplacedByDirectory, isTruncatedLeaf } from "./truncated-certificate.ts";
 
-/** Returns the findings for a slot whose certificate is missing, unreadable or broken. */
+/** Returns the findings for a certificate that is missing, cannot be read or cannot be parsed. */
 export function absentOrUnusable(
   facts: SlotFacts,
   stored: Exclude<Stored<CertificateFacts>, { state: "present" }>,

@@ -6,8 +6,9 @@ import { type Facts, type SlotFacts, workerFlag } from "./facts.ts";
 import { isKubeletServer } from "./kubelet-serving.ts";
 
 /**
- * Returns true if the slot's file is truncated and holds no certificate, so that a renewal recreates it like a missing one.
- * Other damage, such as a byte order mark or invalid YAML, comes from an edit: the file still has content that its owner wants to keep.
+ * Returns true if a certificate file is truncated and holds no certificate, in which case a renewal recreates it like a missing
+ * file. Returns false for other damage, such as a byte order mark or invalid YAML, because such a file was edited and may have
+ * content that must be kept.
  */
 export function isTruncatedLeaf({ slot, certificate, cluster }: SlotFacts): boolean {
   if (certificate.state !== "broken" || certificate.fault !== "truncated") return false;
@@ -16,7 +17,10 @@ export function isTruncatedLeaf({ slot, certificate, cluster }: SlotFacts): bool
   return isRecreatable(slot);
 }
 
-/** Returns true if a directory has taken the place of the slot's file. A container runtime creates one when a file that a pod mounts is missing. */
+/**
+ * Returns true if there is a directory at the path of a certificate file. A container runtime creates such a directory if a pod
+ * mounts a file that is missing.
+ */
 export function isReplacedByDirectory({ slot, certificate }: SlotFacts): boolean {
   const directory = makeReason("not a regular file but a {}", "directory");
   return (

@@ -4,7 +4,8 @@ import type { AnyFinding, Finding } from "../model/finding.ts";
 import type { ReasonOrText } from "../model/reason.ts";
 
 /**
- * Checks whether a finding is only a lack of permission, which root would not have. I/O errors and the like are node problems.
+ * Checks whether a finding only reports that the current user lacks permission to read a file, which would not happen to root.
+ * Returns false for other read failures, such as I/O errors, because they are problems of the node.
  */
 export function isPermissionFinding(finding: AnyFinding): finding is Finding<"object-unreadable"> {
   return finding.code === "object-unreadable" && isForbidden(finding.params.reason);
@@ -18,7 +19,8 @@ const causeLast: ReadonlySet<ReasonTemplate | Connective> = new Set([
 ]);
 
 /**
- * Checks whether the final cause is a lack of permission, as in `its key PATH cannot be read: EACCES`. Paths are not searched.
+ * Checks whether the root cause in an error explanation is a lack of permission, as in `its key PATH cannot be read: EACCES`. An
+ * error code that is part of a file path does not count.
  */
 export function isForbidden(reason: ReasonOrText): boolean {
   if (typeof reason === "string") return /^(?:EACCES|EPERM)\b|: (?:EACCES|EPERM)$/.test(reason);

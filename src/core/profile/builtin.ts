@@ -9,8 +9,8 @@ export function builtinProfileIds(): readonly string[] {
 }
 
 /**
- * Returns the built-in node profiles in detection order. A profile comes before the one that it extends, because a node that
- * matches it also matches the parent.
+ * Returns the built-in node profiles in detection order. A derived profile comes before its parent, because a node that matches
+ * the derived profile also matches the parent.
  */
 export function profilesToTry(): readonly string[] {
   // Profiles of hosted control planes do not apply to nodes.

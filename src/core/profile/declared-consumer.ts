@@ -2,8 +2,9 @@
 import type { Endpoint, ProcessCommands } from "../model/live.ts";
 
 /**
- * The position of each Kubernetes component in the restart order; profiles place their own consumers between these numbers. What
- * others need comes first: no static pod starts without a kubelet. The controller-manager, which evicts pods, comes last.
+ * The position of each Kubernetes component in the restart order. Profiles place additional processes between these numbers. A
+ * component comes before those that depend on it: for example, static pods cannot start without the kubelet. The
+ * controller-manager comes last, because it evicts pods.
  */
 export const componentOrder: ReadonlyMap<string, number> = new Map([
   ["kubelet", 10],
@@ -21,7 +22,7 @@ export function restartPosition(name: string, declared?: number): number {
   return declared ?? componentOrder.get(name) ?? defaultOrder;
 }
 
-/** An entry of `consumers`, as a profile file has it. */
+/** An entry in the `consumers` list of a profile file. It describes a process that loads certificates. */
 export interface DeclaredConsumer {
   readonly name: string;
   /** Path of its static pod manifest. */
@@ -57,7 +58,7 @@ export interface DeclaredListener {
   readonly serverName?: string | undefined;
 }
 
-/** The keys that replace a default of a Kubernetes component. */
+/** The keys of a profile's `consumers` entry that may override the defaults of a Kubernetes component. */
 export const overridableKeys = [
   "serves",
   "health",
@@ -83,7 +84,10 @@ export function parseHealthUrl(text: string): { readonly endpoint: Endpoint; rea
   return { endpoint: { scheme, host, port, serverName: null }, path: url.pathname + url.search };
 }
 
-/** Replaces `{name}` for the profile's parameters only, so that `${VARIABLE}` and awk programs reach the shell unchanged. */
+/**
+ * Replaces each `{name}` in a shell command with the value of that profile parameter. Other text in braces is left unchanged, so
+ * that `${VARIABLE}` and awk programs still work.
+ */
 export function fillCommand(command: string, params: Readonly<Record<string, string>>): string {
   return command.replace(/(?<!\$)\{([A-Za-z]+)\}/g, (whole, name: string) =>
     Object.hasOwn(params, name) ? (params[name] ?? whole) : whole,

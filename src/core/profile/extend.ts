@@ -10,7 +10,7 @@ const maxGenerations = 4;
 
 /**
  * Merges a profile with its parents. Maps such as `params` are merged by key. Lists of named entries are merged by `name`: an
- * entry replaces the parent's of the same name, and new ones are appended. Any other list replaces the parent's.
+ * entry replaces the parent's entry with the same name, and new entries are appended. Any other list replaces the parent's list.
  * @throws AppError `profile-invalid` for an unknown parent or a cycle
  */
 export function extendProfile(

@@ -2,7 +2,7 @@
 import { isObject } from "../model/untrusted-json.ts";
 import type { ProfileSource } from "./extend.ts";
 
-/** Maps each former key to its current name. */
+/** Maps each deprecated key of a profile file to its current name. */
 export const keyAliases: ReadonlyMap<string, string> = new Map([
   ["aside", "movedManifest"],
   ["certain", "preferWhen"],
@@ -16,8 +16,9 @@ export const keyAliases: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Returns a copy of the profile with every former key renamed. If a mapping has both names, the former one is kept, so that the
- * schema rejects it. The keys of `params` are chosen by the profile's author and are never renamed.
+ * Returns a copy of the profile with every deprecated key renamed to its current name. If a mapping has both names, the
+ * deprecated key is kept, so that the schema rejects it. The keys of `params` are chosen by the profile's author and are never
+ * renamed.
  */
 export function normalizeKeys(source: ProfileSource): ProfileSource {
   return Object.fromEntries(

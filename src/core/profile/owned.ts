@@ -39,7 +39,10 @@ export interface BuiltinOwned {
   readonly profile: OwnedProfile;
 }
 
-/** Returns the owner as facts and JSON output have it, where `procedures` keeps its released name, `ways`. */
+/**
+ * Returns the description of the distribution that renews a node's certificates instead of Perennial, in the format of the JSON
+ * output. In that format, the profile's `procedures` field is named `ways`.
+ */
 export function ownerOf({ id, title, owner: { procedures, ...owner } }: OwnedProfile): Owner {
   return { id, title, ...owner, ways: procedures };
 }

@@ -14,7 +14,7 @@ import { type Profile, substitute } from "./profile.ts";
 
 export type DataPath = readonly (string | number)[];
 
-/** A fault before its line is known. */
+/** A validation error in a profile, located by its key path because its line number is not known yet. */
 export interface DataFault extends Omit<ProfileFault, "line" | "at"> {
   readonly path: DataPath;
 }

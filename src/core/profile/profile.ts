@@ -12,7 +12,10 @@ export interface FlagSource {
   readonly key?: string | undefined;
 }
 
-/** The organizations that kubeadm writes in versions below `before` (such as `1.29`), or in all later ones if that is absent. */
+/**
+ * The subject organizations that kubeadm writes in versions below `before`, such as `1.29`. An entry without `before` applies to
+ * all later versions.
+ */
 export interface VersionedOrganizations {
   readonly before?: string | undefined;
   readonly organizations: readonly string[];
@@ -84,7 +87,7 @@ export interface KeyPairDescription {
     | undefined;
 }
 
-/** A copy of a certificate and its key that only the API of a cluster holds. */
+/** Describes a copy of a certificate and its key that is stored in a Kubernetes API object instead of a file. */
 export interface ApiCopyDescription {
   readonly name: string;
   /** The certificate it is a copy of. */
@@ -109,7 +112,10 @@ export interface PlaceDescription {
 
 type LayoutPart = "authorities" | "certificates" | "kubeconfigs" | "copies" | "consumers" | "declared";
 
-/** What differs when another installer created the control plane. Each part that is given replaces the profile's. */
+/**
+ * An alternative layout of a profile, for a control plane that was created by a different installer. Each section that the layout
+ * sets replaces the same section of the profile.
+ */
 export type Layout = { readonly [Part in LayoutPart]?: Profile[Part] | undefined } & {
   /** The layout applies if one of these paths exists. */
   readonly when: readonly string[];
@@ -237,7 +243,10 @@ export function resolveParams(
   return resolved;
 }
 
-/** Replaces every `{name}`; nesting is bounded so that a cycle is an error, not a hang. */
+/**
+ * Replaces every `{name}` in a text with the value of that profile parameter. Values may refer to other parameters. The nesting
+ * depth is limited, so a circular reference causes an error.
+ */
 export function substitute(text: string, params: Readonly<Record<string, string>>, profile: string): string {
   let current = text;
   for (let depth = 0; depth < 8 && current.includes("{"); depth += 1) {

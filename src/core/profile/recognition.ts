@@ -8,12 +8,12 @@ export interface Recognition {
   readonly none?: readonly string[] | undefined;
 }
 
-/** Normalises a rule. A plain list means `any`. */
+/** Normalizes the rule by which a profile is detected on a node. A plain list of files is equivalent to `{ any: files }`. */
 export function normalizeRecognition(said: readonly string[] | Recognition): Recognition {
   return isList(said) ? { any: said } : said;
 }
 
-/** Returns every file that a rule tests. */
+/** Returns every file that a profile's detection rule checks. */
 export function listRecognitionFiles(said: readonly string[] | Recognition): readonly string[] {
   const { any = [], all = [], none = [] } = normalizeRecognition(said);
   return [...all, ...any, ...none];

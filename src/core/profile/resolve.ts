@@ -46,7 +46,10 @@ function splitConsumers(all: readonly DeclaredConsumer[]): {
   };
 }
 
-/** Returns what inventories and plans record. A file's definition is stored with the `--set` values of the call. */
+/**
+ * Returns the reference to a profile that inventories and plans record. For a profile loaded from a file, the reference includes
+ * the whole definition, with the `--set` values in `overrides` applied.
+ */
 export function referenceTo(
   { profile, digest, file, definition }: ResolvedProfile,
   overrides: Readonly<Record<string, string>>,

@@ -24,7 +24,10 @@ const codeByType: Readonly<Record<string, ProfileFaultCode>> = {
   min_length: "empty",
 };
 
-/** Converts a schema issue to a fault. The message of a `regex` or `union` is a list of examples, separated by ` | `. */
+/**
+ * Converts a valibot issue to a profile validation error. For a `regex` or `union` issue, the message must be a list of examples
+ * separated by ` | `.
+ */
 export function toFault(issue: BaseIssue<unknown>, schema: Shape): DataFault {
   const path = (issue.path ?? []).map(({ key }) => (typeof key === "number" ? key : String(key)));
   const { input, type } = issue;

@@ -232,7 +232,8 @@ export const ownedSchema = v.strictObject({
 });
 
 /**
- * Validates a profile of either kind, with its parents merged into it. The definition that it returns has all defaults filled in.
+ * Validates a profile against the schema. Its parents must already be merged into it. Returns the definition with all defaults
+ * applied, or the validation errors.
  */
 export function checkProfile(
   whole: ProfileSource,

@@ -42,7 +42,8 @@ export function attribute(symptom: Symptom, node: NodeKnowledge): Attribution {
 }
 
 /**
- * Attributes a symptom without node facts. Returns null unless the line itself shows that it concerns another host or program.
+ * Determines from a log line alone, without data from the node, whether an error concerns another host or program. Returns null
+ * if the line does not show that.
  */
 export function attributeLineAlone(symptom: Symptom): Extract<Attribution, { readonly role: string }> | null {
   const { code, component, params } = symptom;

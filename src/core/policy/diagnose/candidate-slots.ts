@@ -58,7 +58,10 @@ const clientsOfApi: ReadonlySet<string> = new Set([
   "kube-scheduler",
 ]);
 
-/** Returns the names of the slots that a symptom may concern, most likely first. Null if the line gives no hint. */
+/**
+ * Returns the names of the certificates that a logged error may concern, most likely first. Returns null if the log line gives no
+ * hint.
+ */
 export function findCandidateSlotNames({
   component,
   params,

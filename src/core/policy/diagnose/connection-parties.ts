@@ -55,7 +55,7 @@ function dialledIn(message: string): ConnectionTarget | null {
   return known ? { host: known[1] ?? "", port: Number(known[2]), path: "" } : null;
 }
 
-/** Returns the host and port that the writer connected to. */
+/** Returns the host and port that the program that wrote the log line connected to. */
 export function parseTargetServer({ message }: LogLine): Pick<SymptomParams, "target" | "port"> {
   const dialled = dialledIn(message);
   if (dialled !== null) return { target: dialled.host, port: dialled.port };

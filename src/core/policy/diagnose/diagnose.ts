@@ -6,9 +6,9 @@ import { evaluateSymptom } from "./evaluate.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
 
 /**
- * Returns the diagnoses, most certain first. If `node` is null, only log text is available and no cause is confirmed or rejected.
- * Without symptoms, only the facts are evaluated. `newestLine` is the latest log line that includes a year; a future date
- * indicates a wrong clock.
+ * Returns the diagnoses for the errors found in logs, most certain first. If `node` is null, only the log text is available and
+ * no cause is confirmed or rejected. If `symptoms` is empty, only the data read from the node is evaluated. `newestLine` is the
+ * latest log line that includes a year. If its date is in the future, the clock is wrong.
  */
 export function diagnose(
   symptoms: readonly Symptom[],

@@ -19,7 +19,9 @@ import { inferCertificateRoles } from "./named-roles.ts";
 import { recoveryStep } from "./recovery-step.ts";
 import { chooseDiagnosisStep } from "./steps.ts";
 
-/** A diagnosis based on one symptom or finding, before those with the same cause are merged. */
+/**
+ * A preliminary diagnosis based on one logged error or one finding. Preliminary diagnoses with the same cause are merged later.
+ */
 export interface DiagnosisDraft {
   readonly cause: CauseCode;
   readonly certainty: Certainty;
@@ -116,7 +118,10 @@ export function logEvidence({ source, line, count, lastAt, component, text }: Sy
   return { code: "log", source, line, count, at: lastAt, component, text };
 }
 
-/** Merges drafts into one diagnosis per cause, subject and owner, most certain first. Rejected drafts are merged separately. */
+/**
+ * Merges preliminary diagnoses that have the same cause, subject and affected host or program. Returns the most certain first.
+ * Diagnoses that were ruled out are never merged with the remaining ones.
+ */
 export function mergeDrafts(
   drafts: readonly DiagnosisDraft[],
   node: NodeKnowledge | null,

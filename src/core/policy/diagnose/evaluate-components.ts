@@ -24,7 +24,8 @@ import { listenerOn } from "../consumers.ts";
 const kubeletNames: readonly string[] = ["kubelet.conf", "kubelet-client"];
 
 /**
- * Evaluates an etcd timeout. Network, disk, quorum or certificates may cause it, so the API server and etcd certificates decide.
+ * Diagnoses an etcd timeout. A timeout can be caused by the network, the disk, lost quorum or certificates, so the result depends
+ * on whether the certificates between the API server and etcd are valid.
  */
 export function evaluateEtcdTimeout(symptom: Symptom, node: NodeKnowledge | null): readonly DiagnosisDraft[] {
   const log = logEvidence(symptom);
@@ -237,7 +238,8 @@ export function evaluateUnauthorized(
 }
 
 /**
- * Evaluates "connection refused", which is a consequence or unrelated to certificates. A running node shows whether it persists.
+ * Diagnoses a "connection refused" error, which is either a consequence of another failure or unrelated to certificates. If
+ * Perennial runs on the node, it checks whether the port is still closed.
  */
 export function evaluateNotRunning(symptom: Symptom, node: NodeKnowledge | null): readonly DiagnosisDraft[] {
   const { port = 0, target = "" } = symptom.params;

@@ -41,7 +41,8 @@ export function evaluateBrokenFile(symptom: Symptom, node: NodeKnowledge | null)
 }
 
 /**
- * Evaluates "unknown authority". If the node's files agree, the cause is a user's kubeconfig, a peer's CA or a CA held in memory.
+ * Diagnoses an "unknown authority" error. If the node's certificates match their CAs, the cause is a user's kubeconfig, a
+ * different CA on a peer, or an old CA certificate that a process still has in memory.
  */
 export function evaluateUnknownAuthority(
   symptom: Symptom,
@@ -124,7 +125,10 @@ function wellOf(slots: readonly SlotFacts[], { facts }: NodeKnowledge): readonly
   return valid.length > 0 ? [buildValidEvidence(valid)] : [];
 }
 
-/** Evaluates a rejection without a stated reason, using the findings about the certificates that may have been presented. */
+/**
+ * Diagnoses a log line in which a peer rejects a certificate without giving a reason. Uses the findings about the certificates
+ * that may have been presented.
+ */
 export function evaluatePeerRejection(
   symptom: Symptom,
   node: NodeKnowledge | null,

@@ -11,7 +11,10 @@ import { canonicalizeHost, isEtcdMember, isLoopback, isThisNode } from "./node-a
 const cause = "wrong-name";
 const servers = ["apiserver", "etcd-server", "etcd-peer", "kubelet-server"];
 
-/** Identifies the certificate by the names that the line lists, and checks whether it lacks the requested name. */
+/**
+ * Diagnoses a host name mismatch. Identifies the certificate by the SANs that the log line lists, and checks whether the
+ * certificate lacks the requested name.
+ */
 export function evaluateNameMismatch(
   symptom: Symptom,
   node: NodeKnowledge | null,
@@ -95,7 +98,9 @@ function shownByPeer(
   ];
 }
 
-/** Returns true if the names in the line are those of a serving certificate here, or include an address of the node. */
+/**
+ * Returns true if the SANs listed in a log line match a serving certificate of this node, or include an IP address of this node.
+ */
 export function listsNamesOfOwnServer({ params: { names = [] } }: Symptom, node: NodeKnowledge): boolean {
   if (names.length === 0) return false;
   const isOwnAddress = (name: string): boolean =>
@@ -103,7 +108,10 @@ export function listsNamesOfOwnServer({ params: { names = [] } }: Symptom, node:
   return slotsNamed(node, servers).some((slot) => isListed(slot, names)) || names.some(isOwnAddress);
 }
 
-/** Returns true if the line lists exactly the names of this node's kubelet, whose address has then changed. */
+/**
+ * Returns true if the SANs listed in a name mismatch error are exactly those of this node's kubelet serving certificate. This
+ * indicates that the node's address has changed.
+ */
 export function listsNamesOfOwnKubelet(
   { params: { names = [], port } }: Symptom,
   node: NodeKnowledge,

@@ -27,7 +27,10 @@ const clusterWide: ReadonlySet<CauseCode> = new Set([
   "log-shortened",
 ] as const);
 
-/** Attributes drafts to the other host or program that the line is about, and directs their next step there. */
+/**
+ * Marks preliminary diagnoses as concerning another host or program, and changes their next step to checking that host or
+ * program.
+ */
 export function reassign(
   drafts: readonly DiagnosisDraft[],
   symptom: Symptom,
@@ -79,7 +82,10 @@ export function evaluateOtherServer(
   }));
 }
 
-/** Evaluates a client outside this node's control plane that presented the certificate or rejected this node's. */
+/**
+ * Diagnoses a failed handshake with a client outside this node's control plane. Either the client's certificate was rejected, or
+ * the client rejected this node's certificate.
+ */
 export function evaluateOtherClient(
   symptom: Symptom,
   attribution: Other,
@@ -104,7 +110,10 @@ export function evaluateOtherClient(
   };
 }
 
-/** Returns the draft for a failed handshake that names no owner and that the stored files do not explain. */
+/**
+ * Returns a preliminary diagnosis for a failed TLS handshake if the log line does not show whose certificate was rejected and the
+ * stored files do not explain the failure.
+ */
 export function evaluateUnattributed(symptom: Symptom, node: NodeKnowledge): DiagnosisDraft {
   const { code, params } = symptom;
   // Admission webhooks are the usual servers that log a rejection of their certificate without naming themselves.

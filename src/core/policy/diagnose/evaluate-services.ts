@@ -5,7 +5,10 @@ import { type DiagnosisDraft, logEvidence } from "./draft.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
 import { isRefusal } from "./certificate-rejections.ts";
 
-/** Evaluates a rejected certificate of another service. Returns null if the line may be about the control plane. */
+/**
+ * Diagnoses a rejected certificate of a service outside the control plane, such as a registry or a webhook. Returns null if the
+ * log line may be about the control plane.
+ */
 export function evaluateService(symptom: Symptom): readonly DiagnosisDraft[] | null {
   const { code, params } = symptom;
   const { service } = params;
@@ -42,7 +45,8 @@ export function evaluateWeb(symptom: Symptom, node: NodeKnowledge | null): reado
 }
 
 /**
- * Evaluates an alert about a hosted mesh. Its certificates are Secrets in another cluster, so the node's files cannot confirm it.
+ * Diagnoses an alert about a hosted service mesh. The mesh's certificates are Secrets in another cluster, so the node's files
+ * cannot confirm the diagnosis.
  */
 export function evaluateMesh(symptom: Symptom): readonly DiagnosisDraft[] {
   const subject = symptom.params.subject ?? null;
@@ -52,7 +56,8 @@ export function evaluateMesh(symptom: Symptom): readonly DiagnosisDraft[] {
 }
 
 /**
- * Evaluates a sidecar without configuration. An expired root is only one possible cause; an unreachable control plane is another.
+ * Diagnoses a service mesh sidecar that has received no configuration. Possible causes include an expired root certificate and an
+ * unreachable mesh control plane.
  */
 export function evaluateMeshConfiguration(symptom: Symptom): readonly DiagnosisDraft[] {
   const step = { code: "secrets", namespace: "istio-system" } as const;

@@ -237,7 +237,10 @@ export function evaluateClock(symptom: Symptom): readonly DiagnosisDraft[] {
   return [{ cause: "clock-wrong", certainty: "likely", evidence: [logEvidence(symptom)] }];
 }
 
-/** Evaluates an expired loopback certificate. It is in no file, so the age of the process decides, if known (k/k#86552). */
+/**
+ * Diagnoses an expired API server loopback certificate (kubernetes/kubernetes#86552). This certificate exists only in memory, so
+ * the diagnosis is confirmed or rejected by how long the API server has been running, if that is known.
+ */
 export function evaluateLoopback(symptom: Symptom, node: NodeKnowledge | null): readonly DiagnosisDraft[] {
   const cause = "loopback-certificate-expired";
   const log = logEvidence(symptom);

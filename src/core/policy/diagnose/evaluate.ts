@@ -109,7 +109,10 @@ function evaluateShortened(symptom: Symptom): readonly DiagnosisDraft[] {
   return [{ cause: "log-shortened", certainty: "likely", evidence: [logEvidence(symptom)], subject }];
 }
 
-/** Attributes, evaluates and explains a symptom, and then checks whether later events have superseded it. */
+/**
+ * Returns the preliminary diagnoses for one logged error. Determines which host or program the error concerns and what may have
+ * caused it, and then checks whether a later renewal or restart has resolved it.
+ */
 export function evaluateSymptom(symptom: Symptom, node: NodeKnowledge | null): readonly DiagnosisDraft[] {
   const drafts =
     symptom.code === "misconfigured"

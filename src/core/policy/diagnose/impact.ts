@@ -81,7 +81,10 @@ const fallbackHarms: Partial<Readonly<Record<CauseCode, readonly ImpactCode[]>>>
   "mesh-not-configured": ["mesh-control"],
 };
 
-/** Returns the impact of a cause: that of the named certificates if known, otherwise the default for the cause. */
+/**
+ * Returns the functionality that a failure breaks. The result is based on the certificates in `names` if their impact is known,
+ * and otherwise on the default for the cause.
+ */
 export function listImpacts(cause: CauseCode, names: readonly string[]): readonly ImpactCode[] {
   if (cause === "certificate-expiring") return ["soon"];
   if (cause === "api-server-down") return [];
@@ -144,7 +147,10 @@ const atPort: Readonly<Record<number, readonly string[]>> = {
 /** The certificates that the API server's connection to etcd depends on. */
 export const etcdPath: readonly string[] = ["apiserver-etcd-client", "etcd-server", "etcd-peer", "etcd-ca"];
 
-/** Returns the names of the slots to check for a component and port, most relevant first. Null if neither is known. */
+/**
+ * Returns the names of the certificates to check for a component and port, most relevant first. Returns null if neither the
+ * component nor the port is known.
+ */
 export function findSuspectSlots(
   component: string | null,
   port: number | undefined,

@@ -80,7 +80,10 @@ export function slotCertificatePath({ slot: { holder } }: SlotFacts): string {
   return holder.form === "kubeconfig" ? holder.file.path : holder.certificate.path;
 }
 
-/** Returns the slots with these names. On a read-only distribution, also returns the slots with the equivalent roles. */
+/**
+ * Returns the stored certificates with these kubeadm names. On a distribution that Perennial only monitors, also returns the
+ * certificates that have the equivalent roles.
+ */
 export function slotsNamed({ facts }: NodeKnowledge, names: readonly string[]): readonly SlotFacts[] {
   const all = [...facts.slots.values()].map((slot) => ({ slot, role: roleOfSlot(facts, slot) }));
   return names.flatMap((name) =>
@@ -96,7 +99,7 @@ export function adminFile(node: NodeKnowledge): { readonly admin?: string } {
   return holder?.form === "kubeconfig" && holder.file.kind === "file" ? { admin: holder.file.path } : {};
 }
 
-/** Checks whether a slot name denotes a kubeconfig in a user's `.kube` directory. */
+/** Checks whether a certificate's name refers to a kubeconfig in a user's `.kube` directory. */
 export function isInHome(name: string): boolean {
   return /(?:^|\/)\.kube\//.test(name);
 }
@@ -112,7 +115,7 @@ export function findSlotByPath({ facts }: NodeKnowledge, path: string | undefine
   );
 }
 
-/** Returns the description of a slot's certificate that a diagnosis lists. */
+/** Returns the description of a stored certificate for the list of affected certificates in a diagnosis. */
 export function toConcernedCertificate(slot: SlotFacts): AffectedCertificate {
   const leaf = storedLeaf(slot);
   return {
@@ -124,7 +127,7 @@ export function toConcernedCertificate(slot: SlotFacts): AffectedCertificate {
   };
 }
 
-/** Returns the description of a CA certificate that a diagnosis lists. */
+/** Returns the description of a CA certificate for the list of affected certificates in a diagnosis. */
 export function toConcernedAuthority({ slot, signing }: AuthorityFacts): AffectedCertificate {
   return {
     slot: slot.id,
@@ -135,7 +138,7 @@ export function toConcernedAuthority({ slot, signing }: AuthorityFacts): Affecte
   };
 }
 
-/** Returns the certificate that a finding is about. A file without a slot is identified by its path. */
+/** Returns the certificate that a finding is about. A file that is not a known certificate location is identified by its path. */
 export function findConcernedCertificate({ facts }: NodeKnowledge, finding: AnyFinding): AffectedCertificate {
   const slot = finding.slot === null ? undefined : facts.slots.get(finding.slot);
   if (slot) return toConcernedCertificate(slot);
@@ -154,8 +157,8 @@ export function fatalFindings(node: NodeKnowledge, names: readonly string[]): re
 }
 
 /**
- * Returns when a slot last changed: the later of its files' modification time and the certificate's start date. Either alone may
- * be too early, because certificates are backdated by five minutes and copied files may keep their timestamps.
+ * Returns when a stored certificate last changed: the later of its files' modification time and its start date. Either value
+ * alone may be too early, because certificates are backdated by five minutes and copied files may keep their timestamps.
  */
 export function changedAt(slot: SlotFacts): number | null {
   const begun = storedLeaf(slot)?.notBefore;
@@ -183,7 +186,7 @@ export function toFindingEvidence(finding: AnyFinding): Evidence {
   return { code: "finding", finding: finding.code, name, path: finding.address.path };
 }
 
-/** Returns evidence that the slots are valid, with the earliest expiry date among them. */
+/** Returns evidence that the given certificates are valid, with the earliest expiry date among them. */
 export function buildValidEvidence(slots: readonly SlotFacts[]): Evidence {
   const ends = slots.flatMap((slot) => storedLeaf(slot)?.notAfter ?? []);
   return {

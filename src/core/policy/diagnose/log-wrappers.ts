@@ -16,7 +16,10 @@ export interface UnwrappedLogLine {
 /** A parser for one wrapper format. It returns null if the line has another format. */
 type Unwrap = (line: string, localTime: LocalTime) => UnwrappedLogLine | null;
 
-/** Removes the outermost wrapper from a log line. Returns null if it has none. */
+/**
+ * Removes the outermost prefix or envelope that the journal, syslog or a container runtime added to a log line. Returns null if
+ * the line has none.
+ */
 export function unwrapLogLine(line: string, localTime: LocalTime): UnwrappedLogLine | null {
   for (const unwrap of wrappers) {
     const found = unwrap(line, localTime);

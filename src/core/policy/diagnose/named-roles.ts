@@ -32,8 +32,8 @@ export function providesApiAddress(pod: string): boolean {
 }
 
 /**
- * Returns the roles of the certificates as slot names. `api-address` stands for the credentials of a pod that provides the API
- * server's address.
+ * Returns the roles of the certificates, expressed as kubeadm's certificate names. The additional role `api-address` denotes the
+ * credentials of a pod that provides the API server's virtual IP or load balancer.
  */
 export function inferCertificateRoles(
   facts: Facts,

@@ -43,7 +43,10 @@ function listOwn(node: NodeKnowledge): readonly string[] {
     : [...own, ...namesIn(slotsNamed(node, ["apiserver"])).filter((name) => !isLoopback(name))];
 }
 
-/** Checks whether a host name or address is this node's. Returns null for an address if none of the node's addresses is known. */
+/**
+ * Checks whether a host name or IP address belongs to this node. Returns null if `host` is an IP address and none of the node's
+ * addresses is known.
+ */
 export function isThisNode(host: string, node: NodeKnowledge): boolean | null {
   if (isLoopback(host)) return true;
   const [name, own] = [canonicalizeHost(host), listOwn(node)];

@@ -7,8 +7,9 @@ import { type NodeKnowledge, changedAt } from "./knowledge.ts";
 export const startupGraceMs = 60_000;
 
 /**
- * Checks whether an error is obsolete: a related file changed after it, or it is no later than the restart of the processes that
- * loaded the changed files. Valid files that predate the line do not make it obsolete. Returns false if its time is unknown.
+ * Checks whether a logged error is obsolete. It is obsolete if it last occurred before a related file changed, or no later than
+ * the restart of the processes that loaded the changed files. Files that were already valid when the error was logged do not make
+ * it obsolete. Returns false if the time of the error is unknown.
  */
 export function isObsoleteError(symptom: Symptom, node: NodeKnowledge, slots: readonly SlotFacts[]): boolean {
   const { lastAt } = symptom;
@@ -38,7 +39,8 @@ function readersOf(
 }
 
 /**
- * Checks whether an error last occurred no later than the latest process startup or verified run. Any restart causes such errors.
+ * Checks whether a logged error last occurred no later than the latest process startup or verified run. Such errors are expected
+ * during any restart.
  */
 export function isStartupError({ lastAt }: Symptom, { startedAt, proved }: NodeKnowledge): boolean {
   if (lastAt === null) return false;
@@ -47,7 +49,10 @@ export function isStartupError({ lastAt }: Symptom, { startedAt, proved }: NodeK
   return lastAt <= Math.max(...startedAt.values()) + startupGraceMs;
 }
 
-/** Returns whether every process that uses the certificates started after they were written; null if no start is known. */
+/**
+ * Checks whether every process that uses the certificates started after the certificates were written. Returns null if no process
+ * start time is known.
+ */
 export function wasStartedAfter(
   symptom: Symptom,
   node: NodeKnowledge,

@@ -41,7 +41,10 @@ export function isDistribution(program: string): boolean {
   );
 }
 
-/** Returns true for a name under which the journal records the output of other programs. */
+/**
+ * Returns true for a shell, wrapper or launcher, such as `sudo` or `docker`, under whose name the systemd journal records the
+ * output of other programs.
+ */
 export function isRelay(program: string): boolean {
   return /^(?:(?:ba|da)?sh|sudo|env|systemd|cloud-init|rc\.local|docker|podman)$|\.sh$/.test(program);
 }
@@ -63,7 +66,10 @@ const meshNamespaces: Readonly<Record<string, string>> = {
   "linkerd-proxy": "linkerd",
 };
 
-/** Returns the namespace whose Secrets hold a program's certificates: that of its mesh, or that in the path of its log. */
+/**
+ * Returns the namespace whose Secrets hold a program's certificates. For a service mesh component, this is the mesh's namespace.
+ * For other programs, it is the namespace in the log file's path, `source`. Returns null if neither applies.
+ */
 export function findNamespace(program: string | null, source: string): string | null {
   const [, inPods, inContainers] =
     /\/pods\/([a-z0-9-]+)_[^/_]+_[^/]+\/|\/containers\/[^/_]+_([a-z0-9-]+)_/.exec(source) ?? [];

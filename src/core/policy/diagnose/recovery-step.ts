@@ -6,7 +6,7 @@ import type { NextStep, Renewal } from "../../model/next-step.ts";
 import { clockEvidence, isOnlyActivityGap } from "./clock-evidence.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
 
-/** Returns the step that repairs the stored certificates, or null if they need nothing. */
+/** Returns the recommended step that repairs the stored certificates, or null if they need no repair. */
 export function recoveryStep(node: NodeKnowledge): DiagnosisStep | null {
   if (node.isBusy === true) return { code: "run" };
   // Until the clock is correct, no date is reliable and a renewal is refused.

@@ -11,7 +11,10 @@ const bySubject: ReadonlyMap<string, string> = new Map([
   ["front-proxy-client", "front-proxy-client"],
 ]);
 
-/** Returns the name that kubeadm gives to a certificate with the same role. Other slots keep their own name. */
+/**
+ * Returns kubeadm's name for the certificate that has the same role as the given certificate of another distribution. If there is
+ * no equivalent, returns the certificate's own name.
+ */
 export function roleOfSlot({ inventory }: Facts, { slot, certificate }: SlotFacts): string {
   const isOwned = inventory.nodes.some(({ node, owner }) => node === slot.node && owner !== undefined);
   if (!isOwned || certificate.state !== "present") return slot.name;

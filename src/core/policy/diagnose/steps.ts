@@ -210,8 +210,8 @@ function keysOf({ facts }: NodeKnowledge): readonly string[] {
 }
 
 /**
- * Returns the overall next step, normally that of the first cause that is not rejected. Without a cause it advises `verify` if
- * possible, because the running processes have not been checked.
+ * Returns the overall next step, which is normally the step of the first diagnosis that was not ruled out. If there is no such
+ * diagnosis, recommends `verify` where possible, because the running processes have not been checked.
  */
 export function chooseOverallStep(
   diagnoses: readonly Diagnosis[],

@@ -7,7 +7,10 @@ import { startupGraceMs } from "./obsolete-errors.ts";
 /** Kubernetes components retry a failed connection at least every five minutes. */
 const quietMs = 15 * 60_000;
 
-/** Rejects or downgrades drafts whose failure has stopped. Drafts that the stored files confirm are never changed. */
+/**
+ * Rules out preliminary diagnoses, or lowers their certainty, if the logged failure has stopped occurring. A diagnosis that the
+ * stored files confirm is never changed.
+ */
 export function applyHistory(
   drafts: readonly DiagnosisDraft[],
   symptom: Symptom,

@@ -249,7 +249,10 @@ function refused(line: LogLine): LineSymptom | null {
   };
 }
 
-/** Checks whether the requested name ends the line and may continue in `next`, the following line. */
+/**
+ * Checks whether the host name in a name mismatch error may be split by line wrapping. This is the case if the name is at the end
+ * of the log line and could continue in `next`, the following line.
+ */
 export function isNameCut({ params }: LineSymptom, { message }: LogLine, next: string): boolean {
   const { wanted } = params;
   return wanted !== undefined && wanted !== "" && message.endsWith(wanted) && /^[\w.:-]/.test(next);

@@ -7,7 +7,10 @@ import type { DueLeaf, StaleCopy, StaleWorkload, Survey } from "../../model/stag
 import type { VerificationResult } from "../../model/verification.ts";
 import { createFindingFactory } from "../finding-factory.ts";
 
-/** The maximum number of findings per verdict for objects that a run does not update. Any tenant can create such objects. */
+/**
+ * The maximum number of findings in each category for Kubernetes API objects that a run does not update. The number is limited
+ * because any tenant can create such objects.
+ */
 export const maxCopyFindings = 20;
 
 const clusterInfo = "configmaps/kube-public/cluster-info";
@@ -42,7 +45,10 @@ export function copyFindings(surveys: readonly Survey[], context: SearchContext)
   ];
 }
 
-/** Adds a `no-key` entry for each object that holds both certificates that can be replaced and ones that cannot. */
+/**
+ * Adds a second entry, with the verdict `no-key`, for each Kubernetes API object that holds both replaceable certificates and
+ * certificates that cannot be replaced because the object lacks their key.
+ */
 export function splitKeyless(copies: readonly StaleCopy[]): readonly StaleCopy[] {
   return copies.flatMap(({ keyless, ...copy }): readonly StaleCopy[] =>
     keyless === undefined ? [copy] : [copy, { ...copy, ...keyless, hasKey: false, verdict: "no-key" }],
@@ -89,7 +95,10 @@ export function uncheckedFindings(
     );
 }
 
-/** Returns the verification result of a survey. An incomplete search that found nothing is reported as skipped. */
+/**
+ * Converts the result of a search for outdated copies in the Kubernetes API to a verification result. An incomplete search that
+ * found nothing is reported as skipped.
+ */
 export function copyProof({ stage, copies, workloads, unchecked }: Survey): VerificationResult {
   const proof = { kind: "copies", subject: stage } as const;
   const evidence = {
@@ -152,7 +161,10 @@ function isClusterInfo({ object, sources }: StaleCopy, { ca }: SearchContext): b
   return formatObjectName(object) === clusterInfo && sources.includes(ca.name);
 }
 
-/** Checks whether new pods would load the old certificate of this CA from the object. */
+/**
+ * Checks whether a Kubernetes API object in which Kubernetes publishes this CA still holds the old CA certificate, so that new
+ * pods would load the old certificate.
+ */
 export function isUnpublished({ verdict, sources, object }: StaleCopy, authority: string): boolean {
   const isMounted = object.name !== "extension-apiserver-authentication";
   return verdict === "published" && isMounted && sources.includes(authority);

@@ -38,7 +38,10 @@ export function verify(facts: Facts, running: RunningState): readonly AnyFinding
   ];
 }
 
-/** Returns the certificate that a listener should serve. Null if the process generates its own or none is readable. */
+/**
+ * Returns the stored certificate that an endpoint should present. Returns null if the process generates its own certificate or
+ * the stored certificate is unreadable.
+ */
 export function storedFor(facts: Facts, { slot }: ServingEndpoint): Certificate | null {
   const stored = slot === null ? undefined : facts.slots.get(slot)?.certificate;
   return stored?.state === "present" ? stored.value.leaf : null;
