@@ -25,15 +25,18 @@ import { replacesKey, slotsOfContent, sourcesOfContent } from "../core/codec/con
 import type { RestartStep } from "../core/model/live-step.ts";
 
 /**
- * Checks that a plan is intact and that its steps implement its decisions.
- * @throws AppError `plan-invalid` with the location in the plan; `refused` if the plan has refusals
+ * Checks that a plan is intact and that its steps implement the renewal decisions recorded in it.
+ * @throws AppError `plan-invalid` with the location in the plan; `refused` if the plan records a reason not to proceed
  */
 export function checkPlan(plan: Plan): void {
   checkSteps(plan);
   checkDecided(plan);
 }
 
-/** Validates a plan without comparing decisions and steps, so that a run that has already started can always be finished. */
+/**
+ * Validates a plan like {@link checkPlan}, but does not compare its steps with its renewal decisions, so that a run that has
+ * already started can always be finished.
+ */
 export function checkSteps(plan: Plan): void {
   if (plan.format !== "perennial/plan/v1") throw invalid("format", "the format is unknown");
   if (!isIntact(plan)) throw invalid("digest", "the digest is not that of the content");

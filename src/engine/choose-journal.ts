@@ -13,10 +13,10 @@ export interface KnownJournal<T> {
 }
 
 /**
- * Returns the authoritative journal, or undefined if `all` is empty. If one is a prefix of another, the longer one wins. If two
- * diverge, the one that continues with the higher token wins: the other writer had lost its lock, and its effects are detected by
- * reading the live state.
- * @throws AppError `journal-damaged` if they diverge under the same token, which the lock makes impossible
+ * Selects the authoritative copy of a run's journal. Returns undefined if `all` is empty. If one copy is a prefix of another,
+ * selects the longer copy. If two copies diverge, selects the copy that continues with the higher lock token. The writer of the
+ * other copy had lost its lock, and its changes are detected by reading the current files.
+ * @throws AppError `journal-damaged` if two copies diverge under the same lock token, which the lock should make impossible
  */
 export function chooseJournal<T>(all: readonly KnownJournal<T>[]): KnownJournal<T> | undefined {
   return all.reduce<KnownJournal<T> | undefined>((best, other) => {

@@ -11,7 +11,8 @@ import { updateCopies } from "./update-copies.ts";
 import { withLock } from "./with-lock.ts";
 
 /**
- * Closes the run and removes its staged files, but keeps its backups. Returns the `nodes` that were cleaned up.
+ * Marks an unfinished run as closed without resuming it or rolling it back. Removes its staged files and keeps its backups.
+ * Returns the `nodes` whose staged files were removed.
  * @throws AppError `locked`, `run-not-open`, `run-unknown`, `journal-damaged`
  */
 export function closeRun(

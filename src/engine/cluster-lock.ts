@@ -13,7 +13,10 @@ import type { EnginePorts, LockPlace } from "./ports/engine-ports.ts";
 /** Each failed attempt means that another claimant made progress. */
 const maxAttempts = 20;
 
-/** Acquires the lock in all places with one token. @throws AppError `locked` with the place, holder, start time and purpose */
+/**
+ * Acquires the lock in each of the given state directories, with the same lock token.
+ * @throws AppError `locked` with the directory, holder, start time and purpose
+ */
 export async function acquireLocks(
   ports: Omit<LockPorts, "state">,
   places: readonly LockPlace[],
@@ -42,7 +45,10 @@ export async function acquireLocks(
   });
 }
 
-/** Checks that the lock is not held in any of the places. @throws AppError `locked`, with the node */
+/**
+ * Checks that the lock is not held in any of the given state directories.
+ * @throws AppError `locked`, with the node
+ */
 export async function checkLocksFree({
   processes,
   locks = [],

@@ -3,7 +3,10 @@ import { parseAddress } from "../core/model/address.ts";
 import type { StagedFile } from "../core/model/run.ts";
 import type { CommitAllOptions, CommitReport, WritableStore } from "./ports/store.ts";
 
-/** Commits the groups with `WritableStore.commitAll`, or one object at a time if the store lacks it. Never rejects. */
+/**
+ * Replaces the live files with groups of staged files. Uses `WritableStore.commitAll` if the store has it, and otherwise commits
+ * one file at a time. Never rejects: a failure is part of the result.
+ */
 export async function commitGroups(
   store: WritableStore,
   groups: readonly (readonly StagedFile[])[],

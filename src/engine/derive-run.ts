@@ -78,7 +78,10 @@ export interface StageView {
   readonly view: RunView;
 }
 
-/** Recorded in an `undone` entry instead of the successor's id when the process did not come back. */
+/**
+ * The value recorded in an `undone` journal entry, instead of the new instance's id, if a process did not start again after a
+ * rollback.
+ */
 export const noSuccessor = "absent";
 
 const noRecord: StepRecord = {
@@ -144,12 +147,12 @@ export function createIncrementalView(): (entries: readonly JournalEntry[]) => R
   };
 }
 
-/** Returns true if the run has not ended, and needs `resume` or `rollback` unless it is still running. */
+/** Returns true if the run has not ended. Such a run is either still in progress or needs `resume` or `rollback`. */
 export function isOpen(view: RunView): boolean {
   return view.state === "running-or-crashed" || view.state === "rolling-back";
 }
 
-/** Returns true if the run is open and has not made its first backup, so it has neither changed nor staged anything. */
+/** Returns true if the run is unfinished and has not made its first backup, so it has neither changed nor staged anything. */
 export function hasTouchedNothing(view: RunView): boolean {
   return view.state === "running-or-crashed" && !view.allStaged && view.images.size === 0;
 }

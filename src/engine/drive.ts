@@ -68,8 +68,8 @@ async function settle(context: RunContext, error: AppError): Promise<RunResult> 
 }
 
 /**
- * Discards the staged files and ends a run that changed nothing live. Reopens the journal, because a failed append closes it and
- * the disk may have free space again.
+ * Discards the staged files and ends a run that has not changed any file in use. Reopens the journal first, because a failed
+ * append closes the journal and the disk may have free space again.
  */
 export async function abandon(context: RunContext, error: AppError): Promise<RunResult> {
   const { ports, run, lock, tell } = context;

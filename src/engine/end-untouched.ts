@@ -8,7 +8,10 @@ import type { EnginePorts } from "./ports/engine-ports.ts";
 import { createContext, type RunOptions, createEventReporter } from "./run-context.ts";
 import { withLock } from "./with-lock.ts";
 
-/** Abandons an untouched run. @throws AppError `locked` if it is still running; `run-unfinished` if it has progressed further */
+/**
+ * Ends an interrupted run that has not changed or staged anything, so that it does not block the next run.
+ * @throws AppError `locked` if the run is still in progress; `run-unfinished` if it has already made a backup or a change
+ */
 export async function endUntouched(ports: EnginePorts, run: RunId, options: RunOptions): Promise<void> {
   const { breakLock = false } = options;
   const tell = createEventReporter(ports, options);

@@ -2,8 +2,8 @@
 import { isAppError } from "../core/model/errors.ts";
 
 /**
- * Checks whether etcd denied a request. Denials have the gRPC status Unknown, so only the message identifies them. Its wording
- * differs between releases.
+ * Checks whether etcd denied a request. Denials have the gRPC status Unknown, so only the error message identifies them. The
+ * wording of the message differs between etcd releases.
  */
 export function isEtcdDenial(error: unknown): boolean {
   const denial = /^(?:auth|etcdserver): (?:permission denied|user (?:name )?not found|user name is empty)$/;

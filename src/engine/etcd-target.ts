@@ -15,10 +15,14 @@ import { type EtcdClient, type RunContext, currentRunView } from "./run-context.
 
 const hourMs = 3_600_000;
 
-/** The ports needed to sign a temporary etcd client certificate. */
+/** The engine dependencies that are needed to sign a temporary etcd client certificate. */
 export type EtcdPorts = Pick<EnginePorts, "store" | "clock" | "keys" | "randomness">;
 
-/** Runs `action` with an etcd target, then zeroes the target's key. @throws AppError the store's errors, `key-malformed` */
+/**
+ * Runs `action` with the connection settings and temporary client credentials for an etcd member, then zeroes the client's
+ * private key.
+ * @throws AppError the store's errors, `key-malformed`
+ */
 export async function withEtcd<T>(
   context: RunContext,
   access: EtcdAccess,
@@ -45,7 +49,7 @@ async function identityOfRun({ ports, memory }: RunContext, access: EtcdAccess):
   return { certificatePem: fresh.certificatePem, keyPem: Uint8Array.from(fresh.keyPem) };
 }
 
-/** Runs `action` with an etcd target outside a run, then zeroes the target's key. The client certificate is not cached. */
+/** Like {@link withEtcd}, but for use outside a run. The client certificate is not cached. */
 export async function withEtcdTarget<T>(
   ports: EtcdPorts,
   access: EtcdAccess,

@@ -39,7 +39,10 @@ export async function restoresExpiredEtcd(context: RunContext): Promise<boolean>
   );
 }
 
-/** Returns true if the slot is etcd's CA and the plan renews it. Members verify each other with that certificate. */
+/**
+ * Returns true if `slot` identifies etcd's CA certificate and the plan renews that certificate. etcd members use it to verify
+ * each other.
+ */
 export function isEtcdAuthority(plan: Plan, slot: SlotId): boolean {
   const used = new Set(plannedEtcdMembers({ plan }).map(({ access }) => access.authorityCertificate));
   return issueSteps(plan).some(

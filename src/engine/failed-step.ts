@@ -6,7 +6,10 @@ import type { RunView, StepRecord } from "./derive-run.ts";
 
 type Records = Pick<RunView, "steps">;
 
-/** Returns the step, slot or object that an error names, or "" if none. A process error maps to that process's restart step. */
+/**
+ * Returns the step id, certificate id or object address that an error refers to, or "" if there is none. For an error about a
+ * process, returns the id of the step that restarts the process.
+ */
 export function findFailedStep(plan: Plan, view: Records, { code, params }: AppError): string {
   if ("step" in params) return params.step;
   if ("consumer" in params) {
@@ -20,8 +23,8 @@ export function findFailedStep(plan: Plan, view: Records, { code, params }: AppE
 }
 
 /**
- * Returns the id of the step in progress: the first matching step that is neither done nor verified. This also holds for parallel
- * nodes, because their failures are reported in plan order.
+ * Returns the id of the step in progress: the first matching step that is neither done nor verified. The result is also correct
+ * when nodes are processed in parallel, because their failures are reported in plan order.
  */
 export function findStepInProgress(plan: Plan, { steps }: Records, isMeant: (step: Step) => boolean): string {
   const meant = allSteps(plan).filter(isMeant);

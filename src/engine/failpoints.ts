@@ -1,6 +1,6 @@
 // The complete list of failpoints. Tests kill a real process at each of them.
 
-/** Failpoints of a files-only run. */
+/** The failpoints (fault injection points for tests) of a run that only changes files. */
 export const fileFailpoints = [
   // lock
   "lock.before-claim",
@@ -64,7 +64,7 @@ const pendingFailpoints = [
   "pending.after-remove",
 ] as const;
 
-/** Failpoints of the encrypted archive. */
+/** The failpoints (fault injection points for tests) for writing the encrypted archive. */
 export const archiveFailpoints = [
   "run.before-archive",
   "archive.after-first-bytes",
@@ -75,7 +75,7 @@ export const archiveFailpoints = [
   "run.after-archive",
 ] as const;
 
-/** Failpoints of the steps on a running node. */
+/** The failpoints (fault injection points for tests) of the steps on a running node. */
 export const liveFailpoints = [
   "run.before-snapshot",
   "run.after-snapshot",
@@ -90,7 +90,7 @@ export const liveFailpoints = [
   "rollback.after-rebounce",
 ] as const;
 
-/** Failpoints of multi-node plans. */
+/** The failpoints (fault injection points for tests) of multi-node plans. */
 export const rollFailpoints = [
   "run.before-gate",
   "run.after-gate",
@@ -99,7 +99,9 @@ export const rollFailpoints = [
   "rollback.before-node",
 ] as const;
 
-/** Failpoints of the stages that follow the nodes. */
+/**
+ * The failpoints (fault injection points for tests) of the stages that update Kubernetes API objects after the nodes are renewed.
+ */
 export const stageFailpoints = [
   "stage.after-ended",
   "stage.after-started",

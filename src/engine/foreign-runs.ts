@@ -18,7 +18,8 @@ interface RunLocation {
 }
 
 /**
- * Checks that no other state directory has an open run on the locked nodes. Call it only under the lock.
+ * Checks that the locked nodes have no unfinished run that was started from another state directory. Call this function only
+ * while holding the lock.
  * @throws AppError `run-unfinished-elsewhere`, `journal-damaged`
  */
 export async function checkNoForeignOpenRun(ports: EnginePorts): Promise<void> {
@@ -30,8 +31,9 @@ export async function checkNoForeignOpenRun(ports: EnginePorts): Promise<void> {
 }
 
 /**
- * Updates the nodes' outdated copies of finished runs, and returns those runs. A node that was unreachable when a run ended still
- * has it as open; if it is still unreachable, it keeps that copy. Needs no lock, because a finished journal does not change.
+ * Updates the journal copies on nodes that still show a finished run as unfinished, and returns the ids of those runs. A copy
+ * becomes outdated if its node is unreachable when the run ends, and stays outdated while the node is unreachable. Needs no lock,
+ * because the journal of a finished run does not change.
  */
 export async function endStaleCopies(ports: EnginePorts): Promise<readonly RunId[]> {
   const ended = (await listRuns(ports.state)).flatMap(({ run, view }) =>

@@ -11,7 +11,11 @@ export interface GuardReport {
   readonly differences: readonly PlanDifference[];
 }
 
-/** Reads all guarded objects in parallel and compares them with their guards. @throws AppError the store's read errors */
+/**
+ * Rereads, in parallel, the objects that a plan depends on, and compares each with its guard (the state recorded at planning
+ * time).
+ * @throws AppError the store's read errors
+ */
 export async function readGuards(
   store: Store,
   guards: readonly Guard[],

@@ -25,7 +25,10 @@ export interface JournalPorts {
   readonly failpoints: Failpoints;
 }
 
-/** Opens the journal of a run, existing or not. @throws AppError `journal-damaged` */
+/**
+ * Opens the journal of a run. The journal does not have to exist yet.
+ * @throws AppError `journal-damaged`
+ */
 export async function openJournal(ports: JournalPorts, run: RunId, lock: Lock): Promise<Journal> {
   const file = journalFile(run);
   const bytes = (await ports.state.read(file)) ?? new Uint8Array();

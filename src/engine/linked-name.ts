@@ -19,7 +19,10 @@ function linkedPath({ path }: StoredAddress, run: RunId): string {
   return datedName(path, startOfRun(run));
 }
 
-/** Replaces a swapped file with its symlink, or reverses that if `isUndone`. Does nothing unless the step has `becomesLink`. */
+/**
+ * Replaces a newly written file with a symlink to a dated file name, as the kubelet does for its client certificate. If
+ * `isUndone` is true, reverses that change. Does nothing unless the step has `becomesLink`.
+ */
 export async function linkSwapped(
   { ports, lock, run }: RunContext,
   step: SwapStep,

@@ -56,7 +56,7 @@ export interface Lock {
   readonly release: () => Promise<void>;
 }
 
-/** The directory of the lock's claims, relative to the state directory. */
+/** The directory that holds the lock files, relative to the state directory. */
 export const lockDirectory = "lock";
 
 /** Each failed attempt means that another claimant made progress. */

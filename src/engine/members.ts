@@ -8,7 +8,10 @@ import { findConsumerContainer } from "./process-errors.ts";
 import { withEtcd } from "./etcd-target.ts";
 import { livePortsForNode, type RunContext } from "./run-context.ts";
 
-/** Queries all members in parallel and returns their readings in plan order. An unreachable member has a reading too. */
+/**
+ * Queries the status of all etcd members in parallel, and returns the results in plan order. The result for an unreachable member
+ * records why it is unreachable.
+ */
 export async function readMembers(context: RunContext): Promise<readonly MemberReading[]> {
   return Promise.all(
     plannedEtcdMembers(context).map(async ({ node, access }) => ({
@@ -25,7 +28,10 @@ export function plannedEtcdMembers({ plan }: Pick<RunContext, "plan">): readonly
   return plan.nodes?.members ?? [];
 }
 
-/** Runs a member query and converts an AppError, such as an unreadable CA key or a lost node, into an `unreachable` result. */
+/**
+ * Runs an etcd member query and converts an AppError, such as an unreadable CA key or a lost connection, into an `unreachable`
+ * result.
+ */
 export async function orUnreachable(
   ask: () => Promise<MemberReading["answer"]>,
 ): Promise<MemberReading["answer"]> {
@@ -37,7 +43,10 @@ export async function orUnreachable(
   }
 }
 
-/** Builds a `gate-refused` error with the connection details of a member that responded, for use in the advised commands. */
+/**
+ * Builds a `gate-refused` error. The error includes the connection details of an etcd member that responded, for use in suggested
+ * commands.
+ */
 export async function createGateError(
   context: RunContext,
   readings: readonly MemberReading[],

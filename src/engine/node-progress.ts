@@ -14,7 +14,7 @@ export function isTouched(context: RunContext, node: NodeName): boolean {
   });
 }
 
-/** Returns true if all of a node's steps in a phase, except gates, are done or verified. */
+/** Returns true if all of a node's steps in a phase are done or verified. Gate steps (precondition checks) are ignored. */
 export function isNodeDone(context: RunContext, { steps: own }: Phase["nodes"][number]): boolean {
   const { steps, staged } = currentRunView(context);
   return own.every((step) => {

@@ -19,7 +19,7 @@ export interface OpenedRun {
 }
 
 /**
- * Opens a run, after adopting a node's copy of its journal if that is newer.
+ * Opens a run. If a node has a newer copy of the run's journal, first replaces the local journal with that copy.
  * @throws AppError `run-unknown`, `run-not-open` if `accepts` returns false, `journal-damaged`, `plan-invalid`
  */
 export async function openRun(

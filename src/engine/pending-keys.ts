@@ -34,8 +34,8 @@ function fileOf({ node, name }: Pick<PendingRequest, "node" | "name">, kind: "ke
 }
 
 /**
- * Returns the pending CSRs of all nodes in this state directory whose key exists and matches. Entries that a crash left
- * incomplete are skipped; their CSR never left the machine.
+ * Returns the CSRs, for all nodes, that are stored in this state directory and are waiting for an external CA. Skips entries
+ * whose private key is missing or does not match. A crash leaves such entries before their CSR has been distributed.
  * @throws AppError the state directory's errors
  */
 export async function readPending(state: PendingState): Promise<readonly PendingKey[]> {
@@ -63,8 +63,8 @@ async function readOne(state: PendingState, file: string): Promise<PendingKey | 
 }
 
 /**
- * Stores a key and its CSR record, replacing any of the same name. Distribute the CSR only after this resolves: it is then
- * durable.
+ * Stores a private key and its CSR record, replacing any with the same name. Distribute the CSR only after the promise resolves,
+ * because the key is on disk only from that point.
  */
 export async function writePending(
   { state, failpoints }: PendingPorts,

@@ -13,8 +13,8 @@ export function stepsByKind({ phases }: Plan): readonly StepGroup[] {
 }
 
 /**
- * Groups the steps of a phase by kind. In a node-by-node phase, kinds alternate and order matters, so a group is a sequence of
- * consecutive steps of one kind on one node.
+ * Groups the steps of a phase by step kind. In a phase that is executed per node, the order of steps must be preserved, so each
+ * group contains only consecutive steps of one kind on one node.
  */
 export function groupSteps<S extends AnyStep>(phase: Phase<S>): readonly StepGroup<S>[] {
   if (isByNode(phase))
@@ -28,7 +28,9 @@ export function groupSteps<S extends AnyStep>(phase: Phase<S>): readonly StepGro
   }));
 }
 
-/** Returns true for phases that process each node from its first step to its last. */
+/**
+ * Returns true for the phases that are executed per node (`roll` and `workers`), in which each node's steps run in plan order.
+ */
 export function isByNode({ id }: Pick<Phase, "id">): boolean {
   return id === "roll" || id === "workers";
 }

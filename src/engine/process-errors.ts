@@ -29,7 +29,10 @@ export async function findSupervisor(
   return container ? { container } : {};
 }
 
-/** Returns the consumer's container, if any. Ignores runtime errors, so that they do not hide the failure being reported. */
+/**
+ * Returns the container that runs the named component, if any. Ignores container runtime errors, so that they do not hide the
+ * failure being reported.
+ */
 export async function findConsumerContainer(
   live: LiveNodePorts,
   consumer: string,

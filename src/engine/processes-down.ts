@@ -20,8 +20,9 @@ interface ProcessToCheck extends NodeProcess {
 }
 
 /**
- * Returns the processes that are down after a rollback; null in a files-only run. Waits in parallel for those that should
- * recover, and checks the others once. An abort ends the wait, and processes that are still unhealthy are reported as down.
+ * Returns the processes that are down after a rollback, or null if the run only changes files. Waits in parallel for the
+ * processes that are expected to recover, and checks the remaining processes once. If the run is aborted during the wait,
+ * processes that are still unhealthy are reported as down.
  */
 export async function findDownProcesses(context: RunContext): Promise<readonly DownProcess[] | null> {
   if (!context.ports.live) return null;

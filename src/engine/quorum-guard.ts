@@ -20,8 +20,8 @@ const handOverMs = 15_000;
 const pollMs = 300;
 
 /**
- * Waits until the member on `node` can be stopped without losing quorum, and transfers leadership if it is the leader. Does not
- * wait if there is no quorum to lose or the operator accepted an outage.
+ * Waits until the etcd member on `node` can be stopped without losing quorum, and transfers leadership if that member is the
+ * leader. Does not wait if there is no quorum to lose or the operator accepted an outage.
  * @throws AppError `gate-refused`
  */
 export async function guardQuorum(
@@ -35,8 +35,8 @@ export async function guardQuorum(
 }
 
 /**
- * Waits until all other etcd members are healthy before a node is rolled back, whatever the state of its own member. Does not
- * wait if that member is not running or there is no quorum to lose.
+ * Before a node is rolled back, waits until the etcd members on all other nodes are healthy. The member on `node` does not have
+ * to be healthy. Does not wait if the member on `node` is not running or there is no quorum to lose.
  * @throws AppError `gate-refused`
  */
 export async function guardUndo(context: RunContext, node: NodeName): Promise<void> {

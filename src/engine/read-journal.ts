@@ -10,7 +10,7 @@ export interface JournalContents {
   readonly endsWithLineBreak: boolean;
 }
 
-/** The `sum` before the first entry. */
+/** The initial value of the journal's checksum chain, used as the previous checksum of the first entry. */
 export const firstSum = "";
 
 /** Encodes an entry as a line, including the line break. Its checksum covers the previous checksum and the rest of the line. */
@@ -25,12 +25,12 @@ export function encodeEntry(
 }
 
 /**
- * Parses a journal. It tolerates the damage that crashes and lost locks cause:
- * - A partial line, at the end or between consecutive entries. Its append never completed.
- * - A partial line directly followed by a whole entry. It was written between another writer's read and first append.
- * - The rest of such a line, further down. Its writer was paused mid-line and continued after losing the lock.
- * - Entries with a lower token among those with a higher one. Their writer had lost the lock, so they are skipped. Their effects
- *   were stopped by the fence, or are detected by reading the live state.
+ * Parses a journal. Tolerates the following damage, which crashes and lost locks cause:
+ * - A partial line at the end or between consecutive entries, left by an append that never completed.
+ * - A partial line directly followed by a whole entry, written between another writer's read and first append.
+ * - The remainder of such a line later in the file, from a writer that was paused mid-line and continued after losing the lock.
+ * - Entries with a lower lock token among entries with a higher token. These are skipped because their writer had lost the lock.
+ *   That writer's changes were either blocked by the lock check or are detected by reading the current files.
  * @throws AppError `journal-damaged` with the line number, for any other damage
  */
 export function readJournal(bytes: Uint8Array, path: string): JournalContents {

@@ -15,7 +15,7 @@ export interface NodeRollbackResult {
 }
 
 /**
- * Rolls back one node and returns the outcome. Leaves the node as it is if `wouldRestoreExpired` is true.
+ * Rolls back one node and returns the outcome. Leaves the node unchanged if {@link wouldRestoreExpired} returns true.
  * @throws AppError `lock-lost`, `interrupted`
  */
 export async function rollBackNode(context: RunContext, node: NodeName): Promise<NodeRollbackResult> {
@@ -40,8 +40,8 @@ export function isRunStopError(error: AppError): boolean {
 }
 
 /**
- * Returns true if a rollback would restore expired certificates after the new files were verified or a restart began. A process
- * that fails with verified files would fail with expired ones too, so only the operator may choose that rollback.
+ * Returns true if a rollback would restore expired certificates, and the new files were already verified or a restart has begun.
+ * Such a rollback is never automatic, because a process that fails with verified files would also fail with expired certificates.
  */
 export async function wouldRestoreExpired(context: RunContext, node?: NodeName): Promise<boolean> {
   const { steps } = currentRunView(context);

@@ -25,9 +25,9 @@ import { updateCopies } from "./update-copies.ts";
 type RollNode = Phase["nodes"][number];
 
 /**
- * Executes a `roll` phase, one node at a time.
- * @throws AppError `node-failed` with the failure as its cause; `gate-refused` if a gate fails because of another node;
- * `interrupted`, `lock-lost`
+ * Executes a `roll` phase, which updates one node at a time.
+ * @throws AppError `node-failed` with the failure as its cause; `gate-refused` if a precondition check fails because of another
+ *   node; `interrupted`, `lock-lost`
  */
 export async function roll(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {
   for (const each of await inOrder(context, phase.nodes)) {
@@ -123,7 +123,10 @@ export async function runWorkerBatch(context: RunContext, phase: Phase, mode: Dr
   if (context.memory.failedWorkers.length > tolerated) throw workersFailed(context);
 }
 
-/** Checks at the end of the node phases that no worker of any batch failed. @throws AppError `workers-failed` */
+/**
+ * Checks, after all nodes have been processed, that no worker of any batch failed.
+ * @throws AppError `workers-failed`
+ */
 export function checkWorkers(context: RunContext): void {
   if (context.memory.failedWorkers.length > 0) throw workersFailed(context);
 }

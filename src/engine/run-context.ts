@@ -170,7 +170,10 @@ export function currentRunView({ journal, run }: Pick<RunContext, "journal" | "r
   return view;
 }
 
-/** Returns the ports of the running node that a step belongs to. @throws AppError `step-failed` in a files-only run */
+/**
+ * Returns the interfaces for accessing the processes and services of the node that a step belongs to.
+ * @throws AppError `step-failed` if the run only changes files
+ */
 export function livePortsForStep(
   context: Pick<RunContext, "ports" | "nodes">,
   { id }: { readonly id: string },
@@ -182,7 +185,10 @@ export function livePortsForStep(
   });
 }
 
-/** Returns the ports of a running node. @throws TypeError in a files-only run */
+/**
+ * Returns the interfaces for accessing the processes and services of a running node.
+ * @throws TypeError if the run only changes files
+ */
 export function livePortsForNode({ ports }: Pick<RunContext, "ports">, node: NodeName): LiveNodePorts {
   if (ports.live) return ports.live(node);
   throw new TypeError("only files are worked on");
@@ -195,12 +201,15 @@ export function nodeOf({ nodes }: Pick<RunContext, "nodes">, step: string): Node
   return node;
 }
 
-/** Returns the `node` field for a step's event. Only events of a run with a cluster file have it. */
+/** Returns `{ node }` for inclusion in a step's event if the run uses a cluster file. Otherwise returns an empty object. */
 export function eventNode(context: RunContext, step: string): { readonly node?: NodeName } {
   return context.plan.nodes ? { node: nodeOf(context, step) } : {};
 }
 
-/** Returns the port that writes archives. @throws AppError `step-failed` if there is none */
+/**
+ * Returns the writer for encrypted archives.
+ * @throws AppError `step-failed` if the run has no archive writer
+ */
 export function requireArchives(
   { ports }: Pick<RunContext, "ports">,
   { id }: { readonly id: string },
@@ -219,7 +228,7 @@ export function checkWindow({ fromAt, toAt }: ChangeWindow, at: number, run?: Ru
 const stepToleranceMs = 5 * 60_000;
 
 /**
- * Checks that the wall clock was not set during the run, which would make the dates of new certificates wrong.
+ * Checks that the system clock has not jumped during the run. A jump would give new certificates wrong validity dates.
  * @throws AppError `clock-stepped`
  */
 export function checkClock({ ports: { clock }, begunAt }: Pick<RunContext, "ports" | "begunAt">): void {
@@ -240,7 +249,10 @@ export function journalledOptions({ overruled = [], window, minReady }: RunOptio
   };
 }
 
-/** Checks between effects whether the run was aborted. @throws AppError `interrupted` */
+/**
+ * Throws if the run was aborted. Call this function between changes, at points where the run can safely stop.
+ * @throws AppError `interrupted`
+ */
 export function checkSignal({ signal }: Pick<RunContext, "signal">): void {
   if (signal?.aborted) throw new AppError("interrupted", { signal: nameOf(signal.reason) });
 }

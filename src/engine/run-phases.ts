@@ -26,7 +26,7 @@ async function doPhase(context: RunContext, phase: Phase, mode: DriveMode): Prom
   await (phase.id === "roll" ? roll : runWorkerBatch)(context, phase, mode);
 }
 
-/** Executes a phase whose steps are handed to their handlers kind by kind. */
+/** Executes a phase by grouping its steps by kind and passing each group to the handler for that kind. */
 export async function runGroups(context: RunContext, phase: Phase<AnyStep>, mode: DriveMode): Promise<void> {
   for (const group of groupSteps(phase)) await doGroup(context, group, mode);
   await updateCopies(context);
@@ -44,8 +44,8 @@ async function doGroup(
 }
 
 /**
- * Verifies the staged set and records `all-staged`, just before the first live change. From then on, a crashed run is resumed by
- * rolling forward.
+ * Verifies all staged files together and records `all-staged` in the journal, just before the first file in use is replaced. If
+ * the run crashes after that entry, `resume` completes the run from the staged files.
  */
 export async function seal(context: RunContext): Promise<void> {
   const { ports, plan, journal, memory } = context;

@@ -64,7 +64,7 @@ async function staleError(
 }
 
 /**
- * Checks that no run is open, and removes runs that never started.
+ * Checks that no run is unfinished, and removes the directories of runs that never started.
  * @throws AppError `run-unfinished`, `run-unfinished-elsewhere`, `journal-damaged`
  */
 export async function refuseIfUnfinished(ports: EnginePorts): Promise<void> {

@@ -68,7 +68,7 @@ export function asAppError(error: unknown): AppError {
   return new AppError("internal", { reason }, { cause: error });
 }
 
-/** Returns a copy of `error` whose cause is `second`, the error that prevented undoing the failure. */
+/** Returns a copy of `error` with `second` as its cause. `second` is the error that prevented the rollback after `error`. */
 export function withCause(error: AppError, second: unknown): AppError {
   return new AppError(error.code, error.params, { cause: asAppError(second) });
 }

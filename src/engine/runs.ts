@@ -16,7 +16,7 @@ import { isObject, tryParseJsonBytes, objectOrEmpty } from "../core/model/untrus
 /** The read-only part of a state directory, which is enough to inspect runs. */
 export type ReadableState = Pick<StateDirectory, "path" | "read" | "list">;
 
-/** Returns a read-only view of a subdirectory that has its own runs. */
+/** Returns read-only access to a subdirectory that stores a separate set of runs. */
 export function stateSubdirectory(state: ReadableState, folder: string): ReadableState {
   return {
     path: `${state.path}/${folder}`,
@@ -30,7 +30,10 @@ export function isRunId(name: string): boolean {
   return runIdPattern.test(name);
 }
 
-/** A listed run, with either its state or its error. A damaged journal does not hide the other runs. */
+/**
+ * An entry in the list of runs: either the run's state or the error from reading it. One damaged journal therefore does not
+ * prevent listing the other runs.
+ */
 export type RunListing =
   | { readonly run: RunId; readonly view: RunView; readonly error: null }
   | { readonly run: RunId; readonly view: null; readonly error: AppError<"journal-damaged"> };
@@ -135,7 +138,7 @@ export async function findPrunableRuns(
   );
 }
 
-/** Removes the {@link findPrunableRuns} runs with their backups, and returns their ids. */
+/** Removes the runs that {@link findPrunableRuns} selects, including their backups, and returns their ids. */
 export async function pruneRuns(ports: EnginePorts, options: PruneOptions = {}): Promise<readonly RunId[]> {
   const { breakLock = false } = options;
   const tell = ports.audience.tell.bind(ports.audience);
@@ -159,7 +162,10 @@ export async function removeUnstartedRuns(state: StateDirectory): Promise<void> 
 
 const runIdPattern = /^\d{8}T\d{6}Z-[0-9a-f]{6}$/;
 
-/** Removes a run, journal first, so that a partly removed directory is never mistaken for a run with its backups. */
+/**
+ * Removes a run's directory. The journal is removed first, so that a partly removed directory is never mistaken for a run that
+ * still has its backups.
+ */
 export async function removeRun(state: StateDirectory, run: RunId): Promise<void> {
   await state.remove(journalFile(run));
   await state.remove(runDirectory(run));

@@ -7,8 +7,8 @@ import { livePortsForStep, type RunContext, currentRunView } from "./run-context
 import { getStepHandler } from "./steps/handlers.ts";
 
 /**
- * Starts the processes whose restart was interrupted. No gate is checked, because starting a stopped process cannot cause an
- * outage. If one fails to start, its own step retries later and handles the failure.
+ * Starts the processes that an interrupted restart left stopped. No preconditions are checked, because starting a stopped process
+ * cannot cause an outage. If a process fails to start, its restart step later retries and handles the failure.
  */
 export async function startStopped(context: RunContext): Promise<void> {
   const stopped = (await Promise.all(begun(context).map((step) => ifStopped(context, step)))).flat();

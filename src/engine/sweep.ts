@@ -3,7 +3,10 @@ import { parseAddress } from "../core/model/address.ts";
 import { stageSteps } from "../core/plan/steps.ts";
 import type { RunContext } from "./run-context.ts";
 
-/** Removes the temporary files of older lock tokens, so that no earlier lock holder can rename anything into place. */
+/**
+ * Removes the temporary files that were created under older lock tokens, so that an earlier lock holder cannot replace a file
+ * with one of them.
+ */
 export async function sweepOlder({
   ports,
   plan,

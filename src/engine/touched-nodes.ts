@@ -6,9 +6,10 @@ import { revisionOf } from "./revision.ts";
 import type { RunContext } from "./run-context.ts";
 
 /**
- * Returns the nodes whose processes may have loaded the run's files; empty unless the journal was adopted. These are the nodes
- * that hold the run's bytes. Once a rollback has started, every node with a staged change counts, because its files may be
- * restored while its processes are not restarted yet.
+ * Returns the nodes whose processes may have loaded the files that the run wrote. The result is empty unless the journal was
+ * taken over from a node's copy, which may be outdated. A node is included if its current files match the staged files. Once a
+ * rollback has started, every node with a staged change is included, because its files may have been restored before its
+ * processes were restarted.
  */
 export async function touchedNodes(
   { plan, ports }: RunContext,

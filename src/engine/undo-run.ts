@@ -40,8 +40,8 @@ type RestartFailure = ErrorParams["rebounce-failed"]["failures"][number];
 
 /**
  * Rolls back the run. Idempotent: restored objects are skipped. Conflicts are detected before any live write.
- * @throws AppError `rollback-refused`, `store-mismatch` for a damaged backup, `gate-refused` before a node of a `roll` phase,
- * `rebounce-failed`; the errors of the store and the state directory
+ * @throws AppError `rollback-refused`, `store-mismatch` for a damaged backup, `gate-refused` if the check before a node fails,
+ *   `rebounce-failed`; the errors of the store and the state directory
  */
 export async function undoRun(context: RunContext, cause: UndoCause): Promise<UndoReport> {
   const { ports, journal, run, tell } = context;

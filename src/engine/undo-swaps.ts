@@ -108,7 +108,7 @@ async function assessUndo(
   return { step, verdict: "ours", undo: { step, image, live, isLinked } };
 }
 
-/** Checks the swapped objects and stages their backups. This is the swap handler's `prepareUndo`. */
+/** Prepares to roll back file replacements (`swap` steps): checks the replaced files and stages their backups for restoring. */
 export async function prepareUndoSwaps(
   context: RunContext,
   steps: readonly SwapStep[],

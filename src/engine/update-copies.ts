@@ -1,7 +1,10 @@
 // Updates the nodes' copies of the journal and plan, so that the run can be resumed from another machine.
 import type { RunContext } from "./run-context.ts";
 
-/** Updates the copies. Nodes that cannot be written to are reported in an event and do not stop the run. */
+/**
+ * Updates the copies of the run's journal and plan on the nodes. Nodes that cannot be written to are reported in an event and do
+ * not stop the run.
+ */
 export async function updateCopies({
   ports,
   run,

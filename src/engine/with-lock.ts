@@ -5,7 +5,10 @@ import type { Lock, LockRequest } from "./lock.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
 import { asAppError } from "./run-result.ts";
 
-/** Runs `work` under the lock. A failed release is only reported, because the next process will find that the holder is dead. */
+/**
+ * Runs `work` while holding the lock. A failure to release the lock is reported but not thrown, because the next process will
+ * detect that the lock holder has exited.
+ */
 export async function withLock<T>(
   ports: EnginePorts,
   request: LockRequest & { readonly tell: (event: RunEvent) => void },

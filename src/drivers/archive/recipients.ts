@@ -9,7 +9,7 @@ import { loadAge } from "./age.ts";
 const limitBytes = 256 * 1024;
 
 /**
- * Returns the distinct recipients in the arguments, after validating each with a trial encryption.
+ * Validates each age recipient (public key) in `given` with a trial encryption, and returns the recipients without duplicates.
  * @throws AppError `recipient-invalid`
  */
 export async function readRecipients(given: readonly string[]): Promise<readonly string[]> {

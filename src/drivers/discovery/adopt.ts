@@ -24,8 +24,9 @@ export interface AdoptionContext {
 }
 
 /**
- * Returns the slot with the management `renew` if it holds a leaf certificate of one of the node's CAs, and its key is known. If
- * none of these signed it, the slot is marked `isSignerUnknown`, for the CAs of other nodes. Returns any other slot unchanged.
+ * Marks a certificate location as renewable if it holds a leaf certificate that a CA on this node signed, and the private key is
+ * known. If no CA on this node signed the leaf and it is not self-signed, marks the location `isSignerUnknown` instead, so that
+ * the CAs of other nodes are tried. Returns any other location unchanged.
  */
 export async function adoptSlot(context: AdoptionContext, slot: CertificateSlot): Promise<CertificateSlot> {
   const { view, authorities, tokenKeys } = context;
@@ -45,8 +46,8 @@ export async function adoptSlot(context: AdoptionContext, slot: CertificateSlot)
 }
 
 /**
- * Checks whether a leaf is self-signed. This includes the kubelet's, which it signs with a CA named `HOST-ca@TIME` whose key it
- * discards (client-go util/cert: GenerateSelfSignedCertKey).
+ * Checks whether a leaf certificate is self-signed. The kubelet's own serving certificate also counts: the kubelet signs it with
+ * a CA named `HOST-ca@TIME` and then discards the key of that CA (client-go util/cert: GenerateSelfSignedCertKey).
  */
 export function isSelfSigned(leaf: Certificate): boolean {
   if (isAuthority(leaf)) return false;
@@ -54,7 +55,9 @@ export function isSelfSigned(leaf: Certificate): boolean {
 }
 
 /**
- * Adopts the slots in `inUse`. Skips copies that have an original, and drops slots that are only another name for a slot's file.
+ * Returns the certificate locations after applying {@link adoptSlot} to those whose ids are in `inUse`, which can make them
+ * renewable. A copy of a listed certificate stays a copy. A location is omitted from the result if it resolves to the same file
+ * as another managed location.
  */
 export async function adoptInUse(
   context: AdoptionContext,
@@ -93,7 +96,10 @@ export async function resolvePath(view: NodeView, path: string): Promise<string>
   return (reading.state === "present" ? reading.facts.link : null) ?? path;
 }
 
-/** Returns a key for a certificate's location that is the same through every symbolic link. */
+/**
+ * Returns a string that identifies where a certificate is stored: the path with symbolic links resolved, followed by `#USER` for
+ * a kubeconfig.
+ */
 export async function resolveHolderLocation(view: NodeView, holder: Holder): Promise<string> {
   return holder.form === "pem"
     ? resolvePath(view, holder.certificate.path)
@@ -101,8 +107,8 @@ export async function resolveHolderLocation(view: NodeView, holder: Holder): Pro
 }
 
 /**
- * Checks whether a copy has an original with the same subject. A missing original counts, because it is recreated with its
- * copies.
+ * Checks whether one of the locations in `copy.copyOf` holds a certificate with the same subject as the copy. A location whose
+ * certificate is missing counts if it expects that Common Name, because the certificate is recreated together with its copies.
  */
 export async function hasOriginal(
   view: NodeView,

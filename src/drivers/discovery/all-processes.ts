@@ -34,9 +34,10 @@ export const snapArguments: readonly string[] = [
 ];
 
 /**
- * Returns the node's processes with the files that they reference. A unit or container for a component that has a static pod is
- * ignored as a leftover. Other programs are included if they use a file of the cluster. A process in a unit is described by its
- * unit files, or by its live command line if those cannot be resolved.
+ * Returns the node's processes with the files that they reference. If a component has a static pod, a systemd unit or container
+ * for the same component is ignored as a leftover. Other programs are included if they use a certificate or kubeconfig of the
+ * cluster. The command line of a systemd service is read from its unit files or, if they cannot be resolved, from the running
+ * process.
  */
 export async function discoverAllProcesses(
   view: NodeView,

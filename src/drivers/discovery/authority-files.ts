@@ -30,7 +30,8 @@ export async function findAuthorityFiles(
 }
 
 /**
- * Returns the key that a process, such as the controller manager, is configured to use with this CA. Undefined if there is none.
+ * Returns the path of the CA private key that a process, such as the controller manager, is configured to use with this CA
+ * certificate. Returns undefined if there is no such key.
  */
 export async function findSigningKey(
   view: NodeView,

@@ -17,7 +17,10 @@ export function isBackupName(name: string): boolean {
   return backupWord.test(name) || date.test(name) || /^\.|~$|^backups?$|\.backup/i.test(name);
 }
 
-/** Returns true if `leaf` is a copy of a certificate in `used`, judging by its name or by the other files in its directory. */
+/**
+ * Returns true if `leaf` appears to be a backup of a certificate in `used`, based on its path or on the other files in its
+ * directory.
+ */
 export function isBackupCopy(
   leaf: StoredLeaf,
   { found, used }: { readonly found: readonly StoredLeaf[]; readonly used: readonly StoredLeaf[] },

@@ -7,7 +7,10 @@ export interface BackupLocations {
   of(path: string): readonly string[];
 }
 
-/** Expands the profile's backup directory patterns once, and returns a lookup of possible backup paths. */
+/**
+ * Returns an object that lists the possible backup paths of a file. The profile's backup directory patterns are expanded only
+ * once.
+ */
 export async function findBackupLocations(discovery: Discovery): Promise<BackupLocations> {
   const { backups, place } = discovery.profile;
   if (place !== undefined) return { of: () => [] };

@@ -17,8 +17,9 @@ const clusterDirectories = /\/[^/]*(?:kube|k8s|etcd)[^/]*\//;
 const clusterIssuers = /kube|k8s|etcd|front-proxy/i;
 
 /**
- * Returns the Kubernetes components, and the other programs that use a file of the cluster. If no path or flag of a program
- * points to the cluster, only its kubeconfigs and the leaf certificates of the cluster's CAs are kept.
+ * Selects the Kubernetes components, and the other programs that use a certificate or kubeconfig of the cluster. If no path or
+ * flag of a program refers to the cluster, the program's file list is reduced to kubeconfigs and to leaf certificates that a CA
+ * of the cluster may have signed.
  */
 export async function selectClusterProcesses(
   view: NodeView,

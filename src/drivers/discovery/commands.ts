@@ -40,7 +40,7 @@ export interface FoundCommand {
   readonly onNode: (path: string) => string | null;
 }
 
-/** A process whose configuration exists but does not reveal its command line. */
+/** A process whose command line could not be determined from its configuration files. */
 export interface UnresolvedCommand {
   readonly name: string;
   readonly component: Component;
@@ -56,8 +56,8 @@ export interface FoundCommands {
 const nothingSet: Environment = new Map();
 
 /**
- * Returns one command per container. With `unlistedName`, no container counts as a Kubernetes component, whichever program it
- * runs.
+ * Returns the command line of each container of a static pod. If `unlistedName` is given, the commands get that name and are
+ * never treated as Kubernetes components.
  */
 export function listPodCommands(
   pod: StaticPod,
@@ -200,7 +200,10 @@ function volumesOf(words: readonly string[]): readonly Volume[] {
   });
 }
 
-/** Maps a container path to the node through the longest matching mount. Returns null if no mount contains it. */
+/**
+ * Converts a path in a container to the path on the node, using the longest matching mount. Returns null if no mount contains the
+ * path.
+ */
 export function mapThroughVolumes(volumes: readonly Volume[], path: string): string | null {
   const [longest] = volumes
     .filter(([inside]) => path === inside || path.startsWith(inside.endsWith("/") ? inside : `${inside}/`))
@@ -245,8 +248,9 @@ export async function readSnapCommands(view: NodeView, folder: string): Promise<
 }
 
 /**
- * Returns the live command lines of components started by a script, a supervisor or manually. Skips those whose first argument is
- * a path: components take flags, so that is an interpreter running under a component's name.
+ * Returns the command lines of running components that were started by a script, by a supervisor or manually. Skips a process
+ * whose first argument is a path: components take only flags, so such a process is an interpreter running under a component's
+ * name.
  */
 export async function readProcessCommands(
   view: NodeView,

@@ -23,7 +23,10 @@ import { type Reference, referencedTexts } from "./referenced-texts.ts";
 /** The limit per command. docs/guides/other-certificates.md states this number. */
 const maxPaths = 64;
 
-/** Returns the processes with these certificates added, followed by the programs that name no other file of the cluster. */
+/**
+ * Adds to each process the cluster's leaf certificates and kubeconfigs that its configuration files, scripts or options refer to.
+ * A program that has such files but is not in `processes` is appended to the result.
+ */
 export async function withConfiguredLeaves(
   view: NodeView,
   processes: readonly ConfiguredProcess[],

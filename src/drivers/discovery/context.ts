@@ -71,7 +71,10 @@ export function expandPathTemplate(
   return substitute(template, discovery.params, discovery.profile.id);
 }
 
-/** Returns the node path that a process's flag names, or the profile's default if the process or flag is absent. */
+/**
+ * Returns the path on the node that is the value of a process's flag. Returns the profile's default if the process or flag is
+ * absent.
+ */
 export function flagPath(
   discovery: Discovery,
   of: string | undefined,
@@ -89,7 +92,7 @@ export function flagPath(
   return { path: expandPathTemplate(discovery, fallback), origin: { kind: "default" } };
 }
 
-/** Checks whether a process on this node has the certificate flag. */
+/** Checks whether the process that `flags` identifies runs on this node with the certificate flag given in `flags`. */
 export function isFlagged({ pods }: Pick<Discovery, "pods">, flags: FlagSource | undefined): boolean {
   const entry = pods.get(flags?.of ?? "");
   return entry !== undefined && flagValue(entry.pod, flags?.certificate ?? "") !== undefined;
@@ -198,8 +201,9 @@ function findComponentPod(found: readonly ProcessDefinition[], component: string
 const identityFlags = ["config", "scheduler-name", "leader-elect-resource-name"];
 
 /**
- * Returns true if a pod can be the component whose manifest belongs at `manifest`. Under an unusual name, it must have the
- * component's label or use the control plane's directory, and must have no separate identity.
+ * Returns true if a static pod can be the given control-plane component, whose usual manifest path is `manifest`. A pod with an
+ * unusual name must have the component's label or refer to the control plane's directory. It must also have no flag that
+ * identifies it as a separate instance of the component.
  */
 export function isComponentPod(pod: StaticPod, component: string, manifest: string): boolean {
   if (!isPodOf(pod, component)) return false;
@@ -222,8 +226,8 @@ function podsBeside(
 }
 
 /**
- * Reads the static pods in the directories. Like the kubelet, it takes every file without a leading dot, regardless of its
- * extension (pkg/kubelet/config/file.go).
+ * Reads the static pod manifests in the directories. Like the kubelet, reads every file whose name does not start with a dot,
+ * regardless of the extension (pkg/kubelet/config/file.go).
  */
 export async function readStaticPodsIn(
   view: NodeView,

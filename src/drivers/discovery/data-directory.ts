@@ -5,7 +5,10 @@ import type { NodeView } from "../../engine/ports/node-view.ts";
 /** Matches `data-dir: /x` in YAML, and `--data-dir=/x` or `'--data-dir' '/x'` in a unit, also across a line continuation. */
 const setting = /(?:^|--)data-dir[\s:='"\\]+(\/[\w./-]*[\w-])/m;
 
-/** Returns the profile with the configured directory in all of its paths and commands. */
+/**
+ * Returns the profile with its default data directory replaced, in all paths and commands, by the `data-dir` configured on the
+ * node.
+ */
 export async function withDataDirectory(view: NodeView, profile: OwnedProfile): Promise<OwnedProfile> {
   const { dataDirectory } = profile;
   if (dataDirectory === undefined) return profile;

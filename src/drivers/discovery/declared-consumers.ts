@@ -39,7 +39,10 @@ function listNewConsumers({ declared = [] }: Profile): readonly DeclaredConsumer
   return declared.filter(({ name }) => !componentOrder.has(name));
 }
 
-/** Adds the profile's own consumers that run on this node, and the certificates that they read. */
+/**
+ * Adds to the inventory the extra consumers (programs that load certificates) that the profile declares and that run on this
+ * node. Also adds the certificates that those consumers read.
+ */
 export async function addDeclaredConsumers(
   node: DeclaringNode,
   found: NodeInventory,
@@ -159,8 +162,8 @@ async function addUnlistedSlots(node: DeclaringNode, inventory: NodeInventory): 
 }
 
 /**
- * Adds the processes of {@link addDeclaredConsumers}, applies what the profile declares to all processes, and sorts them for
- * restarts.
+ * Adds a process entry for each consumer that {@link addDeclaredConsumers} found. Then applies the profile's per-consumer
+ * settings to all processes, and sorts the processes in restart order.
  */
 export async function addDeclaredProcesses(
   node: DeclaringNode,

@@ -7,8 +7,8 @@ import { parseContainerJson, dockerContainersDirectory, parseDockerMounts } from
 import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 
 /**
- * Returns one process for each container that mounts a file of these slots. `known` lists static pod containers, which are
- * skipped.
+ * Returns a process entry for each Docker container of a pod that mounts a file of these certificate locations. Skips the
+ * containers named in `known`, which belong to static pods.
  */
 export async function findDependentContainers(
   view: NodeView,

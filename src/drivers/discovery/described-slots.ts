@@ -137,8 +137,8 @@ export function keyPairSlot(discovery: Discovery, pair: Profile["keyPairs"][numb
 }
 
 /**
- * Returns read-only slots for unknown certificates that match the profile's scan patterns. They are listed because they may be in
- * use.
+ * Returns read-only certificate locations for files that match the profile's scan patterns but are not otherwise known. They are
+ * listed because they may be in use.
  */
 export async function scanUnlistedCertificates(
   discovery: Discovery,

@@ -14,7 +14,10 @@ export interface EtcdDatabase {
   readonly read: ReadRange;
 }
 
-/** Returns a reader for etcd's database, or null if no flag names a data directory or the view cannot read byte ranges. */
+/**
+ * Returns a reader for etcd's database file. Returns null if no flag specifies a data directory, or if `readRange` is
+ * unavailable.
+ */
 export function etcdDatabase({ readRange }: NodeView, pod: StaticPod): EtcdDatabase | null {
   const directory = flagValue(pod, "data-dir");
   if (directory === undefined || readRange === undefined) return null;
@@ -23,8 +26,8 @@ export function etcdDatabase({ readRange }: NodeView, pod: StaticPod): EtcdDatab
 }
 
 /**
- * Returns the number of etcd members and, if readable, those in the database. The fallback, `--initial-cluster`, is a lower
- * bound: kubeadm lists only the members that existed when the node joined.
+ * Returns the number of etcd members, and the member list from etcd's database if the database is readable. Otherwise the number
+ * comes from `--initial-cluster` and may be too low, because kubeadm lists only the members that existed when the node joined.
  */
 export async function etcdMembership(
   view: NodeView,

@@ -27,7 +27,10 @@ const kubeletDropIns = ["/usr/lib/systemd/system/kubelet.service.d", "/etc/syste
 
 type Described = readonly [profile: Profile, params: Readonly<Record<string, string>>];
 
-/** Returns the paths that discovery reads by default for a profile. The flags of the node's processes can lead to others. */
+/**
+ * Returns the paths that discovery reads by default for a profile. Discovery may also read other paths that process flags
+ * specify.
+ */
 export function expectedReads(...[profile, params]: Described): ExpectedReads {
   const { kubelet } = profile;
   const named = [

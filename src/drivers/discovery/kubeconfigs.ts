@@ -84,7 +84,7 @@ async function findKubeconfigPath(
   return path;
 }
 
-/** Checks whether the CA signed the client certificate of any of these slots. */
+/** Checks whether the CA signed the client certificate in any of these certificate locations. */
 export async function hasSignedAny(
   discovery: Discovery,
   authority: string,
@@ -133,8 +133,8 @@ async function anchorsOf(discovery: Discovery, name: string): Promise<readonly C
 }
 
 /**
- * Reads and parses a kubeconfig. Returns undefined if it is missing, unreadable or malformed. `whenBroken` selects whether this
- * adds a note or leaves the report to the file's slot.
+ * Reads and parses a kubeconfig. Returns undefined if the file is missing, unreadable or malformed. If `whenBroken` is `note`, an
+ * unreadable or malformed file also adds a discovery note. Otherwise the later certificate check reports the problem.
  */
 export async function readKubeconfig(
   discovery: DiscoveryContext,
@@ -258,8 +258,8 @@ function noteCredential(discovery: Discovery, path: string, users: readonly Kube
 }
 
 /**
- * Returns a read-only slot for each user of a kubeconfig that has a certificate. A missing or unreadable file gets one slot
- * without a user.
+ * Returns a read-only certificate location for each kubeconfig user that has a client certificate. For a missing or unreadable
+ * file, returns one location without a user.
  */
 export async function readKubeconfigUserSlots(
   discovery: DiscoveryContext,

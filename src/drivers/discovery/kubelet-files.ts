@@ -136,7 +136,10 @@ export function isRotationOff({ config, flags, hasConfig }: KubeletSettings): bo
   return hasConfig && config.rotateCertificates !== true;
 }
 
-/** Checks whether the kubelet is standalone or uses a kubeconfig other than kubeadm's. kubeadm's files are then not expected. */
+/**
+ * Checks whether the kubelet is standalone or uses a kubeconfig other than kubeadm's kubelet.conf. If so, the kubelet files that
+ * kubeadm creates are not expected on the node.
+ */
 export function isNonKubeadmKubelet(
   { profile, params }: Pick<Discovery, "profile" | "params">,
   { flags, unit }: KubeletSettings,
@@ -149,7 +152,10 @@ export function isNonKubeadmKubelet(
   );
 }
 
-/** Returns the discovered absolute paths for those parameters that still have the profile's default. */
+/**
+ * Returns the discovered paths that may override profile parameters: those that are absolute and whose parameter still has its
+ * default value.
+ */
 export function overrideDefaultParams(
   profile: Profile,
   params: Readonly<Record<string, string>>,
@@ -165,7 +171,8 @@ export function overrideDefaultParams(
 }
 
 /**
- * Returns a slot for the rotated client pair if kubelet.conf does not reference it. The kubelet prefers it to the embedded pair.
+ * Returns the location of the kubelet's rotated client certificate, unless the file is absent or already in `known`. The kubelet
+ * prefers this certificate to the one embedded in kubelet.conf.
  */
 export async function kubeletClient(
   discovery: Discovery,

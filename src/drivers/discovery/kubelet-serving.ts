@@ -7,7 +7,7 @@ import { readCertificateFile } from "./find-issuer.ts";
 import { isAbsent, type KubeletSettings } from "./kubelet-files.ts";
 import { observedSlot } from "./observed-slot.ts";
 
-/** Returns the slot of the pair that the kubelet serves, or none if it has no pair yet. */
+/** Returns the location of the kubelet's serving certificate and key, or an empty list if the kubelet has none yet. */
 export async function kubeletServing(
   discovery: Discovery,
   kubelet: KubeletSettings,

@@ -2,7 +2,10 @@
 import { type Profile, substitute, withLayout } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 
-/** Returns the profile with the lists of the first layout for which one of the `when` paths exists. */
+/**
+ * Applies the first of the profile's layouts (file arrangements of different installers) for which a `when` path exists on the
+ * node. Returns the profile unchanged if no layout matches.
+ */
 export async function applyLayout(
   view: NodeView,
   profile: Profile,

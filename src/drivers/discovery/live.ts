@@ -30,7 +30,10 @@ import {
 } from "./kubelet-files.ts";
 import { withRestoredManifests } from "./missing-manifests.ts";
 
-/** Builds the node's live inventory from the manifests and kubelet configuration cached in the view. Opens no connections. */
+/**
+ * Describes the node's processes: the certificates that they load, their endpoints and their health checks. Uses only the
+ * manifests and kubelet configuration that `view` has already read, and opens no connections.
+ */
 export async function discoverLive(
   view: NodeView,
   { profile, params }: { readonly profile: Profile; readonly params: Readonly<Record<string, string>> },

@@ -30,7 +30,10 @@ const journalctl: readonly [string, ...string[]] = [
   "short-iso",
 ];
 
-/** Returns the end of the journal, oldest line first. Without journalctl, the result is `unread` with the reason ENOENT. */
+/**
+ * Returns the last lines of the systemd journal, oldest first. If journalctl is not installed, the result is `unread` with the
+ * reason ENOENT.
+ */
 export function readJournal(options: JournalOptions): Promise<JournalText> {
   const { signal, deadlineMs = defaultDeadlineMs, command = journalctl } = options;
   const [program, ...words] = [...command, ...(options.units ?? []).map((unit) => `--unit=${unit}`)];

@@ -55,8 +55,8 @@ async function isStillRunning(view: NodeView, found: ProcessDefinition | null): 
 }
 
 /**
- * Adds the pods whose moved manifests were found, as if they were back in place, so that they are renewed and started with the
- * rest.
+ * Adds the static pods whose manifests were found outside the manifest directory, as if the manifests had been moved back. Their
+ * certificates are then renewed, and the pods are started, together with those of the other components.
  */
 export async function withRestoredManifests<T extends Pick<Discovery, "view" | "pods">>(
   discovery: T,

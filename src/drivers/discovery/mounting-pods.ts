@@ -21,8 +21,8 @@ const managedPaths =
   /^(?!\/)|\/pods\/[0-9a-f-]{32,36}\/|\/sandboxes\/|^\/(?:proc|sys|dev|var\/lib\/docker)(?:\/|$)/;
 
 /**
- * Lists the containers of API pods with the cluster credentials that they use. `processes` are the node's own, which name its
- * CAs.
+ * Lists the containers of non-static pods, each with the cluster's certificates and kubeconfigs that it uses. `processes` are the
+ * processes found on the node, whose configuration identifies the cluster's CAs.
  */
 export async function findMountingPods(
   view: NodeView,
@@ -73,7 +73,7 @@ interface Candidates {
   readonly mounted: readonly CertificateSlot[];
 }
 
-/** Returns one consumer for each container that reads one of the slots. */
+/** Returns a consumer for each container that refers to or mounts one of the candidate certificate locations. */
 export async function podConsumers(
   view: NodeView,
   pods: readonly MountingPod[],

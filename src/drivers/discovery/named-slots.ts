@@ -5,7 +5,10 @@ import type { DiscoveryContext } from "./context.ts";
 import { readKubeconfigUserSlots } from "./kubeconfigs.ts";
 import { observedSlot } from "./observed-slot.ts";
 
-/** Returns one slot per referenced file, or per user of a kubeconfig. `taken` lists the paths that already have a slot. */
+/**
+ * Returns a read-only certificate location for each file that the processes refer to, or for each user if the file is a
+ * kubeconfig. Skips the paths in `taken`, which already have a location.
+ */
 export async function namedSlots(
   discovery: DiscoveryContext,
   processes: readonly Pick<ConfiguredProcess, "files">[],

@@ -19,8 +19,8 @@ export function isInPluginDirectory(path: string): boolean {
 }
 
 /**
- * Uses a network plugin's copy of the etcd CA certificate if the node has no other, as on a worker. The CA's key is then searched
- * for on the other nodes.
+ * Returns the CAs, with a network plugin's copy of the etcd CA certificate substituted if the usual file is absent, as on a
+ * worker. The private key of that CA is later searched for on the other nodes.
  */
 export async function withPluginAuthority(
   view: NodeView,
@@ -42,8 +42,9 @@ export async function withPluginAuthority(
 }
 
 /**
- * Returns the slots of the plugins' directories. A pair with the key of a known slot is a copy that follows it. Any other pair is
- * renewed separately, if a CA of the cluster signed it. An empty certificate or key is only reported.
+ * Returns the certificate locations in the directories of network plugins. A certificate with the same key as one in `known` is a
+ * copy, and is updated when the original is renewed. Any other certificate is renewed separately if a CA of the cluster signed
+ * it. An empty certificate or key file is only reported.
  */
 export async function networkPluginSlots(
   context: AdoptionContext,

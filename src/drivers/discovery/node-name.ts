@@ -27,7 +27,10 @@ export async function discoverNodeName(
   );
 }
 
-/** Returns the names that etcd and the kubelet use for the node. Excludes the host name, which the cluster need not use. */
+/**
+ * Returns the names that etcd and the kubelet use for the node. Excludes the host name, because the cluster may know the node by
+ * another name.
+ */
 export async function discoverConfiguredNodeNames(
   view: NodeView,
   profile: Profile,

@@ -59,7 +59,10 @@ import { expandPattern, firstPresent } from "./patterns.ts";
 import { findIdentifyingFile } from "./recognise.ts";
 import { isWorkerByFiles, withoutAbsentAuthorities, workerClients } from "./worker-files.ts";
 
-/** Checks whether a profile matches the node: its recognition files must exist, and one of its marker files if it has any. */
+/**
+ * Checks whether a profile matches the node. The files that identify the profile must exist. If the profile lists marker files,
+ * at least one of them must exist too.
+ */
 export async function nodeMatchesProfile(
   view: NodeView,
   profile: Profile,
@@ -94,8 +97,8 @@ async function hasEtcdUnit(
 }
 
 /**
- * Discovers everything that the profile describes, at the paths in the node's configuration, plus the operator's files in
- * `paths`.
+ * Discovers the CAs, certificates and kubeconfigs that the profile describes, at the paths in the node's configuration. Also
+ * includes the files that the operator specified in `paths`.
  */
 export async function discoverNode(
   view: NodeView,
@@ -286,8 +289,8 @@ function pathsOf(
 }
 
 /**
- * Creates the discovery context for a node. kubeadm keeps all certificates in one directory (certificatesDir), so the API
- * server's flags also locate the files that no flag names.
+ * Creates the discovery context for a node. kubeadm keeps all certificates in one directory (certificatesDir), so the directory
+ * in the API server's flags is also used for files that have no flag.
  */
 export async function openDiscovery(
   view: NodeView,

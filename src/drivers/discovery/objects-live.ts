@@ -9,8 +9,8 @@ import { type Discovery, flagValue, readPods } from "./context.ts";
 import { etcdSlot, describeComponentProcess } from "./live.ts";
 
 /**
- * Builds the live inventory of a control plane in pods. An endpoint's host is its workload's name; connections are forwarded to a
- * pod.
+ * Describes the processes, endpoints and health checks of a control plane that runs as workloads in another cluster. The host
+ * name of each endpoint is the name of the workload, and connections to it are forwarded to one of the workload's pods.
  */
 export async function discoverPods(
   view: NodeView,

@@ -7,7 +7,10 @@ import type { RunningCommand } from "../../core/model/processes.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import type { FoundCommand } from "./commands.ts";
 
-/** Returns root's processes. Any user can start a process that names a file, which must not be enough to have it renewed. */
+/**
+ * Returns the command lines of programs, other than Kubernetes components, that run as root. Other users are excluded because any
+ * user could otherwise get a certificate renewed by starting a process that refers to it.
+ */
 export async function commandsOfOthers(view: NodeView): Promise<readonly FoundCommand[]> {
   return (await otherProcesses(view))
     .filter(({ uid }) => uid === 0)
@@ -27,7 +30,10 @@ export async function commandsOfOthers(view: NodeView): Promise<readonly FoundCo
     }));
 }
 
-/** Returns the files that the options of any user's process name. They are at least reported once they are due. */
+/**
+ * Returns the possible certificate paths in the options of programs other than Kubernetes components, whichever user runs them.
+ * This ensures that such certificates are at least reported when they are due for renewal.
+ */
 export async function pathsOfOthers(view: NodeView): Promise<readonly string[]> {
   return (await otherProcesses(view)).flatMap(({ words, folder }) =>
     credentialOptions(words).map((path) => posix.resolve("/", folder, path)),

@@ -13,8 +13,8 @@ import { expandPattern } from "./patterns.ts";
 const homeKubeconfigs = ["/root/.kube/config", "/home/*/.kube/config"];
 
 /**
- * Returns slots for the home kubeconfig users that a CA in `stored` signed. `original` is the admin kubeconfig that the
- * distribution keeps current.
+ * Returns the locations of client certificates in home-directory kubeconfigs that a CA in `stored` signed. `original` is the path
+ * of the admin kubeconfig that the distribution keeps up to date.
  */
 export async function homeCopies(
   discovery: DiscoveryContext,

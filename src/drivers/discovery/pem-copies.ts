@@ -11,7 +11,10 @@ import { readCertificateFile } from "./find-issuer.ts";
 import { anyIdentity } from "./observed-slot.ts";
 import { expandPattern } from "./patterns.ts";
 
-/** Returns a slot for each copy, with the matching key from the same object. `taken` lists the paths that already have a slot. */
+/**
+ * Finds copies of the `known` certificates in other Kubernetes API objects, by public key. Returns a certificate location for
+ * each copy, with the matching private key from the same object. Skips the paths in `taken`, which already have a location.
+ */
 export async function pemCopies(
   discovery: Discovery,
   known: readonly CertificateSlot[],

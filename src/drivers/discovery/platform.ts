@@ -13,7 +13,10 @@ export interface FoundPlatform {
   readonly apiCopies: readonly ApiCopy[];
 }
 
-/** Returns the platform's facts and its certificate copies in the API, or null if the profile has no platform. */
+/**
+ * Describes the management platform (TKEStack) of the node's cluster, and the certificate copies that the platform keeps in
+ * Kubernetes API objects. Returns null if the profile has no platform.
+ */
 export async function discoverPlatform(
   discovery: Discovery,
   certificates: readonly CertificateSlot[],

@@ -37,7 +37,7 @@ export async function podContainers(
   );
 }
 
-/** Returns the consumer under the name NAMESPACE/POD/CONTAINER, which is unique on the node. */
+/** Returns the consumer (a container that loads certificates) renamed to NAMESPACE/POD/CONTAINER, which is unique on the node. */
 export function qualifiedConsumer(given: Consumer): Consumer {
   const { container: _, ...consumer } = given;
   const { apiPod } = consumer;

@@ -7,7 +7,8 @@ import type { EtcdTopology } from "./etcd-topology.ts";
 import { hasSignedAny } from "./kubeconfigs.ts";
 
 /**
- * Checks whether etcd runs as a systemd unit under a static pod profile. kubeadm did not create it, so its names can be anything.
+ * Checks whether etcd runs as a systemd unit although the profile expects static pods. kubeadm did not set up such an etcd, so
+ * kubeadm's naming conventions do not apply to it.
  */
 export function isEtcdRunByUnit({ pods, profile }: Discovery): boolean {
   return profile.processes !== "units" && pods.get("etcd")?.unit !== undefined;
@@ -18,7 +19,9 @@ export function hasControlPlane({ pods }: Pick<Discovery, "pods">): boolean {
   return [...pods.keys()].some((name) => name !== "kubelet" && name !== "kube-proxy");
 }
 
-/** Checks whether the node has a kubelet kubeconfig. On an etcd host, that is the only sign that it is also a worker. */
+/**
+ * Checks whether the node has a kubelet kubeconfig. On an etcd host, that file is the only sign that the host is also a worker.
+ */
 export async function isWorker(discovery: Discovery): Promise<boolean> {
   for (const { role, path } of discovery.profile.kubeconfigs)
     if (

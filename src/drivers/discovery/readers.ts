@@ -7,7 +7,10 @@ import { resolvePath } from "./adopt.ts";
 import type { Discovery } from "./context.ts";
 import { qualifiedConsumer } from "./pod-containers.ts";
 
-/** Returns the slots that hold these certificates and kubeconfigs, under any name that leads to the same file. */
+/**
+ * Returns the certificate locations for the certificates and kubeconfigs in `files`. Paths are compared after resolving symbolic
+ * links.
+ */
 export async function findNamedSlots(
   view: NodeView,
   files: readonly NamedFile[],
@@ -22,7 +25,7 @@ export async function findNamedSlots(
   return findSlotsAt(view, paths, slots);
 }
 
-/** Returns the slots whose certificate or kubeconfig is one of these files. */
+/** Returns the certificate locations whose certificate file or kubeconfig is one of these files. */
 export async function findSlotsAt(
   view: NodeView,
   files: readonly string[],
@@ -55,7 +58,10 @@ interface ReaderInputs {
   readonly socket: string | undefined;
 }
 
-/** Returns the profile's consumers with the adopted slots that they read, followed by all other processes that read a slot. */
+/**
+ * Returns the consumers (programs that load certificates) of the node. The profile's consumers come first, extended with the
+ * unlisted certificates that they read. All other processes that read a discovered certificate follow.
+ */
 export async function withReaders(discovery: Discovery, found: ReaderInputs): Promise<readonly Consumer[]> {
   const { view } = discovery;
   const { processes, slots } = found;

@@ -4,8 +4,9 @@ import type { NodeView } from "../../engine/ports/node-view.ts";
 import { hasReason } from "../../core/model/reason.ts";
 
 /**
- * Returns the file that identifies the profile (the first existing one of `any`, or else the first of `all`), or null if it does
- * not match. An unreadable file counts as existing, unless it was not collected.
+ * Returns the path of the file that shows that a profile matches the node: the first existing file in `any`, or else the first in
+ * `all`. Returns null if the profile does not match. An unreadable file counts as existing, unless it is only missing from the
+ * output of `perennial collect`.
  */
 export async function findIdentifyingFile(
   view: NodeView,

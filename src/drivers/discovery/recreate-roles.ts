@@ -41,7 +41,10 @@ interface Organized {
   readonly writes?: readonly VersionedOrganizations[] | undefined;
 }
 
-/** Returns the organization sets of all Kubernetes versions, with the set for this node's version first. */
+/**
+ * Returns the subject Organization values that the certificate has in each Kubernetes version, with the values for this node's
+ * version first.
+ */
 export function orderOrganizationSets(
   discovery: Discovery,
   description: Organized,

@@ -17,7 +17,10 @@ import { findBackupLocations, type BackupLocations } from "./backup-locations.ts
 import { buildRoleDefaults } from "./recreate-roles.ts";
 import { urlHost } from "../../core/model/live.ts";
 
-/** Returns the backups and defaults for the node's missing or damaged files. Skips the search for backups if there are none. */
+/**
+ * Returns the backups and default values from which the node's missing or damaged files can be recreated. Does not search for
+ * backups if no file is missing or damaged.
+ */
 export async function discoverRemains(
   view: NodeView,
   profile: Profile,

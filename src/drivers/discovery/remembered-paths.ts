@@ -2,7 +2,10 @@
 import { nodeStateDirectory } from "../../core/model/state-paths.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 
-/** Its name in the node's state directory. It has one absolute path per line. */
+/**
+ * The name of the file, in the node's state directory, that lists the certificates renewed by path. It has one absolute path per
+ * line.
+ */
 export const rememberedName = "renewed-paths";
 export const rememberedFile = `/${nodeStateDirectory}/${rememberedName}`;
 

@@ -7,14 +7,17 @@ import type { DiscoveryContext } from "./context.ts";
 import { findSlotsAt } from "./readers.ts";
 import { slotsInFile, usesKeyOfOther } from "./stored-credentials.ts";
 
-/** Returns the path that a name stands for on this node: `/PATH`, `PATH`, `NODE/PATH` or `NODE:/PATH`. */
+/**
+ * Converts a file argument to an absolute path on this node. The accepted forms are `/PATH`, `PATH`, `NODE/PATH` and
+ * `NODE:/PATH`.
+ */
 export function pathOnNode(name: string, node: string): string {
   const hasNode = name.startsWith(`${node}/`) || name.startsWith(`${node}:`);
   // `#USER` selects one user of a kubeconfig.
   return posix.resolve("/", name.slice(hasNode ? node.length + 1 : 0).replace(/#.*$/, ""));
 }
 
-/** Returns observed slots for the named files that have none among `known`. */
+/** Returns read-only certificate locations for the files in `names` that are not already covered by `known`. */
 export async function requestedSlots(
   discovery: DiscoveryContext,
   names: readonly string[],
@@ -36,7 +39,10 @@ export async function requestedSlots(
   return slots;
 }
 
-/** Returns the slots that each name selects on this node, without the names that select none. */
+/**
+ * Returns, for each file argument in `names`, the ids of the certificate locations that it selects on this node. Omits arguments
+ * that select nothing.
+ */
 export async function matchRequested(
   view: NodeView,
   names: readonly string[],

@@ -8,7 +8,7 @@ import { type FoundCommand, readUnitCommands } from "./commands.ts";
 import { type ProcessDefinition, discoverEtcdUnit, createSyntheticPod } from "./context.ts";
 import { resolveProcessFiles } from "./processes.ts";
 
-/** Returns the unit of each component. If a component has several, the first is used. */
+/** Returns the systemd unit of each component. If a component has several units, the first is used. */
 export async function discoverComponentUnits(
   view: NodeView,
 ): Promise<ReadonlyMap<Component, ProcessDefinition>> {

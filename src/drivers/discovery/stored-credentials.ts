@@ -16,7 +16,7 @@ import { findKey } from "./pem-copies.ts";
 
 const maxNeighbours = 64;
 
-/** Returns read-only slots for the certificates in a file, or none if it has no certificate. */
+/** Returns a read-only certificate location for each certificate in a file, or an empty list if the file has no certificate. */
 export async function slotsInFile(
   discovery: DiscoveryContext,
   path: string,
@@ -65,7 +65,10 @@ async function findKeyNextTo(view: NodeView, path: string, spkiDer: Uint8Array):
   return isShared.includes(true) ? null : findKey(view, others, spkiDer);
 }
 
-/** Returns true if the slot's key file is also that of another certificate, which a renewal would leave without its key. */
+/**
+ * Returns true if a certificate shares its private key file with another certificate. Replacing that key during a renewal would
+ * break the other certificate.
+ */
 export async function usesKeyOfOther(
   view: NodeView,
   { holder, id }: CertificateSlot,

@@ -20,7 +20,7 @@ import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 import { pathsOfOthers } from "./other-processes.ts";
 import { slotsInFile, usesKeyOfOther } from "./stored-credentials.ts";
 
-/** The directories that are searched recursively. */
+/** The directories that are searched recursively for leaf certificates that no known program uses. */
 export const certificateTrees: readonly string[] = ["/etc/kubernetes", "/etc/etcd", "/etc/ssl/etcd"];
 
 /** docs/guides/other-certificates.md states these numbers. */
@@ -35,7 +35,10 @@ const unsearched =
 const credentialName = /\.(?:crt|cer|cert|pem|conf|config|ya?ml)$|kubeconfig|^[^.]+$/;
 const fileName = /\.(?:crt|cer|cert|pem|key|pub|csr|srl|conf|cnf|ya?ml|json|env|sh)$/;
 
-/** Returns the slots with such certificates marked `isUntraced`, followed by those that had no slot. */
+/**
+ * Returns the certificate locations, with `isUntraced` set on leaf certificates that no known program uses. Appends new locations
+ * for any such certificates that are not in `slots`.
+ */
 export async function withUntracedLeaves(
   discovery: Discovery,
   context: AdoptionContext & { readonly isControlPlane: boolean },

@@ -45,8 +45,8 @@ function controlPlaneOnlyFiles({ profile, pods }: Discovery): readonly string[] 
 }
 
 /**
- * Returns the client certificates that a worker has. They keep their identity, because no component of the profile reads them
- * here.
+ * Returns the client certificates in `described` that exist on a worker. Any subject is accepted for them, because no component
+ * of the profile reads them on a worker.
  */
 export async function workerClients(
   { view }: Discovery,
@@ -62,8 +62,8 @@ export async function workerClients(
 }
 
 /**
- * Treats a worker's client certificates as unlisted if their CA certificate is absent, so that the signature selects the CA. A
- * worker needs no copy of that CA.
+ * Returns a worker's client certificates. If the certificate of the expected CA is absent, the issuer is determined from the
+ * signature instead, as for a certificate that the profile does not list. The absent CA is not a problem on a worker.
  */
 export async function withoutAbsentAuthorities(
   context: AdoptionContext,

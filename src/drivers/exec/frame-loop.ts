@@ -25,25 +25,28 @@ export const requiredHostTools = [
 const standardPathDirectories = "/usr/local/bin:/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin:/opt/bin";
 
 /**
- * Returns bootstrap code that prints the marker `WORD-TAG`, reads one line and runs it if it starts with the word. The code has
- * no single quotes, `!`, backslashes or newlines, so it can be single-quoted in sh, csh and fish. The marker is assembled on the
- * host, so an echo of the command is not mistaken for it. TMOUT is unset because hardened nodes export it, and it would make
+ * Returns bootstrap code that prints the marker `WORD-TAG`, reads one line, and runs that line if it starts with `word`. The code
+ * has no single quotes, `!`, backslashes or newlines, so it can be single-quoted in sh, csh and fish. The marker is assembled on
+ * the host, so an echo of the command is not mistaken for it. TMOUT is unset because hardened nodes export it, and it would make
  * bash's `read` time out.
  */
 export function buildBootstrapCode(word: string, tag: string): string {
   return `unset TMOUT; w=${word}; echo $w-${tag}; read -r l; case $l in $w*) eval "\${l#$w}";; esac`;
 }
 
-/** Returns the input line for {@link buildBootstrapCode} that switches to root. sudo prompts with `WORD-ask` on stderr. */
+/**
+ * Returns the input line for {@link buildBootstrapCode} that switches to root. The password prompt of sudo is `WORD-ask`, on
+ * stderr.
+ */
 export function buildSudoLine(word: string): string {
   return `${word}exec sudo -S -p '${word}-ask' sh -c '${buildBootstrapCode(word, "root")}'\n`;
 }
 
 /**
- * Returns the input line for {@link buildBootstrapCode} that starts the loop. The loop prints `WORD-ready PID GROUP DD:TOOLS`, where DD is
- * 1 if dd can read an exact byte count from a pipe and TOOLS lists the missing programs. It also prints a marker on stderr, where
- * login output can arrive later. Variable names start with `P` to avoid the login's exported variables, whose values would reach
- * the environment of every program.
+ * Returns the input line for {@link buildBootstrapCode} that starts the shell loop, which reads and runs scripts on the host. The
+ * loop prints `WORD-ready PID GROUP DD:TOOLS`, where DD is 1 if dd can read an exact byte count from a pipe and TOOLS lists the
+ * missing programs. The loop also prints a marker on stderr, because login output can arrive later there. Its variable names
+ * start with `P` so that they do not overwrite exported variables, which would pass their values to every program.
  */
 export function buildLoopLine(word: string, tools: readonly string[] = requiredHostTools): string {
   return `${word}${loop(word, tools).join(" ")}\n`;
@@ -102,8 +105,9 @@ export interface Frame {
 }
 
 /**
- * Encodes a script and its input as a frame for the loop. With `byLength`, the frame is a line with the lengths, the bytes and an
- * end line. The script is then sent verbatim, so reading it needs only dd. Otherwise the frame is one line with both in base64.
+ * Encodes a script and its input as one message (frame) for the shell loop on the host. With `byLength`, the frame consists of a
+ * line with the lengths, the raw bytes and an end line, so the host needs only dd to read it. Otherwise the frame is one line
+ * with the script and the input in base64.
  */
 export function encodeFrame(word: string, { number, script, input }: Frame, byLength: boolean): string {
   const code = Buffer.from(`${script}\n#${word}`);

@@ -44,7 +44,7 @@ export interface ShellStreams {
   readonly err: ReturnType<typeof createMarkerReader>;
 }
 
-/** The details that the loop reports when it starts. */
+/** The details that the shell loop (which reads and runs scripts on a host) reports when it starts. */
 export interface LoopReady {
   readonly pid: number;
   readonly group: number;

@@ -24,7 +24,8 @@ export interface LocalHostOptions {
 const openingMs = 10_000;
 
 /**
- * Generates a random token for output markers. It does not occur in scripts or their output, and is a valid shell variable name.
+ * Generates a random token for output markers. The token does not occur in scripts or their output, and is a valid shell variable
+ * name.
  */
 export function generateMarkerToken(): string {
   return `p${randomBytes(9).toString("hex")}`;

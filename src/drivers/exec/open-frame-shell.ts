@@ -53,7 +53,7 @@ function keepLast(limit: number): { readonly sink: (piece: Buffer) => void; text
 }
 
 /**
- * Opens a shell, switches to root with sudo if requested, and starts the loop.
+ * Opens a shell, switches to root with sudo if requested, and starts the shell loop that reads and runs scripts.
  * @throws OpeningFailed, or any error of the password callback
  */
 export async function openFrameShell(options: ShellStartOptions): Promise<FrameShell> {

@@ -36,7 +36,10 @@ function connectionArguments({
  */
 const idleSeconds = 15;
 
-/** Returns the arguments for the shared master connection. It goes to the background after login and exits when idle. */
+/**
+ * Returns the ssh arguments for the shared master connection. That ssh process goes to the background after login and exits when
+ * idle.
+ */
 export function masterArguments(place: SshConnectionConfig, usesPassword: boolean): readonly string[] {
   return [
     ...connectionArguments(place),
@@ -73,8 +76,8 @@ function shared({ controlPath }: SshConnectionConfig): readonly string[] {
 }
 
 /**
- * Returns the arguments that run `code` with `sh -c` on the host. See `bootCode` for why single quotes are safe in any login
- * shell.
+ * Returns the ssh arguments that run `code` with `sh -c` on the host. `code` is put in single quotes, which is safe in any login
+ * shell for the output of `buildBootstrapCode`.
  */
 export function shellArguments(place: SshConnectionConfig, code: string): readonly string[] {
   return [...shared(place), "--", place.reach.host, `exec sh -c '${code}'`];

@@ -54,7 +54,7 @@ function toHostKeyError(host: string, log: SshLog): AppError {
   return new AppError("host-key-changed", { ...known, file, line: Number(line) });
 }
 
-/** Converts a failure to start the shell loop into an `AppError`. */
+/** Converts a failure to start a shell on the host into an `AppError`. */
 export function toShellError(host: string, failure: OpeningFailed): AppError {
   const { fault } = failure;
   const cause = { cause: failure };

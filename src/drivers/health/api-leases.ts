@@ -17,7 +17,10 @@ const releaseMs = 3000;
 const releaseAttempts = 3;
 const objectLimit = 2 ** 20;
 
-/** Returns the leader leases of the consumers, or why they could not be read. Implements `ApiServer.leases`. */
+/**
+ * Returns the leader election Leases of the given components, or the reason why they could not be read. Implements
+ * `ApiServer.leases`.
+ */
 export async function readLeaderLeases(
   { consumers, ...access }: LeasesRequest & { readonly dial?: Dial | undefined },
   signal?: AbortSignal,

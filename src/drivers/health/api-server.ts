@@ -17,7 +17,9 @@ const deadlineMs = 10_000;
 const namespace = "kube-system";
 const collection = `/api/v1/namespaces/${namespace}/configmaps`;
 
-/** Creates the `ApiServer` port. Connects through `dial` if given, otherwise directly from this machine. */
+/**
+ * Creates the `ApiServer` client that the engine uses. Connects through `dial` if given, otherwise directly from this machine.
+ */
 export function openApiServer(dial?: Dial): ApiServer {
   return {
     writeFailure: (proof, signal) => writeFailure({ ...proof, dial }, signal),

@@ -23,9 +23,10 @@ export interface ColdCopy {
 }
 
 /**
- * Whether the data has v2 API keys (used by old flannel and Calico), which a v3 snapshot does not include. This is only a hint
- * from the newest raft snapshot (`*.snap`); later writes are only in the WAL. That snapshot holds the v2 store as JSON, with
- * cluster data under `/0` and user keys under `/1`. `unknown` means that it is missing, too large or malformed.
+ * Whether etcd's data has v2 API keys (used by old flannel and Calico), which a v3 snapshot does not include. The value is only a
+ * hint, because it comes from the newest raft snapshot (`*.snap`) and later writes are only in the WAL. The raft snapshot holds
+ * the v2 store as JSON, with cluster data under `/0` and user keys under `/1`. `unknown` means that the raft snapshot is missing,
+ * too large or malformed.
  */
 export type V2Keys = "present" | "none-in-raft-snapshot" | "unknown";
 
@@ -38,7 +39,10 @@ export interface ColdCopyOptions {
 
 const limitBytes = 64 * 2 ** 20;
 
-/** Lists the files of a data directory that a cold copy needs. Copies nothing. @throws AppError store-unreadable */
+/**
+ * Lists the files in an etcd data directory that are needed for a cold copy (a backup of a stopped member). Copies nothing.
+ * @throws AppError store-unreadable
+ */
 export async function listColdCopyFiles(dataDir: string, options: ColdCopyOptions = {}): Promise<ColdCopy> {
   const snapDir = join(dataDir, "member/snap");
   const walDir = options.walDir ?? join(dataDir, "member/wal");

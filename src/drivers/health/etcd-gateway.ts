@@ -7,7 +7,9 @@ import { grpcStatus } from "../shared/network/grpc-status.ts";
 import { requestHttp, type HttpResponse } from "../shared/network/http-request.ts";
 import { jsonReader, type EtcdResponseReader } from "./etcd-responses.ts";
 
-/** The gateway's path prefixes: `/v3` for etcd 3.4 and later, `/v3beta` for 3.3 and 3.4, `/v3alpha` for 3.1 and 3.2. */
+/**
+ * The path prefixes of etcd's JSON gateway: `/v3` for etcd 3.4 and later, `/v3beta` for 3.3 and 3.4, `/v3alpha` for 3.1 and 3.2.
+ */
 export const gatewayPrefixes = ["/v3", "/v3beta", "/v3alpha"] as const;
 export type GatewayPrefix = (typeof gatewayPrefixes)[number];
 
@@ -26,7 +28,7 @@ export interface GatewayResponse {
 }
 
 /**
- * Sends a request with each prefix until one does not return 404.
+ * Sends a request to etcd's JSON gateway, trying each API version prefix until the response is not 404.
  * @throws AppError endpoint-unreachable, rpc-failed (UNIMPLEMENTED if there is no gateway)
  */
 export async function requestGateway(target: GrpcTarget, request: GatewayRequest): Promise<GatewayResponse> {

@@ -29,7 +29,8 @@ export interface RemoteEtcdAccess {
 }
 
 /**
- * Creates the etcd port for a local member, or a remote one if `far` is given. Data directories are resolved under `dataRoot`.
+ * Creates the `EtcdMember` client for a local etcd member, or for a remote member if `far` is given. Data directories are
+ * resolved under `dataRoot`.
  */
 export function openEtcdMember(dataRoot: string, far?: RemoteEtcdAccess): EtcdMember {
   const within = (deadlineMs: number): EtcdOptions => ({ deadlineMs, dial: far?.dial });

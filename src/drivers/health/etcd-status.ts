@@ -6,8 +6,8 @@ import type { ReasonOrText } from "../../core/model/reason.ts";
 import type { Etcd } from "./etcd.ts";
 
 /**
- * Fetches the status and member list and tries a linearizable read, in parallel. Fetches alarms only if that read succeeds,
- * because they go through raft.
+ * Fetches an etcd member's status and member list and tries a linearizable read, in parallel. Fetches alarms only if the read
+ * succeeds, because an alarm request also needs a quorum.
  */
 export async function readMemberStatus(
   etcd: Etcd,

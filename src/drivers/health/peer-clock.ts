@@ -21,8 +21,9 @@ export interface PeerTime {
 }
 
 /**
- * Returns the server's time, or null on a failure, a timeout or a response without a date. The server's certificate is not
- * verified: that would fail with a wrong clock, and a false time can only cause a refusal.
+ * Returns the current time according to a server's response. Returns null on a failure, a timeout or a response without a date.
+ * The server's certificate is not verified, because verification would fail if the local clock is wrong. A false time can at
+ * worst make Perennial refuse to proceed.
  */
 export async function fetchPeerTime(server: string): Promise<PeerTime | null> {
   const url = httpUrl(server);

@@ -22,9 +22,9 @@ const lookMs = 60_000;
 const snapshotLimitBytes = 8 * 2 ** 20;
 
 /**
- * Returns a `coldCopy` function that copies on the host, with the same hash and checks as a local copy. The part of `folder` from
- * `runs/` on is resolved under the host's state directory. The function rejects with `snapshot-failed`, a host error, or a
- * TypeError if `folder` does not belong to a run.
+ * Returns a function that backs up the data directory of a stopped etcd member on a remote host, with the same hash and checks as
+ * a local backup. The part of its `folder` argument that starts at `runs/` is resolved under the host's state directory. The
+ * function rejects with `snapshot-failed`, a connection error, or a TypeError if `folder` does not belong to a run.
  */
 export function remoteColdCopy({ host, stateDirectory }: RemoteColdCopyOptions): EtcdMember["coldCopy"] {
   return async (dataDirectory, folder, signal) => {
@@ -45,7 +45,9 @@ export function remoteColdCopy({ host, stateDirectory }: RemoteColdCopyOptions):
   };
 }
 
-/** Returns a function that measures the files of a cold copy on the host. Missing files count as zero. */
+/**
+ * Returns a function that measures the etcd data files that a backup on the remote host would copy. Missing files count as zero.
+ */
 export function remoteSize(host: Host): NonNullable<EtcdMember["size"]> {
   return async (dataDirectory, signal) => {
     const look = `cd ${quote(dataDirectory)}/member 2>/dev/null || exit 0
@@ -68,8 +70,8 @@ const pieceBytes = 4 * 2 ** 20;
 const pieceMs = 120_000;
 
 /**
- * Returns a function that lists the files of a cold copy on the host, hashes them again and provides readers for them. The
- * function rejects with `store-mismatch` or a host error.
+ * Returns a function that lists the files of an etcd data directory backup on the remote host, hashes them again and provides
+ * readers for them. The function rejects with `store-mismatch` or a connection error.
  */
 export function remoteCopyReader({
   host,

@@ -15,7 +15,7 @@ export interface CommandResult {
 
 /**
  * Runs a program and returns its result, even for a non-zero exit code. Rejects with `command-failed` on a timeout or too much
- * output, and with the host's error if the connection is lost.
+ * output, and with the connection error if the connection to the host is lost.
  */
 export type RunCommand = (
   program: string,
@@ -54,7 +54,10 @@ export interface LineOptions {
   readonly log: string;
 }
 
-/** Runs a shell command line on the host and returns the end of its output as `stderr`. Its background processes keep running. */
+/**
+ * Runs a shell command line on the host and returns the end of its output as `stderr`. Background processes that the command
+ * starts keep running.
+ */
 export async function runShellLine(
   host: Host,
   line: string,

@@ -11,7 +11,7 @@ import type {
 
 export type ConsumerObservation = Omit<ProcessObservation, "consumer">;
 
-/** Controls the process of one consumer, with the same contract as `NodeProcesses` (engine/ports/node-processes.ts). */
+/** Controls one program that loads certificates, with the same contract as `NodeProcesses` (engine/ports/node-processes.ts). */
 export interface ConsumerDriver {
   look(options?: ProcessQueryOptions): Promise<ConsumerObservation>;
   stop(options: StopOptions): Promise<readonly string[]>;

@@ -47,8 +47,9 @@ interface ManifestState {
 const askMs = 30_000;
 
 /**
- * Moves a displaced manifest back and returns whether there was one.
- * @throws AppError `process-not-revived` if that fails or a different manifest is in its place
+ * Moves a static pod manifest back to the manifest directory if a restart moved it away. Returns whether a manifest was moved
+ * back.
+ * @throws AppError `process-not-revived` if the move fails or a different manifest exists at the original path
  */
 export async function restoreManifest(place: ManifestLocation): Promise<boolean> {
   const answer = (await ask(place, "restore")).trim();
@@ -227,7 +228,10 @@ export interface RestartScriptValues {
   readonly limit: number;
 }
 
-/** Returns the text of the restart script, which starts with the values as quoted assignments. */
+/**
+ * Returns the shell script that restarts a static pod by moving its manifest. The script starts with `values` as quoted variable
+ * assignments.
+ */
 export function buildManifestRestartScript(values: RestartScriptValues): string {
   return `#!/bin/sh\n# Takes the manifest of a static pod out and puts it back.\n${assign({ ...values })}\n\n${[common, containers, manifestBounce].join("\n\n")}\n`;
 }

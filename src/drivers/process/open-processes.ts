@@ -21,7 +21,7 @@ import { createUserCommandDriver } from "./user-commands.ts";
 import { nodePrograms } from "../../core/shell/shell.gen.ts";
 import { assign, quote, minifyShell } from "../shared/ssh/quote.ts";
 
-/** A process that the profile names. */
+/** Describes how to find a process that loads certificates: by its static pod, container, systemd unit or flags. */
 export interface ProcessConsumer {
   /** The consumer's name, such as `etcd`, `kube-apiserver` or `kubelet`. */
   readonly name: string;
@@ -90,7 +90,10 @@ const shortBackOffMs = 120_000;
 /** The extra time after the kubelet's file check for it to act on a change. */
 const patienceMarginSeconds = 5;
 
-/** Creates the `NodeProcesses` port for a node. Its methods reject with the port's errors or the host's errors. */
+/**
+ * Creates the `NodeProcesses` implementation for a node. Its methods reject with the errors documented on `NodeProcesses`, or
+ * with connection errors.
+ */
 export function openProcesses(options: ProcessesOptions): NodeProcesses {
   const { host, root = "/", workFolder, consumers, runtimeEndpoint: endpoint, sockets = {} } = options;
   const pollMs = options.pollMs ?? 500;

@@ -11,7 +11,10 @@ import { parseStat } from "../shared/processes.ts";
 import { assign, minifyShell } from "../shared/ssh/quote.ts";
 import { newestFirst, waitUntil, type ConsumerDriver } from "./consumer-driver.ts";
 
-/** A flag that names one of this node's files. A process with a different value belongs to another node on the same machine. */
+/**
+ * A command-line flag whose value is one of this node's files. A process with a different value belongs to another node on the
+ * same machine.
+ */
 export interface IdentifyingFlag {
   /** The flag's name without leading dashes. */
   readonly name: string;

@@ -41,8 +41,8 @@ export interface PodListing {
 
 /**
  * A client for a container runtime. `list` is never cached, is complete for one namespace, and throws `AppError` if the runtime
- * does not respond. The other methods accept IDs that no longer exist, try every ID, and may reject. The caller lists again to
- * determine the outcome.
+ * does not respond. The other methods accept IDs that no longer exist, try every ID, and may reject. The caller must call `list`
+ * again to determine the outcome.
  */
 export interface PodRuntime {
   readonly name: RuntimeName;
@@ -89,8 +89,9 @@ export function podIdentityFromLabels(labels: Labels): Pick<PodContainer, "names
 }
 
 /**
- * Returns the pod of a sandbox, which also has the pod's own labels. Only DaemonSets and Deployments set these two. Their
- * restartPolicy is always `Always`, whereas a Job or a bare pod may not come back, and a StatefulSet may need a quorum.
+ * Returns the pod's identity from the labels of its sandbox, and whether the pod can safely be restarted. A pod is restartable if
+ * it has the `pod-template-generation` label of a DaemonSet or the `pod-template-hash` label of a Deployment, because its
+ * restartPolicy is then `Always`. A Job or a bare pod may not start again, and a StatefulSet may need a quorum.
  */
 export function sandboxPodOf(
   labels: Labels,
@@ -100,8 +101,8 @@ export function sandboxPodOf(
 }
 
 /**
- * Checks whether the labels belong to a sandbox. docker and containerd list sandboxes as containers, but they are never
- * consumers.
+ * Checks whether the labels belong to a pod sandbox. Docker and containerd list sandboxes as containers, but a sandbox never
+ * loads certificates.
  */
 export function isSandbox(labels: Labels): boolean {
   return (

@@ -74,7 +74,7 @@ export function findPodRuntimes(options: PodRuntimesOptions): PodRuntimes {
   }
 }
 
-/** Returns all socket paths to check for, as seen by programs on the host. */
+/** Returns all paths at which a container runtime socket may exist, as seen by programs on the host. */
 export function possibleSockets({ root, ...asked }: SocketChoice): readonly string[] {
   const { told, cri, containerd, docker } = pathsIn({ root, ...asked });
   return distinct([...told, ...cri, containerd, docker]);

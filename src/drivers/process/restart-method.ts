@@ -15,6 +15,7 @@ export interface WorkloadState {
 }
 
 /**
+ * How the pods of a workload are restarted:
  * - `rollout`: change the pod template, as `kubectl rollout restart` does.
  * - `delete-pods`: delete one pod at a time, because the controller would not replace all of them.
  * - `in-place`: restart the containers and keep the pods.

@@ -29,9 +29,8 @@ export async function deletePods(restart: WorkloadRestart): Promise<void> {
 }
 
 /**
- * Restarts containers without deleting their pods, so that emptyDir volumes survive. The kubelet restarts a container whose
- * `image` changes, and that field of a pod is mutable. It is set to another name of the image that already runs. This needs no
- * shell in the image.
+ * Restarts containers without deleting their pods, so that emptyDir volumes are preserved. Sets each container's `image` field to
+ * another name of the same image, which makes the kubelet restart the container. This method needs no shell in the image.
  */
 export async function restartContainers(restart: WorkloadRestart): Promise<void> {
   await refreshVolumes(restart);
@@ -53,8 +52,8 @@ async function refreshVolumes({ client, timer, state, annotations, signal }: Wor
 }
 
 /**
- * Calls `restartPod` for each pod. Pods that are not Ready serve nothing and go first, in parallel. A Ready pod is restarted only
- * while all the others are Ready.
+ * Calls `restartPod` for each pod. Pods that are not Ready are restarted first and in parallel, because they serve no traffic. A
+ * Ready pod is restarted only while all other pods are Ready.
  */
 export async function restartInTurn(
   restart: WorkloadRestart,

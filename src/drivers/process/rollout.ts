@@ -124,7 +124,10 @@ function strategyPatch(maxUnavailable: unknown, saved: string | null): Json {
   };
 }
 
-/** Restores a `maxUnavailable` that a rollout changed, even if that run was killed. Returns whether anything was restored. */
+/**
+ * Restores the `maxUnavailable` value that Perennial changed for a rollout, even if the process that changed it was killed.
+ * Returns whether anything was restored.
+ */
 export async function restoreStrategy(client: KubeClient, workload: ObjectPath): Promise<boolean> {
   const path = objectApiPath(workload);
   const { annotations } = objectOrEmpty((await client.get(path))?.["metadata"]);

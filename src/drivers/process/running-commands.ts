@@ -26,7 +26,7 @@ const runningOthers = String.raw`for cmdline in $(grep -lE '${fileOption}' /proc
 done`;
 
 /**
- * Lists the local processes outside containers that are Kubernetes or etcd programs, or whose arguments may lead to a
+ * Lists the local processes outside containers that are Kubernetes or etcd programs, or whose arguments may refer to a
  * certificate. Returns an empty list if there is no /proc.
  */
 export function listRunningCommands(proc: string): readonly RunningCommand[] {
@@ -102,7 +102,7 @@ function environmentIn(text: string): Readonly<Record<string, string>> {
   );
 }
 
-/** Lists the same processes on a host, in one round trip. */
+/** Lists the processes of a remote host in one round trip, with the same selection as {@link listRunningCommands}. */
 export async function listRunningCommandsOnHost(host: Host): Promise<readonly RunningCommand[]> {
   const { code, stdout, stderr } = await host.sh(
     `${minifyShell(running)}running\n${runningOthers}\nexit 0\n`,

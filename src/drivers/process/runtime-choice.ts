@@ -23,7 +23,10 @@ export interface RuntimeChoice {
   ): Promise<ChosenRuntime>;
 }
 
-/** Creates a chooser for the candidate runtimes. `absent` explains, for error messages, which runtimes were not tried. */
+/**
+ * Creates an object that determines which of the candidate container runtimes runs the kubelet's pods. `absent` describes the
+ * runtimes that were not tried, for error messages.
+ */
 export function openRuntimeChoice(
   candidates: readonly PodRuntime[],
   absent: readonly string[] = [],

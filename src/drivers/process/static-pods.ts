@@ -202,7 +202,9 @@ async function stopPods(target: StopPods): Promise<void> {
   throw new AppError("process-not-stopped", { consumer, through: runtime.through, ids: left, reason });
 }
 
-/** Stops the containers and throws if any is still running, because removing it would send SIGKILL without SIGTERM. */
+/**
+ * Stops the containers. Throws if one is still running, because removing a running container would send SIGKILL without SIGTERM.
+ */
 export async function stopContainers(
   target: Omit<StopPods, "listing" | "uids"> & { readonly namespace?: string },
   ids: readonly string[],

@@ -5,7 +5,10 @@ import type { Actor } from "../../core/model/run.ts";
 import type { ProcessLiveness, Processes } from "../../engine/ports/state.ts";
 import { errnoOf } from "./files/directory-handles.ts";
 
-/** Returns the `Processes` port for this machine. */
+/**
+ * Returns the `Processes` implementation for this machine, which identifies the current process and checks whether others are
+ * running.
+ */
 export function systemProcesses(
   env: NodeJS.ProcessEnv = process.env,
 ): Processes & { isAlive(actor: Actor): ProcessLiveness } {

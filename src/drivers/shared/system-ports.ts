@@ -19,8 +19,8 @@ interface Pair {
 }
 
 /**
- * Returns a key generator that works in libuv's thread pool, `atOnce` keys in parallel. The pool has four threads and also does
- * file I/O, so the default always leaves one free.
+ * Returns a key generator that generates `atOnce` keys in parallel in libuv's thread pool. The pool has four threads and also
+ * does file I/O, so the default always leaves one thread free.
  */
 export function threadPoolKeyGenerator(atOnce = Math.min(3, availableParallelism())): KeyGenerator {
   const waiting: (() => void)[] = [];

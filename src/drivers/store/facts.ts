@@ -9,8 +9,8 @@ import type { ListingStore, Observation, PresentObject } from "../../engine/port
 import { defaultTrees } from "../shared/files/node-files.ts";
 
 /**
- * Opens collected files as a store. Private keys appear as their public keys. A file that was not collected is
- * `store-unreadable`, not absent.
+ * Opens the output of `perennial collect` as a read-only store. Reading a private key returns its public key. Reading a file that
+ * was not collected fails with `store-unreadable` instead of reporting the file as absent.
  */
 export function openFactsStore(collected: CollectedNodeData, node: string): ListingStore & { close(): void } {
   return {

@@ -55,8 +55,9 @@ export interface FileStoreOptions {
 export type FileStore = WritableStore & PreflightStore & ListingStore & { close(): void };
 
 /**
- * Opens the file store of one node. Open one per command or pass and close it, because its directory handles keep mounts busy.
- * Throws `not-a-node`. An address of another store or node, or one with an entry, is a TypeError.
+ * Opens the file store of the local node. Open a store for each command or scan and close it afterwards, because its open
+ * directories prevent unmounting. Throws `not-a-node` if the root is not a directory. The store's methods throw a TypeError if an
+ * address belongs to another store or node, or refers to an entry inside a file.
  */
 export function openFileStore(options: FileStoreOptions): FileStore {
   const labels = cacheLabels(options.labels ?? systemLabels());

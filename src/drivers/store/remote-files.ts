@@ -34,9 +34,10 @@ export interface RemoteFileStoreOptions {
 export type RemoteFileStore = WritableStore & PreflightStore & ListingStore;
 
 /**
- * Opens the file store of a remote node without contacting it. Calls in one turn of the event loop are sent as one script. The
- * caller must close the host. The first call rejects with `not-a-node` if the root is not a directory; a lost connection gives
- * the host's error. An address of another store or node, or one with an entry, is a TypeError.
+ * Opens the file store of a remote node without contacting the node. Calls made in one turn of the event loop are sent as one
+ * script. The caller must close the SSH connection (`host`). If the connection is lost, calls reject with the connection error.
+ * The first call rejects with `not-a-node` if the root is not a directory. The store's methods throw a TypeError if an address
+ * belongs to another store or node, or refers to an entry inside a file.
  */
 export function openRemoteFileStore(options: RemoteFileStoreOptions): RemoteFileStore {
   const files = openRemoteFiles(options);

@@ -20,7 +20,10 @@ export interface RestartRequest {
   readonly markedAt: number;
 }
 
-/** All methods reject with `api-refused` for a denied request, with `endpoint-unreachable`, and with the signal's reason. */
+/**
+ * The operations that a run performs on Kubernetes API objects. All methods can reject with `api-refused` for a denied request,
+ * with `endpoint-unreachable`, or with the abort signal's reason.
+ */
 export interface ClusterApi {
   /** Calls `visit` with one object at a time, and keeps none. An unknown resource has no objects. */
   scan(query: ObjectQuery, visit: (object: ApiObject) => void): Promise<void>;

@@ -7,7 +7,10 @@ import type { Snapshot } from "../../core/model/run.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import type { NodeProcesses } from "./node-processes.ts";
 
-/** Returns the ports of a running node. @throws TypeError if the node was not opened */
+/**
+ * Returns the interfaces for accessing the processes and services of a running node.
+ * @throws TypeError if no connection to the node was set up
+ */
 export type LiveNodes = (node: NodeName) => LiveNodePorts;
 
 export interface LiveNodePorts {
@@ -28,7 +31,9 @@ export interface Timer {
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
 }
 
-/** Probes TLS listeners. An unreachable endpoint is a result, never an error. Each call has its own timeout. */
+/**
+ * Probes TLS listeners. An unreachable endpoint is reported in the result instead of being thrown. Each call has its own timeout.
+ */
 export interface Probes {
   /** Returns the leaf certificate that the endpoint presents, without validating its dates, names or issuer. */
   served(endpoint: Endpoint, signal?: AbortSignal): Promise<ServedFacts>;
@@ -39,7 +44,10 @@ export interface Probes {
   checkHealth(endpoint: Endpoint, path: string, signal?: AbortSignal): Promise<ReasonOrText | null>;
 }
 
-/** Connection settings for an etcd member. The server is verified by public key or CA, ignoring dates: it may have expired. */
+/**
+ * Connection settings for an etcd member. The server is verified by public key or CA. Validity dates are ignored, because the
+ * server's certificate may have expired.
+ */
 export interface EtcdTarget {
   /** The member's endpoints, tried in order. */
   readonly endpoints: readonly Endpoint[];

@@ -2,7 +2,7 @@
 import type { Container, Startability } from "../../core/model/live.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 
-/** One instance of a consumer. Each restart creates an instance with a new id. */
+/** One instance of a process that loads certificates. Each restart creates an instance with a new id. */
 export interface ProcessInstance {
   /** The container's id, or `PID@START` of a process outside containers. */
   readonly id: string;
@@ -47,19 +47,19 @@ export interface ReviveOptions {
 
 /**
  * Controls the processes of one node. Contract:
- * (1) Consumers are named as in the profile (`etcd`, `kube-apiserver`, `kubelet`). A name that was not passed when the port was
- * opened is a TypeError.
+ * (1) Consumers (processes that load certificates) are named as in the profile (`etcd`, `kube-apiserver`, `kubelet`). A name that
+ *     was not passed when this object was opened is a TypeError.
  * (2) A missing process is an empty list, and a failed query is `process-unknowable`. The two are never confused. A runtime that
- * does not know the consumer does not hide another runtime that does.
+ *     does not know the consumer does not hide another runtime that does.
  * (3) A pod's sandbox, a pod created through the API and a pod of the same name in another namespace are not the consumer.
- * Containers of two different pods are `process-ambiguous`, and nothing is stopped.
+ *     Containers of two different pods are `process-ambiguous`, and nothing is stopped.
  * (4) `stop` always sends SIGTERM first, and resolves only when every instance seen before is gone. Exited instances are removed
- * if the runtime allows it, and their sandbox is stopped. Otherwise the kubelet's back-off would delay the next start by up to 5
- * minutes (pkg/kubelet/kuberuntime, doBackOff). A successor that the kubelet has started meanwhile is left running. `stop` throws
- * `process-not-found` if there is no instance, and `process-not-stopped` if one remains.
+ *     if the runtime allows it, and their sandbox is stopped. Otherwise the kubelet's back-off would delay the next start by up
+ *     to 5 minutes (pkg/kubelet/kuberuntime, doBackOff). A successor that the kubelet has started meanwhile is left running.
+ *     `stop` throws `process-not-found` if there is no instance, and `process-not-stopped` if one remains.
  * (5) `revive` makes the supervisor start a new instance, whether or not one is running. It does not wait until the consumer
- * serves; the caller polls until the id changes. It throws `process-not-revived` on failure. A manifest that it moves away is
- * always restored, even if this process dies.
+ *     serves; the caller polls until the id changes. It throws `process-not-revived` on failure. A manifest that it moves away is
+ *     always restored, even if this process dies.
  * (6) `stop` and `revive` may be repeated after a crash at any point.
  * (7) Every wait has a timeout. `signal` is checked before each effect, and an effect in progress is allowed to finish.
  */

@@ -4,7 +4,7 @@ import type { AppError } from "../../core/model/errors.ts";
 import type { StagedFile } from "../../core/model/run.ts";
 import type { Attributes, HardLinks, Permissions, WantedAttributes } from "../../core/model/file-record.ts";
 
-/** An existing object, with everything needed to undo a later write. */
+/** A stored object (such as a file) that exists, with the content and attributes needed to undo a later write. */
 export interface PresentObject {
   readonly state: "present";
   readonly address: StoredAddress;
@@ -31,7 +31,7 @@ export interface PresentObject {
   readonly isKeyFree?: true;
 }
 
-/** An object that does not exist. `danglingLink` is set if a broken symlink is in its place. */
+/** A stored object (such as a file) that does not exist. `danglingLink` is set if a broken symlink exists at its path. */
 export interface AbsentObject {
   readonly state: "absent";
   readonly address: StoredAddress;
@@ -87,7 +87,8 @@ export interface CommitReport {
 
 /**
  * Reads stored objects. Contract, shared with `WritableStore`:
- * (1) An absent object is a value. A failed read is an error (`store-unreadable`, `store-not-regular`, `store-too-large`).
+ * (1) An absent object is a normal result. A failed read is an error (`store-unreadable`, `store-not-regular`,
+ *     `store-too-large`).
  * (2) `stage` and `commit` fail with `store-conflict` and change nothing if the live bytes do not match `expect`.
  * (3) A crash during `commit` leaves the old bytes or the new ones, never a mix.
  * (4) After `commit` resolves, every reader gets exactly the staged bytes.

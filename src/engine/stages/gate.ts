@@ -8,7 +8,9 @@ import { checkSignal, type RunContext } from "../run-context.ts";
 
 const pollMs = 1000;
 
-/** Returns true if the error concerns the connection and not one request. */
+/**
+ * Returns true if the error means that the connection to the API server was lost, as opposed to the failure of a single request.
+ */
 export function isApiLost(error: unknown): boolean {
   if (isAppError(error, "api-refused")) return error.params.status === 401;
   return (
@@ -28,7 +30,10 @@ function apisOf({ ports }: RunContext): ClusterApis {
   return ports.apis;
 }
 
-/** Connects to a stage's API, retrying for `seconds`. Returns the last error if it does not respond in time. */
+/**
+ * Connects to the API server whose objects a stage updates, retrying for `seconds`. Returns the last error if the API server does
+ * not respond in time.
+ */
 export async function awaitApi(
   context: RunContext,
   stage: Stage,
@@ -63,8 +68,8 @@ const publishedCopies: readonly ObjectQuery[] = [
 ];
 
 /**
- * Waits until the controller-manager has published the renewed CA: a pod that restarts earlier would load the old one. After a
- * timeout, the search reports the objects that are late.
+ * Waits until the controller manager has published the renewed CA certificate, because a pod that restarts earlier would load the
+ * old certificate. A timeout is not an error: the search that follows reports the objects that still have the old certificate.
  */
 export async function awaitPublishedCa(
   context: RunContext,

@@ -13,7 +13,10 @@ import { readSources } from "./sources.ts";
 import { enterStage, stageError } from "./stage-context.ts";
 import { searchApi } from "./survey.ts";
 
-/** Runs the plan's unfinished stages. @throws AppError `stage-api-lost`, `interrupted`, and the journal's errors */
+/**
+ * Runs the plan's unfinished stages, which update Kubernetes API objects after the nodes are renewed.
+ * @throws AppError `stage-api-lost`, `interrupted`, and the journal's errors
+ */
 export async function runStages(context: RunContext): Promise<void> {
   const { stages = [] } = context.plan;
   if (stages.length === 0) return;

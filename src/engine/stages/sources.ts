@@ -15,8 +15,8 @@ import type { Store } from "../ports/store.ts";
 type Reader = Pick<Store, "read">;
 
 /**
- * Reads a rule's source certificates. Omits those that are missing, damaged, from another CA, or expired and not being replaced,
- * because no copy may be updated from them.
+ * Reads the certificates on the nodes from which `rule` updates the copies in Kubernetes API objects. A certificate is not used
+ * as a source if it is missing, damaged, signed by another CA, or expired and not being replaced.
  */
 export async function readSources(store: Reader, rule: CopyRule, at: number): Promise<CopySources> {
   const [authorities, leaves] = await Promise.all([
@@ -59,7 +59,10 @@ async function readLeaf(
   return certificate === null ? [] : [{ id: slot, name, certificate, replaces }];
 }
 
-/** Reads a source's private key. @throws AppError `step-failed` if it is missing or does not match the certificate */
+/**
+ * Reads the private key of a certificate whose copies are being updated.
+ * @throws AppError `step-failed` if the key is missing or does not match the certificate
+ */
 export async function readSourceKey(
   store: Reader,
   { leaves }: CopyRule,

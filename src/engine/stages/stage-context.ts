@@ -21,7 +21,10 @@ export function enterStage(context: RunContext, stage: Stage, api: ClusterApi): 
   return { ...context, plan, journal, found: new Map(), stage: { definition: stage, api } };
 }
 
-/** Returns the definition and API of the stage being executed. @throws TypeError outside a stage */
+/**
+ * Returns the definition and the API client of the stage (a set of changes to Kubernetes API objects) that is being executed.
+ * @throws TypeError if no stage is being executed
+ */
 export function currentStage({ stage }: RunContext): NonNullable<RunContext["stage"]> {
   if (stage === undefined) throw new TypeError("the step belongs to a stage");
   return stage;

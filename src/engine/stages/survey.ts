@@ -56,7 +56,8 @@ export interface ApiSearch {
 }
 
 /**
- * Finds stale copies and the workloads to restart. A denied request is reported as unchecked.
+ * Searches the Kubernetes API for outdated certificate copies and for the workloads to restart. If a request is denied, the
+ * affected objects are reported as unchecked.
  * @throws AppError if the connection to the API is lost
  */
 export async function searchApi(request: ApiSearch): Promise<StageSearchResult> {
@@ -76,7 +77,10 @@ export async function searchApi(request: ApiSearch): Promise<StageSearchResult> 
   return { copies, dueLeaves, workloads, unchecked };
 }
 
-/** Returns the stale objects and the leaf certificates that are due, in the order of their objects' names. */
+/**
+ * Returns the Kubernetes API objects that hold outdated certificate copies, and the leaf certificates in API objects that are due
+ * for renewal. Both lists are sorted by object name.
+ */
 export async function findObjects(
   { api, rule: { named, others, dueWithinSeconds: withinSeconds }, sources, at }: Omit<ApiSearch, "approve">,
   unchecked: UncheckedItem[],
@@ -169,7 +173,10 @@ async function unlessDenied<T>(
   }
 }
 
-/** Returns what the stage would do now, without waiting for its gate. It changes nothing, and an API that is down is no error. */
+/**
+ * Returns the changes to Kubernetes API objects that a stage would make now. Changes nothing and does not wait for the API
+ * server. An unreachable API server is reported in the result instead of being thrown.
+ */
 export async function previewStage(
   { apis, store }: { readonly apis: ClusterApis; readonly store: Pick<Store, "read"> },
   stage: Stage,

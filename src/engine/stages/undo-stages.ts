@@ -18,13 +18,19 @@ export interface UndoneStages {
   readonly missed: AppError | null;
 }
 
-/** Checks that the stages can be rolled back, skipping those whose API is down. @throws AppError `rollback-refused` */
+/**
+ * Checks that the run's changes to Kubernetes API objects can be rolled back. Skips the stages whose API server is unreachable.
+ * @throws AppError `rollback-refused`
+ */
 export async function checkStageUndo(context: RunContext, cause: UndoCause): Promise<void> {
   for (const { stage, plan } of stagesToUndo(context))
     await inStage(context, { stage, seconds: 0 }, (own) => prepare(own, plan, cause));
 }
 
-/** Rolls back the stages in reverse order. With `waits`, each stage waits for its API as long as it does in a run. */
+/**
+ * Rolls back the run's changes to Kubernetes API objects, last stage first. If `waits` is true, each stage waits for its API
+ * server with the same timeout as during the run.
+ */
 export async function undoStages(
   context: RunContext,
   { cause, waits }: { readonly cause: UndoCause; readonly waits: boolean },

@@ -8,7 +8,10 @@ import { nodeOf, type RunContext } from "../run-context.ts";
 export type AdminAccess = NonNullable<VerifyLiveStep["api"]>;
 export type AdminLogin = Omit<WriteCheckRequest, "name">;
 
-/** Returns the access that the plan has for the node of a step; null if no administrator's kubeconfig is usable there. */
+/**
+ * Returns the admin kubeconfig settings that the plan has for the step's node. Returns null if that node has no usable admin
+ * kubeconfig.
+ */
 export function adminAccessFor(context: RunContext, { id }: { readonly id: string }): AdminAccess | null {
   const node = nodeOf(context, id);
   const proofs = allSteps(context.plan).filter((step) => step.kind === "prove-live");

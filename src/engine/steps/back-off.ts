@@ -21,7 +21,7 @@ export interface BackOffClearer {
   look(): Promise<void>;
 }
 
-/** Returns true if instances are listed and all of them have exited. */
+/** Returns true if there is at least one process instance and all instances have exited. */
 export function isDown(instances: readonly ProcessInstance[]): boolean {
   return instances.length > 0 && instances.every(({ state }) => state === "exited");
 }

@@ -15,8 +15,8 @@ import { checkProcessHealth } from "./live-checks.ts";
 const blockedAfterMs = 8000;
 
 /**
- * Extends `help` so that it unblocks the kubelet when etcd does not come back. It only stops an unhealthy API server that the
- * plan may restart later anyway.
+ * Extends `help` to handle an etcd that does not restart because the kubelet is blocked on a request to the API server. The API
+ * server is stopped so that the request fails, but only if it is unhealthy and the plan may restart it later anyway.
  */
 export function withKubeletRelease(
   context: RunContext,

@@ -13,8 +13,9 @@ const inFlightMs = 2000;
 const pollMs = 100;
 
 /**
- * Runs `restartEtcd` during the API server's shutdown. A terminating API server closes its listener at once, and the kubelet does not
- * replace it before its grace period is over. The API server's own step then finds its successor.
+ * Runs `restartEtcd` while the API server that depends on this etcd member is shutting down. A terminating API server closes its
+ * listener immediately, and the kubelet does not replace it until its grace period is over. The API server's restart step later
+ * finds the new instance.
  */
 export async function whileDrained<T>(
   context: RunContext,

@@ -44,13 +44,14 @@ const handlers: Handlers = {
 };
 
 /**
- * Returns true for the kinds allowed in a saved plan. A later version may have more, and API steps are planned during the run.
+ * Returns true if a step kind is allowed in a saved plan. Returns false for kinds from a later Perennial version, and for steps
+ * that change Kubernetes API objects, which are only planned during the run.
  */
 export function isKnownKind(kind: string): boolean {
   return Object.hasOwn(handlers, kind) && kind !== "update-object" && kind !== "restart-workload";
 }
 
-/** Returns the handler of a step kind. Pass it only steps of that kind. */
+/** Returns the handler for a step kind. The handler must only be given steps of that kind. */
 export function getStepHandler(kind: AnyStep["kind"]): StepHandler {
   // The table pairs each kind with its own step type, which the union of handlers cannot express.
   return handlers[kind];

@@ -64,7 +64,10 @@ async function issueAll(context: RunContext, steps: readonly IssueStep[]): Promi
   await context.ports.failpoints.hit("run.after-issue");
 }
 
-/** Starts generating the plan's keys that are not in `begun` yet. A failure surfaces when the key is awaited. */
+/**
+ * Starts generating the private keys that the plan needs and that are not yet in `begun`. A generation error is thrown when the
+ * key is awaited.
+ */
 export function startKeys(
   ports: Pick<EnginePorts, "keys">,
   plan: Plan,
@@ -205,7 +208,10 @@ function oldFormat(context: RunContext, step: IssueStep): KeyFormat | null {
   return isAppError(old) ? null : (old?.format ?? null);
 }
 
-/** Returns the template's existing private key, or null if there is none. Throws if the key cannot be parsed. */
+/**
+ * Returns the private key of the existing certificate that a new one is based on, or null if there is none. Throws if the key
+ * cannot be parsed.
+ */
 export function oldKey(bytes: ReadonlyMap<string, Uint8Array>, template: IssueTemplate): PrivateKey | null {
   if (!isTemplate(template)) return null;
   const at = template.form === "pem" ? template.key : template.file;

@@ -5,7 +5,7 @@ import type { Certificate } from "../../core/pki/certificate.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type { RunContext } from "../run-context.ts";
 
-/** Returns the bytes of the guarded objects that exist, by address. */
+/** Returns the content of each existing object that the plan depends on, by address. */
 export function guardedBytes({ found }: RunContext): ReadonlyMap<string, Uint8Array> {
   const present = [...found].flatMap(([address, observation]) =>
     observation.state === "present" ? [[address, observation.bytes] as const] : [],

@@ -67,8 +67,8 @@ async function look(
 }
 
 /**
- * Releases the lease of the process that a restart has replaced, as that process would have done with valid credentials. A
- * failure is not an error: the lease then expires.
+ * Releases the leader election Lease of a process that a restart has replaced, as that process would have done with valid
+ * credentials. A failure is ignored, because the Lease expires anyway.
  */
 export async function releasePredecessorLease(
   context: RunContext,

@@ -30,8 +30,9 @@ export const ready: StepHandler<ReadyStep> = {
 };
 
 /**
- * Records the baseline heartbeats for the step that precedes the controller-managers, once the API servers are back. Kubelets
- * report every 10 s, and that wait then overlaps with the steps in between.
+ * Records the current heartbeat time of each node after the API servers have restarted. The `ready` step later waits for newer
+ * heartbeats before the controller managers are restarted. Kubelets report every 10 s, so recording the times early shortens that
+ * wait.
  */
 export async function noteHeartbeats(context: RunContext): Promise<void> {
   const { firstHeartbeats } = context.memory;

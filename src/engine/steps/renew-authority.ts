@@ -20,7 +20,10 @@ interface Renewed {
   readonly facts: IssuedCertificateInfo;
 }
 
-/** Renews the CA certificates. @throws AppError `step-failed` if a certificate that a CA signed would become invalid */
+/**
+ * Renews the CA certificates.
+ * @throws AppError `step-failed` if the renewal would invalidate a certificate that one of the CAs has signed
+ */
 export async function renewAuthorities(
   context: RunContext,
   steps: readonly AuthorityStep[],

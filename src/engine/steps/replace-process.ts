@@ -55,7 +55,10 @@ interface ProcessReplacement {
 /** How long to wait for a process that is expected to fail. Longer than a kubelet needs to start it once. */
 const lastLookMs = 10_000;
 
-/** Stops a process and returns its successor, starting one if none appears. @throws AppError `bounce-failed` on timeout */
+/**
+ * Stops a process and returns the new instance that replaces it. Starts the new instance if none appears automatically.
+ * @throws AppError `bounce-failed` on timeout
+ */
 export async function replaceProcess(
   context: RunContext,
   live: LiveNodePorts,
@@ -93,7 +96,7 @@ export async function replaceProcess(
 
 /**
  * Restarts a process that is expected to fail with the files it loads. Waits briefly and does not retry. Returns undefined if no
- * successor appears.
+ * new instance appears.
  */
 export async function restartWithoutRetry(
   context: RunContext,
@@ -117,8 +120,9 @@ async function stopOrRevive(
 }
 
 /**
- * Returns the seconds between SIGTERM and SIGKILL. A server that clients reject, or that presents nothing on any listener, has no
- * request to finish, and an API server that waits for etcd ignores SIGTERM for up to 20 s. etcd has data to write in any case.
+ * Returns the seconds to wait between SIGTERM and SIGKILL. The grace period is skipped if clients reject the server or none of
+ * its endpoints is reachable: such a server has no requests to finish, and an API server that waits for etcd ignores SIGTERM for
+ * up to 20 s. etcd always gets its full grace period, because it has data to write.
  */
 export async function gracePeriod(
   context: RunContext,
@@ -135,7 +139,10 @@ export async function gracePeriod(
   return commands?.stop === undefined ? 0 : Math.min(graceSeconds, 1);
 }
 
-/** Stops a process. One that has already disappeared is not an error: it comes back as if it had been stopped. */
+/**
+ * Stops a process. If the process no longer exists, does nothing, because the process is started again in the same way as after a
+ * stop.
+ */
 export async function stopIfThere(
   { processes }: LiveNodePorts,
   consumer: string,
@@ -153,7 +160,7 @@ interface Waiting extends Pick<ProcessReplacement, "step" | "before"> {
   readonly timeoutMs: number;
 }
 
-/** Gives the kubelet its usual time to replace a static pod that was just stopped. */
+/** Waits a limited time for the kubelet to replace a static pod that was just stopped. */
 export async function awaitSuccessor(
   context: RunContext,
   live: LiveNodePorts,
@@ -180,7 +187,7 @@ async function untilReturned(
   }
 }
 
-/** Checks whether the pod that a step names was deleted after planning. No container of that pod will start again. */
+/** Checks whether the step's pod was deleted after planning. If so, no container of that pod will start again. */
 export async function isPodGone(
   { processes }: LiveNodePorts,
   { consumer, pod }: RestartStep,

@@ -181,7 +181,10 @@ function isProved({ plan, ...context }: RunContext): boolean {
   return proofs.length > 0 && proofs.every(({ id }) => (steps.get(id)?.proof ?? null) !== null);
 }
 
-/** Removes all temporary files of the run, including those missing from the journal. Adopted files use their newest name. */
+/**
+ * Removes all temporary files of the run, including those missing from the journal. A file that was renamed when the run was
+ * resumed is removed under its newest name.
+ */
 export async function discardStaged(context: RunContext): Promise<void> {
   const all = new Map([...currentRunView(context).staged, ...context.memory.staged]);
   await discardEach(context, [...all.values()]);

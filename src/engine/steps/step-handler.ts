@@ -5,7 +5,10 @@ import type { RunContext } from "../run-context.ts";
 /** What triggered a rollback: an operator's request, or a failure of the run. */
 export type UndoCause = "operator" | "failure";
 
-/** `apply` executes the plan from its first step; `recover` resumes after a crash that followed `all-staged`. */
+/**
+ * How a run is executed: `apply` starts at the plan's first step, and `recover` resumes a run that crashed after all files were
+ * staged.
+ */
 export type DriveMode = "apply" | "recover";
 
 export interface StepHandler<S extends AnyStep = AnyStep> {

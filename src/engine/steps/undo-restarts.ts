@@ -17,9 +17,9 @@ import { checkServedCertificate, type FailedLiveCheck, pollUntilPassing } from "
 import type { PreparedUndo } from "./step-handler.ts";
 
 /**
- * Prepares to restart processes again once the old files are restored. Their health is not checked: the old certificates may have
- * expired, and the operator was warned. A run that wrote nothing restarts nothing. A process that does not come back does not
- * stop the others; all failures are reported at the end.
+ * Prepares the restarts that follow a rollback, so that processes load the restored files. Process health is not checked, because
+ * the old certificates may have expired and the operator was warned. If the run wrote no files, nothing is restarted. If one
+ * process fails to start, the remaining processes are still restarted, and all failures are reported at the end.
  */
 export async function prepareUndoRestarts(
   context: RunContext,

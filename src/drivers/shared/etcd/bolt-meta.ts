@@ -1,6 +1,6 @@
 // The meta pages of a bbolt file: they identify a database of etcd, and say where its tree begins (etcd-io/bbolt, db.go and page.go).
 
-/** Page header (16 bytes) and meta (64 bytes). */
+/** The size of a bbolt page header (16 bytes) plus the meta structure (64 bytes). */
 export const boltHeadBytes = 80;
 
 const magic = 0xed0cdaed;
@@ -26,7 +26,7 @@ export interface BoltMeta {
   readonly transaction: bigint;
 }
 
-/** Validates the first page against the size of the file. */
+/** Validates the first page of a bbolt database against the size of the file. */
 export function readBoltHead(head: Buffer, sizeBytes: number): BoltHead {
   const meta = readBoltMeta(head);
   if ("fault" in meta) return meta;

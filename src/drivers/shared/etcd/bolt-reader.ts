@@ -19,7 +19,7 @@ export interface BoltFile {
   entries(bucket: string): AsyncGenerator<BoltEntry>;
 }
 
-/** The file is damaged, or etcd reused a page while it was being read. */
+/** Thrown if a bbolt database file is damaged, or if etcd reused a page while the page was being read. */
 export class BoltDamage extends Error {}
 
 const pageHeaderBytes = 16;
@@ -100,7 +100,10 @@ function asBuffer(bytes: Uint8Array | null): Buffer {
   return bytes === null ? Buffer.alloc(0) : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-/** Runs a query on the file, again if etcd reused a page meanwhile. Returns null if the file cannot be read or is damaged. */
+/**
+ * Runs a query on a bbolt database file, and retries if etcd reused a page during the query. Returns null if the file cannot be
+ * read or is damaged.
+ */
 export async function queryBolt<T>(
   read: ReadRange,
   query: (file: BoltFile) => Promise<T>,

@@ -9,7 +9,10 @@ import {
 import type { StoredMember } from "../../../core/model/quorum.ts";
 import { queryBolt, type ReadRange } from "./bolt-reader.ts";
 
-/** Returns the members, ordered by URL; null if the database cannot be read or lists none. */
+/**
+ * Returns the members listed in etcd's database file, ordered by URL. Returns null if the database cannot be read or lists no
+ * members.
+ */
 export async function readStoredMembers(read: ReadRange): Promise<readonly StoredMember[] | null> {
   const members = await queryBolt(read, async (file) => {
     const removed = new Set<string>();

@@ -17,7 +17,10 @@ const keyPrefixBytes = 256;
 const tombstoneKeyBytes = 18;
 const protobufMagic = "k8s\0";
 
-/** Returns up to `limit` current nodes; null if the database cannot be read. Nodes that are encrypted at rest are not included. */
+/**
+ * Returns up to `limit` Node objects from etcd's database file, or null if the database cannot be read. Objects that are
+ * encrypted at rest are not included.
+ */
 export function readStoredNodes(
   read: ReadRange,
   limit = Number.POSITIVE_INFINITY,

@@ -4,7 +4,8 @@ import { accessSync, closeSync, constants, existsSync, fstatSync } from "node:fs
 import { basename, delimiter, join } from "node:path";
 
 /**
- * Access to extended attributes. Files are passed to the programs as open descriptors, so a changed path cannot redirect them.
+ * Reads and writes the extended attributes of files, such as SELinux labels. Files are passed to helper programs as open
+ * descriptors, so replacing a path cannot redirect an operation to another file.
  */
 export interface Labels {
   /** Returns the file's attributes by name, with base64 values. */
@@ -15,7 +16,7 @@ export interface Labels {
   readMany?(files: readonly number[]): readonly Readonly<Record<string, string>>[];
 }
 
-/** An implementation that does nothing, for machines without labels and for tests. */
+/** A `Labels` implementation that does nothing, for tests and for machines without extended attributes. */
 export const noLabels: Labels = {
   read: () => ({}),
   copy: () => undefined,
@@ -23,8 +24,8 @@ export const noLabels: Labels = {
 };
 
 /**
- * Returns this machine's `Labels`. Detects SELinux and the programs on first use, because most commands never need labels. `path`
- * is a PATH value, of which only absolute directories are searched.
+ * Returns the `Labels` implementation that accesses extended attributes on this machine. Detects SELinux and the helper programs
+ * on first use, because most commands never need them. `path` is a PATH value, of which only absolute directories are searched.
  */
 export function systemLabels(path: string = process.env["PATH"] ?? ""): Labels {
   let found: Labels | null = null;
@@ -42,8 +43,9 @@ export interface CachedLabels extends Labels {
 }
 
 /**
- * Adds a cache to `labels`, because one process per file would dominate the time of a renewal. The key is the inode and its
- * change time, which changes with the labels. `openOthers` opens files whose labels are prefetched by the same process.
+ * Adds a cache of extended attributes to `labels`, because starting a helper process for each file would dominate the time of a
+ * renewal. The cache key is the inode and its ctime, which changes when the attributes change. The `openOthers` argument of
+ * `read` opens more files, whose attributes are prefetched by the same helper process.
  */
 export function cacheLabels(labels: Labels): CachedLabels {
   const known = new Map<string, Readonly<Record<string, string>>>();

@@ -20,7 +20,10 @@ const { O_NOFOLLOW, O_NONBLOCK, O_WRONLY, W_OK, X_OK } = constants;
 /** Free space required in addition to the new file, for directory blocks and the next journal entries. */
 const marginBytes = 16 * 1024;
 
-/** Throws the `store-write-failed` that a write would fail with, if it is predictable. `bytes` is the size of the new file. */
+/**
+ * Checks, without writing, whether writing the file would fail, and throws `store-write-failed` if so. `bytes` is the size of the
+ * new file.
+ */
 export function preflightFile(target: Target, bytes: number): void {
   const { object, place } = target;
   withWriteErrors(object, "create", () => accessSync(childPath(place.directory, "."), W_OK | X_OK));

@@ -23,8 +23,9 @@ export interface Target {
 }
 
 /**
- * Opens a file that is about to be written, runs `action`, and closes its directory. The target is null if the directory is
- * missing. Throws `store-link-refused` for a symlink that is broken or leaves the allowed trees, and the errors of a read.
+ * Opens a file that is about to be written, runs `action`, and closes the file's directory. `action` receives null if the
+ * directory is missing. Throws read errors, or `store-link-refused` for a symlink that is broken or points outside the allowed
+ * directories.
  */
 export async function withTarget<T>(
   files: NodeFiles,
@@ -53,18 +54,21 @@ export async function withTarget<T>(
   }
 }
 
-/** Returns the SHA-256 of the target's live content, or `absent`. */
+/** Returns the SHA-256 of the file's current content, or `absent` if the file does not exist. */
 export function targetRevision(target: Target | null): string {
   return target?.content?.sha256 ?? "absent";
 }
 
-/** Checks that the live revision is `expected`. Throws `store-conflict` otherwise. */
+/** Checks that the file's current revision (its SHA-256, or `absent`) is `expected`. Throws `store-conflict` otherwise. */
 export function expectLive(target: Target | null, object: string, expected: string): void {
   const found = targetRevision(target);
   if (found !== expected) throw new AppError("store-conflict", { address: object, expected, found });
 }
 
-/** Rereads the target just before it is changed, so that a write made without the lock is not lost. Throws `store-conflict`. */
+/**
+ * Rereads a file just before it is replaced, and throws `store-conflict` if it has changed. This prevents overwriting a change
+ * made by a program that does not take the lock.
+ */
 export function recheckTarget(files: NodeFiles, target: Target): void {
   const { object, place } = target;
   const expected = targetRevision(target);
@@ -101,7 +105,10 @@ export function verifyTemporary(files: NodeFiles, target: Target, staged: Staged
   if (content.sha256 !== staged.sha256) return fail("bytes-changed");
 }
 
-/** Moves the temporary file into place. For a new file it uses link(2), which fails where rename(2) would overwrite. */
+/**
+ * Moves the temporary file to its final path. For a new file, uses link(2), which fails if the path exists, whereas rename(2)
+ * would overwrite it.
+ */
 export function makeLive(target: Target, staged: StagedFile): void {
   const { object, place } = target;
   const temporary = childPath(place.directory, nameOfTemporary(staged));

@@ -11,7 +11,10 @@ import type { NodeFiles } from "./node-files.ts";
 import { joinNodePath, type DirectoryEntry } from "./node-walk.ts";
 import { withWriteErrors, tokenOfTemporary, withToken } from "./temporary-file.ts";
 
-/** Renames a staged file to its name under `token`. After an interrupted adoption, it is found under an intermediate token. */
+/**
+ * Renames a staged file so that its name contains `token`, the token of the current lock. Also finds the file if an interrupted
+ * earlier call renamed it with another token.
+ */
 export function adoptFile(store: FileStoreContext, staged: StagedFile, token: number): StagedFile {
   if (staged.unchanged) return staged;
   const directoryPath = posix.dirname(staged.temporary);

@@ -12,7 +12,8 @@ import { withWriteErrors } from "./temporary-file.ts";
 
 /**
  * Calls `action` with the location at which a file's missing directory can be created. Passes null if the directory exists, is
- * behind a symlink or outside the allowed trees, or if its parent is missing too, which suggests an unmounted file system.
+ * behind a symlink, or is outside the allowed directories. Also passes null if the parent directory is missing, which suggests an
+ * unmounted file system.
  */
 export function withMissingDirectory<T>(
   files: NodeFiles,

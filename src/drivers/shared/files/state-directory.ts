@@ -40,8 +40,9 @@ export interface StateDirectoryOptions {
 }
 
 /**
- * Opens the state directory at an absolute path. The first write creates it, so `check` leaves nothing behind. Throws
- * `state-unsafe`, now and on every later use, if it or its parent is a symlink, or if another user owns it or can write to it.
+ * Opens the state directory at an absolute path. The directory is created by the first write, so read-only commands do not create
+ * it. This call and every later use throw `state-unsafe` if the directory or its parent is a symlink, or if another user owns the
+ * directory or can write to it.
  */
 export function openStateDirectory(path: string, options: StateDirectoryOptions = {}): StateDirectory {
   if (!path.startsWith("/")) throw new TypeError(`not an absolute path: ${path}`);

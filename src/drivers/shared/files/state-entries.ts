@@ -7,7 +7,10 @@ import { childPath, errnoOf, openForReading, readUpTo, syncDirectory } from "./d
 import type { Labels } from "./file-labels.ts";
 import { mkdirOnce, syncPath, type StateBase } from "./state-base.ts";
 
-/** The name prefix of incomplete files. A crash may leave one behind; `list` hides it. */
+/**
+ * The name prefix of files that are still being written. A crash may leave such a file behind, so `StateDirectory.list` omits
+ * them.
+ */
 export const incompletePrefix = ".new-";
 
 /** Guards against a file that another process has enlarged. The longest journal is far smaller. */

@@ -39,7 +39,7 @@ export function temporaryName(run: string, token: number, name: string): string 
   return `${prefix}${name.slice(0, 16)}-${digest}`;
 }
 
-/** Returns the token in the name of a temporary file; null for any other name. */
+/** Returns the lock token in the name of a temporary file. Returns null for any other name. */
 export function tokenOfTemporary(name: string): number | null {
   const match = namePattern.exec(name);
   return match ? Number(match[2]) : null;
@@ -50,7 +50,7 @@ export function runOfTemporary(name: string): string | null {
   return namePattern.exec(name)?.[1] ?? null;
 }
 
-/** Replaces the token in the name of a temporary file. Throws a TypeError for any other name. */
+/** Replaces the lock token in the name of a temporary file. Throws a TypeError for any other name. */
 export function withToken(name: string, token: number): string {
   const match = namePattern.exec(name);
   if (!match) throw new TypeError(`not a temporary name: ${name}`);

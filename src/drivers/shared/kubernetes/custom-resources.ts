@@ -8,7 +8,10 @@ import {
   stringOrEmpty,
 } from "../../../core/model/untrusted-json.ts";
 
-/** Returns null if the definition serves no version. Prefers the storage version, which usually needs no conversion webhook. */
+/**
+ * Describes the resource that a CustomResourceDefinition defines. Returns null if no version is served. Prefers the storage
+ * version, which usually needs no conversion webhook.
+ */
 export function readDefinition(definition: Json): CustomResource | null {
   const spec = objectOrEmpty(definition["spec"]);
   const served = arrayOrEmpty(spec["versions"])

@@ -9,7 +9,8 @@ import type { KubeClient } from "./client.ts";
 import { isRunning, listWorkloadPods } from "./pods.ts";
 
 /**
- * Returns a `Dial` to a workload's newest running pod, or else its newest pod. Readiness is ignored: the caller checks health.
+ * Returns a function that connects to a workload's newest running pod, or else to its newest pod. Readiness is ignored, because
+ * the caller checks health.
  */
 export function dialPods(client: KubeClient, namespace: string): Dial {
   return async (target, signal) => {

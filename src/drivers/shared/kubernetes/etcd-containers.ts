@@ -43,7 +43,7 @@ export function findEtcdContainers(podSpec: Json, claims: readonly string[] = []
 }
 
 /**
- * Returns the settings of an etcd whose `--config-file` an init container writes from a here-document, as karmadactl did up to
+ * Returns etcd's settings if an init container writes the `--config-file` from a shell here-document, as karmadactl did up to
  * 1.15. The result is empty for every other container.
  */
 export function readGeneratedConfiguration(container: Json, podSpec: Json): ReadonlyMap<string, string> {

@@ -13,7 +13,10 @@ const handshakeMs = 5000;
 /** The lifetime in k8s.io/apiserver before 1.33. */
 const lifetimeMs = 365 * 86_400_000;
 
-/** Returns the expiry dates of the loopback certificates, by pod UID. For an unreachable pod, assumes a year after its start. */
+/**
+ * Returns the expiry times of the in-memory loopback certificates of a namespace's aggregated API servers, by pod UID. If a pod
+ * is unreachable, assumes that its certificate expires one year after the pod started.
+ */
 export async function readLoopbacks(
   client: KubeClient,
   namespace: string,

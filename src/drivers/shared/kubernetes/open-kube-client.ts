@@ -42,7 +42,8 @@ export async function openKubeClient(options: KubeClientOptions): Promise<KubeCl
 }
 
 /**
- * Creates a client without connecting yet. `kubectl` holds the flags that advised kubectl commands need to reach the same API.
+ * Creates a client without connecting yet. `kubectl` holds the flags to include in suggested kubectl commands, so that those
+ * commands reach the same API server.
  */
 export function connectKubeClient(settings: ApiTransportSettings, kubectl: readonly string[]): KubeClient {
   const { access } = settings;

@@ -28,7 +28,10 @@ export interface PemValues {
   readonly unread: readonly { readonly kind: string; readonly reason: ReasonOrText }[];
 }
 
-/** Lists the PEM values of all searched resources. Skips resources that the cluster does not have. */
+/**
+ * Lists the values that contain PEM data or a kubeconfig in the cluster's Secrets, ConfigMaps and CA bundle fields. Skips
+ * resource types that the cluster does not have.
+ */
 export async function pemValues(client: KubeClient): Promise<PemValues> {
   const values: PemValue[] = [];
   const unread: { readonly kind: string; readonly reason: ReasonOrText }[] = [];

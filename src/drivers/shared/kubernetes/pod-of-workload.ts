@@ -17,7 +17,10 @@ interface Mounted {
   readonly path: string;
 }
 
-/** Builds the pod manifest of a workload. `path` is the workload's, and gives the pod its name and namespace. */
+/**
+ * Builds a Pod manifest from a workload's pod template. `path` identifies the workload in the Kubernetes API, and determines the
+ * name and namespace of the Pod.
+ */
 export async function buildWorkloadPod(
   workload: Json,
   path: ObjectPath,

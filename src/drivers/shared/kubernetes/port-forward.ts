@@ -22,8 +22,9 @@ const portBytes = 2;
 const messageBytes = 32 * 1024;
 
 /**
- * Opens a stream to a port in a pod. Bytes written before `end()` arrive, but the protocol has no half-close: the peer only
- * notices when the stream is destroyed. If nothing listens, the returned stream fails with `endpoint-unreachable`.
+ * Opens a port-forward stream to a port in a pod. Bytes written before `end()` are delivered. The protocol has no half-close, so
+ * the peer sees the end of the data only when the stream is destroyed. If nothing listens on the port, the returned stream fails
+ * with `endpoint-unreachable`.
  * @throws AppError `endpoint-unreachable`, `api-refused`; the signal's reason, which also destroys an open stream
  */
 export async function connectToPod(api: ApiConnection, pod: PodPort, signal: AbortSignal): Promise<Duplex> {

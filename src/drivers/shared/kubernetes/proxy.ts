@@ -7,7 +7,8 @@ import type { Dial } from "../network/dial.ts";
 import type { Environment } from "./kube-source.ts";
 
 /**
- * Returns the kubeconfig's proxy, or else the environment's unless NO_PROXY excludes the server; null if there is none.
+ * Returns the proxy from the kubeconfig or, if the kubeconfig has none, from the environment unless NO_PROXY excludes the server.
+ * Returns null if no proxy applies.
  * @throws AppError `kubeconfig-unusable`
  */
 export function proxyFor(cluster: ClusterSettings, server: URL, environment: Environment): URL | null {
@@ -21,7 +22,7 @@ export function proxyFor(cluster: ClusterSettings, server: URL, environment: Env
   throw kubeconfigUnusable({ path: found.variable, entry: "" }, "proxy-unsupported", found.value);
 }
 
-/** A proxy variable whose value is not an http:// URL. The value has no password. */
+/** A proxy environment variable whose value is not an http:// URL. Any password has been removed from the value. */
 export interface UnsupportedProxy {
   readonly variable: string;
   readonly value: string;
@@ -91,10 +92,11 @@ function isInNetwork(text: string, host: string): boolean {
 }
 
 /**
- * Returns a `Dial` that tunnels through the proxy with CONNECT. It rejects with a system error or the proxy's status.
+ * Returns a `Dial` that tunnels through the proxy with CONNECT. The `Dial` rejects with a system error or the proxy's HTTP
+ * status.
  *
- * The library only opens the tunnel. As a request's agent, it would pass off the proxy's refusal as the server's response, and
- * would not give TLS the IP address to verify.
+ * The proxy library is used only to open the tunnel. If it were used as the HTTP agent, a refusal by the proxy would look like a
+ * response from the server, and TLS would not get the IP address to verify.
  */
 export function dialThroughProxy(proxy: URL): Dial {
   return async (target, signal) => {

@@ -20,7 +20,10 @@ export interface KubeStateOptions {
   readonly folder?: string;
 }
 
-/** Returns the names of a state directory's Secrets, which a ServiceAccount must be allowed to write. */
+/**
+ * Returns the names of the three Secrets that store Perennial's state in a cluster. Perennial's ServiceAccount needs write access
+ * to them.
+ */
 export function stateSecrets(name: string): readonly string[] {
   return [name, `${name}-runs`, `${name}-before`];
 }

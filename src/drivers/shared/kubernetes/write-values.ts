@@ -28,7 +28,10 @@ interface Change {
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-/** Patches the object `found`, or creates it if that is null. Returns the result, or null if a conflict prevented the write. */
+/**
+ * Writes keys of a Secret or ConfigMap. Patches the object `found`, or creates the object if `found` is null. Returns the written
+ * object, or null if a conflict prevented the write.
+ */
 export async function writeValues(
   client: KubeClient,
   holder: DataObjectName,
@@ -59,8 +62,8 @@ export async function writeValues(
 const maxAttempts = 20;
 
 /**
- * Updates one of this tool's own objects with read-modify-write, retrying on conflicts. `decide` returns null `values` to skip
- * the write.
+ * Updates a Secret or ConfigMap that Perennial owns with read-modify-write, retrying on conflicts. If `decide` returns null for
+ * `values`, nothing is written.
  */
 export async function updateValues<T>(
   client: KubeClient,

@@ -8,10 +8,16 @@ import { toFailureReason } from "../../../core/model/error-reason.ts";
 import type { ReasonOrText } from "../../../core/model/reason.ts";
 import type { Host, StreamTarget } from "../ssh/host.ts";
 
-/** Opens a stream to a target. Rejects with `endpoint-unreachable`, the host's errors, or the signal's reason. */
+/**
+ * Opens a stream to a TCP address or Unix socket. Rejects with `endpoint-unreachable`, an SSH connection error, or the abort
+ * signal's reason.
+ */
 export type Dial = (target: StreamTarget, signal: AbortSignal) => Promise<Duplex>;
 
-/** Returns a `Dial` that connects from `host`. An abort does not wait for a login in progress, and a late stream is closed. */
+/**
+ * Returns a `Dial` that connects from `host`. If the signal is aborted, the call rejects without waiting for a login in progress,
+ * and a stream that opens later is closed.
+ */
 export function dialThrough(host: Host): Dial {
   return (target, signal) =>
     new Promise((resolve, reject) => {
@@ -28,7 +34,10 @@ export function dialThrough(host: Host): Dial {
     });
 }
 
-/** Starts TLS on a connected stream and closes both together. Throws OpenSSL's error if a key pair or bundle cannot be loaded. */
+/**
+ * Starts TLS on a connected stream. Closing the TLS socket also closes the stream. Throws OpenSSL's error if a key pair or CA
+ * bundle cannot be loaded.
+ */
 export function tlsOver(stream: Duplex, options: ConnectionOptions): TLSSocket {
   if (stream instanceof Socket) deferHandshake(stream);
   const secure = connect({ ...options, socket: stream });

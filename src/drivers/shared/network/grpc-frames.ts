@@ -16,8 +16,8 @@ export function encodeFrame(message: Uint8Array): Uint8Array {
 }
 
 /**
- * Splits a stream into messages, whatever its chunk boundaries. A message larger than `limitBytes` is a fault and is not
- * buffered.
+ * Splits a stream into gRPC messages, regardless of its chunk boundaries. A message larger than `limitBytes` is an error and is
+ * not buffered.
  */
 export async function* readFrames(
   chunks: AsyncIterable<Uint8Array>,

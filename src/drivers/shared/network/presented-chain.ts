@@ -8,9 +8,9 @@ const maxCertificates = 20;
 export const anyCertificate = { rejectUnauthorized: false, ca: [] } as const satisfies ConnectionOptions;
 
 /**
- * Returns the presented chain as DER, starting with the leaf. It also works if the server requires a client certificate, because
- * the server presents its own first: TLS 1.2 then aborts the handshake, and TLS 1.3 fails only afterwards. Open the socket with
- * `anyCertificate`, and close it afterwards. Rejects with the socket's error if there is no certificate.
+ * Returns the server's certificate chain as DER, starting with the leaf. This also works if the server requires a client
+ * certificate, because the server sends its chain before it rejects the client. Open the socket with `anyCertificate`, and close
+ * it afterwards. Rejects with the socket's error if the server sends no certificate.
  */
 export function readPresentedChain(socket: TLSSocket): Promise<readonly Uint8Array[]> {
   return new Promise((resolve, reject) => {

@@ -22,8 +22,8 @@ export interface DatabaseRequest extends Pick<
 }
 
 /**
- * Connects to the database. Of several servers, skips those that fail or are read-only: a privileged user could write to a
- * replica and break replication.
+ * Connects to the database. If several servers are given, skips those that fail or are read-only, because a privileged user could
+ * write to a replica and break replication.
  * @throws SqlError; for a single server, also the errors of `dial`
  */
 export async function connectDatabase(request: DatabaseRequest): Promise<Database> {

@@ -43,8 +43,8 @@ const words: readonly (readonly [words: string, code: string])[] = [
 ];
 
 /**
- * Returns the errno code for a program's error message, or `unknown`. The text is never passed on, because it could hold
- * anything.
+ * Returns the errno code for a program's error message, or `unknown`. The message itself is never returned, because it could
+ * contain sensitive data.
  */
 export function errnoOfText(text: string): string {
   for (const line of text.trim().split("\n")) {

@@ -50,7 +50,10 @@ const programs: readonly string[] =
 const largestBlockBytes = 64 * 1024;
 const smallestBlockBytes = 4 * 1024;
 
-/** Collects a host's facts. Rejects with the host's errors, or with `command-failed` if the response has no user id. */
+/**
+ * Collects system information, such as the user id and the time, from a remote host. Rejects with a connection error, or with
+ * `command-failed` if the response has no user id.
+ */
 export async function remoteFacts(host: Host, options: RemoteFactsOptions = {}): Promise<RemoteFacts> {
   const { paths = [], now = Date.now } = options;
   const queue = openScriptQueue(host, minifyShell(answers, hostFacts));

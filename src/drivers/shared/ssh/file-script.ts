@@ -11,7 +11,9 @@ import {
 } from "../../../core/shell/shell.gen.ts";
 import { assign, quote, minifyShell } from "./quote.ts";
 
-/** Returns the trees that may be written through symlinks, each ending with a slash. */
+/**
+ * Returns the directories into which writes may follow symlinks: the defaults and `allowLinksTo`. Each path ends with a slash.
+ */
 export function treesWith(allowLinksTo: readonly string[] = []): readonly string[] {
   return [...defaultTrees, ...allowLinksTo].map((tree) => posix.normalize(`${tree}/`));
 }
@@ -30,7 +32,8 @@ export function filePrelude(root: string, trees: readonly string[]): string {
 }
 
 /**
- * Returns true if a path has no newline. Only such paths can be passed to `survey` and `forecast`, which parse output by line.
+ * Returns true if a path has no newline. Only such paths can be passed to the shell functions `survey` and `forecast`, which
+ * parse output by line.
  */
 export function isOneLine(folder: string): boolean {
   return !folder.includes("\n");

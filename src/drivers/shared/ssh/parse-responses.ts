@@ -6,7 +6,10 @@
 // - `&N` is a value made of the next N of those bytes; `&` takes all that remain.
 // - `.` ends the response, so that a truncated one is never mistaken for a complete one.
 
-/** A task's response: its kind, then its fields. The kind is `silent` if the script ended without a response. */
+/**
+ * The response of a remote script to one task: the kind of response, then its fields. The kind is `silent` if the script ended
+ * without responding.
+ */
 export type ScriptResponse = readonly [kind: string, ...fields: readonly Uint8Array[]];
 
 /** Returns the complete responses in a script's output, by task number. */

@@ -8,7 +8,10 @@ import { minifyShell } from "./quote.ts";
 import { decodeScriptField } from "./parse-responses.ts";
 import { openScriptQueue } from "./script-queue.ts";
 
-/** Checks whether a process runs on `host`. Returns `unknown` for another machine or an invalid pid. Throws the host's errors. */
+/**
+ * Checks whether a process is running on `host`. Returns `unknown` if the process belongs to another machine or its pid is
+ * invalid. Throws connection errors.
+ */
 export async function checkRemoteLiveness(host: Host, actor: Actor): Promise<ProcessLiveness> {
   // Validate the pid: it comes from a file that another process wrote, and is inserted into a script.
   if (!Number.isSafeInteger(actor.pid) || actor.pid < 1) return "unknown";

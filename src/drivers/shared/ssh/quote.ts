@@ -14,8 +14,8 @@ export function assign(values: Readonly<Record<string, string | number>>): strin
 }
 
 /**
- * Joins shell sources from core/shell and strips comment lines and indentation. No string in them may have a line starting with
- * `#`.
+ * Joins shell sources from core/shell and strips comment lines and indentation. A multi-line string in those sources must not
+ * have a line that starts with `#`.
  */
 export function minifyShell(...texts: readonly string[]): string {
   return texts

@@ -106,7 +106,10 @@ function isUnchanged(wanted: WantedAttributes, [, traits, labels]: readonly Uint
   );
 }
 
-/** Implements `WritableStore.commit` for a remote file. All checks run after the fence, in the script that renames. */
+/**
+ * Implements `WritableStore.commit` for a remote file. First confirms that the lock is still held, then runs all checks in the
+ * same script that renames the file.
+ */
 export async function commitRemote(
   files: RemoteFiles,
   staged: StagedFile,

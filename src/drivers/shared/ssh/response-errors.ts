@@ -18,7 +18,8 @@ export interface ScriptErrorContext {
 }
 
 /**
- * Converts an error response to an AppError. An unknown kind, from a caller's mistake or truncated output, is `store-unreadable`.
+ * Converts an error response of a remote script to an AppError. An unknown kind of response, caused by a programming error or
+ * truncated output, becomes `store-unreadable`.
  */
 export function scriptResponseToError(answer: ScriptResponse, asked: ScriptErrorContext): AppError {
   const [kind, ...fields] = answer;

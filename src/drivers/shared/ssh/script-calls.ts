@@ -21,7 +21,8 @@ export interface ScriptCall extends ScriptErrorContext {
 }
 
 /**
- * Runs one remote call and returns its response. Throws the result of {@link scriptResponseToError} for any other kind, and the host's errors.
+ * Calls one function of a remote script and returns its response. If the kind of the response is not in `results`, throws the
+ * error from {@link scriptResponseToError}. Also throws connection errors.
  */
 export async function callScript(queue: ScriptQueue, question: ScriptCall): Promise<ScriptResponse> {
   const answer = await queue.ask(taskOf(question));
@@ -35,7 +36,10 @@ export interface ScriptChainResult {
   readonly failure: { readonly error: unknown } | null;
 }
 
-/** Runs remote calls in order and stops at the first failure. Never rejects: the host's errors are returned as failures too. */
+/**
+ * Calls functions of a remote script in order, and stops at the first failure. Never rejects: connection errors are also returned
+ * as failures.
+ */
 export async function callScriptChain(
   queue: ScriptQueue,
   questions: readonly ScriptCall[],

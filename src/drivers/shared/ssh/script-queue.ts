@@ -40,7 +40,10 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-/** How many calls a caller should submit in parallel. Those of one turn are batched into scripts of {@link maxTasks} tasks. */
+/**
+ * How many remote calls a caller should submit in parallel. Calls made in one turn of the event loop are batched into scripts of
+ * up to {@link maxTasks} tasks.
+ */
 export const callsAtOnce = 256;
 
 /** Limits the size of a script, and the work affected by one lost connection. */

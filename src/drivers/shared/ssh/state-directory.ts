@@ -43,8 +43,9 @@ interface Wanted {
 }
 
 /**
- * Opens a remote state directory without contacting the host. The first write creates it. Every use rejects with `state-unsafe`
- * if it or its parent is a symlink, another user owns it, or others can write to it or to an ancestor.
+ * Opens a remote state directory without contacting the host. The directory is created by the first write. Every use rejects with
+ * `state-unsafe` if the directory or its parent is a symlink, if another user owns the directory, or if other users can write to
+ * it or to an ancestor.
  */
 export function openRemoteStateDirectory({ host, path }: RemoteStateDirectoryOptions): StateDirectory {
   if (!path.startsWith("/")) throw new TypeError(`not an absolute path: ${path}`);
