@@ -114,12 +114,15 @@ export const errorMeanings: Descriptions<ErrorCode> = {
     zh: "当前时间不在维护窗口内。",
   },
   "clock-stepped": {
-    en: "The clock jumped between the start of the run and its first change to a live file.",
+    en: "The clock jumped between the start of the run and its first change to a file in use.",
     zh: "从运行开始到首次修改正在使用的文件之间，时钟发生了跳变。",
   },
-  "digest-differs": { en: "The plan's digest is not the approved one.", zh: "计划校验值与已审批的不一致。" },
+  "digest-differs": {
+    en: "The plan's digest (its SHA-256 hash) differs from the approved digest.",
+    zh: "计划校验值与已审批的不一致。",
+  },
   "run-unfinished": {
-    en: "An interrupted run must be resumed, rolled back or closed before another can start.",
+    en: "An interrupted run must be resumed, rolled back or closed before another run can start.",
     zh: "必须先继续、回滚或关闭中断的运行，才能开始新的运行。",
   },
   "run-lacks-quorum": {
@@ -133,11 +136,11 @@ export const errorMeanings: Descriptions<ErrorCode> = {
   },
   "journal-damaged": { en: "The run's journal is damaged.", zh: "运行的操作日志已损坏。" },
   "rollback-refused": {
-    en: "The run was not rolled back, because objects that it wrote have changed since.",
+    en: "The run was not rolled back, because files or other objects have changed since the run wrote them.",
     zh: "该运行写入的对象此后已被修改，因此未回滚。",
   },
   "stage-api-lost": {
-    en: "The work on the nodes is complete, but the run cannot update or restore objects because the API is not responding.",
+    en: "The work on the nodes is complete, but the run cannot update or restore objects because the API server is not responding.",
     zh: "节点上的操作已完成，但 API 无响应，无法更新或恢复其中的对象。",
   },
   "rollback-expired": {
@@ -146,7 +149,7 @@ export const errorMeanings: Descriptions<ErrorCode> = {
   },
   "proof-failed": { en: "A new certificate does not match the plan.", zh: "新证书与计划不符。" },
   "probe-needed": {
-    en: "The remaining steps of the run need the running node, but the command works on files only.",
+    en: "The remaining steps of the run restart and verify processes, but the command is limited to files.",
     zh: "运行的剩余步骤需要访问运行中的节点，但本次命令只操作文件。",
   },
   "step-failed": { en: "A step of the plan failed.", zh: "计划中的某个步骤失败。" },
@@ -205,7 +208,7 @@ export const errorMeanings: Descriptions<ErrorCode> = {
   "process-unknowable": { en: "The state of a process could not be queried.", zh: "无法查询进程的状态。" },
   "process-not-found": { en: "The process to restart was not found.", zh: "未找到要重启的进程。" },
   "process-ambiguous": {
-    en: "The component runs in several pods, so none was stopped.",
+    en: "The component runs in several pods, so Perennial did not stop any of them.",
     zh: "组件运行在多个 Pod 中，因此未停止任何一个。",
   },
   "process-not-stopped": { en: "A process could not be stopped.", zh: "无法停止进程。" },
@@ -297,7 +300,7 @@ export const errorMeanings: Descriptions<ErrorCode> = {
   },
   usage: { en: "The command line is invalid.", zh: "命令行用法错误。" },
   "needs-probe": {
-    en: "`verify` needs running nodes, but only their files were specified and `--probe` is not set.",
+    en: "`verify` checks running processes, but the command was given only a directory of node files and `--probe` is not set.",
     zh: "`verify` 需要访问运行中的节点，但只指定了节点的文件且未加 `--probe`。",
   },
   "name-unknown": {
@@ -322,11 +325,11 @@ export const errorMeanings: Descriptions<ErrorCode> = {
     zh: "含有密码的文件可被其他用户读取，因此不予使用。",
   },
   "lab-keys-missing": {
-    en: "The lab cannot change the dates of certificates, because it lacks the keys of their CAs.",
+    en: "`perennial lab` cannot change the dates of certificates, because it does not have the private keys of their CAs.",
     zh: "实验环境缺少 CA 私钥，无法修改其签发的证书的日期。",
   },
   "not-collected": {
-    en: "The file or endpoint is not in the collected facts.",
+    en: "The file or endpoint is not in the output of `collect`.",
     zh: "采集数据中没有该文件或端点。",
   },
   "no-password": {
@@ -338,11 +341,11 @@ export const errorMeanings: Descriptions<ErrorCode> = {
     zh: "输入的格式需要先解压或转换为文本。",
   },
   "facts-damaged": {
-    en: "The collected facts are incomplete, modified or of an unsupported version.",
+    en: "The output of `collect` is incomplete, was modified, or has an unsupported version.",
     zh: "采集数据不完整、已被修改或版本不受支持。",
   },
   refused: {
-    en: "Nothing was changed, for the reasons that the [refusal codes](#refusal-codes) give.",
+    en: "The command was refused and changed nothing. The [refusal codes](#refusal-codes) give the reasons.",
     zh: "未做任何更改，原因见[拒绝代码](#拒绝代码)。",
   },
   "out-failed": { en: "The output file could not be written.", zh: "无法写入输出文件。" },

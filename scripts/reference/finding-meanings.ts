@@ -125,7 +125,7 @@ export const findingMeanings: Descriptions<FindingCode> = {
   },
   "certificate-anomaly": { en: "The certificate does not conform to RFC 5280.", zh: "证书不符合 RFC 5280。" },
   "kubeconfig-authority-differs": {
-    en: "The kubeconfig trusts a different CA, or an expired certificate of the node's CA.",
+    en: "The kubeconfig trusts a CA other than the node's CA, or contains an expired version of the node's CA certificate.",
     zh: "kubeconfig 信任的是另一个 CA，或本节点 CA 的已过期证书。",
   },
   "kubeconfig-of-older-cluster": {
@@ -145,11 +145,11 @@ export const findingMeanings: Descriptions<FindingCode> = {
     zh: "CA 私钥属于中间 CA，续期的证书将由它签发。",
   },
   "replica-differs": {
-    en: "A copy contains a different certificate than its original.",
+    en: "A copy of a certificate or kubeconfig contains a different certificate than the original file.",
     zh: "副本中的证书与原件不同。",
   },
   "copy-of-nothing": {
-    en: "A kubeconfig contains a client certificate that has no known original, so it is not updated.",
+    en: "A kubeconfig contains a client certificate that is not a copy of any certificate that Perennial renews, so the kubeconfig is not updated.",
     zh: "kubeconfig 中的客户端证书没有已知的原件，因此不会被更新。",
   },
   "service-account-pair-differs": {
@@ -161,7 +161,7 @@ export const findingMeanings: Descriptions<FindingCode> = {
     zh: "kubeconfig 引用的 CA 文件中没有本节点 CA 的有效证书。",
   },
   "kubelet-embedded": {
-    en: "The kubelet's kubeconfig embeds its client certificate, so rotation does not update it.",
+    en: "The kubelet's kubeconfig embeds its client certificate, so certificate rotation does not update the kubeconfig.",
     zh: "kubelet 的 kubeconfig 内嵌了客户端证书，轮换不会更新它。",
   },
   "mode-too-open": { en: "The file's permissions are too open.", zh: "文件权限过宽。" },
@@ -244,7 +244,7 @@ export const findingMeanings: Descriptions<FindingCode> = {
     zh: "集群由管理平台创建，该平台也会续期证书。",
   },
   "platform-left-alone": {
-    en: "The platform's version is not supported, or the node has none of the platform's files.",
+    en: "Perennial does not modify the node, because the version of the management platform is not supported or the node has none of the platform's files.",
     zh: "不支持该平台版本，或节点上没有该平台的文件。",
   },
   "manager-unread": {
@@ -252,7 +252,7 @@ export const findingMeanings: Descriptions<FindingCode> = {
     zh: "未检查向其他节点分发证书的管理节点。",
   },
   "token-kubeconfig-left": {
-    en: "The platform's kubeconfig authenticates with a token, so it is not changed.",
+    en: "The management platform's kubeconfig authenticates with a token, so Perennial does not change the kubeconfig.",
     zh: "平台的 kubeconfig 使用令牌认证，因此不会被修改。",
   },
   "served-differs": {
@@ -270,7 +270,7 @@ export const findingMeanings: Descriptions<FindingCode> = {
     zh: "无法确定组件是否在运行。",
   },
   "process-holds-old": {
-    en: "A process still uses a certificate that was replaced on disk, or one that it generated at startup and that is due.",
+    en: "A process still uses a certificate that was replaced on disk, or a certificate that the process generated at startup is due for renewal.",
     zh: "进程仍在使用磁盘上已被替换的证书，或其启动时生成的证书已需要续期。",
   },
   "etcd-unwell": {
@@ -296,11 +296,11 @@ export const findingMeanings: Descriptions<FindingCode> = {
     zh: "API 对象中含有过时的证书副本。",
   },
   "api-leaf-expiring": {
-    en: "An API object contains a certificate that a cluster CA signed and that is due, but that is not a copy of a node's certificate.",
+    en: "An API object contains a certificate that is signed by a cluster CA and is due for renewal. Perennial does not renew it, because it is not a copy of a node's certificate.",
     zh: "API 对象中含有由集群 CA 签发、即将或已经过期、但不是节点证书副本的证书。",
   },
   "api-copies-omitted": {
-    en: "More API objects contain outdated copies than are listed individually.",
+    en: "More API objects contain outdated copies of certificates, but the output does not list them all.",
     zh: "还有更多含有过时副本的 API 对象未逐一列出。",
   },
   "log-unauthorized": {
@@ -316,11 +316,11 @@ export const findingMeanings: Descriptions<FindingCode> = {
     zh: "在 CA 续期前启动的 Pod 可能仍只信任旧的 CA 证书。",
   },
   "sweep-incomplete": {
-    en: "Part of the cluster-wide check of nodes, pods, logs, APIServices and copies failed.",
+    en: "One of the cluster-wide checks (nodes, pods, logs, APIServices or copies of certificates) could not be completed.",
     zh: "对节点、Pod、日志、APIService 和副本的集群范围检查有一部分失败。",
   },
   "named-cluster": {
-    en: "Reports whether the nodes belong to the cluster that `--kubeconfig` or `--context` selects.",
+    en: "This finding reports whether the nodes belong to the cluster that `--kubeconfig` or `--context` selects.",
     zh: "说明节点是否属于 `--kubeconfig` 或 `--context` 指定的集群。",
   },
   "node-unreachable": {
@@ -336,11 +336,11 @@ export const findingMeanings: Descriptions<FindingCode> = {
     zh: "各 etcd 成员未组成一个健康的集群。",
   },
   "run-unfinished": {
-    en: "A run was interrupted or failed, and is still open.",
+    en: "A run was interrupted or failed, and has not been completed, rolled back or closed.",
     zh: "有一次运行中断或失败，尚未结束。",
   },
   "run-locked": {
-    en: "An open run holds the lock and may still be in progress.",
+    en: "An unfinished run holds the lock and may still be in progress.",
     zh: "未结束的运行持有锁，且可能仍在执行。",
   },
   "runs-unreadable": {

@@ -27,7 +27,7 @@ export const profileKeys: Descriptions<keyof Profile> = {
     zh: "即使同时识别出其他发行版，也选用本 profile 的路径",
   },
   markerFiles: {
-    en: "Paths of which one must also exist. They distinguish the profile from the one that it extends.",
+    en: "The profile is detected only if at least one of these paths also exists. The paths distinguish this profile from the profile that it extends.",
     zh: "其中之一也必须存在的路径，用于区别于所继承的 profile",
   },
   processes: {
@@ -35,11 +35,11 @@ export const profileKeys: Descriptions<keyof Profile> = {
     zh: "`units`：控制平面由 systemd 运行。`workloads`：由另一个集群以 Pod 运行。",
   },
   place: {
-    en: "For a control plane in Secrets: its namespace, the parameter that holds its name, and an object that identifies it",
+    en: "Locates a control plane whose certificates are stored in Secrets. `namespace` is its namespace, `name` is the parameter that holds its name, and `found` is an object that every such control plane has.",
     zh: "位于 Secret 中的控制平面：其命名空间、保存其名称的参数，以及用于识别它的对象",
   },
   dependents: {
-    en: "Also restarts scheduled pods that mount the node's certificates",
+    en: "Also restarts pods, other than static pods, that mount the node's certificates",
     zh: "同时重启挂载了节点证书的普通 Pod",
   },
   distributorFiles: {
@@ -47,7 +47,7 @@ export const profileKeys: Descriptions<keyof Profile> = {
     zh: "用于识别向其他节点分发证书的节点的文件",
   },
   settings: {
-    en: "Fields of JSON files to change when a CA is renewed",
+    en: "Fields of JSON files to change when a CA is renewed. In `file`, every field `name` with the value `from` is set to `to`.",
     zh: "CA 续期时要修改的 JSON 文件字段",
   },
   pods: {
@@ -59,12 +59,15 @@ export const profileKeys: Descriptions<keyof Profile> = {
     en: "Copies that Perennial does not update: files on other machines, or `Secret NAMESPACE/NAME`",
     zh: "Perennial 不会更新的副本：其他机器上的文件，或 `Secret NAMESPACE/NAME`",
   },
-  apiCopies: { en: "The platform's copies of certificates in the API", zh: "平台保存在 API 中的证书副本" },
+  apiCopies: {
+    en: "The copies of certificates that the management platform keeps in Kubernetes API objects",
+    zh: "平台保存在 API 中的证书副本",
+  },
   authorities: { en: "The CAs", zh: "CA" },
   certificates: { en: "The leaf certificates", zh: "叶子证书" },
   kubeconfigs: { en: "The kubeconfigs with client certificates", zh: "带客户端证书的 kubeconfig" },
   copies: {
-    en: "Copies of the kubeconfigs in `of`: known `files`, locations to `scan`, and directories with arbitrary content to `search`",
+    en: "Where to find copies of the kubeconfigs that `of` lists. `files` lists known copies, `scan` lists locations to check, and `search` lists directories that also contain unrelated files.",
     zh: "`of` 中各 kubeconfig 的副本：已知文件（`files`）、要扫描的位置（`scan`）和要搜索的任意内容目录（`search`）",
   },
   kubeadmConfig: {
@@ -86,7 +89,7 @@ export const profileKeys: Descriptions<keyof Profile> = {
   },
   consumers: { en: "The processes that load the certificates", zh: "加载证书的进程" },
   layouts: {
-    en: "Variants for other installers. The first that applies is used.",
+    en: "Alternative file layouts for other installers. The first matching layout is used.",
     zh: "针对其他安装方式的变体，使用第一个适用的",
   },
 };
@@ -104,16 +107,16 @@ export const authorityKeys: Descriptions<ItemKey<Profile["authorities"]>> = {
     zh: "可能存放这些文件的其他目录，使用第一个匹配的",
   },
   renewed: {
-    en: "Renews the CA with its existing key when it is due, without `--authority`",
+    en: "Renews the CA with its existing key when the CA is due for renewal, even if `--authority` is not passed",
     zh: "需要续期时沿用原私钥续期该 CA，无需 `--authority`",
   },
   part: { en: "Marks the CA of etcd", zh: "标记 etcd 的 CA" },
   recreate: {
-    en: "The common name for `--recreate-authority`. Without it, the CA cannot be recreated.",
+    en: "The common name of the new CA that `--recreate-authority` creates. If this key is not set, the CA cannot be recreated.",
     zh: "`--recreate-authority` 使用的通用名称。未设置时不能重建该 CA。",
   },
   flags: {
-    en: "Flags of the component `of` that override the paths, without leading dashes",
+    en: "The command-line flags that override these paths, written without leading dashes. `of` is the component that has the flags.",
     zh: "组件 `of` 中优先于上述路径的参数，不带开头的连字符",
   },
 };
@@ -124,13 +127,16 @@ export const certificateKeys: Descriptions<ItemKey<Profile["certificates"]>> = {
   key: { en: "The path of the private key", zh: "私钥路径" },
   authority: { en: "The name of the CA that signs it", zh: "签发它的 CA 的名称" },
   part: { en: "Marks a certificate of etcd or of an etcd client", zh: "标记 etcd 或 etcd 客户端的证书" },
-  commonNames: { en: "The accepted common names. By default, any.", zh: "可接受的通用名称，默认不限" },
+  commonNames: {
+    en: "The accepted common names. By default, any value is accepted.",
+    zh: "可接受的通用名称，默认不限",
+  },
   organizations: {
-    en: "The accepted sets of organizations. By default, any.",
+    en: "The accepted sets of organizations. By default, any value is accepted.",
     zh: "可接受的组织集合，默认不限",
   },
   writes: {
-    en: "The organizations that kubeadm writes in versions below `before`, or in all later versions",
+    en: "The organizations that kubeadm puts in the certificate, by version. An entry applies to versions earlier than `before`. An entry without `before` applies to all later versions.",
     zh: "kubeadm 在低于 `before` 的版本（或此后所有版本）中写入的组织",
   },
   usages: {
@@ -153,7 +159,7 @@ export const certificateKeys: Descriptions<ItemKey<Profile["certificates"]>> = {
   },
   optional: { en: "Not every node has the file", zh: "并非每个节点都有该文件" },
   flags: {
-    en: "Flags of the component `of` that override the paths, without leading dashes",
+    en: "The command-line flags that override these paths, written without leading dashes. `of` is the component that has the flags.",
     zh: "组件 `of` 中优先于上述路径的参数，不带开头的连字符",
   },
 };
@@ -174,17 +180,20 @@ export const kubeconfigKeys: Descriptions<ItemKey<Profile["kubeconfigs"]>> = {
   },
   role: { en: "Marks the kubelet's kubeconfig", zh: "标记 kubelet 的 kubeconfig" },
   optional: { en: "Not every node has the file", zh: "并非每个节点都有该文件" },
-  commonNames: { en: "The accepted common names. By default, any.", zh: "可接受的通用名称，默认不限" },
+  commonNames: {
+    en: "The accepted common names. By default, any value is accepted.",
+    zh: "可接受的通用名称，默认不限",
+  },
   organizations: {
-    en: "The accepted sets of organizations. By default, any.",
+    en: "The accepted sets of organizations. By default, any value is accepted.",
     zh: "可接受的组织集合，默认不限",
   },
   writes: {
-    en: "The organizations that kubeadm writes in versions below `before`, or in all later versions",
+    en: "The organizations that kubeadm puts in the certificate, by version. An entry applies to versions earlier than `before`. An entry without `before` applies to all later versions.",
     zh: "kubeadm 在低于 `before` 的版本（或此后所有版本）中写入的组织",
   },
   flags: {
-    en: "The flag (`certificate`) of the component `of` that overrides the path",
+    en: "`certificate` is the command-line flag that overrides the kubeconfig's path. `of` is the component that has the flag.",
     zh: "组件 `of` 中优先于上述路径的参数（`certificate`）",
   },
 };
@@ -194,7 +203,7 @@ export const keyPairKeys: Descriptions<ItemKey<Profile["keyPairs"]>> = {
   publicKey: { en: "The path of the public key", zh: "公钥路径" },
   privateKey: { en: "The path of the private key", zh: "私钥路径" },
   flags: {
-    en: "Flags of the component `of` that override the paths, without leading dashes",
+    en: "The command-line flags that override these paths, written without leading dashes. `of` is the component that has the flags.",
     zh: "组件 `of` 中优先于上述路径的参数，不带开头的连字符",
   },
 };
@@ -202,53 +211,53 @@ export const keyPairKeys: Descriptions<ItemKey<Profile["keyPairs"]>> = {
 export const consumerKeys: Descriptions<ItemKey<Profile["consumers"]>> = {
   name: { en: "The process's name", zh: "进程名称" },
   manifest: {
-    en: "The path of its static pod manifest. The pod must be in `kube-system`.",
+    en: "The path of the process's static pod manifest. The pod must be in `kube-system`.",
     zh: "静态 Pod 清单的路径。该 Pod 必须位于 `kube-system`。",
   },
   movedManifest: {
-    en: "Where the distribution's own procedure moves the manifest during a restart. A manifest found there is moved back.",
+    en: "The path to which the distribution's own restart procedure temporarily moves the manifest. If Perennial finds the manifest there, it moves the manifest back.",
     zh: "发行版自身的流程在重启时将清单移到的位置。在此找到的清单会被移回。",
   },
-  unit: { en: "Its systemd unit", zh: "systemd 单元" },
+  unit: { en: "The process's systemd unit", zh: "systemd 单元" },
   commands: {
     en: "Commands that are run with `sh -c`. `status` prints the process ID, or exits with 3 if the process is not running. `--process` overrides them.",
     zh: "通过 `sh -c` 执行的命令。`status` 输出进程号，进程未运行时以 3 退出。`--process` 优先。",
   },
   optional: {
-    en: "It runs only on nodes that have its manifest or unit file. Otherwise it is also expected on every node that has one of its `reads`.",
+    en: "If `true`, the process is expected only on nodes that have its manifest or unit file. Otherwise, it is also expected on every node that has a file listed in `reads`.",
     zh: "只在有其清单或单元文件的节点上运行。否则，有 `reads` 中任一文件的节点也应运行它。",
   },
-  reads: { en: "The certificates and kubeconfigs that it loads", zh: "加载的证书和 kubeconfig" },
+  reads: { en: "The certificates and kubeconfigs that the process loads", zh: "加载的证书和 kubeconfig" },
   trusts: {
-    en: "The CAs that it loads. It is restarted when one is renewed.",
+    en: "The CAs that the process loads. The process is restarted when one of these CAs is renewed.",
     zh: "加载的 CA。该 CA 续期时重启此进程。",
   },
   order: {
-    en: "Its position in the restart order of a node. The default is 100.",
+    en: "The position of the process in the restart order of a node. The default is 100.",
     zh: "在节点内重启顺序中的位置，默认为 100",
   },
   needs: {
-    en: "A consumer that is restarted earlier and without which it cannot be healthy",
+    en: "Another process that this process needs in order to be healthy. The other process is restarted first.",
     zh: "所依赖且先于它重启的进程",
   },
   serves: {
-    en: "Its TLS listeners. `address` is as seen from the node.",
+    en: "The process's TLS listeners. `address` is the address to connect to from the node itself.",
     zh: "TLS 监听端口。`address` 是从节点本机访问的地址。",
   },
   health: {
-    en: "An `http` or `https` URL that responds with 200, or `none` (the default)",
+    en: "An `http` or `https` URL that responds with 200 when the process is healthy, or `none` (the default)",
     zh: "健康时返回 200 的 `http` 或 `https` URL，或 `none`（默认）",
   },
   reload: {
-    en: "`{ seconds: N }` if it rereads its files within N seconds. It is then restarted only if `serves` or `health` fails after that time. The default is `never`.",
+    en: "`{ seconds: N }` if the process rereads its files within N seconds. Such a process is restarted only if the `serves` or `health` check fails after that time. The default is `never`.",
     zh: "若能在 N 秒内重新加载文件，写 `{ seconds: N }`；届时 `serves` 或 `health` 检查未通过才重启。默认为 `never`。",
   },
   graceSeconds: {
-    en: "The time allowed for it to stop. The default is 30.",
+    en: "The time allowed for the process to stop. The default is 30.",
     zh: "等待其停止的时间，默认为 30",
   },
   timeoutSeconds: {
-    en: "The time allowed for it to become healthy. The default is 90.",
+    en: "The time allowed for the process to become healthy. The default is 90.",
     zh: "等待其恢复健康的时间，默认为 90",
   },
 };
@@ -302,7 +311,7 @@ export const readOnlyKeys: Descriptions<keyof ReadOnlyProfile> = {
     zh: "用于替换主目录中过期副本的管理员 kubeconfig",
   },
   dataDirectory: {
-    en: "The default data directory, and the files (`setIn`) in which `data-dir` can move it",
+    en: "The default data directory (`path`), and the configuration files (`setIn`) in which `data-dir` can specify a different directory",
     zh: "默认的数据目录，以及可通过 `data-dir` 更改它的文件（`setIn`）",
   },
   exceptions: {
@@ -310,13 +319,13 @@ export const readOnlyKeys: Descriptions<keyof ReadOnlyProfile> = {
     zh: "`owner.procedures` 不会续期的文件及各自的步骤。多张证书过期时，其步骤合并为一条命令。",
   },
   arguments: {
-    en: "Directories with an arguments file for each process, as snaps use them",
+    en: "Directories with an arguments file for each process, as in snap packages",
     zh: "存放各进程参数文件的目录（snap 的做法）",
   },
   manifests: { en: "Directories of static pod manifests", zh: "静态 Pod 清单目录" },
   owner: { en: "How the distribution renews its certificates", zh: "发行版续期证书的方式" },
   agents: {
-    en: "How workers are detected and renewed. `formerServer` detects a worker that still has a server's files in `directory`, which is then not checked.",
+    en: "How workers are detected and renewed. `formerServer` detects a worker that still has control-plane files in `directory`. On such a worker, that directory is not checked.",
     zh: "工作节点的识别和续期方式。`formerServer` 识别 `directory` 中仍留有 server 文件的节点，该目录不再检查。",
   },
 };
@@ -331,11 +340,11 @@ export const ownerKeys: Descriptions<keyof ReadOnlyProfile["owner"]> = {
     zh: "用于 `at-start`：只续期在此天数内过期的证书",
   },
   unit: {
-    en: "The systemd unit. `diagnose` reads its journal.",
+    en: "The systemd unit. `diagnose` reads the unit's logs.",
     zh: "systemd 单元。`diagnose` 会读取其日志。",
   },
   names: {
-    en: "Where additional names of the API server are configured. `diagnose` suggests this setting for a missing name.",
+    en: "The file and setting that configure additional SANs for the API server. `diagnose` suggests this setting if a SAN is missing.",
     zh: "为 API 服务器添加名称的配置位置。缺少名称时 `diagnose` 会给出建议。",
   },
   procedures: { en: "The renewal procedures, most useful first", zh: "续期步骤，最常用的排在最前" },
@@ -349,7 +358,7 @@ export const ownerKeys: Descriptions<keyof ReadOnlyProfile["owner"]> = {
 export const procedureKeys: Descriptions<keyof Procedure> = {
   for: { en: "The purpose of the procedure; see below", zh: "步骤的用途，见下文" },
   on: {
-    en: "Where to run it: `node`, `admin` (where the distribution's CLI is set up), or the path of a file that the machine has",
+    en: "Where to run the procedure: `node`, `admin` (the machine where the distribution's CLI is set up), or a file path, which means the machine that has that file",
     zh: "执行位置：`node`、`admin`（配置了发行版命令行工具的机器），或目标机器上某个文件的路径",
   },
   run: {
@@ -359,14 +368,17 @@ export const procedureKeys: Descriptions<keyof Procedure> = {
 };
 
 export const purposes: Descriptions<Procedure["for"]> = {
-  all: { en: "Renews all certificates that are due", zh: "续期所有需要续期的证书" },
-  sooner: { en: "Also renews certificates that are not due yet", zh: "同时续期尚不需要续期的证书" },
+  all: { en: "Renews all certificates that are due for renewal", zh: "续期所有需要续期的证书" },
+  sooner: {
+    en: "Also renews certificates that are not yet due for renewal",
+    zh: "同时续期尚不需要续期的证书",
+  },
   serving: { en: "Renews only the API server's certificate", zh: "只续期 API 服务器的证书" },
   "after-outage": { en: "Recovers a cluster that was shut down for too long", zh: "恢复停机过久的集群" },
   kubeconfig: { en: "Creates a new kubeconfig for users", zh: "为用户生成新的 kubeconfig" },
   "new-authority": { en: "Creates a new CA and reissues its certificates", zh: "创建新 CA 并重新签发其证书" },
   "rotate-authority": {
-    en: "Creates new CAs that the old ones cross-sign",
+    en: "Creates new CAs that are cross-signed by the old CAs",
     zh: "创建由旧 CA 交叉签名的新 CA",
   },
   "regenerate-authority": {
@@ -378,7 +390,7 @@ export const purposes: Descriptions<Procedure["for"]> = {
     zh: "让节点重新加入集群以获取新证书",
   },
   "api-down": {
-    en: "Replaces the other procedures once an expired certificate of the API server or etcd has stopped the API",
+    en: "Is suggested instead of the other procedures if the API server is down because its certificate or an etcd certificate has expired",
     zh: "API 服务器或 etcd 的证书过期导致 API 不可用时，取代其他步骤",
   },
 };

@@ -30,11 +30,11 @@ export const refusalMeanings: Descriptions<RefusalCode> = {
     zh: "当前证书无法用作新证书的模板。",
   },
   "certificate-damaged": {
-    en: "The certificate file is damaged, and must be moved away before it can be recreated.",
+    en: "The certificate file is damaged, and must be moved or renamed before the certificate can be recreated.",
     zh: "证书文件已损坏，需先移走才能重新生成。",
   },
   "identity-unproven": {
-    en: "A worker has no certificate and matching key from the cluster's CA for the identity, so issuing one could grant new privileges.",
+    en: "A worker node does not hold a certificate for the requested identity, signed by the cluster's CA, with its private key. Issuing the certificate could give the node new privileges.",
     zh: "工作节点没有集群 CA 为该身份签发的证书及匹配的私钥，签发新证书可能使其获得额外权限。",
   },
   "link-leaves-tree": {
@@ -46,11 +46,11 @@ export const refusalMeanings: Descriptions<RefusalCode> = {
     zh: "CA 私钥不在本节点上，证书须由外部 CA 签发。",
   },
   "authority-not-renewable": {
-    en: "The name is that of a CA, which needs `--authority`, or of the service account key pair, which is never renewed.",
+    en: "The specified name refers to a CA or to the service account key pair. A CA is renewed only with `--authority`, and the key pair is never renewed.",
     zh: "指定的名称是 CA（需要 `--authority`）或服务账号密钥对（从不续期）。",
   },
   "kubelet-managed": {
-    en: "The kubelet requests this certificate from the API itself.",
+    en: "The kubelet requests and rotates this certificate through the Kubernetes API.",
     zh: "该证书由 kubelet 自行向 API 申请。",
   },
   "renewed-elsewhere": {
@@ -63,7 +63,7 @@ export const refusalMeanings: Descriptions<RefusalCode> = {
   },
   "authority-missing": { en: "The CA certificate is missing.", zh: "CA 证书缺失。" },
   "authority-not-recreatable": {
-    en: "The CA cannot be recreated, because its certificate or key still exists or the profile does not allow it.",
+    en: "The CA cannot be recreated, because its certificate or key still exists or the profile does not allow recreating this CA.",
     zh: "CA 的证书或私钥仍然存在，或 profile 不允许，因此无法重建该 CA。",
   },
   "authority-key-absent": {
@@ -79,7 +79,7 @@ export const refusalMeanings: Descriptions<RefusalCode> = {
     zh: "该 CA 由其他 CA 签发，无法用自身的私钥续期。",
   },
   "outage-not-accepted": {
-    en: "The restart would cost etcd its quorum, and `--accept-outage` is not set.",
+    en: "The restart would cause etcd to lose quorum, and `--accept-outage` is not set.",
     zh: "重启会使 etcd 失去法定人数，且未指定 `--accept-outage`。",
   },
   "node-unreachable": { en: "A node of the cluster cannot be reached.", zh: "无法连接集群中的某个节点。" },
@@ -92,11 +92,11 @@ export const refusalMeanings: Descriptions<RefusalCode> = {
     zh: "可连接的 etcd 节点太少，无法恢复法定人数。",
   },
   "members-missing": {
-    en: "etcd's quorum needs members that the plan does not include and that are down or have expired certificates.",
+    en: "etcd cannot reach quorum without members that the plan does not include. Those members are down or have expired certificates.",
     zh: "etcd 达到法定人数所需的成员不在计划中，且已停止或证书已过期。",
   },
   "shared-file-wrong": {
-    en: "A file that the nodes must share is missing or different on one of them.",
+    en: "A file that the nodes must share is missing or different on one node.",
     zh: "各节点必须一致的文件在某个节点上缺失或不同。",
   },
   "platform-too-old": {
@@ -116,7 +116,7 @@ export const refusalMeanings: Descriptions<RefusalCode> = {
     zh: "无法安全地重启加载该证书的进程。",
   },
   "snapshot-impossible": {
-    en: "No etcd snapshot can be taken, because there is no usable client certificate and no CA key to issue one.",
+    en: "No etcd snapshot can be taken, because there is no usable client certificate and no CA key with which to issue a client certificate.",
     zh: "没有可用的客户端证书，也没有可签发证书的 CA 私钥，无法创建 etcd 快照。",
   },
   "clock-behind-file": {
