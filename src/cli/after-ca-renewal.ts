@@ -8,7 +8,10 @@ import type { Io } from "./io.ts";
 import type { PrintNext } from "./next-step-last.ts";
 import { type NodeOptions, nodeArguments } from "./options.ts";
 
-/** Prints what still holds the old CA certificate. Prints nothing if the plan did not renew the cluster CA. */
+/**
+ * Prints a reminder that Kubernetes API objects still contain the old CA certificate, with the command to run next.
+ * Prints nothing if the plan did not renew the cluster CA.
+ */
 export function reportOldCaCopies(
   plan: Plan,
   options: NodeOptions & { readonly output: string },

@@ -4,7 +4,8 @@ import { delimiter, join } from "node:path";
 import { shellQuote } from "../report/shell.ts";
 
 /**
- * Returns the name to use in advised commands, or null for the default. The launcher passes the typed name in PERENNIAL_CALLED.
+ * Returns the program name to use in suggested commands, or null for the default name.
+ * The launcher passes the name that the operator typed in the environment variable PERENNIAL_CALLED.
  */
 export function detectProgramName(environment: Readonly<Record<string, string | undefined>>): string | null {
   const called = environment["PERENNIAL_CALLED"] ?? "";

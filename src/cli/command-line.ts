@@ -2,7 +2,10 @@
 import { shellQuote } from "../report/shell.ts";
 import { toolCommand } from "../report/tool-command.ts";
 
-/** Quotes `words` as a command line, and appends those node-selecting options in `again` that the command accepts. */
+/**
+ * Returns a shell-quoted Perennial command line with the arguments `words`.
+ * `again` holds the options that select nodes, such as `-f FILE`. Each of them is appended if the command accepts it.
+ */
 export function commandLine(words: readonly string[], again: readonly string[]): string {
   return toolCommand(again)(words.map(shellQuote).join(" "));
 }

@@ -28,7 +28,9 @@ export function parseCopiesRequest(options: RenewOptions): CopiesRequest {
   };
 }
 
-/** Returns the first given flag that selects objects or workloads; null without any. */
+/**
+ * Returns the first of `--copy`, `--restart`, `--restart-workloads` and `--copies all` that was given, or null if none was given.
+ */
 export function firstSelection({
   copies,
   copy = [],

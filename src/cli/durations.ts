@@ -2,7 +2,10 @@
 import { tryParseDuration } from "../core/model/duration.ts";
 import { AppError } from "../core/model/errors.ts";
 
-/** Returns whole seconds; throws `value-invalid` for anything that is not a duration. */
+/**
+ * Parses a duration such as `30d` into whole seconds.
+ * @throws AppError `value-invalid` if `text` is not a duration
+ */
 export function parseDuration(text: string): number {
   const seconds = tryParseDuration(text);
   if (seconds !== null) return seconds;

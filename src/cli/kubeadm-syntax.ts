@@ -13,7 +13,10 @@ const options: Readonly<Record<string, (value: string) => readonly string[]>> = 
   "--cert-dir": (value) => ["--set", `pkiDir=${value}`],
 };
 
-/** Translates kubeadm-style and kubectl-style arguments into this tool's own. Other arguments are returned unchanged. */
+/**
+ * Translates kubeadm-style and kubectl-style arguments into the equivalent Perennial arguments.
+ * Other arguments are returned unchanged.
+ */
 export function translateKubeadmArgs(typed: readonly string[]): readonly string[] {
   const words = withDryRun(typed);
   const [first, second = "", ...rest] = words;

@@ -34,7 +34,10 @@ interface LeftOutContext {
   readonly isCaShared?: boolean;
 }
 
-/** Prints the `left-out` line of `-o json`, before the run starts. */
+/**
+ * With `-o json`, prints the `left-out` line, which lists the certificates that need renewal but that the plan skips.
+ * Call this before the run starts.
+ */
 export function writeLeftOut(plan: Decided, { options, io }: Pick<LeftOutContext, "options" | "io">): void {
   const leftOut = findSkippedCertificates(plan).map(({ decision }) => encodeDecision(decision));
   if (options.output !== "json" || leftOut.length === 0) return;
@@ -42,8 +45,8 @@ export function writeLeftOut(plan: Decided, { options, io }: Pick<LeftOutContext
 }
 
 /**
- * Reports the due certificates and CAs that the plan left out, and returns the final exit code. A successful `code` becomes
- * `attention` if a certificate was left out or a CA has expired.
+ * Reports the certificates and CAs that are due for renewal but that the plan skipped, and returns the final exit code.
+ * If `code` indicates success but a certificate was skipped or a CA has expired, the result is `exitCodes.attention`.
  */
 export function reportLeftOut(plan: Decided, code: number, told: LeftOutContext): number {
   const { options, io } = told;

@@ -23,8 +23,8 @@ export async function compareWithFlags(
 }
 
 /**
- * Rejects `--kubeconfig` and `--context` where they have no effect. The parser accepts them everywhere, because the root command
- * declares them.
+ * Rejects `--kubeconfig` and `--context` for a command on which they have no effect.
+ * The parser accepts both options for every command, because the root command declares them.
  * @throws AppError `usage`
  */
 export function refuseUnusedFlags(
@@ -43,7 +43,11 @@ export function refuseUnusedFlags(
   throw new AppError("usage", { reason: messages(io).unused(flags[given], call) });
 }
 
-/** Rejects a flag that conflicts with the value in one of a directory's cluster files. @throws AppError `usage` */
+/**
+ * Rejects `--kubeconfig` or `--context` if the cluster file at `path` specifies a different value.
+ * This applies when `-f` names a directory of cluster files.
+ * @throws AppError `usage`
+ */
 export function refuseOverriddenFlags(
   given: ClusterOptions,
   { path, ...used }: ClusterOptions & { readonly path: string },

@@ -86,7 +86,8 @@ export function addRenewOptions(command: Command, messages: CliMessages): Comman
 }
 
 /**
- * The commands that accept `-f`; `perennial` stands for the overview. Others would act on this machine instead of the cluster.
+ * The commands that accept `-f`. The entry `perennial` stands for the overview, which has no subcommand.
+ * Other commands reject `-f`, because they would act on this machine instead of the cluster.
  */
 export const clusterCommands: ReadonlySet<string> = new Set([
   "perennial",
@@ -123,7 +124,10 @@ export interface PlanningOptions {
   readonly batch?: string;
 }
 
-/** Returns the first given flag that needs a cluster file, as it is typed; null without any. */
+/**
+ * Returns the first of `--skip-unreachable`, `--min-ready` and `--batch` that was given, or null if none was given.
+ * These flags require a cluster file.
+ */
 export function planningOptionIn(options: PlanningOptions): string | null {
   const names = ["skipUnreachable", "minReady", "batch"] as const;
   const given = names.find((name) => options[name] !== undefined);
@@ -170,14 +174,17 @@ export function addRunOptions(command: Command, { options }: CliMessages): Comma
     .option("--break-lock", options.breakLock);
 }
 
-/** Returns the {@link nodeArguments} for the options of any command. Empty for a command that selects no node. */
+/**
+ * Returns the arguments that select nodes, like {@link nodeArguments}, but accepts the options of any command.
+ * Returns an empty list for a command that selects no node.
+ */
 export function nodeArgumentsIn(
   options: Partial<NodeOptions> & { readonly facts?: string },
 ): readonly string[] {
   return nodeArguments({ ...options, root: options.root ?? "/", set: options.set ?? [] });
 }
 
-/** Returns the options of this call that select its nodes, for advised commands to repeat. */
+/** Returns the command-line arguments that selected the nodes, such as `-f FILE`, so that suggested commands can repeat them. */
 export function nodeArguments(options: NodeOptions & { readonly facts?: string }): readonly string[] {
   return [
     ...(options.file === undefined ? [] : ["-f", options.file]),

@@ -65,7 +65,8 @@ export function printPlan(plan: Plan, told: PlanOutputContext<ShownOptions>): nu
 }
 
 /**
- * Returns the exit code of `plan`. For `--detailed-exitcode`, previewed API work counts too: scripts and runbooks have no stages.
+ * Returns the exit code of `plan`. With `--detailed-exitcode`, previewed changes to Kubernetes API objects and workloads also
+ * count as changes, because a plan for a script or runbook lists them only in its preview.
  */
 export function planExitCode(
   plan: Plan,

@@ -31,7 +31,10 @@ export async function loadFactsNode(
   return collectedNode(await unpackedFacts(saved, path), path);
 }
 
-/** Returns how to find the node's processes, or null to use files only. With `--root`, processes are used only with `--probe`. */
+/**
+ * Returns the options for finding the node's processes, or null if only files are to be used.
+ * With `--root`, processes are contacted only if `--probe` is also given.
+ */
 export function parseLiveChoice({ root, probe, runtime }: NodeOptions): LiveChoice | null {
   const known = runtimeNames.find((name) => name === runtime);
   if (runtime !== undefined && known === undefined)

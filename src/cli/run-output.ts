@@ -47,7 +47,10 @@ export interface RunOutputContext {
   readonly session: Session;
 }
 
-/** Returns the directories that messages name for a run: the local state directory and, for a cluster, the one on its nodes. */
+/**
+ * Returns the directories of a run for use in messages: the local state directory and, for a cluster, the state directory on the
+ * nodes.
+ */
 export function runDirectories({ stateDirectory, cluster }: Session): {
   readonly stateDirectory: string;
   readonly nodeDirectory?: string;

@@ -18,7 +18,8 @@ import { parseLiveChoice, parseProfileChoice } from "./requests.ts";
 
 /**
  * Opens the session, runs `action` and closes the session.
- * @throws AppError `cluster-mismatch` unless `--kubeconfig` and `--context`, if given, name the cluster of the session's nodes
+ * @throws AppError `cluster-mismatch` if `--kubeconfig` or `--context` selects a cluster that the session's nodes do not belong
+ *   to
  */
 export async function withSession<T>(
   options: NodeOptions,
@@ -154,8 +155,8 @@ export interface ClusterOutcomes<T> {
 }
 
 /**
- * Runs a read-only query on each selected cluster in turn; the nodes of one cluster are already read in parallel. For a directory
- * of cluster files, errors are returned per file. Otherwise they are thrown.
+ * Runs the read-only query `ask` on each selected cluster, one cluster at a time. The nodes of a cluster are read in parallel.
+ * If `-f` names a directory of cluster files, errors are returned per file. Otherwise, errors are thrown.
  */
 export async function eachSession<T>(
   { guard, ...options }: NodeOptions & Pick<Opening, "guard">,
@@ -204,7 +205,7 @@ export function combineOutcomes<T>(answers: ClusterOutcomes<T>["answers"]): Clus
   return { isFolder: true, answers, exitCode: worstOf(answers.map(({ exitCode }) => exitCode)) };
 }
 
-/** Wraps the result for a single node, or for facts that were collected from one. */
+/** Wraps the result for a single node, or for a file written by `collect`, in the format used for the results of clusters. */
 export function singleOutcome<T>(
   { answer, exitCode }: QueryResult<T>,
   again: readonly string[],

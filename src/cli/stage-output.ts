@@ -11,7 +11,9 @@ import type { PrintNext } from "./next-step-last.ts";
 import { type NodeOptions, nodeArguments } from "./options.ts";
 
 /**
- * Prompts for approval to update the listed copies. Returns false without `--yes` or a terminal; the run then only lists them.
+ * Lists outdated certificate copies in the Kubernetes API and prompts for approval to update them, unless `--yes` was given.
+ * Returns false if the operator declines or there is no terminal to prompt on.
+ * In that case, the run lists the copies but does not update them.
  */
 export async function approveCopies(
   copies: readonly StaleCopy[],
@@ -36,7 +38,10 @@ interface StageOutputContext {
   readonly printNext?: PrintNext | undefined;
 }
 
-/** Prints the outcomes of the stages, and returns the exit code of a run that succeeded or had nothing to do. */
+/**
+ * Prints which Kubernetes API objects were updated, which workloads were restarted, and what remains to be done.
+ * Returns the exit code of a run that succeeded or had nothing to do.
+ */
 export function reportStages(
   outcomes: readonly StageOutcome[],
   { options, io, isListed = false, printNext = (text) => io.out(text) }: StageOutputContext,

@@ -6,7 +6,10 @@ import type { Lab, LabHost } from "./lab-file.ts";
 
 const patienceMs = 2000;
 
-/** Starts the balancer, and resolves when it is listening. @throws TypeError for a single-host lab, which has none */
+/**
+ * Starts the lab's load balancer, and resolves when it is listening.
+ * @throws TypeError for a single-host lab, which has no load balancer
+ */
 export async function runBalancer({ hosts, network }: Lab): Promise<void> {
   if (!network) throw new TypeError("a lab of one host has no balancer");
   for (const signal of ["SIGTERM", "SIGINT"] as const) process.once(signal, () => process.exit(0));

@@ -2,7 +2,10 @@
 import { isIP, isIPv6 } from "node:net";
 import type { Lab, LabNetwork } from "./lab-file.ts";
 
-/** Returns shell commands that add the `own` addresses to `device`, and routes from them to all other collected addresses. */
+/**
+ * Returns shell commands that add the IP addresses `own` to the network interface `device`, and add routes to all other node and
+ * load balancer addresses that were collected from the real cluster.
+ */
 export function buildRouteScript(
   { hosts, network }: Lab,
   { own, device }: { readonly own: readonly string[]; readonly device: string },
@@ -32,7 +35,10 @@ function alone(address: string): string {
   return isIPv6(address) ? `${address}/128` : `${address}/32`;
 }
 
-/** Returns the load balancer addresses that still have to be added to the bridge, which already has the lab balancer's own. */
+/**
+ * Returns the IP addresses of the real cluster's load balancers that must be added to the lab's network bridge.
+ * The address of the lab's own load balancer is omitted, because the bridge already has it.
+ */
 export function extraBalancerAddresses({ fronts = [], endpoint }: LabNetwork): readonly string[] {
   return [...new Set(fronts.map(({ address }) => address))].filter((address) => address !== endpoint);
 }

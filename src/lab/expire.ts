@@ -168,7 +168,10 @@ function keysIn(bytes: Uint8Array): readonly PrivateKey[] {
     .map(({ label, der }) => readPrivateKey(encodePem(label, der)));
 }
 
-/** Removes a host's pods and waits until its kubelet has recreated them. With `isAlone` (single etcd), also waits for etcd. */
+/**
+ * Removes a lab host's pods and waits until its kubelet has recreated them.
+ * If `isAlone` is true (etcd has a single member), also waits for etcd.
+ */
 export async function restartPods(
   lab: Lab,
   host: LabHost,

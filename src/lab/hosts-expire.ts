@@ -10,7 +10,7 @@ const giveUpMs = 25_000;
 /** Extra time for processes to start and stop on a busy machine. */
 const slackMs = 10_000;
 
-/** Expires a multi-host lab, and resolves when the API servers have exited or the wait for that times out. */
+/** Makes the certificates of a multi-host lab expire, and resolves when the API servers have exited or the wait times out. */
 export async function hostsExpire(lab: Lab, network: LabNetwork, options: ExpireOptions): Promise<void> {
   const masters = lab.hosts.filter(({ role }) => role !== "worker");
   expireFiles(
@@ -34,7 +34,7 @@ async function untilApiServersEnd(lab: Lab, network: LabNetwork): Promise<void> 
   }
 }
 
-/** Restarts a host's kubelet. On a host with namespaces, PID 1 starts it again. */
+/** Restarts the kubelet of a lab host. If the host runs in Linux namespaces, its init process starts the kubelet again. */
 export async function restartKubelet(lab: Lab, host: LabHost): Promise<void> {
   const old = kubeletsOf(lab, host);
   for (const one of old) signalLabProcess(one, "SIGTERM");

@@ -60,8 +60,8 @@ export async function planHosts(wish: HostsPlanOptions): Promise<Lab> {
 }
 
 /**
- * Returns a function that gives the lab's address for a host number. With namespaces, it picks a subnet that this machine does
- * not use, from 198.18.0.0/15 (benchmarking, RFC 2544) or fd00::/8 (unique local, RFC 4193).
+ * Returns a function that maps a host number to an IP address in the lab. If the lab uses Linux namespaces, the addresses are in
+ * a subnet of 198.18.0.0/15 (benchmarking, RFC 2544) or fd00::/8 (unique local, RFC 4193) that this machine does not use.
  */
 export function labAddresses(
   { kind, family }: Pick<HostsPlanOptions, "kind" | "family">,

@@ -91,7 +91,7 @@ function clusterName(directory: string): string {
   return /^[A-Za-z0-9]/.test(name) ? name : `lab${name}`;
 }
 
-/** Writes `DIR/cluster.yaml`, which describes the lab as an operator would. */
+/** Writes the cluster file for the lab to `cluster.yaml` in the lab's directory. */
 export function writeClusterFile(lab: Lab): void {
   const { network, directory } = lab;
   const isRoom = network?.kind === "rooms";

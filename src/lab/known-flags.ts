@@ -1,7 +1,10 @@
 // A manifest is written for one version of a program. The version on this machine exits on a flag that it does not know.
 import { spawnSync } from "node:child_process";
 
-/** Returns the arguments without the flags that the program's help does not list, or all of them if it prints no help. */
+/**
+ * Removes the flags that `program --help` does not list from the arguments `words`.
+ * Returns `words` unchanged if the program prints no help.
+ */
 export function withKnownFlags(program: string, words: readonly string[]): readonly string[] {
   const { stdout } = spawnSync(program, ["--help"], { encoding: "utf8" });
   const known = new Set(

@@ -40,7 +40,10 @@ const leasesPerStatus = 5;
 const syncMs = 1000;
 /** The minimum at any pace. Syncing five times a second would slow a small machine more than it saves. */
 const shortestSyncMs = 400;
-/** The marker file, below the host's root, that lets a rehearsed kubelet start once without a valid certificate. */
+/**
+ * The path of a marker file, relative to the lab host's root directory.
+ * In a lab built from the output of `collect`, the marker lets the kubelet start once without a valid certificate.
+ */
 export const firstStartMarker = "lab/first-life";
 
 export async function runKubelet(lab: Lab, host: LabHost): Promise<void> {

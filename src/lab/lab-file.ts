@@ -19,7 +19,7 @@ export interface LabHost {
   readonly rehearsed?: RehearsedHost;
 }
 
-/** The additional properties of a host that is rebuilt from collected facts. */
+/** The additional properties of a lab host that is built from the output of `collect` on a real node. */
 export interface RehearsedHost {
   /** Its address in the lab's network, for SSH; `address` is the collected one, which only the lab's hosts can reach. */
   readonly way: string;
@@ -51,7 +51,7 @@ export interface LabNetwork {
   readonly fronts?: readonly BalancerAddress[];
 }
 
-/** An address of a real load balancer, which the lab's balancer takes over. */
+/** The address of a load balancer in the real cluster. In the lab, the simulated load balancer listens on this address. */
 export interface BalancerAddress {
   readonly address: string;
   readonly port: number;

@@ -61,7 +61,9 @@ export function loopbackFor(address: string): string {
 /** The simulated container runtime. `docker` is Docker behind dockershim, as used by kubelets before 1.24. */
 export type LabRuntime = "cri" | "docker";
 
-/** The kubelet's socket of its container runtime, on the node; dockershim's is the kubelet's default. */
+/**
+ * The path of the container runtime socket that the kubelet uses, for each runtime. The dockershim path is the kubelet's default.
+ */
 export const runtimeSockets = {
   cri: "/run/lab-runtime.sock",
   docker: "/var/run/dockershim.sock",

@@ -2,10 +2,13 @@
 
 export const sshdPath = "/usr/sbin/sshd";
 
-/** The program directories of this machine, which are mounted read-only in each host's namespace. */
+/** The system directories of this machine that are mounted read-only in the mount namespace of each lab host. */
 export const sharedDirectories = ["usr", "bin", "sbin", "lib", "lib32", "lib64", "libx32"] as const;
 
-/** Creates the lab's bridge and its link to this machine, then runs the balancer in the same network namespace. */
+/**
+ * The shell script that creates the lab's network bridge and its link to this machine, and then runs the load balancer in the
+ * same network namespace.
+ */
 export const switchScript = `
 ip link set lo up
 ip link add br0 type bridge mcast_snooping 0
@@ -22,7 +25,10 @@ echo ready
 exec "$@"
 `;
 
-/** Sets up a host's network and mounts. `insideScript` does the steps that need its PID namespace. */
+/**
+ * The shell script that sets up a lab host's network and mounts.
+ * The steps that need the host's PID namespace are in `insideScript`.
+ */
 export const namespaceSetupScript = `
 ip link add eth0 type veth peer name "$PORT" netns "$SWITCH"
 nsenter --target "$SWITCH" --net ip link set "$PORT" master br0 up

@@ -15,7 +15,7 @@ import { labEnvironment, ownScript, spawned, componentArgs } from "./processes.t
 import { buildRouteScript, extraBalancerAddresses } from "./collected-routes.ts";
 import { insideScript, namespaceSetupScript, sshdPath, switchScript } from "./namespace-scripts.ts";
 
-/** Checks whether this user can create hosts with namespaces on this machine. */
+/** Checks whether the current user can create lab hosts in Linux namespaces on this machine. */
 export function canUseNamespaces(): boolean {
   if (process.getuid?.() !== 0) return false;
   if (["ip", "nsenter", "pivot_root", "ssh-keygen"].some((name) => inPath(name) === null)) return false;
@@ -40,7 +40,10 @@ function common({ family, prefixLength }: LabNetwork, address: string): Readonly
   return { ADDRESS: `${address}/${prefixLength}`, NODAD: family === "ipv6" ? "nodad" : "" };
 }
 
-/** Starts the bridge and the balancer, and returns the PID that owns their network namespace. @throws AppError `bounce-failed` */
+/**
+ * Starts the lab's network bridge and load balancer, and returns the PID of the process that holds their network namespace.
+ * @throws AppError `bounce-failed`
+ */
 export async function startSwitch(lab: Lab, network: LabNetwork): Promise<number> {
   const balancer: LabHost = { name: "lb", ports: lab.hosts[0]?.ports ?? noPorts };
   const words = componentArgs(lab, balancer, "balancer");

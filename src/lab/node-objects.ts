@@ -68,9 +68,9 @@ function nodeObject({ name, address, role }: LabHost, ready: string, reason: str
 }
 
 /**
- * Returns a function that checks all nodes once, and marks as `Unknown` those whose lease was not renewed within the grace
- * period. The period counts from the monitor's own observations, not from the leases' dates, so a new monitor waits first. The
- * function rejects with client-go's message.
+ * Returns a function that checks all nodes once, and marks a node as `Unknown` if its Lease was not renewed within the grace
+ * period. The period starts when the monitor observes a renewal, not at the time in the Lease, so a new monitor always waits for
+ * a full period. If an API request fails, the function rejects with the error message that client-go would give.
  */
 export function openNodeMonitor(credentials: Credentials, pace: number): () => Promise<void> {
   const seen = new Map<string, { readonly renewTime: string; readonly at: number }>();

@@ -33,7 +33,10 @@ export function ownScript(): string {
   return realpathSync(process.argv[1] ?? "");
 }
 
-/** Returns the Node.js arguments that run a lab component. They start this same program, so nothing else has to be installed. */
+/**
+ * Returns the Node.js arguments that run a lab component.
+ * Each component is run by Perennial itself, so no other program has to be installed.
+ */
 export function componentArgs(lab: Lab, host: LabHost, role: string): readonly string[] {
   const [, script = ""] = process.argv;
   return [script, "lab", "run", role, "--dir", lab.directory, "--host", host.name];
@@ -92,7 +95,10 @@ export function findLabProcesses(lab: Lab): readonly LabProcess[] {
     .filter(({ pid }) => pid !== process.pid);
 }
 
-/** Stops the matching processes with SIGTERM, then SIGKILL twice to catch newly forked children. Returns their number. */
+/**
+ * Stops the lab processes for which `isMeant` returns true, and returns how many were stopped.
+ * Sends SIGTERM, and then sends SIGKILL twice to include newly forked children.
+ */
 export async function stopLabProcesses(lab: Lab, isMeant: (one: LabProcess) => boolean): Promise<number> {
   const ended = new Set<number>();
   for (const { signal, patienceMs } of rounds) {

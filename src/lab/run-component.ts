@@ -17,7 +17,7 @@ export interface LabComponentOptions {
   readonly words: readonly string[];
 }
 
-/** Runs a component and returns the exit code. A server keeps the process alive afterwards. */
+/** Runs a lab component and returns the exit code. If the component is a server, the process keeps running after this returns. */
 export async function runLabComponent(role: string, options: LabComponentOptions): Promise<number> {
   if (role === "founder") return found(options.words);
   if (role === "crictl" || role === "docker") {

@@ -11,7 +11,10 @@ export interface ServingPair {
 const algorithm = "ECDSA-P256";
 const yearMs = 365 * 86_400_000;
 
-/** Generates a leaf certificate and its CA, both valid for a year. `cert` holds both, and the CA's key is discarded. */
+/**
+ * Generates a leaf certificate and its CA, both valid for a year. `cert` in the result contains both certificates.
+ * The CA's key is discarded.
+ */
 export async function makeSelfSigned(name: string, names: readonly string[]): Promise<ServingPair> {
   const now = Math.floor(Date.now() / 1000) * 1000;
   const validity = { notBefore: now - 3_600_000, notAfter: now + yearMs };

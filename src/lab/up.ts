@@ -55,8 +55,9 @@ export async function labUp({
 }
 
 /**
- * Creates the lab's directory, which must be empty. `host` is the one with the longest socket path. @throws AppError
- * `value-invalid`
+ * Creates the lab's directory, which must be empty.
+ * `host` must be the host with the longest socket path, which is checked against the length limit for Unix sockets.
+ * @throws AppError `value-invalid`
  */
 export function createLabDirectory(lab: Lab, host: LabHost): void {
   const { directory } = lab;

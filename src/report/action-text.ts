@@ -5,7 +5,7 @@ import { safeText } from "./escape.ts";
 import type { Language } from "./language.ts";
 import { type Messages, messagesFor } from "./messages.ts";
 
-/** An action with its wording. This is also its form in JSON output. */
+/** A suggested action with its translated text. JSON output uses this format. */
 export interface WordedAction extends Omit<Action, "isRenewal"> {
   /** A label that says where and why to run the command. It does not include the command, and can be empty. */
   readonly text: string;
@@ -25,7 +25,7 @@ export function wordActions(actions: readonly Action[], lang: Language): readonl
   return actions.map((action) => wordAction(action, lang));
 }
 
-/** Returns one line. The command comes last, so that it can be copied to the end of the line. */
+/** Formats a suggested action as one line. The command comes last, so that it is easy to copy. */
 export function actionLine(action: Action, lang: Language): string {
   const { text, command = "" } = wordAction(action, lang);
   return [text, safeText(command)].filter((part) => part !== "").join(messagesFor(lang).check.colon);
@@ -35,7 +35,10 @@ export function actionLines(actions: readonly Action[], lang: Language): readonl
   return actions.map((action) => actionLine(action, lang));
 }
 
-/** Returns one line per action, but keeps a follow-up on the line of the command it depends on: operators run the last line. */
+/**
+ * Formats suggested actions, one per line. An action that depends on the preceding command stays on the same line as that
+ * command, because operators tend to run only the last line.
+ */
 export function hintLines(actions: readonly Action[], lang: Language): readonly string[] {
   const lines: string[][] = [];
   for (const [index, action] of actions.entries()) {
@@ -45,7 +48,7 @@ export function hintLines(actions: readonly Action[], lang: Language): readonly 
   return lines.map((parts) => parts.join(messagesFor(lang).nextStep.separator));
 }
 
-/** Returns the commands as they are printed, for {@link wrapText} to keep whole. */
+/** Returns the commands of `actions` as they are printed, so that {@link wrapText} can avoid breaking them across lines. */
 export function printedCommands(actions: readonly Action[]): readonly string[] {
   return actions.flatMap(({ command }) => (command === undefined ? [] : safeText(command)));
 }

@@ -49,7 +49,10 @@ export function authorityTable(context: TableContext): string {
   return table([[...header, ...extraHeader(context)], ...cells], rows, { ...context, spare: [3] });
 }
 
-/** Renders the table of certificates that kubeadm does not list, such as the kubelet's and copies. Empty if there are none. */
+/**
+ * Renders the table of certificates that kubeadm does not list, such as kubelet certificates and copies of other certificates.
+ * Returns an empty string if there are none.
+ */
 export function otherTable(context: TableContext): string {
   const rows = context.result.certificates.filter((row) => !row.isKubeadm);
   if (rows.length === 0) return "";
@@ -63,8 +66,8 @@ export function otherTable(context: TableContext): string {
 }
 
 /**
- * Returns the certificate that a copy must match: the one named by a finding, else one with the same bytes, else one with the
- * same subject. Returns null if there is none or the row is not a copy.
+ * Returns the row of the certificate that the copy in `row` must match. Prefers the certificate that a finding names, then one
+ * with the same bytes, then one with the same subject. Returns null if no certificate matches or `row` is not a copy.
  */
 export function findOriginalRow(row: CertificateRow, result: CheckResult): CertificateRow | null {
   if (row.management !== "copy") return null;

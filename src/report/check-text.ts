@@ -65,7 +65,7 @@ export function summaryLine(
   return check.summary(counts, node, result.at, options.hasWritten === true);
 }
 
-/** Returns the lines of the next step, each ended by a newline. */
+/** Renders the recommended next step of a check. Each line ends with a newline. */
 export function renderNextStep(
   result: CheckResult,
   options: Pick<CheckTextOptions, "lang" | "again">,

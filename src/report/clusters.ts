@@ -47,8 +47,9 @@ export interface ClustersJsonOptions {
 }
 
 /**
- * Returns the result itself for one cluster file. For a directory, returns an object with `clusters[]`, each with its `file`. It
- * is documented in docs/reference/json.md.
+ * Returns the JSON output for the results of clusters. For one cluster file, the output is that cluster's result.
+ * For a directory, it is an object with `clusters[]`, in which each entry has a `file` field.
+ * The format is documented in docs/reference/json.md.
  */
 export function clustersToJson(parts: readonly ClusterPart[], options: ClustersJsonOptions): unknown {
   const { isFolder, kind, version, at, exitCode } = options;

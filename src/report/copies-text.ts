@@ -7,7 +7,10 @@ import { messagesFor } from "./messages.ts";
 import { formatTable } from "./table.ts";
 import { formatTimestamp } from "./time.ts";
 
-/** Renders the table of copies, followed by the places that could not be searched. Ends with a newline. */
+/**
+ * Renders the table of certificate copies, followed by the nodes and API resources that could not be searched.
+ * Ends with a newline.
+ */
 export function renderCopies(result: CopiesResult, lang: Language): string {
   const { copies: text, check } = messagesFor(lang);
   const { holdings, unread, apiSkipped } = safeData(result);

@@ -27,7 +27,10 @@ function readsCollectedFacts(step: DiagnosisStep): boolean {
   return step.code === "check" || step.code === "diagnose" || step.code === "as-root";
 }
 
-/** Returns the machine on which a step's command runs. `again` are the arguments of this call that select the node. */
+/**
+ * Returns the machine on which to run the command of a remediation step.
+ * `again` holds the command-line arguments that selected the node.
+ */
 export function locateStep(
   step: DiagnosisStep,
   { node, reach }: Pick<DiagnoseResult, "node" | "reach">,

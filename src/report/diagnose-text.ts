@@ -112,7 +112,7 @@ function nextLines(
 
 const noStep = { code: "none" } as const;
 
-/** Returns the description of a step's command. `step` must already be escaped. */
+/** Returns the description of a remediation step's command. The strings in `step` must already be escaped for display. */
 export function describeNextStep(step: DiagnosisStep, { steps }: Pick<DiagnoseMessages, "steps">): string {
   const { code } = step;
   // The table's type ties code and step together; the compiler cannot follow that through the union.
@@ -232,7 +232,10 @@ export function diagnosisTitle(diagnosis: Diagnosis, messages: DiagnoseMessages)
   return isPast === true ? messages.past(owned) : owned;
 }
 
-/** Returns the remedy that the log line suggests, or null. `diagnosis` must already be escaped. */
+/**
+ * Returns the fix for the log message that a diagnosis explains, or null if no fix is known.
+ * The strings in the diagnosis must already be escaped for display.
+ */
 export function suggestedFix({ explanation }: Diagnosis, messages: DiagnoseMessages): string | null {
   return explanation === undefined ? null : messages.explanations[explanation.code](explanation).fix;
 }

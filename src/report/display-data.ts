@@ -9,7 +9,7 @@ import { safeData } from "./escape.ts";
 import type { Language } from "./language.ts";
 import { reasonText } from "./reason-text.ts";
 
-/** `T` with every reason replaced by its translated text. */
+/** `T` with every `ComposedReason` (an untranslated error cause) replaced by its translated text. */
 export type Worded<T> = T extends ComposedReason
   ? never
   : T extends string | number | boolean | null | undefined
@@ -19,7 +19,10 @@ export type Worded<T> = T extends ComposedReason
 /** In these fields a string may be a fixed reason or a code, which is looked up. */
 const lookedUp: ReadonlySet<string> = new Set([...reasonFields, "anomaly", "format", "type", "what"]);
 
-/** Returns a copy of `value` that is escaped by {@link safeData}, with every reason translated by {@link reasonText}. */
+/**
+ * Returns a copy of `value` in which every string is escaped by {@link safeData} and every error cause is translated by
+ * {@link reasonText}.
+ */
 export function prepareForDisplay<T>(value: T, lang: Language): Worded<T>;
 export function prepareForDisplay(value: unknown, lang: Language): unknown {
   const safe: unknown = safeData(value);

@@ -28,8 +28,8 @@ export interface ErrorText {
 }
 
 /**
- * Returns the sentence and the advice, whose commands repeat the arguments `again`. Anything but an AppError is an internal
- * error.
+ * Returns the message and the advice for an error. The suggested commands include `again`, the arguments that selected the nodes.
+ * A value that is not an AppError is reported as an internal error.
  */
 export function renderError(error: unknown, lang: Language, again: readonly string[] = []): ErrorText {
   const known = isAppError(error)
@@ -47,7 +47,10 @@ export function renderError(error: unknown, lang: Language, again: readonly stri
   return errorText([sentence, ...details.map((detail) => `  ${detail.error}`)].join("\n"), actions, lang);
 }
 
-/** Renders an error after which no run is open. It omits the advice `rollback last`, which would undo an earlier run. */
+/**
+ * Returns the message and the advice for an error that left no unfinished run.
+ * The advice omits `rollback last`, which would undo an earlier run.
+ */
 export function renderClosedError(error: unknown, lang: Language, again: readonly string[] = []): ErrorText {
   const text = renderError(error, lang, again);
   return errorText(text.error, withoutRollback(text.actions, toolCommand(again)), lang);
@@ -68,7 +71,10 @@ function shownParams(error: AppError, lang: Language): Worded<ErrorParams[ErrorC
   return withoutStores(prepareForDisplay(counted(error), lang));
 }
 
-/** Returns why planning failed: the refusals without the line that counts them, or the sentence of any other error. */
+/**
+ * Returns the text that explains why planning failed: one line per refusal if the plan was refused, otherwise the error's
+ * message.
+ */
 export function renderPlanFailure(error: unknown, lang: Language): string {
   if (!isAppError(error, "refused")) return renderError(error, lang).error;
   return mergedRefusals(error.params.refusals)
@@ -93,7 +99,7 @@ const namesItsSubject: ReadonlySet<Refusal["code"]> = new Set([
   "shared-file-wrong",
 ]);
 
-/** Returns the sentence of one refusal, such as `m1/apiserver: the CA in ... expired ...`, and its advice. */
+/** Returns the message of one refusal, such as `m1/apiserver: the CA in ... expired ...`, and its advice. */
 export function renderRefusal(
   refusal: Refusal,
   lang: Language,

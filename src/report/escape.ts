@@ -44,7 +44,8 @@ export function safeData<T>(value: T): T {
 }
 
 /**
- * Returns a copy of plain data in which `change` was applied to every string, including the keys and the arguments of reasons.
+ * Returns a deep copy of plain data in which `change` was applied to every string, including object keys and the parameters of
+ * error messages that have not been translated yet.
  */
 export function mapStrings<T>(value: T, change: (text: string) => string): T;
 export function mapStrings(value: unknown, change: (text: string) => string): unknown {

@@ -21,7 +21,7 @@ export interface Progress {
   linesFor(event: RunEvent): readonly ProgressLine[];
 }
 
-/** Returns the line as a terminal shows it. */
+/** Formats one line of a run's progress output for a terminal. */
 export function formatProgressLine({ phase, text }: ProgressLine): string {
   return phase === "" ? text : `[${phase}] ${text}`;
 }
@@ -52,7 +52,10 @@ interface State {
   readonly silent: readonly string[];
 }
 
-/** Creates the progress reporter of a run. A phase's line is returned when the next phase begins, once its work is verified. */
+/**
+ * Creates the progress reporter of a run. The reporter returns the line for a phase only when the next phase begins, so that the
+ * line describes work that has been verified.
+ */
 export function createProgress({ lang, stateDirectory, nodeDirectory }: ProgressOptions): Progress {
   const { runs, live } = messagesFor(lang);
   const words = { text: runs.events, live: live.events };

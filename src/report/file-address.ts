@@ -2,8 +2,8 @@
 import { mapStrings } from "./escape.ts";
 
 /**
- * Removes the store prefix from every formatted address in `text`, leaving `m1:/etc/kubernetes/admin.conf`. Certificates signed
- * by an external CA are local files, so their addresses also lose the node.
+ * Removes the store prefix from every formatted address in `text`, leaving `m1:/etc/kubernetes/admin.conf`.
+ * Certificates signed by an external CA are local files, so the node name is also removed from their addresses.
  */
 export function withoutStore(text: string): string {
   return text

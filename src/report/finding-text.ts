@@ -19,7 +19,7 @@ export interface FindingText {
   readonly next: readonly string[];
 }
 
-/** What was checked. It decides how commands name a certificate and which options they repeat. */
+/** The nodes and options of a check. They determine how suggested commands name a certificate and which options they include. */
 export type FindingContext = Pick<CheckResult, "at" | "nodes" | "root" | "runsWorkloads" | "next"> & {
   /** The arguments of this call that select the nodes. Defaults to those for `root`. */
   readonly again?: readonly string[];
@@ -46,7 +46,10 @@ export function renderFinding(finding: AnyFinding, context: FindingContext, lang
   };
 }
 
-/** Returns the worst findings first. Findings of one code and severity form one group where their advice allows it. */
+/**
+ * Renders findings as groups, the most severe first.
+ * Findings with the same code and severity form one group if their advice can be combined.
+ */
 export function renderFindingGroups(
   findings: readonly AnyFinding[],
   context: FindingContext,

@@ -15,7 +15,10 @@ export interface ManualStages {
   readonly steps: readonly { readonly text: string; readonly commands: readonly string[] }[];
 }
 
-/** Describes the work that remains in the API after a script or runbook. Returns null if none is known or suspected. */
+/**
+ * Describes the Kubernetes API objects and workloads that must still be updated or restarted after a script or runbook has been
+ * run. Returns null if no such work is known or suspected.
+ */
 export function describeManualStages(
   plan: Plan,
   lang: Language,

@@ -15,7 +15,10 @@ export function manualCommands(step: ManualStep): readonly string[] {
   return [...head, ...(step.store === "config-map" ? configMap(step) : credential(step))];
 }
 
-/** Returns the command that restores the backup. It removes the old resourceVersion, which would cause a conflict. */
+/**
+ * Returns the command that undoes a manual step by restoring the backup of its API object.
+ * The command removes the old resourceVersion, which would cause a conflict.
+ */
 export function manualUndo(store: ManualStep["store"]): string {
   return `grep -v '^  resourceVersion:' ${store === "config-map" ? "certs" : "clustercredentials"}.bak.yaml | kubectl replace -f -`;
 }

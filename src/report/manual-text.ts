@@ -20,7 +20,7 @@ export function manualLines(step: ManualStep, number: number, words: Words): rea
   ];
 }
 
-/** Renders a manual step as Markdown sections. The title has no heading mark. */
+/** Renders a manual step as Markdown sections. The title has no leading `#`. */
 export function manualMarkdown(step: ManualStep, words: Words): readonly string[] {
   const { manual, colon } = words;
   return [

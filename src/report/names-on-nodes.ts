@@ -5,13 +5,16 @@ import { safeText } from "./escape.ts";
 
 type Named = Pick<AnyFinding, "name" | "node">;
 
-/** Returns a finding's name, qualified by its node if there are several: `m1/apiserver`, or `m1:/etc/x` for a path. */
+/** Returns a finding's name, prefixed with its node if `nodes` has several entries: `m1/apiserver`, or `m1:/etc/x` for a path. */
 export function qualifiedFindingName({ node, name }: Named, nodes: readonly string[]): string {
   const isPlain = nodes.length < 2 || node === "" || name === node;
   return `${isPlain ? "" : `${safeText(node)}${name.startsWith("/") ? ":" : "/"}`}${safeText(name)}`;
 }
 
-/** Returns the names of findings, grouped by their nodes. `list` is the separator, and `on` combines names with their nodes. */
+/**
+ * Formats the names of findings, grouped by the nodes on which they occur.
+ * `list` is the separator between items, and `on` formats a list of names together with its list of nodes.
+ */
 export function namesOnNodes(
   findings: readonly Named[],
   nodes: readonly string[],

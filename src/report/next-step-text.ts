@@ -7,8 +7,8 @@ import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
 
 /**
- * Returns one line for a plain sequence of commands, otherwise a heading and one line for each action. Empty if there is nothing
- * to do.
+ * Formats the recommended next step. Returns one line if the step is a plain sequence of commands, and otherwise a heading and
+ * one line per action. Returns an empty list if there is nothing to do.
  */
 export function nextStepLines(step: NextStep, context: FindingContext, lang: Language): readonly string[] {
   const { nextStep: words } = messagesFor(lang);

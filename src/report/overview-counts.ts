@@ -27,7 +27,10 @@ interface Shown {
   readonly hasColor: boolean;
 }
 
-/** Returns the phrases that count the problems, or none if there are none. A name on several nodes counts once per node. */
+/**
+ * Returns phrases that state the number of problems, or an empty list if there are no problems.
+ * A problem that occurs on several nodes is counted once per node.
+ */
 export function formatProblemCounts(
   findings: readonly AnyFinding[],
   { lang, hasColor }: Shown,

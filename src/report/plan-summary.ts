@@ -77,7 +77,10 @@ export function filterRestartSteps(steps: readonly Step[]): readonly RestartStep
   return steps.filter((step): step is RestartStep => step.kind === "bounce");
 }
 
-/** Returns the distinct names of the restarted processes, marking those that are restarted only if they do not reload. */
+/**
+ * Returns the distinct names of the processes that the steps restart.
+ * `ifNeeded` formats the name of a process that is restarted only if it fails to reload its certificates.
+ */
 export function restartedProcessNames(
   bounces: readonly RestartStep[],
   { ifNeeded }: Pick<Messages["plan"], "ifNeeded">,

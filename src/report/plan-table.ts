@@ -18,7 +18,7 @@ export interface PlanTable {
   readonly hasRowOfAllNodes: boolean;
 }
 
-/** Lays out the table for a terminal of `width` columns. `plan` must already be escaped. */
+/** Lays out the table of a plan's certificates for a terminal of `width` columns. `plan` must already be escaped for display. */
 export function planTable(plan: Plan, text: Messages["plan"], width?: number): PlanTable {
   const rows = rowsOf(plan);
   if (rows.length === 0) return { table: "", hasRowOfAllNodes: false };
@@ -100,7 +100,7 @@ export function listPlanNodeNames(plan: Plan): readonly string[] {
   return [...new Set([...ofSteps, ...ofSlots])].filter((node) => node !== "");
 }
 
-/** Returns a slot ID without its node if the plan has only one node. */
+/** Returns the ID of a certificate location, such as `m1/apiserver`, without the node prefix if the plan has only one node. */
 export function shortSlot(slot: string, plan: Plan): string {
   const [node, ...others] = listPlanNodeNames(plan);
   return others.length === 0 && node !== undefined && slot.startsWith(`${node}/`)

@@ -156,7 +156,7 @@ function fitted(line: string, { width, commands }: Layout, head = /^ *(?:- |-> |
   );
 }
 
-/** Returns the reasons for a decision as one line. `decision` must already be escaped. */
+/** Returns, as one line, the reasons why a plan renews or skips a certificate. `decision` must already be escaped for display. */
 export function reasonsText(decision: Decision, text: Messages["plan"]): string {
   const sentences =
     decision.action === "keep"
@@ -165,7 +165,7 @@ export function reasonsText(decision: Decision, text: Messages["plan"]): string 
   return sentences.join(text.joiner);
 }
 
-/** Escapes a decision and returns its reasons as one line in the given language. */
+/** Returns, as one escaped line in the language `lang`, the reasons why a plan renews or skips a certificate. */
 export function renderReasons(decision: Decision, lang: Language): string {
   return reasonsText(prepareForDisplay(decision, lang), messagesFor(lang).plan);
 }

@@ -3,7 +3,10 @@ export const defaultProgramName = "perennial";
 
 let name = defaultProgramName;
 
-/** Sets the program name, which must be quoted for the shell. The entry point calls this once. */
+/**
+ * Sets the program name that suggested commands use. `called` must already be quoted for the shell.
+ * The program calls this once at startup.
+ */
 export function setProgramName(called: string): void {
   name = called;
 }

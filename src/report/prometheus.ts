@@ -98,7 +98,10 @@ export function metricHead(name: MetricName): string {
   return `# HELP ${name} ${metricHelp[name]}\n# TYPE ${name} ${name.endsWith("_total") ? "counter" : "gauge"}\n`;
 }
 
-/** Renders the samples of a metric. It keeps one per label set, because collectors reject duplicates (a file with two uses). */
+/**
+ * Renders the samples of a metric. Only one sample is kept per label set, because collectors reject duplicates.
+ * Duplicates occur if one certificate file has two uses.
+ */
 export function metricLines(name: MetricName, samples: readonly Sample[]): string {
   const distinct = new Map(samples.map(([labels, value]) => [labelText(labels), value]));
   return [...distinct].map(([labels, value]) => `${name}${labels} ${value}\n`).join("");

@@ -4,7 +4,7 @@ import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
 import type { ReasonWords } from "./messages/types.ts";
 
-/** Returns the translated text of a reason. Other text, such as a path or a server's message, is returned unchanged. */
+/** Returns the translated text of an error cause. Other text, such as a path or a server's message, is returned unchanged. */
 export function reasonText(reason: ReasonOrText, lang: Language): string {
   return word(reason, messagesFor(lang).reasons);
 }

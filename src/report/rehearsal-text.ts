@@ -18,7 +18,10 @@ const order: readonly SubstitutionKind[] = [
   "left-out",
 ];
 
-/** Renders the substitutions that the lab made, grouped by kind, with a trailing newline. */
+/**
+ * Renders the list of files that the lab replaced or left out when it was built from the output of `collect`.
+ * The list is grouped by kind and ends with a newline.
+ */
 export function renderSubstitutions(madeUp: readonly SubstitutedFile[], lang: Language): string {
   const { madeUp: words } = cliMessages(lang).lab;
   const lines = order.flatMap((what) => {

@@ -54,7 +54,10 @@ export interface DownOptions {
   readonly verify: string;
 }
 
-/** Returns one line for processes that are expected to be down and one for those that are not. Empty if none is down. */
+/**
+ * Lists the processes that are down, with one line for those that are expected to be down and one for those that should be
+ * running. Returns an empty list if no process is down.
+ */
 export function renderDownProcesses(
   down: readonly DownProcess[],
   { lang, renew, verify }: DownOptions,

@@ -21,7 +21,10 @@ export function shortDigest({ digest }: Plan): string {
     .replace(/[^0-9a-f]/g, "0");
 }
 
-/** Returns the lines that the operator runs first in every shell. They enter the working directory and define the functions. */
+/**
+ * Returns the shell lines that the operator must run first in every shell that is used for a runbook.
+ * The lines change to the working directory and define the runbook's shell functions.
+ */
 export function preamble(plan: Plan, stateDirectory: string): readonly string[] {
   const root = plan.root.replace(/\/$/, "");
   const isLive = plan.phases.some(({ id }) => id === "restart" || id === "prove-live");

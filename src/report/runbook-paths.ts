@@ -9,7 +9,7 @@ export interface StepCommands {
   readonly undo: readonly string[];
 }
 
-/** Returns the path of an object on this machine, below the plan's root and with symlinks resolved. */
+/** Returns the path on this machine of the file at `address`, below the plan's root directory and with symlinks resolved. */
 export function realPath(address: string, plan: Plan): string {
   const guard = findGuard(address, plan);
   const { store, path: own } = parseAddress(address);
@@ -27,7 +27,10 @@ export function quotedPath(address: string, plan: Plan): string {
   return shellQuote(realPath(address, plan));
 }
 
-/** Returns the base name of a slot's working files. Characters other than letters, digits, dots and dashes become `_`. */
+/**
+ * Returns the base name of the working files for the certificate with the ID `slot`.
+ * Characters other than letters, digits, dots and dashes become `_`.
+ */
 export function workFileName(slot: string): string {
   return slot.replace(/[^A-Za-z0-9.-]+/g, "_");
 }

@@ -34,7 +34,10 @@ export interface StageTextOptions {
 /** Objects and workloads that a run changes are always listed in full. */
 const maxListed = 20;
 
-/** Returns the part of a plan that describes its stages. A plan without stages shows what its search has found. */
+/**
+ * Returns the lines of a plan that describe its updates to Kubernetes API objects and its workload restarts.
+ * If the plan has no stages for such changes, the lines list the outdated objects and workloads that were found during planning.
+ */
 export function stagePlanLines(plan: Plan, options: Omit<StageTextOptions, "at">): readonly string[] {
   const how = { ...options, at: Date.parse(plan.createdAt) };
   const { stages, preview = [] } = plan;
@@ -79,7 +82,10 @@ export function shortStagePlanLines(plan: Plan, options: Omit<StageTextOptions, 
   });
 }
 
-/** Returns a line with the numbers of the preview, or none if it has no work. */
+/**
+ * Returns a line that states how many Kubernetes API objects the plan will update and how many workloads it will restart.
+ * Returns an empty list if both numbers are zero.
+ */
 export function stageSummary({ stages, preview = [] }: Plan, lang: Language): readonly string[] {
   const objects = preview.flatMap(({ copies }) => copies).filter(({ verdict }) => verdict === "update");
   const restarts = preview
@@ -124,7 +130,10 @@ function ruleLines(stage: Stage, lang: Language): readonly string[] {
   ].map((line) => `- ${safeText(line)}`);
 }
 
-/** Returns what a search has found, or why it could not run. */
+/**
+ * Returns lines that list the outdated objects and workloads found in the Kubernetes API, or that explain why the API could not
+ * be searched.
+ */
 export function surveyLines(survey: Survey, options: StageTextOptions): readonly string[] {
   return survey.isReached ? previewLines(survey, options) : unhandledItemLines([withoutRun(survey)], options);
 }
@@ -151,7 +160,10 @@ function previewLines(survey: Survey, options: StageTextOptions): readonly strin
   return lines.length === 0 ? [words.rule.nothing] : lines;
 }
 
-/** Returns the lines about work that the stages did not do, followed by the commands that do it. */
+/**
+ * Returns lines that list the Kubernetes API objects and workloads that a run did not update or restart, followed by the commands
+ * that complete this work.
+ */
 export function remainingLines(
   outcomes: readonly StageOutcome[],
   options: StageTextOptions,
@@ -163,7 +175,10 @@ export function remainingLines(
   ];
 }
 
-/** Returns the `Next` line for work that the stages did not do, if there is one. */
+/**
+ * Returns the `Next` line, with the command that handles the Kubernetes API objects and workloads that a run did not update or
+ * restart. Returns an empty list if there is no such command.
+ */
 export function remainingNextLines(
   outcomes: readonly StageOutcome[],
   { lang, again }: Omit<StageTextOptions, "at">,
@@ -172,7 +187,7 @@ export function remainingNextLines(
   return actionLines(actions, lang).map(messagesFor(lang).nextStep.here);
 }
 
-/** Lists the objects and workloads that the stages did not check, update or restart. */
+/** Lists the Kubernetes API objects and workloads that a run did not check, update or restart. */
 export function unhandledItemLines(
   outcomes: readonly StageOutcome[],
   options: StageTextOptions,
@@ -226,7 +241,10 @@ export function unhandledItemLines(
   ];
 }
 
-/** Returns the closing lines about what the stages have done, and which tools may revert it. */
+/**
+ * Returns lines that state how many Kubernetes API objects a run updated and how many workloads it restarted.
+ * The lines also list the updated objects that are managed by another tool, which may revert the update.
+ */
 export function stageDoneLines(outcomes: readonly StageOutcome[], lang: Language): readonly string[] {
   const { stages: words, check } = messagesFor(lang);
   const updated = new Set(outcomes.flatMap((one) => one.updated.map(formatObjectName)));
@@ -242,7 +260,7 @@ export function stageDoneLines(outcomes: readonly StageOutcome[], lang: Language
   return [words.done(updated.size, restarted.length), ...owned];
 }
 
-/** Returns the list that precedes the question of `--copies all`. */
+/** Returns the list of outdated certificate copies that is shown before `--copies all` prompts for approval. */
 export function approvalLines(
   copies: readonly StaleCopy[],
   options: Omit<StageTextOptions, "again">,

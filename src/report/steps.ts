@@ -141,7 +141,10 @@ const rows: { readonly [K in Step["kind"]]: Row<Extract<Step, { readonly kind: K
   },
 };
 
-/** Returns the renderers for a step's kind. The type is wider than the row, so pass them only the same step. */
+/**
+ * Returns the functions that render steps of the same kind as the given step.
+ * Call them only with that step: their type accepts any step, but they handle only one kind.
+ */
 export function stepRenderers({ kind }: Step): Row<Step> {
   return rows[kind];
 }
@@ -235,7 +238,7 @@ export function describePhase(
   return id === "ready" ? line : `${line}${on}`;
 }
 
-/** Returns the IDs of the steps that the script does not support, in order. */
+/** Returns the IDs of the plan's steps that a generated shell script cannot perform, in order. */
 export function unsupportedSteps(plan: Plan, numbers: ScriptNumbering): readonly string[] {
   const steps = allSteps(plan).filter(
     (step) => stepRenderers(step).script(step, { plan, numbers, number: 1 }) === null,

@@ -4,7 +4,7 @@ import { flags } from "./flags.ts";
 import { defaultProgramName, programName } from "./program-name.ts";
 import { shellQuote } from "./shell.ts";
 
-/** How the tool was called. */
+/** The options with which Perennial was called, as far as they affect suggested commands. */
 export interface Invocation {
   /** The name of the program, quoted for the shell. */
   readonly program: string;
@@ -37,27 +37,36 @@ export function toolCommand(again: readonly string[], program = programName()): 
   return Object.assign(build, invocation);
 }
 
-/** Returns a command line without the options of this call. */
+/** Returns a Perennial command line with `args` only, without the node-selecting options of the current invocation. */
 export function plainTool(args: string): string {
   return toolCommand([])(args);
 }
 
-/** Returns a command line for another machine, where the program has its usual name. */
+/**
+ * Returns a Perennial command line to run on another machine.
+ * It uses the default program name, whatever the name is on this machine.
+ */
 export function remoteTool(args: string): string {
   return toolCommand([], defaultProgramName)(args);
 }
 
-/** Prefixes `sudo`, except with `-f`: the cluster file configures sudo per node. */
+/**
+ * Returns the Perennial command line for `args`, prefixed with `sudo`.
+ * The prefix is omitted with `-f`, because the cluster file configures sudo per node.
+ */
 export function sudoCommand(tool: Tool, args: string): string {
   return tool.isCluster ? tool(args) : `sudo ${tool(args)}`;
 }
 
-/** Returns the `--root` arguments for a root, or none for the live node. */
+/** Returns the arguments `--root ROOT`, or an empty list if `root` is `/`. */
 export function rootArguments(root: string): readonly string[] {
   return root === "/" ? [] : [flags.root, root];
 }
 
-/** Returns this call's root, quoted for the shell, as a prefix for paths on the node. Empty for the live node. */
+/**
+ * Returns the `--root` directory of the current invocation, quoted for the shell, for use as a prefix of paths on the node.
+ * Returns an empty string if the root is `/`.
+ */
 export function quotedRootPrefix(tool: Tool): string {
   return tool.root === "/" ? "" : shellQuote(tool.root);
 }

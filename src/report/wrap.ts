@@ -12,7 +12,8 @@ interface Layout {
 }
 
 /**
- * Returns lines of at most `width` columns, broken at spaces and between wide characters. A longer word or command stays whole.
+ * Wraps `text` into lines of at most `width` columns, breaking at spaces and between wide characters.
+ * A word or command that is longer than `width` is not broken.
  */
 export function wrapText(text: string, width: number, layout: string | Layout = {}): string {
   const { indent = "", commands = [] } = typeof layout === "string" ? { indent: layout } : layout;

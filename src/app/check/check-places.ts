@@ -54,7 +54,7 @@ export async function checkStored(
   return withNextStep(result, { session, facts: mergePlaceFacts(session, places), withinMs, outage });
 }
 
-/** Adds the run records to nodes that were read for another purpose than a check. */
+/** Reads the journals and the lock of each node in `read`, so that nodes that another command has read can also be checked. */
 export async function withRunRecords(
   { cluster }: Session,
   { read, unread }: ReadPlaces,
@@ -69,7 +69,8 @@ export async function withRunRecords(
 }
 
 /**
- * Reads the facts and journals of every node. Each connection is closed as soon as its node is read, and file contents are wiped.
+ * Reads the certificate data and the journals of every node.
+ * As soon as a node has been read, its connection is closed and the contents of its files are erased from memory.
  */
 export function readStored(session: Session, at: number): Promise<ReadPlaces<StoredPlace>> {
   return readPlaces(session, async (place) => {

@@ -18,7 +18,8 @@ import { formatName, parseName } from "../../core/pki/names.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
 
 /**
- * Returns the rows and findings at the time of the facts. Certificates that expire within `withinMs` are reported as expiring.
+ * Returns the certificate table rows and the findings for the time at which `facts` were read.
+ * Certificates that expire within `withinMs` are reported as expiring.
  */
 export function checkResult(
   facts: Facts,

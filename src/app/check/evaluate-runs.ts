@@ -52,9 +52,9 @@ interface RunGroup {
 type NodeWithRuns = NodeRunRecords & { readonly runs: CachedRunRecords };
 
 /**
- * Returns findings about the session's open run, other open runs on its nodes, and unreadable journals or locks. The newest
- * intact copy of a journal determines a run's state. A finding from the operator's own journal has an empty node. Never rejects
- * with an AppError.
+ * Returns findings about unfinished runs on the session's nodes, whichever machine started them, and about unreadable journals or
+ * locks. The newest intact copy of a journal determines the state of a run.
+ * If a finding comes from a journal on the operator's machine, its node name is empty. Never rejects with an AppError.
  */
 export async function evaluateRuns(session: Session, read: readonly NodeRunRecords[]): Promise<RunFindings> {
   const known = read.filter((each): each is NodeWithRuns => each.runs !== null);
@@ -62,7 +62,10 @@ export async function evaluateRuns(session: Session, read: readonly NodeRunRecor
   return evaluateRunGroups([own, ...known.flatMap((node) => ofOthers(session, node))]);
 }
 
-/** Returns findings about the cluster runs of which a node has copies. Such runs own their staged files on that node. */
+/**
+ * Returns findings about the cluster-wide runs whose journals were copied to `node`.
+ * Files that those runs have staged on the node still belong to them, and are not leftovers.
+ */
 export function evaluateClusterRuns(session: Session, node: NodeRunRecords): Promise<RunFindings> {
   return evaluateRunGroups(node.runs === null ? [] : ofOthers(session, { ...node, runs: node.runs }));
 }

@@ -14,8 +14,9 @@ export interface CheckedNode {
 }
 
 /**
- * Probes the local API server and describes its outage. Returns null if it is healthy. Also returns null, without connecting, for
- * directories, other machines, nodes without an API server, and nodes with a finding that explains an outage.
+ * Probes the API server on this machine and describes its outage. Returns null if the API server is healthy.
+ * Also returns null, without connecting, if the node is a directory or another machine, has no API server, or already has a
+ * finding that explains an outage.
  */
 export async function findApiOutage(session: Session, node: CheckedNode): Promise<ApiOutage | null> {
   const { place, findings } = node;
@@ -25,7 +26,10 @@ export async function findApiOutage(session: Session, node: CheckedNode): Promis
   return probeApiServer(node, session.choice);
 }
 
-/** Probes whichever of the nodes is this machine. `findings` are those about the stored files of all nodes. */
+/**
+ * Probes the API server of the node that is this machine, if any, and describes its outage.
+ * `findings` are the findings about the stored files of all nodes.
+ */
 export async function findLocalApiOutage(
   session: Session,
   { read }: ReadPlaces,

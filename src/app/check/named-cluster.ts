@@ -14,8 +14,9 @@ export interface ClusterFlags {
 }
 
 /**
- * Compares the CAs that the kubeconfig trusts with those of the session's nodes.
- * @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable`, or why a single node cannot be read
+ * Compares the CAs that the given kubeconfig trusts with the CAs of the session's nodes.
+ * @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable`, or the error that prevents reading a single
+ *   node
  */
 export async function compareNamedCluster(
   session: Session,

@@ -16,7 +16,8 @@ import type { ReadableNode } from "../session/place.ts";
 import { type Session, singlePlace } from "../session/session.ts";
 
 /**
- * Finds the other nodes to renew together with this one. Returns null if the findings concern only this node or none is known.
+ * Finds the other nodes that must be renewed together with this node.
+ * Returns null if the findings concern only this node, or if no other node is known.
  */
 export async function findPeers(
   source: { readonly node: ReadableNode; readonly choice: ProfileChoice } | undefined,
@@ -37,7 +38,7 @@ export async function findPeers(
   return mayShareApi && endpoint !== undefined ? { endpoint } : null;
 }
 
-/** Checks whether the session covers only one control-plane node of a cluster that is not known to have a single node. */
+/** Checks whether the session covers a single control-plane node whose cluster may have more nodes. */
 export async function mayHaveOtherNodes(session: Session): Promise<boolean> {
   if (session.cluster !== null || session.places.some(({ keepsRuns }) => keepsRuns)) return false;
   try {

@@ -9,7 +9,7 @@ import { readApiClients } from "../session/api-clients.ts";
 import { type ProfileChoice, gatherLiveInventory } from "../read/gather.ts";
 import type { Place } from "../session/place.ts";
 
-/** Returns null if the node has no API server, or a healthy one. */
+/** Probes a node's API server and describes its outage. Returns null if the API server is healthy or the node has none. */
 export async function probeApiServer(
   { place, facts }: { readonly place: Place; readonly facts: Facts },
   choice: ProfileChoice,

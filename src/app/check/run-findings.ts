@@ -5,14 +5,17 @@ import type { RunFindings } from "./evaluate-runs.ts";
 import { type NodeRunRecords, readRunRecords } from "../read/run-records.ts";
 import { type Session, singlePlace } from "../session/session.ts";
 
-/** Returns the findings about runs. It loads the engine only if runs exist, which most checks do not need. */
+/**
+ * Returns the findings about unfinished runs and unreadable journals.
+ * To keep checks fast, the code that evaluates journals is loaded only if a node has runs.
+ */
 export async function runFindings(session: Session, read: readonly NodeRunRecords[]): Promise<RunFindings> {
   if (read.every(({ runs }) => runs === null) && !mayHaveRuns(session.stateDirectory))
     return { findings: [], open: [], proved: null };
   return (await import("./evaluate-runs.ts")).evaluateRuns(session, read);
 }
 
-/** Returns findings about the open cluster runs of which a single node has copies. */
+/** Returns findings about unfinished cluster-wide runs whose journals were copied to the only node of the session. */
 export async function clusterRunsOn(session: Session): Promise<RunFindings["findings"]> {
   const place = singlePlace(session);
   const runs = await readRunRecords(place, null);

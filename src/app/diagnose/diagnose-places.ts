@@ -37,7 +37,7 @@ export interface Diagnoses {
   readonly failed: readonly AnyFinding[];
 }
 
-/** Diagnoses every node of the session. A cluster's unreachable nodes are returned as findings in `failed`. */
+/** Diagnoses every node of the session. With a cluster file, unreachable nodes are returned as findings in `failed`. */
 export async function diagnosePlaces(
   session: Session,
   request: Omit<DiagnoseRequest, "choice">,
@@ -118,7 +118,7 @@ async function knownRuns(
   return { ...(isBusy ? { isBusy } : {}), ...(proved === null ? {} : { proved }) };
 }
 
-/** Diagnoses nodes from their facts alone, without logs, for the overview. */
+/** Diagnoses nodes from their certificates and configuration, without reading logs. The overview uses these diagnoses. */
 export function diagnoseWithoutLogs(
   { read }: ReadPlaces,
   { findings }: Pick<CheckResult, "findings">,

@@ -57,9 +57,10 @@ export interface LogInputs {
 }
 
 /**
- * Diagnoses one node. If the root contains no node, only the logs are evaluated. Logs of a node reached over SSH are not read.
- * Logs that were found automatically but cannot be read are listed in `unread`.
- * @throws AppError `not-a-node` if there is neither a node nor a log, `input-unreadable` for a named file
+ * Diagnoses one node. If the root directory contains no Kubernetes node files, only the logs are evaluated.
+ * Logs of a node reached over SSH are not read. Logs that were found automatically but cannot be read are listed in `unread`.
+ * @throws AppError `not-a-node` if there is neither a node nor a log, `input-unreadable` if a log file given by the operator
+ *   cannot be read
  */
 export async function diagnoseNode(
   local: ReadableNode,

@@ -6,7 +6,10 @@ import { type NewestChange, newestChange } from "../../drivers/discovery/newest-
 import { isCollected } from "../session/collected-node.ts";
 import type { ReadableNode } from "../session/place.ts";
 
-/** Returns the diagnosis input for a node. For a remote or collected node, modification times come from what was read earlier. */
+/**
+ * Returns the information about a node that a diagnosis needs in addition to logs.
+ * For a remote node, or one loaded from the output of `collect`, file modification times are not read again.
+ */
 export function nodeKnowledge(
   node: ReadableNode,
   facts: Facts,

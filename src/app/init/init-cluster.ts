@@ -23,8 +23,8 @@ export interface InitRequest {
 }
 
 /**
- * Drafts a cluster file by reading the node and, if it is running, querying etcd and the API. Changes nothing. On a machine that
- * is not a node, the draft contains only the named nodes.
+ * Drafts a cluster file by reading the node and, if it is running, querying etcd and the API. Changes nothing.
+ * On a machine that is not a node, the draft contains only the nodes named in `request`.
  * @throws AppError `not-a-node`, `value-invalid`
  */
 export async function draftCluster(session: Session, request: InitRequest): Promise<ClusterDraft> {

@@ -12,12 +12,15 @@ import type { Session } from "../session/session.ts";
 
 export type ApiValues = PemValues & { readonly place: string };
 
-/** `reason` is null if no node offers an API server and an admin kubeconfig. */
+/**
+ * The result when the Kubernetes API could not be searched.
+ * `reason` is null if no node has both an API server and an admin kubeconfig.
+ */
 export interface ApiSkipped {
   readonly reason: ReasonOrText | null;
 }
 
-/** Lists the values and closes the client. */
+/** Lists the PEM data stored in Kubernetes API objects, and then closes `client`. */
 export async function listApiValues(client: KubeClient): Promise<ApiValues> {
   try {
     return { place: client.context ?? client.server, ...(await pemValues(client)) };
@@ -26,7 +29,7 @@ export async function listApiValues(client: KubeClient): Promise<ApiValues> {
   }
 }
 
-/** Lists the values through the first control-plane node whose API server responds. */
+/** Lists the PEM data stored in Kubernetes API objects, using the first control-plane node whose API server responds. */
 export async function listThroughNodes(
   session: Session,
   read: readonly ReadPlace[],

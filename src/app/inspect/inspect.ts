@@ -14,8 +14,9 @@ import type { CollectedNode } from "../session/collected-node.ts";
 const limitBytes = 32 * 1024 * 1024;
 
 /**
- * Inspects the file at `path` on the node at `root`.
- * @throws AppError `input-unreadable` if it is missing; the store's errors for links, pipes, directories and oversized files
+ * Inspects the file at `path` on the node whose root directory is `root`.
+ * @throws AppError `input-unreadable` if the file is missing. Links, pipes, directories and oversized files can cause other
+ *   errors.
  */
 export async function inspectFile(path: string, at: number, root = "/"): Promise<InspectResult> {
   const store = openFileStore({ root: resolve(root), node: "local" });
@@ -28,7 +29,10 @@ export async function inspectFile(path: string, at: number, root = "/"): Promise
   }
 }
 
-/** Inspects a file or a served certificate from collected facts. @throws AppError `not-collected` */
+/**
+ * Inspects a file or a served certificate that is recorded in the output of `collect`.
+ * @throws AppError `not-collected`
+ */
 export async function inspectCollected(
   path: string,
   at: number,

@@ -23,7 +23,7 @@ export interface JobManifestOptions {
   readonly cronVersion: string;
 }
 
-/** The generated objects by purpose, in the order in which they are applied. */
+/** The Kubernetes manifests that the `job` command generates, grouped by purpose, in the order in which they are applied. */
 export interface JobManifests {
   readonly rights: readonly Json[];
   readonly state: readonly Json[];

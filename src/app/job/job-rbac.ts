@@ -52,8 +52,8 @@ function byKind(paths: readonly string[]): ReadonlyMap<ObjectPath["kind"], reado
 }
 
 /**
- * Returns the rules of the Job's Role. `own` names the Secrets that store runs. The rules allow listing Secrets, which reveals
- * all of them in the namespace, because each is searched for copies.
+ * Returns the RBAC rules of the Job's Role. `own` names the Secrets in which Perennial stores its runs. The Job searches every
+ * Secret in the namespace for certificate copies, so the rules allow it to list, and thus read, all of them.
  */
 export function rulesFor({ read, written, podVerbs }: JobTargets, own: readonly string[]): readonly Json[] {
   const writes = (kind: ObjectPath["kind"]): readonly string[] => [

@@ -54,7 +54,10 @@ export async function applyObjects(client: KubeClient, objects: readonly Json[])
   }
 }
 
-/** Returns the API path of an object's collection. It assumes a regular plural, which all generated kinds have. */
+/**
+ * Returns the API path of the collection that contains an object.
+ * The resource name is assumed to be the regular plural of the kind, which is true for every kind that Perennial generates.
+ */
 export function collectionFor({ apiVersion, kind, metadata }: Json): string {
   const version = stringOrEmpty(apiVersion);
   const root = version.includes("/") ? "/apis" : "/api";

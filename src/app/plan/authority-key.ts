@@ -10,7 +10,8 @@ import { readSignedFile } from "../session/routed-store.ts";
 import type { Stores } from "../session/session-ports.ts";
 
 /**
- * Adds the CA key at the formatted address `given` to the facts, or returns them unchanged if there is none.
+ * Reads the CA private key from the location `given` (see `formatAddress`) and adds it to `facts`.
+ * Returns `facts` unchanged if `given` is undefined.
  * @throws AppError `input-unreadable` if the address names a node outside the cluster
  */
 export async function withAuthorityKey(

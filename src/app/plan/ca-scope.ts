@@ -3,7 +3,7 @@ import type { Plan } from "../../core/model/plan.ts";
 import { checkPlaces } from "../check/check-places.ts";
 import type { Session } from "../session/session.ts";
 
-/** Returns true if the plan is for one node, leaves a CA that is due, and other nodes have a copy of that CA. */
+/** Checks whether a single-node plan omits a CA that is due for renewal and that other nodes also have. */
 export async function isDueCaShared(session: Session, plan: Plan, at: number): Promise<boolean> {
   const isCaDue =
     plan.refusals.some(({ code }) => code === "authority-expired") ||
@@ -17,7 +17,10 @@ export async function isDueCaShared(session: Session, plan: Plan, at: number): P
   return next?.code === "renew" && next.peers !== undefined;
 }
 
-/** Marks the refusals for an expired CA that other nodes have too, so that their advice uses a cluster file. */
+/**
+ * Marks the plan's refusals about an expired CA if other nodes also have that CA.
+ * The advice for a marked refusal is to renew all nodes with a cluster file.
+ */
 export async function markSharedCaRefusals(session: Session, plan: Plan, at: number): Promise<Plan> {
   if (plan.refusals.length === 0 || !(await isDueCaShared(session, plan, at))) return plan;
   const refusals = plan.refusals.map((refusal) =>

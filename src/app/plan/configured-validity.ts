@@ -17,8 +17,8 @@ interface Nodes {
 }
 
 /**
- * Returns the request with the configured lifetime. Unlike `--validity`, it is shortened to the CA's expiry date and never
- * refused.
+ * Adds the certificate lifetime from the cluster file or from kubeadm's configuration to `request`, unless `--validity` was
+ * given. A configured lifetime that exceeds the CA's expiry date is shortened instead of being refused.
  */
 export async function withConfiguredValidity(
   request: RenewRequest,

@@ -7,8 +7,8 @@ import { countVoters } from "../../core/policy/quorum.ts";
 import type { RunningPlace } from "../read/read-running.ts";
 
 /**
- * Probes the peer port of each voter that etcd's database lists and no node of the plan runs. Returns an empty list, without
- * probing, while a member of the plan has a quorum.
+ * Probes the peer port of each voting etcd member that is listed in etcd's database but runs on a node outside the plan.
+ * Returns an empty list, without probing, if an etcd member on one of the plan's nodes has a quorum.
  */
 export async function probeOutsideMembers(
   facts: Facts,

@@ -23,7 +23,7 @@ import { withLock } from "../../engine/with-lock.ts";
 import { readPending, writePending, type PendingKey, type PendingState } from "../../engine/pending-keys.ts";
 import { embeddedKey } from "../../core/codec/kubeconfig.ts";
 
-/** A CSR that was written. It contains no private data. */
+/** A certificate signing request (CSR) that has been written to a file. It contains no private key. */
 export interface SigningRequest {
   readonly node: NodeName;
   readonly slot: string;
@@ -53,7 +53,8 @@ export interface CsrOptions {
 }
 
 /**
- * Writes the CSRs while holding the lock. All new keys are stored durably before the first CSR is written.
+ * Writes certificate signing requests (CSRs) while holding the run lock.
+ * All new keys are stored durably before the first CSR is written.
  * @throws AppError `locked`, `run-unfinished`, `run-unfinished-elsewhere`, `store-write-failed`, `lock-lost`, `step-failed`
  */
 export async function writeCsrs(ports: EnginePorts, asking: CsrOptions): Promise<readonly SigningRequest[]> {

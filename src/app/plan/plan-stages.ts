@@ -21,8 +21,10 @@ export interface ReadNodes {
 }
 
 /**
- * Returns the plan with its API stages and their preview. With `isByHand`, it adds only the preview.
- * @throws AppError `usage` if the request has options for stages that this session cannot have
+ * Adds to `plan` the stages that update Kubernetes API objects and restart workloads, and a preview of their changes.
+ * If `isByHand` is true (for a script or runbook), only the preview is added.
+ * @throws AppError `usage` if an option such as `--copy` is given but the session has no running control-plane node with
+ *   admin.conf
  */
 export async function planStages(
   session: Session,
@@ -62,7 +64,10 @@ function asksForStages({ copies, namedCopies, restartsWorkloads, namedWorkloads 
   return copies === "all" || (namedCopies ?? namedWorkloads ?? restartsWorkloads) !== undefined;
 }
 
-/** Drafts the API stages of a renewal. A control plane in Secrets has none, because its copies are among its own slots. */
+/**
+ * Returns the stages of a renewal that update Kubernetes API objects and restart workloads. Returns an empty list for a hosted
+ * control plane, because the main part of its plan already updates the certificate copies in its Secrets.
+ */
 export function stagesFor(
   { cluster, places }: Session,
   { facts, live }: ReadNodes,

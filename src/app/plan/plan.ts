@@ -118,8 +118,8 @@ export async function planFrom(
 }
 
 /**
- * Reads the facts, processes and clocks that a plan needs. `ask` runs in parallel with the clock queries, and its result is
- * returned as `beside`.
+ * Reads the certificates, process states and clocks that planning needs.
+ * The optional query `ask` runs in parallel with the clock queries, and its result is returned in the field `beside`.
  * @throws AppError `refused` if no node could be read; `profiles-differ`
  */
 export async function readForPlan<T>(

@@ -24,7 +24,10 @@ import { readSignedFile } from "../session/routed-store.ts";
 /** A directory with more files is assumed to be the wrong one. */
 const maxFiles = 1000;
 
-/** A state directory with pending keys, and a function that reads its objects for the guards of a plan. */
+/**
+ * A state directory with private keys that are waiting for certificates from an external CA.
+ * `read` reads a file in that directory, so that a plan can record the file's state as a precondition.
+ */
 export interface PendingPlace {
   readonly state: PendingState;
   readonly read: (address: StoredAddress) => Promise<Observation>;
@@ -41,9 +44,9 @@ export interface SignedCertificatesRequest {
 }
 
 /**
- * Reads the signed certificates in a directory, and the pending keys in the state directories.
+ * Reads the certificates that an external CA has signed from `directory`, and their private keys from the state directories.
  * @throws AppError `input-unreadable` if the directory is missing, or has too many files or no certificate; errors of the state
- * directories
+ *   directories
  */
 export async function readSignedCertificates({
   directory,

@@ -28,8 +28,9 @@ export interface RequestOptions {
 }
 
 /**
- * Creates keys and CSRs for the due certificates that need an external CA. Each key is stored on the node that will use it, and
- * no live file changes. Unreachable nodes cause a refusal unless they are skipped.
+ * Creates keys and CSRs for the certificates that are due for renewal and need an external CA.
+ * Each key is stored on the node that will use it, and no file in use is changed.
+ * The request is refused if a node is unreachable, unless `skipsUnreachable` is set.
  * @throws AppError `refused`, `locked`, `run-unfinished`, `store-write-failed`, `name-unknown`
  */
 export async function requestCertificates(
@@ -66,7 +67,7 @@ export async function requestCertificates(
   });
 }
 
-/** Returns the IDs of the slots that have a pending CSR, on the nodes that can be reached. */
+/** Returns the IDs of the certificate locations whose CSR is waiting for an external CA. Unreachable nodes are skipped. */
 export async function slotsWithPendingCsr(session: Session): Promise<ReadonlySet<string>> {
   const all = await inParallel(pendingStates(session), maxConcurrentNodes, async (state) => {
     try {

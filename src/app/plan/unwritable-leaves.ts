@@ -8,8 +8,9 @@ import { mergeByNode, type PreflightFailure } from "../run/file-preflight.ts";
 import type { Stores } from "../session/session-ports.ts";
 
 /**
- * Builds a plan without the unwritable certificates that no profile lists, unless they were named or nothing else is due. It
- * reports one error per node to `onLeftOut`. A plan that keeps them fails with the same error before its first write.
+ * Builds a plan that omits certificates whose files cannot be written and are not listed in the profile. `onLeftOut` receives one
+ * error per affected node. Such certificates stay in the plan if the operator named them or nothing else needs renewal. Applying
+ * that plan fails with the same error before the first write.
  */
 export async function planWithoutUnwritable(
   facts: Facts,

@@ -39,7 +39,7 @@ export interface DatedFile {
   readonly mtimeMs?: number;
 }
 
-/** A node and its known files, as a source of evidence of the time. */
+/** A node and its known files, whose timestamps are used to detect a wrong system clock. */
 export interface ClockSource {
   readonly place: Place;
   readonly name: NodeName;
@@ -53,9 +53,9 @@ export function toClockSource(place: Place, { slots, authorities, inventory }: F
 }
 
 /**
- * Collects evidence of the current time from journals, files and other machines. Returns undefined if the session's time is
- * simulated. A `--root` directory is treated like `/`, because it may be a node's disk mounted in a rescue system whose own clock
- * is wrong.
+ * Collects timestamps from journals, files and other machines to detect a wrong system clock.
+ * Returns undefined if the session's time is simulated.
+ * A `--root` directory is treated like `/`, because it may be a node's disk mounted in a rescue system whose own clock is wrong.
  */
 export async function collectClockEvidence(
   session: Session,
@@ -71,7 +71,7 @@ export async function collectClockEvidence(
   return [...told.flat(2), ...(run === null ? [] : [{ kind: "run", ...run } as const])];
 }
 
-/** Returns the refusals for clock skew that apply now to a plan that was made earlier. */
+/** Checks the clock again for a plan that was created earlier, and returns a refusal for each sign of clock skew. */
 export async function findClockRefusals(session: Session, plan: Plan): Promise<readonly Refusal[]> {
   const addresses = plan.guards
     .map(({ address }) => parseAddress(address))

@@ -19,7 +19,10 @@ export interface CollectRequest {
   readonly signal: AbortSignal;
 }
 
-/** Runs the collect script on this machine and returns its output. @throws AppError `not-a-node`, `command-failed` */
+/**
+ * Runs the shell script of the `collect` command on this machine and returns its output.
+ * @throws AppError `not-a-node`, `command-failed`
+ */
 export async function collectFacts(request: CollectRequest): Promise<string> {
   const { root } = request;
   // The script would report a missing root as a node without files.
@@ -28,7 +31,8 @@ export async function collectFacts(request: CollectRequest): Promise<string> {
 }
 
 /**
- * Runs the collect script on `host` and returns its output. @throws AppError `command-failed`, and the host's connection errors
+ * Runs the shell script of the `collect` command on the machine that `host` connects to, and returns its output.
+ * @throws AppError `command-failed`, or a connection error
  */
 export async function collectOn(host: Host, { root, logLines, signal }: CollectRequest): Promise<string> {
   const settings = `ROOT=${quote(root === "/" ? "" : resolve(root))}\nLOG_LINES=${logLines}\n`;

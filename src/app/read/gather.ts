@@ -73,8 +73,9 @@ export interface GatherLiveOptions extends GatherOptions {
 }
 
 /**
- * Reads a node's files once and returns its facts at the time `at` (ms since the epoch).
- * @throws AppError `not-a-node` if no profile fits; `not-kubeadm` for a read-only distribution if `remains` is set for planning
+ * Reads a node's files once and returns its certificate data, evaluated at the time `at` (ms since the epoch).
+ * @throws AppError `not-a-node` if no profile matches the node; `not-kubeadm` if `remains` is set for planning and the node's
+ *   distribution renews its own certificates
  */
 export async function gather(
   local: ReadableNode,
@@ -99,7 +100,10 @@ export async function gatherLive(
   return read(local, choice, (view, recognised) => observedLive(view, recognised, options));
 }
 
-/** Works like {@link gatherLive}, but also accepts a read-only distribution, for which `live` is null. Not for planning. */
+/**
+ * Returns a node's certificate data and configured processes, like {@link gatherLive}. It also accepts a distribution that renews
+ * its own certificates, for which `live` is null. Do not use the result to create a plan.
+ */
 export async function gatherLiveOrOwned(
   local: ReadableNode,
   choice: ProfileChoice,

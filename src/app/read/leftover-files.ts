@@ -8,8 +8,8 @@ import { openNodeView } from "./node-view.ts";
 import type { ReadableNode } from "../session/place.ts";
 
 /**
- * Returns a finding for each leftover temporary file, except those of open runs, which resume and rollback need. It skips
- * directories that cannot be listed, because their files have their own findings.
+ * Returns a finding for each leftover temporary file. The files of unfinished runs are not reported, because `resume` and
+ * `rollback` need them. Directories that cannot be listed are skipped, because other findings already report their files.
  */
 export async function leftOverTemporaries(
   place: ReadableNode,

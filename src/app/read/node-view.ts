@@ -21,7 +21,10 @@ export interface CachingView extends NodeView {
 
 type LookForRunning = () => Promise<readonly RunningCommand[]>;
 
-/** Creates a caching view. `node` is the name under which the store was opened. Without `running`, it reports no processes. */
+/**
+ * Creates a caching reader for a node's files. `node` is the node name with which `store` was opened.
+ * If `place.running` is not given, the reader reports no running processes.
+ */
 export function openNodeView(
   store: ListingStore,
   node: string,
@@ -138,7 +141,10 @@ async function readOnce(store: ListingStore, address: Address): Promise<ObjectRe
   }
 }
 
-/** Returns the metadata of a stored value. Without `address`, the value is on a node. */
+/**
+ * Returns the metadata of a file or API value that has been read, such as its hash, size and permissions.
+ * `address` defaults to the location of `found` on a node.
+ */
 export function toObjectFacts(
   found: PresentObject,
   address: Address = resolveAddress(found.address),
@@ -157,7 +163,7 @@ export function toObjectFacts(
   };
 }
 
-/** Returns why an object could not be read, or null if the error is not about the object. */
+/** Returns why a file or API object could not be read, or null if `error` is not specific to that file or object. */
 export function unreadableReason(error: unknown): ReasonOrText | null {
   if (isAppError(error, "store-unreadable")) return error.params.reason;
   if (isAppError(error, "store-not-regular"))

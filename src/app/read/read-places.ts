@@ -27,7 +27,8 @@ export interface ReadPlaces<T extends ReadPlace = ReadPlace> {
 }
 
 /**
- * Calls `read` for every node in parallel. A cluster's node that fails is returned in `unread` and does not affect the others.
+ * Calls `read` for every node in parallel.
+ * With a cluster file, a node for which `read` fails is returned in `unread` and does not affect the other nodes.
  * @throws AppError the error of `read`, if the session has a single node without a cluster file
  */
 export async function readPlaces<T extends ReadPlace>(
@@ -48,7 +49,10 @@ export async function readPlaces<T extends ReadPlace>(
   };
 }
 
-/** Merges the facts of all nodes that were read. Returns null if there are none. @throws AppError `profiles-differ` */
+/**
+ * Merges the facts of all nodes that were read. Returns null if no node was read.
+ * @throws AppError `profiles-differ`
+ */
 export function mergePlaceFacts({ cluster }: Pick<Session, "cluster">, { read }: ReadPlaces): Facts | null {
   const parts = read.map(({ facts }) => facts);
   const [first] = parts;

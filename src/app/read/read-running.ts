@@ -67,7 +67,7 @@ function named(place: Place, facts: Facts, live: RunningPlace["live"]): RunningP
 /** The time after which an unresponsive member is reported through `onWait`. */
 const patienceMs = 1000;
 
-/** Queries the etcd member of every node that may be contacted. Empty if none of them runs etcd. */
+/** Queries the etcd member on every node that may be probed. Returns an empty list if none of those nodes runs etcd. */
 export async function readEtcd(
   ports: EtcdPorts,
   facts: Facts,
@@ -94,7 +94,7 @@ export async function readEtcd(
   return readings.flat();
 }
 
-/** Returns an unreachable reading for each etcd node that could not be read. */
+/** Returns the member status "unreachable" for each etcd node that could not be read. */
 export function absentMembers({ unread }: ReadPlaces): readonly MemberReading[] {
   return unread.flatMap(({ place: { node }, name, error }) =>
     node?.roles.includes("etcd") ? [{ node: name, answer: { unreachable: toFailureReason(error) } }] : [],

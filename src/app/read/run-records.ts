@@ -24,7 +24,7 @@ export interface CachedRunRecords {
   readonly lock: HeldLock | AppError | null;
 }
 
-/** A node that was read, with its run records. `runs` is null if it has none. */
+/** A node that was read, with its journals and lock. `runs` is null if no run is recorded on the node. */
 export interface NodeRunRecords extends Pick<ReadPlace, "place" | "name"> {
   readonly runs: CachedRunRecords | null;
 }
@@ -33,8 +33,9 @@ export interface NodeRunRecords extends Pick<ReadPlace, "place" | "name"> {
 export const checkHolderLocally: LivenessCheck = async (actor) => systemProcesses().isAlive(actor);
 
 /**
- * Reads a node's journals and lock. Returns null if it has no runs. An AppError is cached and thrown again by the read that
- * caused it. `asked` names the session's cluster, whose copies are always looked up.
+ * Reads a node's journals and lock. Returns null if no run is recorded on the node.
+ * If reading a file fails with an AppError, the error is thrown later, when the caller accesses that file.
+ * `asked` is the name of the session's cluster, whose journal copies are looked up even if the node does not list that cluster.
  */
 export async function readRunRecords(
   { state: open, lifeOf = checkHolderLocally }: Pick<Place, "state" | "lifeOf">,
@@ -82,7 +83,10 @@ function isWhole({ what, sinceAt, holder }: LockRecord): boolean {
   );
 }
 
-/** Opens a state directory. If that fails, it returns one whose every read throws the error. `path` is used in messages. */
+/**
+ * Opens a state directory. If opening fails, returns a placeholder that throws the error on every read.
+ * `path` is used in messages.
+ */
 export function openOrDeferError(open: () => ReadableState, path: string): ReadableState {
   try {
     return open();

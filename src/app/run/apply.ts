@@ -37,7 +37,10 @@ import { refuseStrandedRun } from "./stranded-run.ts";
 export { checkWindow, type ChangeWindow, type RunOptions } from "../../engine/run-context.ts";
 export type { RunResult } from "../../engine/run-result.ts";
 
-/** Runs a plan. Before the first write, it checks the clock, the state directory, and every target file, process and archive. */
+/**
+ * Applies a plan. Before the first write, checks the clock, the state directory, the files to replace, the processes to restart
+ * and the destination of backup archives.
+ */
 export async function applyPlan(
   session: Session,
   plan: Plan,
@@ -86,8 +89,8 @@ function fail(
 }
 
 /**
- * Rejects a plan that was made for another cluster, or for a cluster instead of a single node or vice versa. The root is not
- * compared, so that a run can be resumed or rolled back wherever the files are mounted now.
+ * Rejects a plan that was created for another cluster. Also rejects a cluster plan in a single-node session, and the reverse.
+ * The root directory is not compared, so that a run can be resumed or rolled back wherever the node's files are mounted now.
  * @throws AppError `plan-invalid`
  */
 export function refuseOtherTarget(session: Session, plan: Plan): void {
@@ -112,8 +115,8 @@ function refuseOtherRoot(session: Session, plan: Plan): void {
 }
 
 /**
- * Rejects a plan that cannot start because another run is open. Call this before showing the plan to the operator.
- * @throws AppError `plan-invalid` if it was made for other nodes, `run-unfinished`, `run-unfinished-elsewhere`, `locked`
+ * Rejects a plan that cannot start because another run is unfinished. Call this before showing the plan to the operator.
+ * @throws AppError `plan-invalid` if the plan was created for other nodes, `run-unfinished`, `run-unfinished-elsewhere`, `locked`
  */
 export async function refuseWhileOpen(session: Session, plan: Plan): Promise<void> {
   refuseOtherTarget(session, plan);
@@ -157,8 +160,9 @@ async function endUntouchedRuns(session: Session, options: RunOptions): Promise<
 }
 
 /**
- * Checks the clock again, because the plan may be old. Returns the doubts that `--accept-clock` overrides.
- * @throws AppError `refused` if there are doubts and the operator has not accepted the clock
+ * Checks the clock again before a run, because the plan may be old.
+ * Returns the signs of clock skew that `--accept-clock` overrode.
+ * @throws AppError `refused` if clock skew is suspected and `--accept-clock` was not given
  */
 export async function checkClockForRun(
   session: Session,

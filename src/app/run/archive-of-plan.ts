@@ -13,7 +13,10 @@ export async function archivesOfPlan(
   return { archives: (await import("./archive.ts")).openArchives(failpoints) };
 }
 
-/** Checks that the plan's archives can be written, before the lock is taken. @throws AppError as `preflightArchive` */
+/**
+ * Checks, before the lock is taken, that the plan's encrypted backup archives can be written.
+ * @throws AppError the same errors as `preflightArchive`
+ */
 export async function preflightArchives(plan: Plan, store: Store): Promise<void> {
   if (archiveSteps(plan).length === 0) return;
   await (await import("./archive.ts")).preflightArchive(plan, store);

@@ -4,7 +4,7 @@ import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { PreflightStore } from "../../engine/ports/store.ts";
 
-/** Throws the error of the first node on which a file of the plan cannot be replaced. */
+/** Checks that every file that the plan writes can be replaced. Throws the error of the first node that fails the check. */
 export async function preflightFiles(
   { guards }: Pick<Plan, "guards">,
   stores: ReadonlyMap<string, PreflightStore>,
@@ -27,7 +27,10 @@ export interface PreflightFailure {
   readonly error: AppError;
 }
 
-/** Returns the first error of each node, extended with all unsafe directories of that node so that one repair is enough. */
+/**
+ * Returns the first error of each node. An error about unsafe directories is extended to list all unsafe directories on its node,
+ * so that the operator can fix them all at once.
+ */
 export function mergeByNode(failures: readonly PreflightFailure[]): readonly AppError[] {
   const firsts = failures.filter((one) => one === failures.find(({ node }) => node === one.node));
   return firsts.map(({ node, error }) => {

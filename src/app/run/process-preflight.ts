@@ -7,7 +7,10 @@ import { bounceSteps, nodesOfSteps } from "../../core/plan/steps.ts";
 import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
 import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 
-/** Rejects a plan that restarts a process that this tool could not start. @throws AppError `refused` */
+/**
+ * Rejects a plan if Perennial would be unable to start one of the processes that the plan restarts.
+ * @throws AppError `refused`
+ */
 export async function preflightProcesses(plan: Plan, { live }: EnginePorts): Promise<void> {
   if (live === undefined) return;
   const nodes = nodesOfSteps(plan);

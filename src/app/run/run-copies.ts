@@ -16,13 +16,13 @@ import { clusterStateSubdirectory } from "../../core/model/state-paths.ts";
 import { copiesOnNodes } from "../session/node-ports.ts";
 import { mainState, type Session } from "../session/session.ts";
 
-/** A state directory that contains runs. `node` is null for the operator's own. */
+/** A state directory that contains runs. `node` is null for the directory on the operator's machine. */
 export interface RunPlace {
   readonly node: NodeName | null;
   readonly state: ReadableState;
 }
 
-/** Returns the operator's state directory and, for a cluster, the directory of copies on every node. */
+/** Returns the operator's state directory and, for a cluster, each node's directory with copies of the plans and journals. */
 export function runPlaces(session: Session): readonly RunPlace[] {
   const { cluster, places } = session;
   const copies = cluster === null ? [] : places;
@@ -133,8 +133,9 @@ export interface RunSurvey {
 }
 
 /**
- * Returns the newest run of every place and all runs that exist only on nodes, newest first. An unreadable place is skipped
- * unless `needed` accepts it. Without `needed`, it is an error only if no run is found at all.
+ * Returns the newest run in each state directory and all runs that are recorded only on nodes, newest first.
+ * An unreadable directory is an error if `needed` returns true for it, and is skipped otherwise.
+ * If `needed` is not given, an unreadable directory is an error only if no run is found at all.
  * @throws AppError `journal-damaged`; errors of the state directories
  */
 export async function findRuns(
@@ -219,13 +220,19 @@ export function findOpenRun(runs: readonly FoundRun[]): FoundRun | undefined {
   return runs.find(({ view }) => isOpen(view));
 }
 
-/** Reads a run's plan from the first place that has it. @throws AppError `run-unknown`, `plan-invalid`, `journal-damaged` */
+/**
+ * Reads a run's plan from the first state directory in `places` that contains it.
+ * @throws AppError `run-unknown`, `plan-invalid`, `journal-damaged`
+ */
 export async function readRunPlan(places: readonly RunPlace[], run: RunId): Promise<Plan> {
   const { plan } = await readFromFirstPlace(places, run, (state) => readRunDetails(state, run));
   return plan;
 }
 
-/** Returns the result of `look` for the first place that has the run. @throws AppError `run-unknown`, and the errors of `look` */
+/**
+ * Calls `look` on the first state directory in `places` that contains the run, and returns the result.
+ * @throws AppError `run-unknown`, and the errors of `look`
+ */
 export async function readFromFirstPlace<T>(
   places: readonly RunPlace[],
   run: string,

@@ -130,8 +130,8 @@ export async function rollback(
 }
 
 /**
- * Closes an open run and keeps its changes. It skips nodes that are unreachable or no longer in the cluster file, and returns
- * their names.
+ * Marks an unfinished run as closed and keeps its changes.
+ * Returns the names of the nodes that were skipped because they are unreachable or no longer in the cluster file.
  * @throws AppError `run-not-open`, `locked`
  */
 export async function closeOpenRun(
@@ -205,7 +205,10 @@ export function prunableRuns(session: Session, options: PruneChoice): Promise<re
   return findPrunableRuns(mainState(session), options, systemClock.now());
 }
 
-/** Deletes old runs with their backups and copies on all nodes. It takes all locks first, so that no node is left out. */
+/**
+ * Deletes old runs, including their backups and their journal copies on all nodes.
+ * The locks of all nodes are taken first, so that a run is not deleted from only some of the nodes.
+ */
 export function prune(session: Session, options: PruneChoice): Promise<readonly string[]> {
   return pruneRuns(statePorts(session), options);
 }

@@ -10,8 +10,8 @@ import type { Store } from "../../engine/ports/store.ts";
 import type { Session } from "../session/session.ts";
 
 /**
- * Checks that the state directory and the local locks have enough space. For a cluster, backups are stored on the nodes and are
- * not counted. The disk can still fill up later, in which case the run stops and can be rolled back.
+ * Checks that there is enough free disk space for the state directory and the local lock files. For a cluster, backups are stored
+ * on the nodes and are not counted. The disk can still fill up later, in which case the run stops and can be rolled back.
  * @throws AppError `state-full`
  */
 export async function preflightState(

@@ -14,8 +14,9 @@ import type { Session } from "../session/session.ts";
 import { listAffectedNodes, withStores, systemPorts } from "../session/session-ports.ts";
 
 /**
- * Rejects a run whose nodes cannot form a quorum. It reads them only if the run failed at etcd. @throws AppError
- * `run-lacks-quorum`
+ * Refuses to continue a run if the etcd members on its nodes cannot form a quorum.
+ * The nodes are read only if the run failed at an etcd step.
+ * @throws AppError `run-lacks-quorum`
  */
 export async function refuseStrandedRun(
   session: Session,

@@ -7,7 +7,10 @@ import { parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
 import type { ClientPair, ClientPairs } from "../../drivers/health/probes.ts";
 import type { Store } from "../../engine/ports/store.ts";
 
-/** Returns a generator of the node's client key pairs. It rereads them every time, because a renewal replaces the files. */
+/**
+ * Returns a generator of the node's client certificates and keys for the API server.
+ * Each call reads the files again, because a renewal replaces them.
+ */
 export function readApiClients(
   { node, apiClients = [] }: LiveInventory,
   openStore: (node: string) => Store & { close(): void },

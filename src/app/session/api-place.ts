@@ -32,7 +32,7 @@ export interface ApiPlaceOptions extends Pick<PlaceOptions, "live"> {
   readonly name: string;
 }
 
-/** Returns the name, or name prefix, of the tool's own objects for a control plane. */
+/** Returns the name, or name prefix, of the Kubernetes objects that Perennial creates for the hosted control plane `name`. */
 export function toolObjectName(name: string): string {
   return `perennial-${name}`;
 }
@@ -41,7 +41,10 @@ function stagedIn(name: string): string {
   return `${toolObjectName(name)}-staged`;
 }
 
-/** Returns the names of the Secrets that store a control plane's runs and staged values. */
+/**
+ * Returns the names of the Secrets in which Perennial stores the runs of a hosted control plane and new values that are not yet
+ * in use.
+ */
 export function toolSecretNames(name: string): readonly string[] {
   return [...stateSecrets(toolObjectName(name)), stagedIn(name)];
 }

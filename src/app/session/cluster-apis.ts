@@ -65,7 +65,10 @@ async function whenServed(client: KubeClient, path: string, asking: KubeRequestO
   return client;
 }
 
-/** Uses only embedded credentials: a path or a credential plugin in that kubeconfig means the node, and not this machine. */
+/**
+ * Opens a Kubernetes API client with a kubeconfig that is stored on a node. Only credentials embedded in the kubeconfig are used,
+ * because its file paths and credential plugins refer to the node and not to this machine.
+ */
 export async function openThroughNode(
   session: Session,
   store: Reader,

@@ -21,7 +21,10 @@ export interface ClusterFiles {
   readonly isFolder: boolean;
 }
 
-/** Resolves `-f` to cluster files, skipping profile files. @throws AppError `input-unreadable`, also if a directory has none */
+/**
+ * Returns the cluster files that the `-f` path names, skipping profile files.
+ * @throws AppError `input-unreadable` if the path cannot be read or is a directory without cluster files
+ */
 export async function findClusterFiles(path: string): Promise<ClusterFiles> {
   const isFolder = await orUnreadable(path, async () => (await stat(path)).isDirectory());
   if (!isFolder) return { paths: [path], isFolder };
@@ -67,7 +70,7 @@ export async function isProfileFile(path: string): Promise<boolean> {
 
 /**
  * Parses a cluster file without reading the profile file that it may name. `isInApi` specifies whether that profile is for a
- * hosted control plane. Without it, the presence of `nodes` decides.
+ * hosted control plane. If `isInApi` is not given, a cluster file without `nodes` is assumed to describe a hosted control plane.
  * @throws AppError `cluster-invalid`
  */
 export function parseCluster(text: string, path: string, isInApi?: boolean): Cluster {
@@ -108,7 +111,7 @@ export async function readClusterFile(path: string): Promise<Cluster> {
   };
 }
 
-/** Returns the options that are equivalent to a cluster file without nodes, keyed by the names of their flags. */
+/** Converts the cluster file of a hosted control plane into the equivalent command-line options, keyed by flag name. */
 export function clusterFileOptions({ profile, params, api }: Cluster) {
   return {
     ...(profile === null ? {} : { profile }),
@@ -118,7 +121,10 @@ export function clusterFileOptions({ profile, params, api }: Cluster) {
   };
 }
 
-/** Returns the arguments that select a file's cluster: `-f FILE`, or the equivalent options for a hosted control plane. */
+/**
+ * Returns the command-line arguments that select the cluster in a cluster file: `-f FILE`, or the equivalent options for a hosted
+ * control plane.
+ */
 export function clusterFileArguments(cluster: Cluster, path: string): readonly string[] {
   if (cluster.api === undefined || cluster.profile === null) return ["-f", path];
   return Object.entries(clusterFileOptions(cluster)).flatMap(([name, values]) =>

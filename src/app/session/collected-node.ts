@@ -21,7 +21,10 @@ export function isCollected(node: ReadableNode): node is CollectedNode {
 /** The maximum input size. A node's facts have about 100 KB, or a few MB with long logs. */
 const limitBytes = 64 * 1024 * 1024;
 
-/** Reads a file of collected facts. @throws AppError `input-unreadable` if it is missing, and the store's errors */
+/**
+ * Reads a file that the `collect` command wrote.
+ * @throws AppError `input-unreadable` if the file is missing, or another file access error
+ */
 export async function readFacts(path: string): Promise<Uint8Array> {
   const store = openFileStore({ root: "/", node: "local" });
   try {
@@ -34,7 +37,10 @@ export async function readFacts(path: string): Promise<Uint8Array> {
   }
 }
 
-/** Decompresses collected facts if necessary. @throws AppError `input-packed` for a format that needs another program */
+/**
+ * Decompresses the output of the `collect` command if it is compressed.
+ * @throws AppError `input-packed` for a format that needs another program
+ */
 export async function unpackedFacts(bytes: Uint8Array, path: string): Promise<Uint8Array> {
   if (detectTextForm(bytes.subarray(0, formHeadBytes)).kind === "text") return bytes;
   const pieces: string[] = [];
@@ -44,7 +50,10 @@ export async function unpackedFacts(bytes: Uint8Array, path: string): Promise<Ui
   throw new AppError("input-packed", { path, form: end.form });
 }
 
-/** Parses collected facts into a readable node. `path` is used in errors. @throws AppError `facts-damaged` */
+/**
+ * Parses the output of the `collect` command into a node whose files can be read. `path` is used in error messages.
+ * @throws AppError `facts-damaged`
+ */
 export function collectedNode(text: Uint8Array, path: string): CollectedNode {
   const collected = parseCollected(text, path);
   return {

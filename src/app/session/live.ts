@@ -30,7 +30,10 @@ export const systemTimer: Timer = {
   },
 };
 
-/** Rejects custom commands for an unknown process, which would otherwise be silently ignored. @throws AppError `value-invalid` */
+/**
+ * Rejects custom process commands (`--process`) that name an unknown process. They would otherwise be silently ignored.
+ * @throws AppError `value-invalid`
+ */
 export function refuseUnknownProcesses(commands: CommandsByProcess, processes: readonly ProcessSlot[]): void {
   const known = [...new Set(processes.map(({ consumer }) => consumer))];
   const stranger = Object.keys(commands).find((name) => !known.includes(name));
@@ -50,7 +53,7 @@ export interface OpenLiveOptions extends LiveChoice {
   readonly clients: ClientPairs;
 }
 
-/** Opens the drivers for the processes that discovery found. It does not connect to anything yet. */
+/** Creates the interfaces that probe and restart the discovered processes of the local node. No connection is made yet. */
 export function openLive(
   { root, stateDirectory, runtime, commands, clients }: OpenLiveOptions,
   { processes, runtimeEndpoint }: LiveInventory,
@@ -76,7 +79,7 @@ export function openLive(
   };
 }
 
-/** Converts a discovered process into the form that the process drivers take. */
+/** Converts a discovered process into the description that the code for stopping and starting processes takes. */
 export function toDriverConsumer(process: ProcessSlot): ProcessConsumer {
   const { consumer, manifest, container, pod, namespace, unit, isFromApi, flags = [] } = process;
   return {
@@ -93,8 +96,8 @@ export function toDriverConsumer(process: ProcessSlot): ProcessConsumer {
 }
 
 /**
- * Checks for Kubernetes 1.22 and 1.23, whose kubelet loses a static pod if its manifest is moved back quickly
- * (kubernetes/kubernetes#104648).
+ * Checks whether the node runs Kubernetes 1.22 or 1.23. In those versions, the kubelet loses a static pod if its manifest is
+ * moved away and quickly moved back (kubernetes/kubernetes#104648).
  */
 export function isMoveUnsafe(processes: readonly ProcessSlot[]): boolean {
   const version = processes.find(({ consumer }) => consumer === "kube-apiserver")?.version ?? "";
@@ -104,7 +107,10 @@ export function isMoveUnsafe(processes: readonly ProcessSlot[]): boolean {
 /** The shorter probe timeout for a process whose certificates have all expired. Such a process is expected to hang. */
 const shortProbeTimeoutMs = 500;
 
-/** Returns a predicate for processes whose certificates have all expired. These are restarted regardless of their response. */
+/**
+ * Returns a function that checks whether all certificates of a process have expired. Such a process is restarted whether or not
+ * it responds to probes. The function returns false for a process that reloads its certificates.
+ */
 export function hasOnlyExpiredCertificates({ at, slots }: Facts): (process: ProcessSlot) => boolean {
   return ({ reads, declared }) => {
     // One that reloads is restarted only if it is unhealthy, so it gets the usual time to respond.
@@ -117,7 +123,7 @@ export function hasOnlyExpiredCertificates({ at, slots }: Facts): (process: Proc
   };
 }
 
-/** Queries all processes and listeners of a node in parallel. Failures are recorded in the facts instead of being thrown. */
+/** Queries all processes and listeners of a node in parallel. Failures are recorded in the result instead of being thrown. */
 export async function readLiveFacts(
   live: LiveNodePorts,
   inventory: LiveInventory,

@@ -8,7 +8,10 @@ import type { RunCopies } from "../../engine/ports/engine-ports.ts";
 import type { StateDirectory } from "../../engine/ports/state.ts";
 import type { WritableStore } from "../../engine/ports/store.ts";
 
-/** Returns a store that routes each address to its node's store. With several stores, an unknown node is a TypeError. */
+/**
+ * Combines the stores of several nodes into one store that forwards each call to the node named in the address.
+ * If there is more than one store, an address on an unknown node throws a TypeError.
+ */
 export function storeOfNodes(stores: ReadonlyMap<NodeName, WritableStore>): WritableStore {
   const [only, ...others] = stores.values();
   if (only && others.length === 0) return only;
@@ -67,7 +70,10 @@ export interface NodeStates {
   readonly own: ReadonlyMap<NodeName, StateDirectory>;
 }
 
-/** Returns the operator's state directory, with backups and pending keys routed to their nodes. */
+/**
+ * Wraps the operator's state directory so that backups, and keys that are waiting for an external CA, are read and written on the
+ * nodes that they belong to.
+ */
 export function stateOfNodes(main: StateDirectory, { runs: nodes, own }: NodeStates): StateDirectory {
   const owners = new Map([...own].map(([node, state]) => [encodeFileName(node), state]));
   const ownerOf = (file: string): StateDirectory | undefined => {
@@ -97,7 +103,7 @@ export function stateOfNodes(main: StateDirectory, { runs: nodes, own }: NodeSta
   };
 }
 
-/** Returns the port that replaces the copies of a run's plan and journal on the nodes in `names`. */
+/** Returns an object whose `update` method copies a run's current plan and journal to the nodes in `names`. */
 export function copiesOnNodes(
   main: StateDirectory,
   nodes: ReadonlyMap<NodeName, StateDirectory>,

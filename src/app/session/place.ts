@@ -24,7 +24,7 @@ import { withDatabases } from "./with-databases.ts";
 
 export { runtimeNames };
 
-/** A node whose files can be read: on this machine, on another one, or from collected facts. */
+/** A node whose files can be read from this machine, from another machine, or from the output of `collect`. */
 export interface ReadableNode extends Pick<Capabilities, "storesObjects"> {
   /** The directory that contains the node's files. It is `/` for a live node. */
   readonly root: string;
@@ -78,7 +78,7 @@ export interface Place extends ReadableNode {
   close(): Promise<void>;
 }
 
-/** The operator's options for finding processes. */
+/** The command-line options that control how a node's running processes are found. */
 export interface LiveChoice {
   /** The value of `--runtime`. Null selects the runtime that lists the pods. */
   readonly runtime: RuntimeName | null;
@@ -102,7 +102,7 @@ export interface LocalPlaceOptions extends PlaceOptions {
   readonly stateDirectory?: string | null;
 }
 
-/** Creates the place for this machine, or for a node's files in a local directory. */
+/** Creates the {@link Place} that gives access to this machine, or to a node's files in a local directory. */
 export function openLocalPlace(options: LocalPlaceOptions): Place {
   const { allowLinksTo, live, node } = options;
   const root = resolve(options.root);

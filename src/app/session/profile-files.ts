@@ -11,7 +11,7 @@ import { type DataFault, fault } from "../../core/profile/profile-rules.ts";
 import { parseProfileText } from "../../core/profile/profile-text.ts";
 import { checkProfile } from "../../core/profile/schema.ts";
 
-/** A valid profile with its parents merged into it. */
+/** A validated profile, merged with the profiles that it extends. */
 export interface ProfileDefinition {
   readonly definition: ProfileSource;
   readonly digest: string;
@@ -20,10 +20,10 @@ export interface ProfileDefinition {
 const maxBytes = 256 * 1024;
 
 /**
- * Loads and validates a profile file, and merges its parents into it.
+ * Loads and validates a profile file, and merges it with the profiles that it extends.
  * @param builtin the profiles that `extends` can name by id
- * @throws AppError `profile-file-unreadable`, `profile-file-invalid`; both name the file that has the problem, which may be a
- * parent
+ * @throws AppError `profile-file-unreadable`, `profile-file-invalid`. Both errors name the file that has the problem, which may
+ *   be an extended profile.
  */
 export function loadProfileFile(
   path: string,

@@ -15,7 +15,7 @@ import { normalizeKeys } from "../../core/profile/key-aliases.ts";
 import type { OwnedProfile, BuiltinOwned } from "../../core/profile/owned.ts";
 import { type ResolvedProfile, resolveProfile } from "../../core/profile/resolve.ts";
 
-/** A profile whose certificates Perennial renews, or one of a distribution that it only reads. */
+/** The profile of a distribution whose certificates Perennial either renews or only checks. */
 export type RegisteredProfile = ResolvedProfile | BuiltinOwned;
 
 export function isReadOnly(found: RegisteredProfile): found is BuiltinOwned {
@@ -27,7 +27,9 @@ export function renewableIds(): readonly string[] {
   return builtinProfileIds();
 }
 
-/** Returns the IDs of the built-in profiles for control planes in an API. */
+/**
+ * Returns the IDs of the built-in profiles for hosted control planes, whose certificates are stored in Kubernetes API objects.
+ */
 export function apiProfileIds(): readonly string[] {
   return builtinProfileIds().filter((id) => builtinProfileSource(id)?.["place"] !== undefined);
 }
@@ -39,24 +41,28 @@ export function builtinTitle(id: string): string | undefined {
 }
 
 /**
- * Yields the profiles that a node can be recognised as, the most specific first. Profile files are never recognised, only named.
+ * Yields the built-in profiles that can be detected automatically on a node, the most specific first.
+ * A profile file is never detected automatically, and must be specified by the operator.
  */
 export function* recognisableProfiles(): Generator<ResolvedProfile> {
   for (const id of profilesToTry()) yield builtinProfile(id);
 }
 
-/** Returns the profile for a control plane that systemd runs and that no other profile recognises. */
+/** Returns the profile for a control plane that runs as systemd services and matches no other profile. */
 export function fallbackProfile(): ResolvedProfile {
   return builtinProfile("units");
 }
 
-/** Returns the built-in profiles of read-only distributions. Few nodes need them, so they are loaded on demand. */
+/**
+ * Returns the built-in profiles of distributions whose certificates Perennial checks but does not renew.
+ * Few nodes need these profiles, so they are loaded on demand.
+ */
 export async function readOnlyProfiles(): Promise<readonly BuiltinOwned[]> {
   return (await import("../../core/profile/builtin-owned.ts")).ownedProfiles();
 }
 
 /**
- * Returns the built-in profile with this id, or loads the file at this path.
+ * Returns the built-in profile whose ID is `name`, or loads a profile file if `name` is a path.
  * @throws AppError `profile-unknown`, `profile-file-unreadable`, `profile-file-invalid`
  */
 export async function findProfile(name: string): Promise<RegisteredProfile> {
@@ -84,7 +90,8 @@ export async function loadProfile(path: string): Promise<RegisteredProfile> {
 }
 
 /**
- * Returns the profile that a plan was made with, without reading a file; null for a built-in id that this version does not have.
+ * Returns the profile that a plan was created with, without reading a file.
+ * Returns null if the plan names a built-in profile that this version of Perennial does not have.
  */
 export function profileOfPlan({ profile: { id, ...stored } }: Pick<Plan, "profile">): ResolvedProfile | null {
   // The definition itself stays as it was stored, because the plan's digest covers it.

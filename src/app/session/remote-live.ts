@@ -24,9 +24,10 @@ export interface RemoteLiveOptions {
 }
 
 /**
- * Opens the drivers for a remote node's processes, without connecting. The caller still owns `host`. TLS peers behind the tunnel
- * are verified or pinned on this machine, and etcd snapshots are stored here too. The cold copy of a stopped member stays in the
- * run's directory on the node, from where it is read for an encrypted archive.
+ * Creates the interfaces that probe and restart a remote node's processes. No connection is made yet, and the caller must close
+ * the SSH connection `host`. TLS certificates of tunnelled connections are verified or pinned on this machine, and etcd snapshots
+ * are stored on this machine. A copy of a stopped etcd member's data stays in the run's directory on the node, and is read from
+ * there if an encrypted archive is written.
  */
 export function openRemoteLive(
   host: Host,

@@ -8,20 +8,24 @@ import { nodeStateDirectory } from "../../core/model/state-paths.ts";
 
 type Read = WritableStore["read"];
 
-/** The read functions for signed certificates (`answer`) and pending keys (`pending`). */
+/** The functions that read certificates signed by an external CA (`answer`) and the private keys waiting for them (`pending`). */
 export interface Readers {
   readonly answer: Read;
   readonly pending: Read;
 }
 
 /**
- * Returns the readers for a single node. `answer` paths are absolute on this machine; `pending` paths are in the state directory.
+ * Returns the functions that read externally signed certificates and their private keys for a single node.
+ * Certificate paths (`answer`) are absolute paths on this machine. Key paths (`pending`) are in the state directory.
  */
 export function localReaders(stateDirectory: string): Readers {
   return { answer: readSignedFile, pending: async (...asked) => readBelow(stateDirectory, ...asked) };
 }
 
-/** Returns the readers for a cluster. Signed certificates are read from this machine, and pending keys from their nodes. */
+/**
+ * Returns the functions that read externally signed certificates and their private keys for a cluster.
+ * The certificates are read from this machine, and each key from the node that stores it.
+ */
 export function readersOfNodes(stores: ReadonlyMap<NodeName, Pick<WritableStore, "read">>): Readers {
   return {
     answer: readSignedFile,
@@ -36,7 +40,10 @@ export function readersOfNodes(stores: ReadonlyMap<NodeName, Pick<WritableStore,
 
 export const readSignedFile: Read = async (...asked) => readBelow("/", ...asked);
 
-/** Returns a store that reads `answer` and `pending` addresses through `readers`, and passes everything else to `main`. */
+/**
+ * Returns a store that reads externally signed certificates (`answer` addresses) and their private keys (`pending` addresses)
+ * through `readers`. All other calls are forwarded to `main`.
+ */
 export function routedStore(main: WritableStore, readers: Readers): WritableStore {
   return {
     ...main,

@@ -29,7 +29,7 @@ import { runCopies } from "../run/run-copies.ts";
 import { mainState, placeOfNode, type Session, singlePlace } from "./session.ts";
 import { toolVersion } from "../version.ts";
 
-/** A place with the name of its node. */
+/** A node's name and the object that gives access to the node. */
 export interface NamedPlace {
   readonly place: Place;
   readonly name: NodeName;
@@ -51,8 +51,8 @@ export async function withStores<T>(
 }
 
 /**
- * Runs `action` with the engine's ports for all nodes of a plan. Nodes whose etcd member is only queried are neither locked nor
- * written to.
+ * Runs `action` with the interfaces that the engine needs to apply `plan` on all of its nodes.
+ * A node that is needed only to query its etcd member is neither locked nor written to.
  */
 export async function withPlan<T>(
   session: Session,
@@ -85,7 +85,7 @@ async function apiPorts(
   return { apis: (await import("./cluster-apis.ts")).openClusterApis(session, store) };
 }
 
-/** Runs `action` with ports for the files of a plan's nodes. No process or listener is contacted. */
+/** Runs `action` with interfaces that access only the files on a plan's nodes. No process is contacted. */
 export async function withFilesOf<T>(
   session: Session,
   plan: Plan,
@@ -95,7 +95,10 @@ export async function withFilesOf<T>(
   return withStores(nodes, (stores) => action(buildEnginePorts(session, { nodes, stores, live: null })));
 }
 
-/** Returns the nodes on which a plan has files, steps or stages, with duplicates. Signed certificates belong to no node. */
+/**
+ * Returns the nodes on which a plan has files, steps or stages. The list may contain duplicates.
+ * The files of externally signed certificates do not add a node to the list.
+ */
 export function listAffectedNodes(plan: Plan): readonly NodeName[] {
   return [
     ...plan.guards
@@ -106,7 +109,10 @@ export function listAffectedNodes(plan: Plan): readonly NodeName[] {
   ];
 }
 
-/** Returns the places of the named nodes, sorted and without duplicates. @throws AppError `plan-invalid` for an unknown node */
+/**
+ * Returns the session's nodes that are named in `names`, sorted and without duplicates.
+ * @throws AppError `plan-invalid` for an unknown node
+ */
 export function resolvePlaces(session: Session, names: readonly NodeName[]): readonly NamedPlace[] {
   return [...new Set(names)].toSorted().map((name) => ({ name, place: placeOfNode(session, name) }));
 }
@@ -117,7 +123,10 @@ interface Opened {
   readonly live: ReadonlyMap<NodeName, LiveNodePorts> | null;
 }
 
-/** Returns ports for journals, locks and their copies, without access to the nodes' files. `names` defaults to all nodes. */
+/**
+ * Returns engine interfaces that access only journals, journal copies and locks, and no other files on the nodes.
+ * `names` defaults to all nodes.
+ */
 export function statePorts(
   session: Session,
   names: readonly NodeName[] = session.places.map(({ nodeName = "" }) => nodeName),
@@ -145,8 +154,8 @@ export function systemPorts(): Omit<EtcdPorts, "store"> {
 }
 
 /**
- * Returns the readers for signed certificates and pending keys. The keys are stored with a single node's runs, or else on each
- * node.
+ * Returns the functions that read externally signed certificates and their private keys.
+ * The keys are read from the session's state directory for a single node, and from each node for a cluster.
  */
 export function buildReaders({ cluster, stateDirectory }: Session, stores: Stores): Readers {
   return cluster === null ? localReaders(stateDirectory) : readersOfNodes(stores);

@@ -54,7 +54,10 @@ export interface Passwords {
   readonly sudoPassword?: () => Promise<string>;
 }
 
-/** Opens a session for the node at `root`, without reading anything. Runs default to the node's own `var/lib/perennial`. */
+/**
+ * Opens a session for the node whose root directory is `root`, without reading anything.
+ * By default, runs are stored in `var/lib/perennial` below `root`.
+ */
 export function openNode(root: string, options: SessionOptions): Session {
   const { environment, choice, isMachineClock } = options;
   const stateDirectory = resolve(options.stateDirectory ?? join(root, nodeStateDirectory));
@@ -62,7 +65,7 @@ export function openNode(root: string, options: SessionOptions): Session {
   return { cluster: null, places: [place], choice, stateDirectory, environment, isMachineClock };
 }
 
-/** Opens a session for a single place that stores its own runs, such as a hosted control plane. */
+/** Opens a session for a single target that stores its own runs, such as a hosted control plane. */
 export function openPlace(place: Place, options: Omit<SessionOptions, "live">): Session {
   const { environment, choice, isMachineClock } = options;
   const stateDirectory = place.state("").path;
@@ -115,14 +118,17 @@ export function mainState({ cluster, places, stateDirectory, environment }: Sess
   return openStateDirectory(stateDirectory, { failpoints: failpointsFromEnvironment(environment) });
 }
 
-/** Returns the place of a single-node session. */
+/** Returns the only node of a single-node session. */
 export function singlePlace({ places }: Pick<Session, "places">): Place {
   const [place] = places;
   if (place) return place;
   throw new TypeError("a session without a place");
 }
 
-/** Returns the place of the named node. @throws AppError `plan-invalid` if the cluster has no such node */
+/**
+ * Returns the session's node that has the name `node`.
+ * @throws AppError `plan-invalid` if the cluster has no such node
+ */
 export function placeOfNode(session: Session, node: NodeName): Place {
   // A single node takes its name from its own files, so any name matches.
   if (session.cluster === null) return singlePlace(session);
@@ -134,7 +140,10 @@ export function placeOfNode(session: Session, node: NodeName): Place {
   });
 }
 
-/** Returns the state directories for pending keys: the session's for a single node, otherwise each node's own. */
+/**
+ * Returns the state directories that store private keys waiting for an external CA: the session's directory for a single node, or
+ * one directory on each node for a cluster.
+ */
 export function pendingStates(
   session: Session,
   nodes: readonly { readonly place: Place }[] = session.places.map((place) => ({ place })),

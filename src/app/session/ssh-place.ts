@@ -24,7 +24,8 @@ export interface SshPlaceOptions extends PlaceOptions {
 }
 
 /**
- * Creates the place for an SSH node. It connects on first use, which can throw the errors of open-ssh-host.ts.
+ * Creates the {@link Place} that gives access to a node over SSH.
+ * The connection is opened on first use, which can throw the errors of open-ssh-host.ts.
  * @throws TypeError if the node is not reached over SSH
  */
 export function openSshPlace(node: ClusterNode, options: SshPlaceOptions): Place {
@@ -35,7 +36,9 @@ export function openSshPlace(node: ClusterNode, options: SshPlaceOptions): Place
   return openHostPlace(openSshHost({ ...config, ...options.ssh, name, reach }), node, options);
 }
 
-/** Creates a place on top of an existing host. Closing the place closes the host. */
+/**
+ * Creates the {@link Place} that gives access to a node over the existing connection `host`. Closing the result closes `host`.
+ */
 export function openHostPlace(
   host: Host,
   node: ClusterNode,

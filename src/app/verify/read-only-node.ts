@@ -20,7 +20,10 @@ const listeners: readonly (readonly [consumer: string, port: number])[] = [
 
 type Answered = ServingEndpoint & { readonly served: Extract<ServedFacts, { readonly state: "served" }> };
 
-/** Returns the running state of such a node. Ports that do not respond are omitted, because the expected ones are not known. */
+/**
+ * Probes the control-plane ports of a node whose distribution renews its own certificates, and returns the certificates served.
+ * A port that does not respond is omitted, because Perennial does not know which ports should be open on such a node.
+ */
 export async function probeReadOnlyNode(
   facts: Facts,
   node: string,

@@ -21,7 +21,10 @@ export interface VerifiedCopies {
   readonly proofs: readonly VerificationResult[];
 }
 
-/** Returns the findings and verification results for outdated copies in the API. @throws the signal's reason */
+/**
+ * Searches Kubernetes API objects for outdated certificate copies, and returns the findings and verification results.
+ * @throws the signal's reason
+ */
 export async function verifyCopies(
   session: Session,
   nodes: ReadNodes,

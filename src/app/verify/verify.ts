@@ -55,7 +55,8 @@ interface Running extends NamedPlace {
 }
 
 /**
- * Verifies the session's nodes. A cluster's unreachable node becomes a finding and does not affect the others.
+ * Verifies the session's nodes.
+ * With a cluster file, an unreachable node is reported as a finding and does not affect the other nodes.
  * @throws AppError `needs-probe` in files-only mode, `profiles-differ`, or the error that prevents reading a single node
  */
 export async function verifyPlaces(session: Session, request: VerifyRequest): Promise<VerifyResult> {

@@ -13,8 +13,8 @@ export interface CopiesOptions extends NodeOptions {
 }
 
 /**
- * Runs `copies`. Returns exit code 3 if a node or a resource could not be searched. If the nodes' own API is unavailable, the
- * output reports that and the exit code does not change.
+ * Runs `copies`. Returns exit code 3 if a node or a resource could not be searched.
+ * If the API server of the nodes' cluster is unavailable, the outage is reported but does not affect the exit code.
  */
 export async function runCopies(names: readonly string[], options: CopiesOptions, io: Io): Promise<number> {
   const { kubeconfig = null, context = null, output } = options;

@@ -102,7 +102,10 @@ function printCsrs(made: readonly SigningRequest[], { options, pending, io }: Cs
   );
 }
 
-/** Returns the advice for left-out certificates that only an external CA can sign. Empty if there are none. */
+/**
+ * Returns the advice for certificates that a plan skipped because only an external CA can sign them.
+ * Returns an empty list if no such certificate was skipped.
+ */
 export async function externalCaAdvice(
   leftOut: readonly SkippedCertificate[],
   waitingSlots: () => Promise<ReadonlySet<string>>,

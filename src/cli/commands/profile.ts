@@ -26,7 +26,7 @@ export async function runProfileList(io: Io): Promise<number> {
   return exitCodes.ok;
 }
 
-/** Prints a profile with its parents merged into it. The output is a valid profile file. */
+/** Prints a profile, merged with the profiles that it extends. The output is a valid profile file. */
 export async function runProfileShow(name: string, io: Io): Promise<number> {
   const found = await findProfile(name);
   const data = isReadOnly(found)

@@ -67,7 +67,7 @@ export async function runResume(
   return withJsonErrors({ options, io }, () => withRunSession(options, io, action));
 }
 
-/** Resumes any interrupted run before a new one starts, and returns the exit code. Prints nothing if there is none. */
+/** Resumes an interrupted run before a new run starts, and returns the exit code. Prints nothing if no run was interrupted. */
 export async function resumeFirst(
   session: Session,
   options: NodeOptions & RunCommandOptions & { readonly output: string },

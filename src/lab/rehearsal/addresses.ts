@@ -34,7 +34,9 @@ const urlFlags = [
   "listen-client-urls",
 ] as const;
 
-/** Returns a node's own IP addresses, the primary one first. It is empty if none is configured, as on a worker. */
+/**
+ * Returns a node's own IP addresses, the primary one first. Returns an empty list if no address is configured, as on a worker.
+ */
 export function findNodeAddresses(host: CollectedHost): readonly string[] {
   const apiServer = findProgramContainer(host, "kube-apiserver");
   const etcd = findProgramContainer(host, "etcd");

@@ -41,7 +41,11 @@ export function listCollectedMembers(lab: Lab, hosts: readonly CollectedHost[]):
   });
 }
 
-/** Runs `founder` in a network namespace that has all the members' addresses. @throws AppError `bounce-failed` */
+/**
+ * Initializes the lab's etcd cluster by running the lab component `founder` in a network namespace that has the IP addresses of
+ * all members.
+ * @throws AppError `bounce-failed`
+ */
 export async function bootstrapEtcd(lab: Lab, members: readonly Member[]): Promise<void> {
   if (members.length === 0) return;
   const [first] = lab.hosts;

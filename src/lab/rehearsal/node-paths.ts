@@ -27,7 +27,7 @@ const neverLinks: ReadonlySet<string> = new Set([
   "/var/lib",
 ]);
 
-/** Normalises a collected path. Returns null if the path is reserved and must not be written. */
+/** Normalises a path from the output of `collect`. Returns null if the path is reserved and must not be written in the lab. */
 export function toSafeNodePath(path: string): string | null {
   const place = posix.normalize(`/${path}`);
   const [, first = ""] = place.split("/");
@@ -49,8 +49,9 @@ export interface LinkedFile {
 }
 
 /**
- * Infers the symlinks that explain the files' resolved paths. The facts do not record which path component is the link. It is
- * taken to be a directory if at least two files are below it and all agree, and otherwise the file itself.
+ * Infers symlinks from the paths and the resolved paths of `files`, because `collect` does not record which path component is a
+ * link. A directory is assumed to be the link if it contains at least two of the files and all of them resolve to the same target
+ * directory. Otherwise, the file itself is assumed to be the link.
  */
 export function inferSymlinks(files: readonly LinkedFile[]): readonly Link[] {
   const links = new Map<string, string>();

@@ -28,7 +28,10 @@ const nodeName = /^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/;
 /** Names that the lab uses in its own directory. */
 const taken: ReadonlySet<string> = new Set(["bin", "ssh", "lb", "lab.json", "cluster.yaml", "balancer.log"]);
 
-/** Reads the nodes, sorted by name. @throws AppError `input-unreadable`, `facts-damaged`, `not-a-node`, `value-invalid` */
+/**
+ * Reads the files that `collect` wrote, and returns their nodes sorted by name.
+ * @throws AppError `input-unreadable`, `facts-damaged`, `not-a-node`, `value-invalid`
+ */
 export async function readCollectedHosts(
   paths: readonly string[],
   at: number,

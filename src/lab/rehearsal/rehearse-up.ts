@@ -49,7 +49,7 @@ const settleMs = 30_000;
 const pollMs = 700;
 
 /**
- * Builds a lab from collected facts, and starts it unless `isFilesOnly` is set.
+ * Builds a lab from the output of `collect`, and starts it unless `isFilesOnly` is set.
  * @throws AppError `facts-damaged`, `input-unreadable`, `not-a-node`, `value-invalid`, `bounce-failed`
  */
 export async function rehearseUp(options: RehearseOptions): Promise<Rehearsal> {

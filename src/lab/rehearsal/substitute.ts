@@ -19,8 +19,9 @@ export interface Materials {
 const passphrase = "rehearsal";
 
 /**
- * Returns a collected file with substitute keys and certificates. `besides` is the public key of the certificate next to the
- * file, which is used if nothing of a key was collected.
+ * Returns the content of a collected file with its keys and certificates replaced by ones generated for the lab.
+ * `besides` is the public key of the certificate that is stored next to the file.
+ * It identifies a private key about which `collect` recorded nothing.
  */
 export function substitute(
   bytes: Uint8Array,

@@ -13,7 +13,10 @@ export interface ThrowAwayKeys {
 /** The smallest RSA key that OpenSSL generates. */
 const leastBits = 512;
 
-/** Generates all substitute keys in parallel on the thread pool. Different encodings of one key get the same substitute. */
+/**
+ * Generates, in parallel, a replacement key for the lab for each public key in `spkis`.
+ * Different encodings of the same public key get the same replacement.
+ */
 export async function makeThrowAwayKeys(spkis: readonly Uint8Array[]): Promise<ThrowAwayKeys> {
   const wanted = new Map(spkis.map((spki) => [nameOf(spki), spki]));
   const made = await Promise.all(

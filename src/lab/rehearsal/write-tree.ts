@@ -30,7 +30,10 @@ export interface TreeReport {
   readonly links: readonly Link[];
 }
 
-/** Writes a node's files, except symlinks. `root` is created, and must not contain any of them yet. */
+/**
+ * Writes a collected node's files, except symlinks, below `root`.
+ * The directory is created if necessary, and must not already contain any of the files.
+ */
 export function writeTree(root: string, host: CollectedHost, materials: Materials): TreeReport {
   const { collected, name: node } = host;
   const madeUp: SubstitutedFile[] = [];

@@ -3,7 +3,7 @@ import type { ActionWords } from "../messages/en/actions.ts";
 
 export type ActionCode = keyof ActionWords;
 
-/** The values that the wording of an action uses. */
+/** The parameters of the message for the suggested action with code `C`. */
 export type ActionParams<C extends ActionCode> = ActionWords[C] extends (params: infer P) => string
   ? P
   : never;
@@ -25,12 +25,12 @@ export interface Action {
 
 type Given<C extends ActionCode> = [ActionParams<C>] extends [never] ? [] : [params: ActionParams<C>];
 
-/** Returns an action without a command. */
+/** Returns a suggested action that has only text and no command. */
 export function note<C extends ActionCode>(code: C, ...[params]: Given<C>): Action {
   return { code, params: params ?? {}, runOn: { place: "here" } };
 }
 
-/** Returns an action whose command is typed on this machine. */
+/** Returns a suggested action whose command the operator runs on this machine. */
 export function run<C extends ActionCode>(code: C, command: string, ...given: Given<C>): Action {
   return { ...note(code, ...given), command };
 }
@@ -53,7 +53,7 @@ export function onControlPlane(action: Action): Action {
   return { ...action, runOn: { place: "control-plane-node" } };
 }
 
-/** Checks whether an action was created by {@link shell} and has not been given a location by {@link locate} yet. */
+/** Checks whether an action was created by {@link shell} and {@link locate} has not yet set the machine on which to run it. */
 export function needsNode({ runOn }: Action): boolean {
   return runOn.place === "node" && runOn.node === "";
 }
@@ -84,7 +84,7 @@ const followUps: ReadonlySet<ActionCode> = new Set([
   "then-roll-back",
 ]);
 
-/** Checks whether an action works only after the action before it. */
+/** Checks whether a suggested action can succeed only after the preceding action has been performed. */
 export function isFollowUp({ code }: Action): boolean {
   return followUps.has(code);
 }

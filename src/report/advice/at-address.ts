@@ -4,7 +4,10 @@ import { belowRoot } from "../below-root.ts";
 import type { Tool } from "../tool-command.ts";
 import { type Action, locate, runOnNode } from "./action.ts";
 
-/** Calls `advise` with the path of `params.address` on this machine, and locates the actions on the node that has the file. */
+/**
+ * Returns the advice for the file at `params.address`. `advise` receives the address with the `--root` directory prefixed to its
+ * path. The resulting commands are marked to be run on the node that has the file.
+ */
 export function atAddress<P extends object>(
   params: P,
   tool: Tool,

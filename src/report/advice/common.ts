@@ -47,7 +47,9 @@ export function rollBack(command: string): Action {
   return run("rollback", command);
 }
 
-/** Returns the actions that roll back or resume a run. Resuming comes last, because operators run the last line. */
+/**
+ * Returns the suggested actions to roll back or resume a run. Resuming comes last, because operators tend to run the last line.
+ */
 export function resumeOrRollBack(tool: Tool): readonly Action[] {
   return [rollBack(tool("rollback last")), resumeRun(tool("resume"))];
 }
@@ -61,7 +63,10 @@ export function finishRun(id: string, tool: Tool): readonly Action[] {
   return [showRun(id, tool), rollBack(tool(`rollback ${id}`)), run("finish-run", tool("resume"))];
 }
 
-/** Returns the action that closes a run and checks again. Unlike a resumed run, a new plan accounts for repairs made since. */
+/**
+ * Returns the suggested action that closes a run and checks the nodes again.
+ * A new plan takes into account any repairs made since the run stopped, whereas resuming the run does not.
+ */
 export function closeAndCheck(id: string, tool: Tool): Action {
   return run("close-and-check", `${tool(`runs close ${id}`)} && ${tool("")}`);
 }
@@ -82,7 +87,10 @@ export function allowLink(...targets: readonly string[]): Action {
   return note("repeat-if-intended", { option: linkOptions(targets) });
 }
 
-/** Returns the two steps of a renewal with an external CA. `names` is empty for all certificates that are due. */
+/**
+ * Returns the two steps of a renewal with an external CA.
+ * If `names` is empty, the steps cover all certificates that are due for renewal.
+ */
 export function requestFromExternalCa(tool: Tool, names = ""): readonly Action[] {
   return [
     run("write-requests", tool(`renew ${names === "" ? "" : `${names} `}${flags.csrDir} DIR`)),
@@ -96,26 +104,29 @@ export function renewAllNodes(tool: Tool, authorities: readonly string[] = []): 
   return [run("write-cluster-file", tool("init")), run("renew-all-nodes", renewClusterCommand(authorities))];
 }
 
-/** Returns the two commands of {@link renewAllNodes} as one action, for a finding that the next step already covers. */
+/**
+ * Returns the two commands of {@link renewAllNodes} as one action.
+ * Use this for a finding that the report's recommended next step also resolves.
+ */
 export function renewControlPlane(tool: Tool, authorities: readonly string[]): Action {
   return run("renew-control-plane", [...initCommands(tool), renewClusterCommand(authorities)].join(" && "));
 }
 
-/** Returns the actions that renew CAs. `isShared` is true if they are also on other nodes and no cluster file is in use. */
+/** Returns the actions that renew CAs. `isShared` is true if other nodes have the same CAs and no cluster file is in use. */
 export function renewCas(names: readonly string[], tool: Tool, isShared = false): readonly Action[] {
   if (isShared) return renewAllNodes(tool, names);
   return [run("renew-ca", renewCasCommand(names, tool))];
 }
 
 /**
- * Advises renewing a worker from a control-plane node, so that no CA key is copied to it. Empty if a cluster file is already in
- * use.
+ * Returns the advice to renew a worker from a control-plane node, so that no CA key is copied to the worker.
+ * Returns an empty list if a cluster file is already in use.
  */
 export function renewFromControlPlane(tool: Tool, authorities: readonly string[] = []): readonly Action[] {
   return when(!tool.isCluster, onControlPlane(run("renew-worker", renewClusterCommand(authorities))));
 }
 
-/** Returns the procedures of a distribution that renews its own certificates. The first action is the usual one. */
+/** Returns the renewal procedures of a distribution that renews its own certificates. The usual procedure comes first. */
 export function ownerProcedure({ renews, ways, order, title }: Owner): readonly Action[] {
   if (renews === "by-hand") return ways.map((way) => note("owner-by-hand", { tools: way.run.join(", ") }));
   if (ways.length === 0) return [note("owner-documentation", { title })];
@@ -128,7 +139,9 @@ export function ownerProcedure({ renews, ways, order, title }: Owner): readonly 
   );
 }
 
-/** Locates an etcdctl action on the member that was queried, or else on any control-plane node. */
+/**
+ * Marks an etcdctl action to be run on the etcd member that was queried or, if that member is unknown, on any control-plane node.
+ */
 export function onEtcdMember(client: EtcdClient | undefined, action: Action): Action {
   return client === undefined ? onControlPlane(action) : onNode(client.node, action);
 }
@@ -137,7 +150,7 @@ export function freeEtcdSpace(command: string, client: EtcdClient | undefined): 
   return onEtcdMember(client, run("free-etcd-space", command));
 }
 
-/** Returns the commands that resolve objections of the quorum gate. */
+/** Returns the suggested actions that fix the problems found by the etcd quorum check. */
 export function etcdRemedies(
   objections: readonly EtcdGateProblem[],
   client: EtcdClient | undefined,
@@ -152,7 +165,7 @@ export function etcdRemedies(
   return distinctActions(actions);
 }
 
-/** Returns the advice for a row that cannot be read or written. `file` holds the database's connection settings. */
+/** Returns the advice for a database row that cannot be read or written. `file` holds the database's connection settings. */
 export function checkDatabase(file: string): Action {
   return note("check-database", { file: shellQuote(file) });
 }

@@ -30,7 +30,10 @@ type Commands = {
   ) => string | null;
 };
 
-/** Returns the command for a step, or null if there is nothing to do. The strings in `step` must already be safe to display. */
+/**
+ * Returns the command for a remediation step of a diagnosis, or null if there is nothing to run.
+ * The strings in `step` must already be escaped for display.
+ */
 export function stepCommand(step: DiagnosisStep, context: StepContext): string | null {
   const { code } = step;
   // The table's type ties code and step together; the compiler cannot follow that through the union.

@@ -19,7 +19,10 @@ interface Coded<C extends ErrorCode> {
   readonly params: ErrorParams[C];
 }
 
-/** Returns the advice for an error that is part of a finding or a refusal. The caller locates the actions. */
+/**
+ * Returns the advice for an error that is part of a finding or a refusal.
+ * The caller must set the machine on which each action is run.
+ */
 export function adviseCodedError<C extends ErrorCode>(
   { code, params }: Coded<C>,
   tool: Tool,
@@ -46,14 +49,20 @@ export function adviseError(error: AppError, tool: Tool): readonly Action[] {
   ]);
 }
 
-/** Returns why a node failed and, if it could not be rolled back, why not. Empty for other errors. */
+/**
+ * Returns the error that made a run fail on a node, followed by the error that prevented the node's rollback, if any.
+ * Returns an empty list if `error` is not a node failure.
+ */
 export function causesOfFailedNode(error: AppError): readonly AppError[] {
   if (error.code !== "node-failed") return [];
   const { cause } = error;
   return [cause, isAppError(cause) ? cause.cause : undefined].filter((each) => isAppError(each));
 }
 
-/** Removes the advice to roll back. If no run is open, `rollback last` would undo an earlier run that succeeded. */
+/**
+ * Removes the advice to roll back from `actions`.
+ * Use this if no run is unfinished, because `rollback last` would undo an earlier run that succeeded.
+ */
 export function withoutRollback(actions: readonly Action[], tool: Tool): readonly Action[] {
   return actions.filter(({ command }) => command !== tool("rollback last"));
 }

@@ -12,7 +12,7 @@ import type { FindingAdvisers, Subject } from "./subject.ts";
 /** Up to this number, each object is reported with its own certificates and dates. */
 const maxSeparate = 5;
 
-/** Returns the action that restarts these workloads, with a warning if that may lose data. */
+/** Returns the suggested action that restarts `workloads`, with a warning if a restart may lose data. */
 export function restartNamed(workloads: readonly Workload[], tool: Tool): Action {
   const options = workloads.map((one) => `${flags.restart} ${shellQuote(formatWorkload(one))}`);
   const mayLoseData = workloads.some(({ kind, hasEmptyDir }) => kind === "pod" || hasEmptyDir);
@@ -40,7 +40,10 @@ function adviseCopies(verdict: StaleCopy["verdict"], object: string | null, tool
   }
 }
 
-/** Returns one piece of advice for many outdated objects, or null if they have to be reported one by one. */
+/**
+ * Returns combined advice for many Kubernetes API objects that contain outdated certificate copies.
+ * Returns null if there are few enough objects to report each one separately.
+ */
 export function adviseCopyGroup(
   subjects: readonly Subject<"api-copy-outdated">[],
   tool: Tool,

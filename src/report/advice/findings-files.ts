@@ -35,8 +35,9 @@ export function recreate(command: string): Action {
 }
 
 /**
- * Returns the actions that move a damaged file aside and recreate it. Where possible they form one command, because the file is
- * missing in between. They are not marked as renewals: the planner's verdict on the current facts does not apply.
+ * Returns the suggested actions that rename a damaged file and recreate it with the command `renewal`. If possible, both steps
+ * form one command, because the file is missing between them. The actions are not marked as renewals, because whether the planner
+ * would refuse a renewal now is irrelevant once the damaged file is gone.
  */
 export function recreateDamaged(path: string, renewal: string, tool: Tool): readonly Action[] {
   // With a cluster file, the two parts are typed on different machines.

@@ -27,7 +27,10 @@ import { renewAnomaly, renewIfCaIsRight, replacePairs } from "./findings-identit
 import { adviseExternalCa, renewalOrObstacles } from "./obstacles.ts";
 import type { Subject } from "./subject.ts";
 
-/** A function that advises on several findings of one code. It returns null if they have to be reported one by one. */
+/**
+ * A function that returns combined advice for several findings with the same code, or null if each finding must be reported
+ * separately.
+ */
 export type GroupAdviser<C extends FindingCode> = (
   subjects: readonly Subject<C>[],
   tool: Tool,

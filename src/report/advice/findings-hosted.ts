@@ -107,8 +107,8 @@ export function hasHostedAdvice(code: FindingCode): boolean {
 }
 
 /**
- * Returns the advice for a finding about a hosted control plane. `usual` is the advice for a node. A finding without specific
- * advice keeps those of its actions that need no node.
+ * Returns the advice for a finding about a hosted control plane. `usual` is the advice that the same finding would get on a node.
+ * If there is no advice specific to hosted control planes, returns the actions in `usual` that do not require access to a node.
  */
 export function adviseHosted<C extends FindingCode>(
   code: C,

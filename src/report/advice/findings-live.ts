@@ -32,8 +32,8 @@ function awaitReload(consumer: string, tool: Tool): Action {
 }
 
 /**
- * Returns the action that runs `diagnose` on a node's logs. With a cluster file but without `--probe`, it has to run on that
- * node.
+ * Returns the suggested action that runs `diagnose` on a node's logs.
+ * If a cluster file is used without `--probe`, the operator must run the command on the node itself.
  */
 export function explainLogs(tool: Tool, node = ""): Action {
   if (!tool.isCluster || tool.isProbe) return run("explain-logs", tool("diagnose"));

@@ -19,7 +19,7 @@ import type { Renewal } from "../../core/model/next-step.ts";
 import { adviseRefusal } from "./refusals.ts";
 import { renewControlPlane } from "./common.ts";
 
-/** What was checked, and how the tool was called. */
+/** The context for generating advice: which nodes were checked, and the options with which Perennial was called. */
 export interface Scope {
   readonly nodes: readonly string[];
   readonly root: string;
@@ -44,7 +44,7 @@ export function adviseFinding(finding: AnyFinding, scope: Scope): readonly Actio
   return finish(adviseByCode(finding.code, subject), [finding], scope);
 }
 
-/** Returns the advice for two or more findings of one code, or null if they have to be reported one by one. */
+/** Returns combined advice for two or more findings with the same code, or null if each finding must be reported separately. */
 export function adviseGroup(
   findings: readonly [AnyFinding, ...AnyFinding[]],
   scope: Scope,
@@ -55,8 +55,8 @@ export function adviseGroup(
 }
 
 /**
- * Checks whether `renew` can be advised: false if this tool never writes the certificate, or the planner refuses to. It is true
- * for a finding with an obstacle, whose own advice handles that.
+ * Checks whether `renew` can be suggested for a finding. Returns false if Perennial never writes the certificate or would refuse
+ * to renew it. Returns true if the finding has an `obstacle` parameter, because the advice for that obstacle explains what to do.
  */
 export function isRenewable({ unwritten, refusals, params }: AnyFinding): boolean {
   return (unwritten === undefined && refusals === undefined) || "obstacle" in params;

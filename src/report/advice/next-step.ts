@@ -15,7 +15,10 @@ import { repairCommand } from "./commands/repair.ts";
 /** The default of `renew --within`. */
 const defaultWithinSeconds = 30 * 86_400;
 
-/** Returns the actions in the order in which they are done. Empty if there is nothing to do. */
+/**
+ * Returns the suggested actions for the recommended next step, in the order in which to perform them.
+ * Returns an empty list if there is nothing to do.
+ */
 export function adviseNextStep(step: NextStep, scope: Scope): readonly Action[] {
   return [...when(step.isClockInDoubt, next(clockCommand)), ...adviseByCode(step, scope)];
 }
@@ -144,7 +147,10 @@ export function renewalCommands(renewal: Renewal, tool: Tool): readonly string[]
   return renewal.peers === undefined ? [tool(args)] : clusterFileCommands(tool, args);
 }
 
-/** Returns the command that repairs the files and then continues. */
+/**
+ * Returns the command line that repairs files and then runs the renewal.
+ * If no renewal is needed, it runs Perennial without a subcommand to check the result.
+ */
 export function repairStepCommand(
   { repairs, renewal }: Extract<NextStep, { readonly code: "repair-files" }>,
   root: string,

@@ -13,8 +13,9 @@ import { belowRoot, bundleBelow } from "../below-root.ts";
 type NoticeOf<C extends Notice["code"]> = Extract<Notice, { readonly code: C }>;
 
 /**
- * Returns the action that writes the signing certificate to its own file and points the manifest to it. The new manifest is
- * hidden until it is complete, because the kubelet would otherwise run both.
+ * Returns the suggested action that extracts the signing CA certificate from a bundle into its own file, and sets
+ * `--cluster-signing-cert-file` in the manifest to that file. The new manifest is written as a hidden file and then renamed,
+ * because the kubelet would otherwise run both the old and the new manifest.
  */
 export function splitSigningBundle({
   file,
@@ -113,7 +114,7 @@ function withLocalPaths(notice: Notice, root: string): Notice {
   return notice.code === "signing-bundle" ? bundleBelow(root, notice) : notice;
 }
 
-/** Returns the actions for a notice. `root` is the root of the plan. */
+/** Returns the suggested actions for a notice in a plan. `root` is the node's root directory in that plan. */
 export function adviseNotice(notice: Notice, root: string, tool: Tool): readonly Action[] {
   return locate(adviseUnlocated(withLocalPaths(notice, root), tool), runOnNode(null));
 }

@@ -48,7 +48,7 @@ export function adviseObstacle(obstacle: Obstacle, tool: Tool): readonly Action[
   }
 }
 
-/** Returns the action that renews certificates without a known consumer. */
+/** Returns the suggested action that renews certificates that no known process uses. */
 export function renewUntraced(
   slots: readonly string[],
   { needsControlPlane }: { readonly needsControlPlane?: true },
@@ -79,7 +79,10 @@ export function recreateCa(authority: string, tool: Tool): Action {
   return run("recreate-ca", tool(`renew ${flags.recreateAuthority} ${authority}`), { authority });
 }
 
-/** Returns `renewal` if it works for at least one of the findings, followed by the advice for each obstacle. */
+/**
+ * Returns the actions `renewal`, followed by the advice for each obstacle that prevents a renewal.
+ * `renewal` is omitted if every finding in `subjects` has an obstacle.
+ */
 export function renewalOrObstacles(
   subjects: readonly { readonly params: { readonly obstacle?: Obstacle } }[],
   renewal: readonly Action[],

@@ -10,13 +10,19 @@ import { shellQuote } from "../shell.ts";
 import { type Tool, toolCommand } from "../tool-command.ts";
 import { restartCommands, updateClusterInfo } from "./commands/api-copies.ts";
 
-/** Returns the command builder for the running cluster. A `--root` without `--probe` is a copy of its files. */
+/**
+ * Returns a builder of Perennial commands that act on the running cluster. `again` holds the arguments that selected the nodes.
+ * They are dropped if they contain `--root` without `--probe`, because such a directory is only a copy of a node's files.
+ */
 export function runningTool(again: readonly string[]): Tool {
   const tool = toolCommand(again.filter((word) => word !== flags.noProbe));
   return tool.isCluster || tool.isProbe || tool.root === "/" ? tool : toolCommand([]);
 }
 
-/** Returns the options of `renew` that repeat the plan's choice of objects and workloads, but not of certificates. */
+/**
+ * Returns the `renew` options that select the same Kubernetes API objects and workloads as `plan`.
+ * Options that select certificates are not included.
+ */
 export function stageOptions({ request }: Plan): readonly string[] {
   const { copies, namedCopies = [], restartsWorkloads, namedWorkloads = [] } = request;
   const each = (flag: string, names: readonly ObjectName[]): readonly string[] =>
@@ -30,8 +36,9 @@ export function stageOptions({ request }: Plan): readonly string[] {
 }
 
 /**
- * Returns the `renew` command that runs the plan's API stage. Workloads whose in-memory certificate is due are selected by name,
- * because repeating `--within` could renew the nodes' certificates again.
+ * Returns the `renew` command that updates the plan's Kubernetes API objects and restarts its workloads.
+ * Workloads whose in-memory certificate is due for renewal are selected by name, because repeating `--within` could renew the
+ * nodes' certificates again.
  */
 export function stageCommand(plan: Plan, tool: Tool): string {
   const due = (plan.preview ?? [])
@@ -48,7 +55,10 @@ export interface ManualCommands {
   readonly listWorkloads: string | null;
 }
 
-/** Returns the kubectl commands for a control-plane node. */
+/**
+ * Returns the kubectl commands that an operator runs on a control-plane node to update the plan's Kubernetes API objects and
+ * restart its workloads manually.
+ */
 export function manualStageCommands(plan: Plan): ManualCommands {
   const { preview = [], request } = plan;
   const authority = plan.notices.find((one) => one.code === "authority-in-api")?.authority;

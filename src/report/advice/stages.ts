@@ -12,12 +12,15 @@ import { recreateAsMutable } from "./commands/kubectl-object.ts";
 /** The commands for further immutable objects are printed once these are updated. */
 const maxImmutable = 5;
 
-/** Returns the outcome of a stage that does not run. */
+/** Converts the search result `survey` into a stage outcome in which no object was updated and no workload was restarted. */
 export function withoutRun(survey: Survey): StageOutcome {
   return { survey, updated: [], restarted: [], failedObjects: [], failedWorkloads: [] };
 }
 
-/** Checks whether work selected by the rule or the operator remains. Objects and workloads that are only listed do not count. */
+/**
+ * Checks whether a stage failed to check, update or restart an API object or workload that was selected by default or by the
+ * operator. Objects and workloads that were listed for information only are ignored.
+ */
 export function isIncomplete({ survey, failedObjects, failedWorkloads }: StageOutcome): boolean {
   return (
     failedObjects.length + failedWorkloads.length > 0 ||
@@ -27,7 +30,7 @@ export function isIncomplete({ survey, failedObjects, failedWorkloads }: StageOu
   );
 }
 
-/** Returns how to reissue a leaf certificate that no run replaces. */
+/** Returns the advice for reissuing a leaf certificate that is stored in the Kubernetes API and that Perennial does not renew. */
 export function adviseDueLeaf(leaf: {
   readonly namespace: string | null;
   readonly certManagerName: string | null;
@@ -46,7 +49,10 @@ function adviseDueLeaves(outcomes: readonly StageOutcome[]): readonly Action[] {
   return [...new Map(actions.map((action) => [action.command, action])).values()];
 }
 
-/** Returns the advice for unfinished stage work. The action `next` comes last and never restarts a pod that may lose data. */
+/**
+ * Returns the advice for Kubernetes API objects and workloads that a run did not update or restart.
+ * The action with code `next` comes last, and its command never restarts a pod that may lose data.
+ */
 export function adviseStages(outcomes: readonly StageOutcome[], tool: Tool): readonly Action[] {
   const copies = outcomes.flatMap(({ survey }) => survey.copies);
   const workloads = outcomes.flatMap(({ survey }) => survey.workloads);
@@ -86,7 +92,7 @@ export function adviseStages(outcomes: readonly StageOutcome[], tool: Tool): rea
   ];
 }
 
-/** Returns the actions that recreate an immutable object as a mutable one and then update it. */
+/** Returns the suggested actions that recreate an immutable Secret or ConfigMap as a mutable one and then update it. */
 export function updateImmutable(object: string, tool: Tool): readonly Action[] {
   const name = tryParseObjectName(object);
   if (name === null) return [note("recreate-immutable")];

@@ -4,7 +4,7 @@ import type { FindingCode, FindingParams, Severity } from "../../core/model/find
 import type { Tool } from "../tool-command.ts";
 import type { Action } from "./action.ts";
 
-/** A finding, prepared for building commands. */
+/** A finding, with the names and paths that are needed to build the suggested commands for it. */
 export interface Subject<C extends FindingCode = FindingCode> {
   /** The finding's parameters, with paths translated to this machine (below `--root`). */
   readonly params: FindingParams[C];

@@ -9,7 +9,10 @@ import { newKey } from "../runbook-issue.ts";
 import { shellQuote } from "../shell.ts";
 import { listContentParts } from "../../core/codec/content.ts";
 
-/** The objects and slots of a plan. The script refers to them by position, starting at 1. */
+/**
+ * The files that a plan writes (`objects`) and its certificates (`slots`).
+ * The generated script refers to them by position, starting at 1.
+ */
 export interface ScriptNumbering {
   readonly objects: readonly StageStep[];
   readonly slots: readonly (IssueStep | ReuseCertificateStep)[];
@@ -31,7 +34,7 @@ export function slotNumber({ slots }: ScriptNumbering, slot: string): number {
   return slots.findIndex((step) => step.slot === slot) + 1;
 }
 
-/** Returns the path of an object relative to the root, with symlinks resolved. */
+/** Returns the path of the file at `address` relative to the node's root directory, with symlinks resolved. */
 export function resolvedNodePath(address: string, plan: Plan): string {
   const guard = plan.guards.find((one) => one.address === address);
   return guard?.link ?? parseAddress(address).path;
@@ -119,7 +122,10 @@ function sanText({ kind, value }: IssueStep["addSans"][number]): string {
   return `IP:${groups.join(":")}`;
 }
 
-/** Returns the shell function `new_key`, which generates `$t.key` with the algorithm of the current slot. */
+/**
+ * Returns the shell function `new_key`, which generates `$t.key` with the key algorithm of the certificate that the script is
+ * processing.
+ */
 export function keyTable({ slots }: ScriptNumbering): readonly string[] {
   const algorithms = new Set(
     slots.flatMap((step) =>
@@ -138,7 +144,10 @@ export function keyTable({ slots }: ScriptNumbering): readonly string[] {
   ];
 }
 
-/** Returns two shell functions: `content N` prints an object's new content, and `check_content N FILE` verifies it in a file. */
+/**
+ * Returns two shell functions.
+ * `content N` prints the new content of the plan's Nth file, and `check_content N FILE` verifies that FILE has that content.
+ */
 export function contentTables(numbers: ScriptNumbering): readonly string[] {
   return [
     ...caseFunction(

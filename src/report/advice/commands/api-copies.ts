@@ -19,7 +19,10 @@ export function updateClusterInfo({
   return `${kubectl} -n kube-public get configmap cluster-info -o yaml | sed "${replace}" | ${kubectl} replace -f -`;
 }
 
-/** Returns commands for each namespace, kube-system first, because other pods reach the API through kube-proxy. */
+/**
+ * Returns the kubectl commands that restart `workloads`, grouped by namespace. `path` is the kubeconfig to use.
+ * kube-system comes first, because other pods reach the API server through kube-proxy.
+ */
 export function restartCommands(path: string, workloads: readonly ObjectName[]): readonly string[] {
   const namespaces = new Set(["kube-system", ...workloads.map(({ namespace }) => namespace ?? "")]);
   return [...namespaces].flatMap((namespace) => {

@@ -6,7 +6,8 @@ import type { Tool } from "../../tool-command.ts";
 import { initCommands } from "./cluster-file.ts";
 
 /**
- * Returns the command that renews the CAs in one run. If other nodes have them too (`isShared`), it writes a cluster file first.
+ * Returns the command that renews the named CAs in one run.
+ * If `isShared` is true (other nodes have the same CAs), the command first creates a cluster file.
  */
 export function renewCasCommand(names: readonly string[], tool: Tool, isShared = false): string {
   if (isShared) return [...initCommands(tool), renewClusterCommand(names)].join("; ");
@@ -14,7 +15,10 @@ export function renewCasCommand(names: readonly string[], tool: Tool, isShared =
   return tool(["renew", ...words].join(" "));
 }
 
-/** Returns the command that renews the named CAs on all nodes of cluster.yaml. Without names, it renews the due certificates. */
+/**
+ * Returns the command that renews the named CAs on all nodes of cluster.yaml.
+ * If `names` is empty, the command renews the certificates that are due for renewal.
+ */
 export function renewClusterCommand(names: readonly string[] = []): string {
   return renewCasCommand(names, toolCommand(["-f", "cluster.yaml"]));
 }

@@ -5,17 +5,20 @@ export const defaultClusterFile = "cluster.yaml";
 
 let exists = false;
 
-/** Records whether the working directory has the file, which `init` refuses to overwrite. The entry point calls this once. */
+/**
+ * Records whether the working directory already contains cluster.yaml, which `init` refuses to overwrite.
+ * The program calls this once at startup.
+ */
 export function setHasClusterFile(isPresent: boolean): void {
   exists = isPresent;
 }
 
-/** Returns `init`, or no command if the file exists. */
+/** Returns a list with the `init` command, or an empty list if the working directory already contains cluster.yaml. */
 export function initCommands(tool: Tool): readonly string[] {
   return exists ? [] : [tool("init")];
 }
 
-/** Returns the commands that run `args` on all nodes. */
+/** Returns the commands that create cluster.yaml, if it does not exist, and run Perennial with `args` on all of its nodes. */
 export function clusterFileCommands(tool: Tool, args: string): readonly string[] {
   return [...initCommands(tool), toolCommand(["-f", defaultClusterFile])(args)];
 }

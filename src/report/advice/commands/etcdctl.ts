@@ -32,7 +32,7 @@ export function freeEtcdSpaceCommand(client?: EtcdClient): string {
   ].join("; ");
 }
 
-/** Returns the command that resolves an objection of the quorum gate, or null if there is none. */
+/** Returns the etcdctl command that fixes a problem found by the etcd quorum check, or null if no command can fix the problem. */
 export function objectionRemedyCommand(objection: EtcdGateProblem, client?: EtcdClient): string | null {
   if (objection.code === "alarm" && objection.kind === "NOSPACE") return freeEtcdSpaceCommand(client);
   return objection.code === "learner"

@@ -12,8 +12,8 @@ export function moveAsideCommand(address: string): string {
 }
 
 /**
- * Returns the command that replaces an empty directory with an empty file, which a renewal recreates. Without the file, the
- * container runtime would create the directory again.
+ * Returns the command that replaces an empty directory at `path` with an empty file, for a later renewal to overwrite.
+ * If `path` did not exist, the container runtime would create the directory again.
  */
 export function replaceDirectoryCommand(path: string): string {
   return `rmdir ${shellQuote(path)} && install -m 600 /dev/null ${shellQuote(path)}`;
@@ -67,8 +67,8 @@ export function appliesToAllCertificates(refusal: Refusal): boolean {
 }
 
 /**
- * Returns the command that moves a run's directory out of `runs/`, given the path of its journal. The run then no longer counts
- * as unfinished, and its backup is kept.
+ * Returns the command that moves a run's directory out of `runs/`, given the path of its journal.
+ * After the move, the run no longer counts as unfinished, and its backup is kept.
  */
 export function setRunAsideCommand(journal: string): string {
   const folder = journal.replace(/\/journal\.jsonl$/, "");

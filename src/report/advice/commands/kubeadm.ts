@@ -31,8 +31,9 @@ export function kubeadmPhase(name: string): string | null {
 }
 
 /**
- * Returns the command that creates a kubeconfig for a node's kubelet. It passes the cluster's configuration, which provides the
- * server address. The file name differs from that of the control-plane node's own kubelet.conf.
+ * Returns the command that creates `kubelet-NODE.conf`, a kubeconfig for the kubelet of `node`.
+ * The API server address comes from the kubeadm-config ConfigMap.
+ * The file name avoids overwriting the kubelet.conf of the control-plane node that runs the command.
  */
 export function kubeletKubeconfigCommand(node: string): string {
   const [config, made] = [`kubeadm-for-${node}.yaml`, `kubelet-${node}.conf`].map(shellQuote);

@@ -54,7 +54,10 @@ export function kubectlForTool(tool: Tool): string {
   return ["kubectl", ...tool.kubectlOptions.map(shellQuote)].join(" ");
 }
 
-/** Returns the commands that show the log of the pod holding a lock and delete that pod. Returns null if no pod holds it. */
+/**
+ * Returns two kubectl commands for the pod that holds the run lock: `log` prints its log, and `end` deletes the pod.
+ * Returns null if the lock is not held by a pod.
+ */
 export function lockingPodCommands(
   { host, path }: ErrorParams["locked"],
   tool: Tool,

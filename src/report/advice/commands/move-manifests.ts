@@ -1,7 +1,10 @@
 // Builds the command that moves manifests out of the kubelet's manifest directory.
 import { shellQuote } from "../../shell.ts";
 
-/** Returns the command that moves manifests to a sibling directory, which is on the same file system and below the same root. */
+/**
+ * Returns the command that moves static pod manifests to `manifests-kept`, next to their directory.
+ * That location keeps them on the same file system and below the same root directory.
+ */
 export function moveManifestsCommand(paths: readonly string[]): string {
   const folder = shellQuote((paths[0] ?? "").replace(/(?:\/[^/]*){2}$/, "/manifests-kept"));
   return `mkdir -p ${folder} && mv ${paths.map(shellQuote).join(" ")} ${folder}/`;

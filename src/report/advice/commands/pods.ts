@@ -28,7 +28,7 @@ export function isMirror(pod: string, node: string): boolean {
   return pod.endsWith(`-${node}`);
 }
 
-/** Returns the command that repeats the failed query. */
+/** Returns the kubectl command that repeats an API query that failed while `verify` scanned the cluster. */
 export function repeatQueryCommand(params: FindingParams["sweep-incomplete"]): string {
   const { pod } = params;
   if (pod !== undefined) return `${onPod("logs", { ...params, pod })} --all-containers --tail=1`;

@@ -56,7 +56,10 @@ export function parseSystemdUnit(through: string): string | null {
   return /^systemd (\S+)$/.exec(through)?.[1] ?? null;
 }
 
-/** Returns the command that prints the journal of a process's systemd unit, or else that of the container runtimes. */
+/**
+ * Returns the command that prints the journal of the systemd unit in `through`, such as `systemd etcd.service`.
+ * If `through` names no unit, the command prints the journal of the container runtimes.
+ */
 export function supervisorLogCommand(through: string, tool: Tool): string {
   const unit = parseSystemdUnit(through);
   return journalTailCommand(unit === null ? ["containerd", "docker", "crio"] : [unit], tool, 100);
@@ -66,7 +69,10 @@ export function supervisorLogCommand(through: string, tool: Tool): string {
 export const listRuntimeUnitsCommand =
   "systemctl --no-pager list-units --all 'containerd*' 'docker*' 'crio*'";
 
-/** Returns the command that stops a process and prevents its restart, or null if it is neither a container nor a unit. */
+/**
+ * Returns the command that stops a process and prevents its restart, or null if the process is neither a container nor a systemd
+ * unit.
+ */
 export function keepStoppedCommand({
   container,
   through,

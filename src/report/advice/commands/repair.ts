@@ -4,7 +4,10 @@ import { belowRoot } from "../../below-root.ts";
 import { moveAsideCommand, replaceDirectoryCommand } from "./files.ts";
 import { shellQuote } from "../../shell.ts";
 
-/** Returns the command that performs a file repair. `root` applies to files whose `access` does not specify a location. */
+/**
+ * Returns the shell command that performs a file repair.
+ * `root` is the root directory for a file whose `access` field does not specify where the file is.
+ */
 export function repairCommand(repair: FileRepair, root: string): string {
   const onNode = (file: NodeFile, build: (path: string) => string): string => commandOn(file, root, build);
   if (!("from" in repair))

@@ -9,8 +9,8 @@ function keyPathFor(certificate: string): string {
 }
 
 /**
- * Returns two commands that restore the CA certificate at `path` and its key: `far` copies them from another node, and `near`
- * from the old certificate `found` on the same node. Both arguments are paths on the node.
+ * Returns two alternative commands that restore the CA certificate at `path` and its key. `far` copies both files from another
+ * node. `near` copies the old certificate at `found`, and its key, on the same node. `path` and `found` are paths on the node.
  */
 export function restoreCaCommands(
   path: string,

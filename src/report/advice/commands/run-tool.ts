@@ -5,7 +5,10 @@ import type { Tool } from "../../tool-command.ts";
 
 type RunOwner = Pick<FindingParams["run-unfinished"], "own" | "cluster" | "needsProbe">;
 
-/** Returns the command builder whose options select the given run. `ofCall` is used if the run belongs to this call's target. */
+/**
+ * Returns a builder of Perennial commands whose options select the cluster or node that a run belongs to.
+ * If the run belongs to the target of the current invocation, the result is based on the builder `ofCall`.
+ */
 export function toolForRun({ own, cluster, needsProbe }: RunOwner, ofCall: Tool): Tool {
   const probe = needsProbe === true ? ["--probe"] : [];
   if (cluster !== undefined) return toolCommand(["-f", "FILE", ...probe]);

@@ -9,8 +9,8 @@ export interface ScriptCommands {
 }
 
 /**
- * Returns the commands that run a renewal script on its node. A script that was planned from a copy would otherwise work below
- * the copy's root.
+ * Returns the commands that run a renewal script on its node. If the script was generated from a copy of the node's files
+ * (`isOfCopy`), the commands pass `--root /`, so that the script changes the node's files and not the copy.
  */
 export function scriptCommands(path: string, isOfCopy: boolean): ScriptCommands {
   const root = isOfCopy ? ` ${flags.root} /` : "";
