@@ -79,7 +79,7 @@ describe("a run whose original machine is lost", { timeout: 900_000 }, () => {
       const back = await runCli(["rollback", "--yes", ...scene.at("second")]);
       expect([back.code, back.err]).toEqual([0, ""]);
       expect(scene.trees()).toEqual(scene.before);
-      expect((await runCli(["resume", ...scene.at("second")])).out).toContain("nothing");
+      expect((await runCli(["resume", ...scene.at("second")])).out).toContain("no interrupted run");
     },
   );
 
@@ -92,7 +92,7 @@ describe("a run whose original machine is lost", { timeout: 900_000 }, () => {
     expect([resumed.code, resumed.err]).toEqual([0, ""]);
     expect(scene.trees()).toEqual(scene.before);
     const late = await runCli(["resume", ...scene.at("first")]);
-    expect([late.code, late.out]).toEqual([0, expect.stringContaining("nothing")]);
+    expect([late.code, late.out]).toEqual([0, expect.stringContaining("no interrupted run")]);
     expect(scene.trees()).toEqual(scene.before);
   });
 
@@ -100,7 +100,7 @@ describe("a run whose original machine is lost", { timeout: 900_000 }, () => {
     const scene = setUp();
     await killed([...renew, ...scene.at("first")], "run.after-started");
     const resumed = await runCli(["resume", ...scene.at("second")]);
-    expect([resumed.code, resumed.out]).toEqual([0, expect.stringContaining("nothing")]);
+    expect([resumed.code, resumed.out]).toEqual([0, expect.stringContaining("no interrupted run")]);
     expect(scene.trees()).toEqual(scene.before);
   });
 });

@@ -156,7 +156,7 @@ describe("the packages", () => {
     const home = unpack(join(out, `perennial-${version}.tar.gz`));
     const without = run(join(home, "bin/perennial"), ["version"], { PATH: pathWith("sh", "readlink") });
     expect(without.code).toBe(1);
-    expect(without.err).toContain("error: Node.js is not installed: there is no node\n");
+    expect(without.err).toContain("error: Node.js is not installed: node was not found\n");
     const old = join(freshFolder(), "old.cjs");
     writeFileSync(old, "Object.defineProperty(process.versions, 'node', { value: '18.20.0' });");
     const result = spawnSync(process.execPath, ["--require", old, join(home, "dist/loader.cjs"), "version"], {
@@ -223,7 +223,7 @@ describe("the packages", () => {
     const { code, err } = run(join(home, "bin/perennial"), ["version"], environment);
     expect(code).toBe(1);
     expect(err).toMatch(/^error: .*requires glibc 2\.28 or newer.*\(this host: glibc \d+\.\d+, \S+\)\n/);
-    expect(err).toContain("perennial collect");
+    expect(err).toContain("bin/perennial-collect");
     expect(err).toContain("plan --script");
     const chinese = run(join(home, "bin/perennial"), ["version"], { ...environment, LANG: "zh_CN.UTF-8" });
     expect(chinese.err).toContain("需要 glibc 2.28 或更高版本");

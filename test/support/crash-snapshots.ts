@@ -60,7 +60,7 @@ async function makeCopyingCli(): Promise<string> {
       {
         name: "copying-world",
         setup: (builder) =>
-          builder.onResolve({ filter: /\/shared\/world\.ts$/ }, ({ importer }) =>
+          builder.onResolve({ filter: /\/shared\/system-ports\.ts$/ }, ({ importer }) =>
             importer === path ? undefined : { path },
           ),
       },
