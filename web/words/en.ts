@@ -174,7 +174,7 @@ export const en = {
   reject: "Reject",
   takeBack: "Withdraw approval",
   exactly:
-    "Your approval applies only to this plan. If an object that it depends on changes first, the plan does not start.",
+    "Your approval applies only to this plan. If a file or object that the plan depends on changes before the start time, the plan does not start.",
   inTerminal: "Or run in a terminal:",
   onlyLooks: "Only an approver or an admin can approve or reject a plan.",
   order1: "Steps",

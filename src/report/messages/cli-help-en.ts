@@ -34,7 +34,7 @@ export const cliHelpEn = {
   commands: {
     check: "Check stored certificates for expiry and other problems (read-only)",
     verify: "Check stored certificates and running processes (creates and deletes one test object)",
-    collect: "Collect a node's facts for check --facts, without private keys (read-only)",
+    collect: "Collect a node's data for check --facts, without private keys (read-only)",
     init: "Generate a cluster file for -f from this node's configuration",
     copies: "Find all copies of a certificate, its key or a CA on nodes and in the Kubernetes API",
     diagnose: "Find the likely cause of a failure from logs and files, and suggest a fix (read-only)",
@@ -70,11 +70,11 @@ export const cliHelpEn = {
   },
   args: {
     names:
-      "Certificate names as in kubeadm (apiserver, admin.conf, ...), slot IDs, or all (default: those that are due)",
+      "Certificate names as in kubeadm (apiserver, admin.conf, ...), IDs in the form NODE/NAME (m1/apiserver), or all (default: the certificates that are due for renewal)",
     logs: "Local log files, or - for standard input (default: the node's logs)",
     copied: "Certificate or CA name as shown by check (ca, admin.conf), file, or SHA-256 fingerprint",
     files: "Files, HOST:PORT, or - for standard input",
-    plan: "Plan file from plan --out; without --root, it is applied to the root that it was created for",
+    plan: "Plan file from plan --out; without --root, the root directory recorded in the plan is used",
     run: "Run ID, or last for the latest run",
     profile: "ID of a built-in profile, or path to a profile file",
     profileFile: "Path to a profile.yaml",
@@ -91,19 +91,19 @@ export const cliHelpEn = {
     set: "Set a profile parameter, such as pkiDir=/data/pki",
     lang: "Set the language of messages",
     kubeconfig:
-      "Select the cluster that hosts the control plane (default: as in kubectl), or that the nodes must belong to",
+      "Select the cluster that hosts the control plane (default: as in kubectl), or the cluster that the nodes must belong to",
     context: "Use this kubeconfig context (default: the current context)",
     stateDir: "Store the lock, journals and backups in DIR (default: var/lib/perennial under the root)",
     output: "Set the output format",
     at: "Evaluate expiry as of this date: 2027-11-22 or 2027-11-22T15:35:00Z",
     serverName: "Send this server name (SNI) to HOST:PORT (default: HOST)",
     facts: "Read the output of collect from FILE (- for standard input) instead of this machine",
-    collectScript: "Print a POSIX sh script that collects facts on hosts without Node.js",
+    collectScript: "Print a POSIX sh script that collects node data on hosts without Node.js",
     bundle:
-      "Write a support bundle: the facts of all nodes and the output of check, verify, plan and runs, without private keys",
+      "Write a support bundle: the data collected from all nodes and the output of check, verify, plan and runs, without private keys",
     logLines: "Collect this many lines of each log; 0 omits logs",
     within: "Treat certificates that expire within this time as due for renewal",
-    all: "Renew all certificates, even if not due, except the kubelet client certificate",
+    all: "Renew all certificates, even if not due for renewal, except the kubelet client certificate",
     validity: "Set the validity period of new certificates; it must not extend past the CA's expiry date",
     keepKey: "Reuse the existing private keys",
     keyAlgorithm:
@@ -116,7 +116,7 @@ export const cliHelpEn = {
     authorityKey:
       "Read the CA's private key from FILE, or from NODE:PATH on a node (default: next to the certificate)",
     authorityValidity:
-      "Set the validity period of the new CA certificate (default: as before, at least one year)",
+      "Set the validity period of the new CA certificate (default: the current validity period, but at least one year)",
     recreateAuthority:
       "Restore a missing CA from a backup; NAME=new generates a new CA (front-proxy-ca only)",
     allowLinksTo: "Allow writing through symbolic links that point under this path on the node",
@@ -128,7 +128,7 @@ export const cliHelpEn = {
     outReport: "Write the report to FILE",
     runbook: "Print the plan as a Markdown runbook",
     csrDir: "Write CSRs for an external CA to DIR instead of renewing; private keys stay on their nodes",
-    signed: "Install the certificates in DIR that an external CA signed for those CSRs",
+    signed: "Install the certificates in DIR that an external CA signed for the CSRs from --csr-dir",
     script: "Print the plan as a POSIX sh script for a host without Node.js; save it with --out FILE",
     detailedExitcode: "Exit with code 3 if the plan has changes",
     yes: "Skip the confirmation prompt",
@@ -142,7 +142,7 @@ export const cliHelpEn = {
     waitJob: "Follow the Job's log and exit with its result (with --run)",
     dryRun: "Show the plan and whether it can run, without changing anything",
     copies:
-      "Select the copies in the Kubernetes API to update: known (default; defined by Kubernetes, the profile or you), all (after confirmation) or none",
+      "Select the copies in the Kubernetes API to update: known (default; objects that Kubernetes or the profile defines, or that you name), all (after confirmation) or none",
     copy: "Also update the copies in this object, such as secret/monitoring/etcd-client (repeatable)",
     restartWorkloads: "Also restart workloads outside kube-system that use the old CA certificate",
     restart:
@@ -157,9 +157,9 @@ export const cliHelpEn = {
     reason: "Record a reason in the journal",
     noSnapshot: "Skip the etcd snapshot; use this only if you have your own backup",
     backupTo:
-      "Also write an age-encrypted backup to this local directory or new file before any change; with -f, it covers all nodes",
+      "Also write an age-encrypted backup to this local directory or new file before any change; with -f, the backup covers all nodes",
     backupRecipient:
-      "Encrypt the backup for this age recipient (age1...), or for those in a file, one per line",
+      "Encrypt the backup for this age recipient (age1...), or for the recipients in a file, one per line",
     probe: "Also check and restart running processes (with --root)",
     probeOnly: "Also check running processes (with --root)",
     noProbeOnly: "Read files only; do not connect to any process",
@@ -172,7 +172,7 @@ export const cliHelpEn = {
     window:
       "Start and make changes only within this maintenance window: 2026-11-22T22:00/2026-11-23T02:00 (local time, or UTC with Z)",
     keep: "Keep this many of the latest runs",
-    olderThan: "Delete only runs older than this",
+    olderThan: "Delete only runs older than this duration",
     dir: "Use DIR as the lab's directory",
     pace: "Scale all delays: 1 matches Kubernetes, 0.1 is ten times faster",
     labKey: "Generate all keys with this algorithm",
@@ -180,12 +180,13 @@ export const cliHelpEn = {
     labAt: "Set the expiry date (default: ten days ago)",
     labCa: "Expire the CAs too; with NAME, only that CA and the certificates that it signed",
     labHosts:
-      "Create this many control-plane nodes with one etcd cluster: in namespaces with sshd as root, otherwise on 127.0.0.0/8",
+      "Create this many control-plane nodes, which share one etcd cluster. If you run as root, each node has its own Linux namespaces and sshd; otherwise, the nodes use loopback addresses (127.0.0.0/8)",
     labWorkers: "Create this many worker nodes (default: 0)",
     labIpv6: "Use IPv6 addresses in fd00::/8 (requires root)",
     labOldEtcd: "Emulate etcd 3.1, which loads its certificates only at startup",
-    labLoopback: "Use loopback addresses instead of namespaces, even as root",
-    labLike: "Build a rehearsal from each node's collect output, in files or directories (requires root)",
+    labLoopback: "Use loopback addresses instead of Linux namespaces, even if you run as root",
+    labLike:
+      "Build a replica of a cluster from the output of collect for each node, in files or directories (requires root)",
     labFilesOnly: "Write the nodes' files without starting any process (with --like)",
     listen: "Serve the dashboard and metrics at this address and port",
     serveState: "Store plans, runs and history in DIR",
@@ -210,7 +211,7 @@ export const cliHelpEn = {
     copiesCluster: "Find the copies of the cluster CA on all nodes",
     diagnoseNode: "Diagnose this node from its own logs",
     diagnoseFile: "Diagnose a saved log",
-    collectNode: "Print this node's facts without logs",
+    collectNode: "Print the data collected from this node, without logs",
     collectBundle: "Write a support bundle for a cluster",
     init: "Generate cluster.yaml on a control-plane node",
     initNamed: "Add a worker and choose the file name",
@@ -236,7 +237,7 @@ export const cliHelpEn = {
     profileList: "List the supported distributions",
     profileShow: "Show the kubeadm profile",
     labUp: "Start a lab",
-    labExpire: "Make its certificates expire",
+    labExpire: "Make the lab's certificates expire",
     labDown: "Delete the lab",
   },
   stateFiles: "Lock, journals and backups of runs",
@@ -244,7 +245,7 @@ export const cliHelpEn = {
     0: "The command succeeded, found no problems, or had nothing to do",
     1: "The command failed; the message reports whether changes were rolled back",
     2: "The command line or the cluster file is invalid, or confirmation is needed and there is no terminal",
-    3: "There is a warning or a critical finding, or a certificate that is due was skipped",
+    3: "There is a warning or a critical finding, or a certificate that is due for renewal was skipped",
     4: "The command was refused: a precondition is not met, or the plan is stale",
     5: "Another run holds the lock",
     6: "A run was interrupted; use resume or rollback",

@@ -46,7 +46,7 @@ export const cliLabEn = {
     key: (count: number) =>
       `the private keys in ${filesOf(count)}: generated with the same algorithm and size`,
     "key-unread": (count: number) =>
-      `the keys in ${filesOf(count)} that were unreadable on the node: assumed to match their certificates`,
+      `${filesOf(count)} with private keys could not be read on the node; the keys are assumed to match their certificates`,
     "key-faulty": (count: number) =>
       `${count === 1 ? "1 key that is" : `${count} keys that are`} encrypted, truncated or corrupt, as on the node`,
     kept: (count: number) =>

@@ -28,7 +28,7 @@ export const cliLabZh: typeof cliLabEn = {
   madeUp: {
     head: "这是所采集集群的演练环境。以下内容未采集，由实验环境模拟：",
     key: (count) => `${count} 个文件中的私钥：同类型、同长度的新密钥`,
-    "key-unread": (count) => `${count} 个文件中节点上未能读取的密钥：假定与对应证书匹配`,
+    "key-unread": (count) => `节点上有 ${count} 个私钥文件无法读取，假定其中的私钥与对应证书匹配`,
     "key-faulty": (count) => `${count} 个密钥在原节点上已加密、被截断或损坏，演练环境保持一致`,
     kept: (count) => `${count} 个文件的密钥类型无法在此生成：证书保持节点原样`,
     content: (count) => `${count} 个文件的内容`,

@@ -2,7 +2,8 @@
 
 export const manualStagesEn = {
   heading: "Afterwards, in the cluster's API",
-  notSearched: "The API could not be fully searched for outdated copies when this plan was made.",
+  notSearched:
+    "When this plan was created, the Kubernetes API objects could not be fully searched for copies of the old certificates.",
   withTool:
     "The steps for the nodes do not change the API. When the API server is available, this command searches the API, updates the selected objects and restarts the workloads:",
   withoutTool: "Without Perennial, do the following on a control-plane node, in this order.",

@@ -24,7 +24,7 @@ const reasons = (now: number): MessagesOf<ClusterStatusReason> => {
       count === 1
         ? "1 copy of a certificate is out of date."
         : `${count} copies of certificates are out of date.`,
-    "api-outdated": () => "Objects in the API or running pods hold outdated certificates.",
+    "api-outdated": () => "Kubernetes API objects or running pods hold outdated certificates.",
     broken: ({ count, name }) =>
       count === 1
         ? `The certificate ${name} has a problem.`
@@ -49,7 +49,7 @@ const details = (now: number): MessagesOf<ClusterStatusDetail> => ({
   "pods-go-on": () => "Existing pods keep running. kubectl and new pods fail.",
   "not-in-use": () => "The control plane is not affected. Clients that use an expired certificate fail.",
   "restart-only": () => "Only a restart is needed.",
-  "not-selected": () => "The daemon does not update them. See the findings for the next steps.",
+  "not-selected": () => "The daemon does not update these copies. See the findings for the next steps.",
   rolling: () => "The API stays available.",
   outage: () => "The API is unavailable during the renewal.",
   said: ({ text }) => `Cause: ${text.en}`,
@@ -77,7 +77,7 @@ export const serveEn = {
       return `Update ${objects} ${objects === 1 ? "object" : "objects"} in the API${workloads === 0 ? "" : ` and restart ${restart}`}`;
     },
     nodesUnchanged: "No files on the nodes are changed.",
-    podsWithStages: "Keep running, except the workloads that an API stage restarts",
+    podsWithStages: "Keep running, except the workloads that this plan restarts",
     failureInApi:
       "The other objects and workloads are still processed. The run lists the incomplete updates.",
     undoInApi: "A rollback restores the previous values of the objects.",
@@ -163,7 +163,7 @@ export const serveEn = {
     rejected: (title: string, by: string, note: string) =>
       `${by} rejected: ${title}${note === "" ? "" : ` (${note})`}.`,
     lapsed: (title: string, by: string, note: string) =>
-      `The approval by ${by} is no longer valid, because its time has passed or the maintenance windows changed: ${title}${note === "" ? "" : ` (${note})`}.`,
+      `The approval by ${by} is no longer valid, because the approved start time has passed or the maintenance windows changed: ${title}${note === "" ? "" : ` (${note})`}.`,
     run: (title: string, by: string) =>
       `${title}, ${by === "perennial" ? "started automatically" : `approved by ${by}`}.`,
     asked: {

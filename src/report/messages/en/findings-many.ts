@@ -52,7 +52,7 @@ export const findingsMany: ManyMessages = {
   "api-copy-outdated": manyApiCopiesEn,
   "mode-too-open": (views) => `${views.length} files are readable by users other than root`,
   "owner-unexpected": (views) =>
-    `${views.length} files are not owned by root (${distinct(views.map(({ params }) => `uid ${params.uid}, gid ${params.gid}`))})`,
+    `${views.length} files are not owned by root (current owners: ${distinct(views.map(({ params }) => `uid ${params.uid}, gid ${params.gid}`))})`,
   "left-over-temporary": (views) =>
     `${views.length} temporary files remain from an interrupted run; they may contain private keys`,
   "holds-system-masters": (views) =>

@@ -19,7 +19,7 @@ const restartReasons: MessagesOf<RestartReason> = {
     `it started on ${formatDate(r.startedAt)}, before ${r.slot} was renewed, and still uses the old certificate`,
   "serves-other": (r) =>
     `${r.endpoint} serves serial ${r.serialHex}, which differs from the certificate on disk`,
-  "etcd-restarts": () => "it uses only this node's etcd, so it is stopped while that restarts",
+  "etcd-restarts": () => "it uses only this node's etcd, so it is stopped while etcd restarts",
   "loopback-certificate": (r) =>
     `its in-memory loopback certificate expires ${r.notAfter === undefined ? "soon" : `on ${formatDate(r.notAfter)}`}, and only a restart replaces it`,
 };
@@ -27,11 +27,11 @@ const restartReasons: MessagesOf<RestartReason> = {
 const keepRunning: MessagesOf<KeepRunningReason> = {
   "nothing-changes": () => "none of its certificates change",
   reloads: (r) =>
-    `version ${r.version} reloads changed files automatically (since ${r.since}); restarted only if it does not`,
+    `version ${r.version} reloads changed files automatically (since ${r.since}); restarted only if it does not reload them`,
   "reloads-likely": (r) =>
-    `its version is unknown, but ${r.since} and later reload changed files automatically; restarted only if it does not`,
+    `its version is unknown, but ${r.since} and later reload changed files automatically; restarted only if it does not reload them`,
   "reloads-declared": (r) =>
-    `according to its profile, it reloads changed files within ${r.seconds} s; restarted only if it does not`,
+    `according to its profile, it reloads changed files within ${r.seconds} s; restarted only if it does not reload them`,
   "several-members": (r) =>
     `one of ${r.members} members, which this command never stops: etcd 3.2 and later reloads its files at the next handshake. If the other members have expired too, this node stays unhealthy until they are renewed: renew all control-plane nodes in one run`,
   "shares-pod": (r) =>
@@ -88,7 +88,8 @@ export const live = {
       `run ${run}, started on ${host}, is resumed from its journal copy on ${from}; later progress is read from the nodes`,
     snapshotElsewhere: (host: string) =>
       `the etcd snapshot of this run stays in the run's directory on ${host}`,
-    copiesMissed: (nodes: string) => `failed to copy the journal to ${nodes}; it is complete on this machine`,
+    copiesMissed: (nodes: string) =>
+      `failed to copy the journal to ${nodes}; the journal on this machine is complete`,
     v2Saved: (file: string) => `saved the etcd v2 keys, which a snapshot does not include: ${file}`,
     v2Data: "found etcd v2 data, which a v3 snapshot does not include; back up the data directory",
     process: {

@@ -57,7 +57,7 @@ const keepReasons: MessagesOf<KeepReason> = {
   missing: () => "missing: the file exists but contains no certificate, which may be intentional",
   "authority-missing": (r) =>
     r.found === null
-      ? `${caMissing(r)}: search the other control-plane nodes and backups; if it is lost, name it with ${flags.recreateAuthority}`
+      ? `${caMissing(r)}: search the other control-plane nodes and backups; if the CA is lost, name it with ${flags.recreateAuthority}`
       : `${caMissing(r)}: an old copy is at ${r.found}; to restore it, name the CA with ${flags.recreateAuthority}`,
   "identity-unknown": (r) => identityGaps[r.lacking],
   unreadable: (r) => `not readable: ${r.reason}`,
@@ -66,15 +66,16 @@ const keepReasons: MessagesOf<KeepReason> = {
   "externally-managed": (r) => `the private key of CA ${r.authority} is not on this node`,
   "kubelet-rotates": (r) => `the kubelet rotates it while it is valid (until ${formatDate(r.notAfter)})`,
   "kubelet-request-overdue": kubeletServing.overdue,
-  untraced: () => "it is due, but no program was found that uses it, so it is renewed only if you name it",
-  "other-identity": () => "its identity matches no original certificate",
+  untraced: () =>
+    "it is due for renewal, but no program was found that uses it, so it is renewed only if you name it",
+  "other-identity": () => "it is not a copy of a known certificate, because its identity is different",
   "original-unreadable": (r) =>
     `seems to be a copy of ${r.original}, which cannot be read, so its identity cannot be confirmed`,
-  "original-kept": (r) => `due, but its original ${r.original} is not renewed`,
+  "original-kept": (r) => `due for renewal, but it is a copy of ${r.original}, which is not renewed`,
   "no-certificate": () => "contains no certificate",
   "observed-only": () => "reported only, never renewed",
   "renewed-elsewhere": ({ way }) =>
-    `due, but Perennial does not support renewing it; ${way === "" ? "use the tool that issued it" : `use its issuer's procedure: ${way}`}`,
+    `due for renewal, but Perennial does not support renewing it; ${way === "" ? "use the tool that issued it" : `use its issuer's procedure: ${way}`}`,
 };
 
 const unmatched: Readonly<Record<Extract<Notice, { code: "answer-unmatched" }>["because"], string>> = {
@@ -109,21 +110,21 @@ const notices: MessagesOf<Notice> = {
   "manager-not-in-plan": () =>
     "the manager node is not in this plan: it keeps the old certificates and distributes them again when roles change; add it to the cluster file (roles: [worker])",
   "members-not-in-plan": (n) =>
-    `etcd has ${n.members} members, but only ${n.found} on these nodes: the others keep their old certificates; add their nodes to the cluster file, unless they have left the cluster`,
+    `etcd has ${n.members} members, but only ${n.found} on these nodes: the other members keep their old certificates; add their nodes to the cluster file, unless they have left the cluster`,
   "etcd-not-in-plan": (n) =>
     n.servers.every((url) => url.startsWith("http://"))
       ? `etcd (${n.servers.join(", ")}) does not use TLS: no snapshot is taken, and its quorum is not checked`
       : `etcd (${n.servers.join(", ")}) runs on none of these nodes: no snapshot is taken, and its quorum and certificates are not checked. Only the readiness of the API servers is verified. To include etcd, add its hosts to the cluster file (roles: [etcd])`,
   "nodes-not-awaited": (n) =>
     n.because === "not-wanted"
-      ? `${flags.minReady} 0: controller-managers are started without waiting for nodes to be Ready; after five minutes they evict pods from nodes that are not`
-      : `controller-managers are started without waiting for nodes to be Ready: no API server with an admin.conf on its node can be queried`,
+      ? `${flags.minReady} 0: controller-managers are started without waiting for nodes to be Ready; after five minutes they evict pods from nodes that are not Ready`
+      : `controller-managers are started without waiting for nodes to be Ready: node status cannot be queried, because no node has both a usable API server and an admin.conf`,
   "swap-window": (n) =>
     `${distinct(n.consumers).join(", ")} reads its files at every handshake: a handshake can fail in the microseconds between replacing the key and the certificate; to avoid this, use ${flags.keepKey} or stop it first`,
   "restart-needed": (n) =>
     `restart afterwards, ${n.isTogether === true ? "etcd on all control-plane nodes together if all have expired" : "one node at a time"}, so that the new certificates are used: ${distinct(n.consumers).join(", ")}`,
   "members-together": (n) =>
-    `etcd has ${n.members} members and this member's certificates have expired. If those of the others have too, do not renew this node alone: quorum returns only if they are renewed together`,
+    `etcd has ${n.members} members and this member's certificates have expired. If the other members' certificates have also expired, do not renew this node alone: quorum returns only if the members are renewed together`,
   "authority-bundle": (n) =>
     `the file of CA ${n.authority} contains several certificates; the one that matches the key is used for signing`,
   "mode-kept-open": (n) => `keeps mode ${n.mode}, which lets other users read the private key: ${n.address}`,
@@ -168,22 +169,22 @@ const notices: MessagesOf<Notice> = {
         ? []
         : [`so the health and served certificates of ${n.unproven.join(", ")} are not verified`]),
       ...(n.isWriteProved ? [] : ["writes to the API are not verified"]),
-      "a plan without names renews everything that is due",
+      "a plan without certificate names renews everything that is due for renewal",
     ].join("; "),
-  "clock-ahead": (n) => `${clockAheadEn(n)}; if it is ahead, correct it and do not renew`,
+  "clock-ahead": (n) => `${clockAheadEn(n)}; if the clock is ahead, correct it and do not renew`,
   "clock-accepted": (n) =>
     `${flags.acceptClock}: the clock is assumed to be correct, although ${n.doubts.map((doubt) => wordRefusal(refusals, doubt)).join("; ")}`,
   "client-is-no-link": (n) =>
     `${n.path} is a regular file, so the kubelet of ${n.node} would never rotate it: it is replaced with a symbolic link to a dated file, as the kubelet expects`,
   "kubelet-client-needs-binding": () =>
-    "apiserver-kubelet-client is recreated without an organization, as by this version of kubeadm",
+    "apiserver-kubelet-client is recreated without an organization (O) in its subject, as this version of kubeadm does",
   "bootstrap-not-needed": (n) =>
-    `${n.path} is missing: the kubelet needs it only while it has no valid certificate; ${n.file} gets one, so do not create the missing file`,
+    `${n.path} is missing: the kubelet needs it only while it has no valid certificate; ${n.file} gets a valid certificate, so do not create the missing file`,
   ...leftBehind,
   "kubelet-serving-untrusted": kubeletServing.untrusted,
   "kubelet-serving-left": (n) =>
     n.isRotated
-      ? `${n.path} has expired and is not renewed: a new one needs approval through the API; when the API is available, restart the kubelet and approve its CSR`
+      ? `${n.path} has expired and is not renewed: a new certificate requires an approved CSR; when the API is available, restart the kubelet and approve its CSR`
       : `${n.path} has expired and is not renewed: it is self-signed; to regenerate it, move it and its key away and restart the kubelet`,
 };
 

@@ -35,14 +35,14 @@ export const stages = {
       cluster === null ? "the ClusterCredentials" : `the ClusterCredential of ${cluster}`,
     list: "list such copies in other Secrets, ConfigMaps, CA bundles and custom resources, without changing them",
     ask: "update such copies in other Secrets, ConfigMaps, CA bundles and custom resources, after listing them for confirmation (--yes skips the prompt)",
-    keys: "write a private key only over the key of a certificate that this cluster's CA signed for the same identity",
+    keys: "replace a private key in an object only if this cluster's CA signed the old certificate for the same identity",
     loaders: "restart the workloads that load an updated object",
     oldCa: {
       "kube-system": "restart the DaemonSets and Deployments in kube-system that hold the old CA certificate",
       all: "restart the Deployments, DaemonSets and StatefulSets that hold the old CA certificate",
     },
     loopback: (namespace: string) =>
-      `restart the API servers in namespace ${namespace} whose in-memory certificate is due`,
+      `restart the API servers in namespace ${namespace} whose in-memory certificate is due for renewal`,
     namedWorkloads: (workloads: string) => `restart ${workloads}`,
     exceptions: "leave bare pods, Jobs and pods with an emptyDir running, unless --restart names them",
     nothing: "No copy is outdated at present.",
@@ -61,22 +61,23 @@ export const stages = {
   copy: (sources: string, hasKey: boolean) => `${sources}${hasKey ? ", with its private key" : ""}`,
   expiry: (notAfter: number, at: number) =>
     `${notAfter < at ? "expired" : "expires"} on ${formatDate(notAfter)}`,
-  owner: ({ tool, name }: ObjectOwner) => `${tools[tool]} ${name} may revert it: update its source too`,
+  owner: ({ tool, name }: ObjectOwner) =>
+    `${tools[tool]} ${name} may revert the change: update its source too`,
   dueLeaves:
-    "Certificates that are due but not renewed, because they are not copies of a node's certificate:",
+    "Certificates that are due for renewal but not renewed, because they are not copies of a node's certificate:",
   dueLeaf: (commonName: string, authority: string) => `CN=${commonName}, signed by ${authority}`,
   managedBy: ({ tool, name }: ObjectOwner) => `managed by ${tools[tool]} ${name}`,
   workloads: {
     restart: "Workloads to restart, within their disruption budgets:",
     "not-selected": "Workloads that keep the old CA certificate until they are restarted:",
     "needs-naming":
-      "Pods that are restarted only when named, because they have an emptyDir or no controller that replaces them:",
+      "Pods that are restarted only when named with --restart, because they have an emptyDir or no controller that replaces them:",
     "not-published":
       "Workloads that are not restarted, because their namespace does not have the new CA certificate yet:",
   } satisfies Record<StaleWorkload["verdict"], string>,
   loads: (objects: string) => `loads ${objects}`,
   holdsOldCa: "holds the old CA certificate",
-  hasOldLoopback: "its in-memory certificate is due",
+  hasOldLoopback: "its in-memory certificate is due for renewal",
   named: "named with --restart",
   failsAt: (time: number, at: number) =>
     `the certificate ${time < at ? "expired" : "expires"} on ${formatDate(time)}`,
@@ -105,6 +106,6 @@ export const stages = {
     `In the API: ${count(objects, "object")} to update, ${count(workloads, "workload")} to restart.`,
   found: "--copies all found these objects:",
   keyWarning:
-    "Any user who can read an object that gets a private key can use that identity. Its old key may be stolen: check that you know each object.",
+    "Any user who can read an object that gets a private key can use that identity. The old key in an object may have been stolen, so check that you recognize each object.",
   question: "Update them? Type yes: ",
 };

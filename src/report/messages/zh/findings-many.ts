@@ -49,7 +49,7 @@ export const findingsMany: ManyMessages = {
   "api-copy-outdated": manyApiCopiesZh,
   "mode-too-open": (views) => `${views.length} 个文件可被 root 以外的用户读取`,
   "owner-unexpected": (views) =>
-    `${views.length} 个文件的属主不是 root（${distinct(views.map(({ params }) => `uid ${params.uid}，gid ${params.gid}`))}）`,
+    `${views.length} 个文件的属主不是 root（当前属主：${distinct(views.map(({ params }) => `uid ${params.uid}，gid ${params.gid}`))}）`,
   "left-over-temporary": (views) => `${views.length} 个文件是中断的运行留下的临时文件，其中可能有私钥`,
   "holds-system-masters": (views) =>
     `${views.length} 个证书属于 system:masters（拥有全部权限，任何 RBAC 规则都无法收回）`,
