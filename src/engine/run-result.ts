@@ -8,8 +8,8 @@ import { stageOutcomes } from "./stages/outcomes.ts";
 
 /**
  * The result of a run. Its `outcome` is one of:
- * - `succeeded`: everything is live and verified (exit 0).
- * - `abandoned`: nothing live was changed (exit 1, or 4 if `error` is `plan-stale`).
+ * - `succeeded`: all changes are applied and verified (exit 0).
+ * - `abandoned`: the run stopped before it changed anything in use (exit 1, or 4 if `error` is `plan-stale`).
  * - `rolled-back`: the state before the run is restored (exit 0 if requested, 1 with an `error`).
  * - `interrupted`: the run is open and needs `resume` or `rollback` (exit 6).
  *

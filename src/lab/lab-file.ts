@@ -94,8 +94,9 @@ export function readLab(directory: string): Lab {
 }
 
 /**
- * Reads a lab for a command that runs outside its hosts, and checks that every host's root is below the lab's directory. The lab
- * file inside a host gives `/` as the root, so expiring or removing that lab from outside would act on this machine.
+ * Loads the configuration of a lab (a simulated cluster), and checks that the root directory of each simulated host is inside the
+ * lab's directory. The copy of the configuration inside a host names `/`, so `lab expire` or `lab down` must never use that copy:
+ * they would change the files of the real machine.
  * @throws AppError `input-unreadable` when a host's root is not below the lab's directory
  */
 export function readLabFromOutside(directory: string): Lab {

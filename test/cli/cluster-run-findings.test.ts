@@ -224,7 +224,7 @@ describe("a corrupt journal", () => {
       3,
       [{ code: "journal-unreadable", severity: "warning", node: "m2", params: { run, isEnded: true } }],
     ]);
-    expect(findings[0]?.message).toContain("other copies of its journal show that it has finished");
+    expect(findings[0]?.message).toContain("the run's records on other nodes show that the run has finished");
   });
 
   it("of a single-node run is reported for the cluster and for the node alone", async () => {

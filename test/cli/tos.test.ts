@@ -117,7 +117,7 @@ describe("Transwarp TOS", () => {
     expect((await run("renew", "--yes")).code).toBe(0);
     cpSync(fixture("tos-expired/manager"), join(root, "manager"), { recursive: true });
     expect((await run()).out).toMatch(
-      /: the cluster manager distributes these certificates to a node when the node's role changes\.?\n/,
+      /: the distribution's management server copies these certificates to a node when the node's role changes\.?\n/,
     );
   });
 

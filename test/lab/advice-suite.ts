@@ -43,7 +43,7 @@ export function describeAdvice(root: string): void {
       const said = await typeAdvice("error needs-probe: perennial verify", () =>
         runCli(["verify", "--root", root]),
       );
-      expect(said).toContain("verified on the running node");
+      expect(said).toMatch(/^Live checks: [1-9]\d* verified, 0 failed/m);
     });
 
     it.each([

@@ -190,7 +190,7 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
     await lab.raiseNoSpace("m2");
     const { code, err } = await lab.perennial("apply", plan, "--yes");
     expect(code).toBe(6);
-    expect(err).toContain("alarm NOSPACE of member m2 (");
+    expect(err).toContain("alarm NOSPACE is active on member m2 (");
     expect(err).toContain(`member ${learner} is a learner`);
     expect(err).toMatch(
       new RegExp(

@@ -94,7 +94,7 @@ describe("arguments that a multi-host lab refuses", () => {
   const refused = [
     { words: ["--hosts", "0"], says: "an integer from 1 to 7" },
     { words: ["--workers", "1"], says: "--hosts as well" },
-    { words: ["--hosts", "2", "--ipv6", "--loopback"], says: "root, namespaces, iproute2 and sshd" },
+    { words: ["--hosts", "2", "--ipv6", "--loopback"], says: "Linux namespaces, iproute2 and sshd" },
   ] as const;
 
   it.each(refused)("$words", async ({ words, says }) => {

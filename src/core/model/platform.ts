@@ -3,8 +3,8 @@ import type { NodeName } from "./address.ts";
 import type { SlotId } from "./inventory.ts";
 
 /**
- * A cluster's role in a management platform such as TKEStack. `global` means that the cluster runs the platform. `unknown` means
- * that no file contains the name under which the platform manages the cluster.
+ * A cluster's role in a management platform such as TKEStack. `global`: the cluster runs the platform. `standalone`: a platform
+ * in another cluster manages it. `unknown`: the role could not be determined from the node's files.
  */
 export type PlatformRole = "global" | "standalone" | "unknown";
 

@@ -9,16 +9,16 @@ export interface Recognition {
 }
 
 /** Normalizes the rule by which a profile is detected on a node. A plain list of files is equivalent to `{ any: files }`. */
-export function normalizeRecognition(said: readonly string[] | Recognition): Recognition {
-  return isList(said) ? { any: said } : said;
+export function normalizeRecognition(rule: readonly string[] | Recognition): Recognition {
+  return isList(rule) ? { any: rule } : rule;
 }
 
 /** Returns every file that a profile's detection rule checks. */
-export function listRecognitionFiles(said: readonly string[] | Recognition): readonly string[] {
-  const { any = [], all = [], none = [] } = normalizeRecognition(said);
+export function listRecognitionFiles(rule: readonly string[] | Recognition): readonly string[] {
+  const { any = [], all = [], none = [] } = normalizeRecognition(rule);
   return [...all, ...any, ...none];
 }
 
-function isList(said: readonly string[] | Recognition): said is readonly string[] {
-  return Array.isArray(said);
+function isList(rule: readonly string[] | Recognition): rule is readonly string[] {
+  return Array.isArray(rule);
 }

@@ -4,11 +4,13 @@
 const uptimeResolutionMs = 10;
 
 /**
- * Returns the boot time in ms since the epoch, from the text `BTIME NOW UPTIME` in seconds, or null without `BTIME`.
+ * Returns the boot time in ms since the epoch. `text` holds three numbers in seconds: `btime` from /proc/stat, the current time,
+ * and the uptime. Returns null without `btime`.
  *
- * The kernel truncates `btime` to whole seconds, so a process seems up to a second older than it is, and older than a file written just before
- * it started. `NOW - UPTIME` supplies the fraction. Read the clock before the uptime: the result is then never later than the real boot, so a
- * process that started before a file changed is never missed. `btime` is used alone if the other values are missing or contradict it.
+ * The kernel truncates `btime` to whole seconds, so a process can seem older than a file that was written just before it started.
+ * The current time minus the uptime supplies the fraction. The caller must read the current time before the uptime: the result is
+ * then never later than the real boot, so a process that started before a file changed is never missed. `btime` is used alone if
+ * the other values are missing or contradict it.
  */
 export function parseBootTime(text: string): number | null {
   const [btime, now = Number.NaN, uptime = Number.NaN] = text.split(" ").map(Number);

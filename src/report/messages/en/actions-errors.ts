@@ -185,7 +185,7 @@ export const errorActions = {
     "restore the content that the run wrote, or copy individual files from the run's directory; to list the backup",
   "close-run": "or keep those changes and close the run without a rollback",
   "resume-with-probe": "if the node is running, resume the run with access to its processes",
-  "roll-back-if-down": "if the node is not running, restore the files",
+  "roll-back-if-down": "if Kubernetes is stopped on this node, restore the files from the run's backup",
   "then-renew-files": "then renew only the files",
   "retry-restarts": "retry only the failed restarts",
   "if-all-members-expired":
@@ -216,7 +216,7 @@ export const errorActions = {
   "renew-after-close": "then plan again",
   "plan-with-outage": (p: Texts<"option">) =>
     `if a temporary etcd outage is acceptable, create a new plan with ${p.option}`,
-  "close-and-keep": "close the run, which keeps the renewed certificates",
+  "close-and-keep": "mark the run as finished without its remaining steps; the renewed certificates are kept",
   "renew-with-all-nodes": "then plan again, with all nodes in the cluster file",
   "take-directory":
     "over SSH, files are replaced only in directories that no other user can change; make root the owner of these directories (the current owner keeps read access)",

@@ -129,7 +129,7 @@ export const findingActions = {
   "restore-replaced-ca": (p: Texts<"object">) =>
     `if the CA was replaced by mistake, restore ${p.object} from a backup`,
   "remove-value-with-copy": (p: Texts<"namespace">) =>
-    `or, only if a ConfigMap or Secret in ${p.namespace} contains a copy of the kubeconfig, remove the damaged value`,
+    `or, only if a ConfigMap or Secret in ${p.namespace} contains a copy of the kubeconfig, remove the damaged key from its Secret or ConfigMap`,
   "restrict-namespace": (p: Texts<"namespace">) =>
     `any user who can read Secrets and ConfigMaps in ${p.namespace} can use these credentials: limit that access, and give each user a separate kubeconfig instead of a copy`,
   "scale-up": "if the workload should be running, scale it up (its pods load the certificates at startup)",

@@ -34,7 +34,7 @@ const faults: { readonly [C in ProfileFaultCode]: (fault: ProfileFault) => strin
   "no-supervisor": () =>
     "specify how to restart the process: manifest, unit, or commands with stop, start and status",
   "fixed-for-component": ({ value }) => `cannot be set for the Kubernetes component ${value}`,
-  "fixed-in-api": () => "cannot be set for a workload in a cluster (the profile sets the place field)",
+  "fixed-in-api": () => "cannot be set if the control plane runs as pods in a hosting cluster (the profile has the key `place`)",
   "restarts-too-early": ({ value }) =>
     `${value} is restarted later than this process; increase the order field of this process`,
 };

@@ -35,5 +35,5 @@ export const findingsRuns = {
     `failed to read the run records, so an interrupted run cannot be detected: ${saidError(error, errors)}`,
   "journal-unreadable": ({ params, node }) =>
     `failed to determine the changes made by ${named(params, node).replace(/,$/, "")}: ${saidError(params.error, errors)}` +
-    (params.isEnded ? "; other copies of its journal show that it has finished" : ""),
+    (params.isEnded ? "; the run's records on other nodes show that the run has finished" : ""),
 } satisfies FindingMessages<Codes>;

@@ -214,7 +214,7 @@ const head = {
       "one-by-one": "one control-plane node at a time; etcd keeps its quorum",
       "same-authority":
         "this node; any other nodes also need the new CA certificate: run the same command with -f cluster.yaml",
-      own: "this control plane only; other control planes in this cluster have separate certificates",
+      own: "this hosted control plane only; others in the hosting cluster have their own certificates",
       alone: "this node; any other control-plane nodes have separate certificates",
     };
     return `Scope:     ${how[together]}`;
