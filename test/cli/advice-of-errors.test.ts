@@ -725,7 +725,7 @@ const ofWrongBytes: Scenes = {
       "at byte",
     ),
   "error key-malformed: perennial inspect": (root) =>
-    parsing(shortened(pki(root, "ca.key")), readPrivateKey, "not the structure of a private key"),
+    parsing(shortened(pki(root, "ca.key")), readPrivateKey, "invalid private key structure (key-malformed)"),
   "error pem-malformed: perennial inspect": (root) =>
     parsing(
       fileWith(readFileSync(pki(root, "ca.key")).subarray(0, 100)),

@@ -111,7 +111,7 @@ describe("a clock that was set back", () => {
     vi.useFakeTimers({ toFake: ["Date"], now: Date.now() - hour });
     const refused = await on(root, "plan");
     expect(refused.code).toBe(4);
-    expect(refused.err).toMatch(/the journal of run \d{8}T\d{6}Z-[0-9a-f]{6} ends at /);
+    expect(refused.err).toMatch(/the journal of run \d{8}T\d{6}Z-[0-9a-f]{6} was last written at /);
     expect((await on(root, "rollback", "last", "--yes")).code).toBe(0);
   });
 

@@ -130,7 +130,7 @@ describe("an encrypted backup of a cluster", () => {
     const kept = await planned(["--keep-key", ...backUpTo(here.out)]);
     expect(kept.phases[1]?.nodes[0]?.steps[0]).toMatchObject({ cluster: { keysOf: [] } });
     const runbook = (await runCli([...words, "--runbook"])).out;
-    expect(runbook).toContain("keys of m1, m2 leave their nodes for it");
+    expect(runbook).toContain("private keys are copied from nodes m1, m2");
     expect(runbook).toContain(`age -r ${recipient} -o ${here.out}/perennial-prod-by-hand.tar.age-"$node"`);
     expect(here.trees()).toEqual(here.before);
   });

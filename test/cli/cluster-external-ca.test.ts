@@ -73,7 +73,7 @@ describe("three control-plane nodes with an external CA", () => {
       expect(asked.out).toContain(
         "Each private key is stored on the node that will use it, in /var/lib/perennial/pending.\n",
       );
-      expect(asked.out).toContain(`then: perennial renew --signed ${here.team.requests} -f `);
+      expect(asked.out).toContain(`then run: perennial renew --signed ${here.team.requests} -f `);
       expect(readdirSync(here.team.requests).toSorted()).toEqual(
         names.flatMap((name) => [`${name}.admin.conf.csr`, `${name}.apiserver.csr`]),
       );
@@ -154,7 +154,7 @@ describe("three control-plane nodes with an external CA", () => {
       const stale = await runCli(here.words("apply", saved, "--yes"));
       expect(stale.code).toBe(4);
       expect(stale.err).toContain(
-        `  ${here.team.answers}/m2.apiserver.crt: presence was present, is absent\n`,
+        `  ${here.team.answers}/m2.apiserver.crt: presence was present, is now absent\n`,
       );
       renameSync(aside, here.team.answers);
       expect(await runCli(here.words("apply", saved, "--yes"))).toMatchObject({ code: 0, err: "" });
@@ -196,7 +196,7 @@ describe("three control-plane nodes with an external CA", () => {
       const here = site();
       await ask(here, "apiserver", ...ecdsa);
       const first = readFileSync(join(here.team.requests, "m3.apiserver.csr"), "utf8");
-      expect((await ask(here, "apiserver", ...ecdsa)).out.match(/as before/g)).toHaveLength(3);
+      expect((await ask(here, "apiserver", ...ecdsa)).out.match(/ unchanged$/gm)).toHaveLength(3);
       expect(readFileSync(join(here.team.requests, "m3.apiserver.csr"), "utf8")).toBe(first);
       signAll(here.team);
       rmSync(join(here.team.answers, "m3.apiserver.crt"));
@@ -242,7 +242,7 @@ describe("three control-plane nodes with an external CA", () => {
       expect(refused.code).toBe(4);
       expect(refused.err).toContain("m2/apiserver");
       expect(here.trees()).toEqual(here.before);
-      expect((await install(here, "--all")).err).toContain("--signed takes what is in DIR");
+      expect((await install(here, "--all")).err).toContain("--signed installs the certificates in DIR and cannot be combined with");
       expect((await ask(here, "--validity", "90d")).err).toContain(
         "--csr-dir and --validity are mutually exclusive",
       );

@@ -391,7 +391,7 @@ describe("a damaged file", () => {
     expect(out).toContain("Done: 10 certificates renewed");
     expect(err).toMatch(/^error: skipped, not renewed: m1\/apiserver: .*\nhint: .*\n$/);
     expect(err).toContain(
-      `hint: perennial check --root ${root} shows how to fix each one; then create a new plan: perennial plan --root ${root}\n`,
+      `hint: perennial check --root ${root} shows how to fix each skipped certificate; then create a new plan: perennial plan --root ${root}\n`,
     );
     expect((await ask(root, ["rollback", "--yes"])).code).toBe(0);
     expect((await ask(root, ["plan", "--out", saved])).code).toBe(0);
@@ -430,7 +430,7 @@ describe("a damaged file", () => {
     const { code, err } = await ask(root, ["renew", "--yes"]);
     expect(code).toBe(3);
     expect(err).toMatch(
-      /^error: skipped, not renewed: m1\/etcd-server: the private key file:m1:\/etc\/kubernetes\/pki\/etcd\/ca\.key does not belong/m,
+      /^error: skipped, not renewed: m1\/etcd-server: the private key file:m1:\/etc\/kubernetes\/pki\/etcd\/ca\.key does not match the certificate of CA etcd-ca$/m,
     );
     const lines = summary(await checkTree(root, [], Date.now())).filter((line) =>
       line.startsWith("critical"),

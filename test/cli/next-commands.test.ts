@@ -74,7 +74,7 @@ describe("collected facts", () => {
     const { code, err } = await runCli(["inspect", "--facts", collected(), "127.0.0.1:6443"], { now });
     expect(code).toBe(1);
     expect(err).toMatch(
-      /^error: 127\.0\.0\.1:6443 is not in the output of perennial collect\nhint: the output of perennial collect contains: \//,
+      /^error: 127\.0\.0\.1:6443 is not in the output of perennial collect\nhint: the collected files are: \//,
     );
     expect(err).not.toContain("ls -l");
   });

@@ -188,7 +188,7 @@ describe("verify", () => {
       code: 2,
       out: "",
       err: expect.stringMatching(
-        /only files are named[^\n]*\nhint: .*: perennial verify --probe --root /,
+        /only files were specified[^\n]*\nhint: .*: perennial verify --probe --root /,
       ) as string,
     });
   });

@@ -132,7 +132,7 @@ describe("a missing front-proxy CA", () => {
     const cluster = treeCluster(["m1", "m2"], ([m1]) => lose(m1!));
     const { code, err } = await runCli(cluster.words(...recreate("front-proxy-ca=new")));
     expect(code).toBe(4);
-    expect(err).toMatch(/m2:.*front-proxy-ca\.crt is there/);
+    expect(err).toMatch(/m2:.*front-proxy-ca\.crt exists; only a missing CA can be recreated/);
     expect(cluster.trees()).toEqual(cluster.before);
   });
 

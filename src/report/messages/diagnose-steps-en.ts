@@ -15,7 +15,7 @@ export const stepNotesEn: StepNotes = {
         ? "reissues the certificate after you confirm the plan"
         : "renews all expired or expiring certificates after you confirm the plan",
   recreate: ({ authority }) =>
-    `after you confirm, restores CA ${authority} from a backup or creates a new CA, and renews expired or expiring certificates. If another control-plane node has the CA, copy it from there instead`,
+    `after you confirm, restores CA ${authority} from a backup or creates a new CA, and renews certificates that are due. If another control-plane node has the CA, copy it instead`,
   replace: ({ repair }) =>
     `repairs ${repair.repairs.map(({ file }) => file.path).join(", ")}, and keeps each old file as FILE.damaged; ${repair.renewal === undefined ? "then shows the remaining steps" : "then shows the renewal plan for confirmation"}`,
   request: () =>
@@ -81,7 +81,7 @@ export const stepNotesEn: StepNotes = {
     "a client on another host has the rejected certificate. If the client is a kubelet, this command shows its node as NotReady",
   identity: () => "shows your identity in the cluster. Log in again at your identity provider",
   requests: () =>
-    "lists the kubelets' CSRs. Approve a CSR with kubectl certificate approve NAME. A kubelet requests a serving certificate only if serverTLSBootstrap is true in its configuration",
+    "lists the kubelets' CSRs. Approve a CSR with kubectl certificate approve NAME; a kubelet requests a serving certificate only if serverTLSBootstrap is true in its configuration",
   "plugin-pods": ({ plugin = "Calico" }) =>
     `lists the pods of ${plugin}. Delete the listed pod on the node where new pods do not start. The replacement pod writes a new token and CA`,
   join: ({ isForCerts }) =>

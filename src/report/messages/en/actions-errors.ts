@@ -97,7 +97,7 @@ export const errorActions = {
   "choose-other-context": "specify another context with --context NAME; to list the contexts",
   "choose-place": "",
   "collected-files": (p: { readonly known: readonly string[] }) =>
-    `the output of perennial collect contains: ${p.known.join(", ")}`,
+    `the collected files are: ${p.known.join(", ")}`,
   "collect-again":
     "to include other files, collect again on the node as root (perennial-collect does the same without Node.js)",
   "give-password":
@@ -256,7 +256,7 @@ export const errorActions = {
   "read-etcd-unit-log": "or, if systemd runs etcd, read the log of its unit",
   "describe-job": "find the cause",
   "import-image": (p: Texts<"node">) =>
-    `copy the image archive that npm run image builds to ${p.node}, and import it there; the Job then continues automatically`,
+    `build the image archive with npm run image, copy it to ${p.node}, and import it there; the Job then continues automatically`,
   "import-image-docker": "or, with Docker",
   "name-image": (p: Texts<"option">) => `or specify an image that the cluster can pull: ${p.option}`,
   "measure-response": "check the size of the response",
