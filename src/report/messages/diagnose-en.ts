@@ -262,7 +262,8 @@ const harms: Readonly<Record<ImpactCode, string>> = {
   "everything-signed": "all certificates signed by the CA are rejected",
   "old-in-memory": "connections to or from the affected process fail until it is restarted",
   tokens: "pods' service-account tokens are rejected",
-  "handed-out": "the distribution's management server copies these certificates to a node when the node's role changes",
+  "handed-out":
+    "the distribution's management server copies these certificates to a node when the node's role changes",
   "web-page": "browsers reject the web page's certificate",
   "mesh-control": "mesh policies and new mesh resources are not accepted",
   metrics: "metrics-server and other clients that verify kubelets fail",

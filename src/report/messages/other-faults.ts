@@ -5,7 +5,8 @@ import type { OtherFault } from "../../core/model/diagnosis.ts";
 export const otherFaultsEn: Readonly<Record<OtherFault, string>> = {
   "etcd-full": "etcd's database has reached its quota and rejects writes",
   "disk-full": "a disk is full",
-  evicted: "the kubelet evicted a control-plane pod because of node pressure (DiskPressure or MemoryPressure)",
+  evicted:
+    "the kubelet evicted a control-plane pod because of node pressure (DiskPressure or MemoryPressure)",
   swap: "the kubelet fails to start while swap is enabled",
   "cgroup-driver": "the kubelet fails to start: its cgroup driver differs from the container runtime's",
   "too-many-files": "the limit of inotify instances or open files is reached",

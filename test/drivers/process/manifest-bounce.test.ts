@@ -224,7 +224,7 @@ esac
     make(9, "etcd", 5, "docker/of-another-cluster");
     make(70, "etcd", 99, "");
     make(10, "etcdctl", 5, "kubepods/burstable/poduid0123456789/abd");
-    const functions = text.slice(0, text.indexOf("# The terminal may go")).replaceAll("/proc/", `$fake/`);
+    const functions = text.slice(0, text.indexOf("\ntrap '' HUP")).replaceAll("/proc/", `$fake/`);
     const ask = (): readonly string[] => {
       const [program = "", ...args] = shell;
       const { stdout, stderr } = spawnSync(program, args, {

@@ -34,7 +34,8 @@ const faults: { readonly [C in ProfileFaultCode]: (fault: ProfileFault) => strin
   "no-supervisor": () =>
     "specify how to restart the process: manifest, unit, or commands with stop, start and status",
   "fixed-for-component": ({ value }) => `cannot be set for the Kubernetes component ${value}`,
-  "fixed-in-api": () => "cannot be set if the control plane runs as pods in a hosting cluster (the profile has the key `place`)",
+  "fixed-in-api": () =>
+    "cannot be set if the control plane runs as pods in a hosting cluster (the profile has the key `place`)",
   "restarts-too-early": ({ value }) =>
     `${value} is restarted later than this process; increase the order field of this process`,
 };

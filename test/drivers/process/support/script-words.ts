@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { scriptMessages } from "../../../../src/report/script/messages.ts";
 import { common, scriptBase } from "../../../../src/core/shell/shell.gen.ts";
+import { shellQuote } from "../../../../src/report/shell.ts";
 import { shellLive } from "../../../../src/report/script/render-script.ts";
 
 export interface ScriptEnd {
@@ -15,7 +16,9 @@ export function inScript(
   folder: string,
   environment: Readonly<Record<string, string>>,
 ): Promise<ScriptEnd> {
-  const messages = Object.entries(scriptMessages("en")).map(([name, text]) => `t_${name}='${text}'`);
+  const messages = Object.entries(scriptMessages("en")).map(
+    ([name, text]) => `t_${name}=${shellQuote(text)}`,
+  );
   const text = [
     "set -u",
     ...messages,
