@@ -242,7 +242,9 @@ describe("three control-plane nodes with an external CA", () => {
       expect(refused.code).toBe(4);
       expect(refused.err).toContain("m2/apiserver");
       expect(here.trees()).toEqual(here.before);
-      expect((await install(here, "--all")).err).toContain("--signed installs the certificates in DIR and cannot be combined with");
+      expect((await install(here, "--all")).err).toContain(
+        "--signed installs the certificates in DIR and cannot be combined with",
+      );
       expect((await ask(here, "--validity", "90d")).err).toContain(
         "--csr-dir and --validity are mutually exclusive",
       );

@@ -201,6 +201,9 @@ describe("--process", needs("openssl"), () => {
       expect.stringContaining("a process of this node: kubelet"),
     ]);
     const files = await runCli(["plan", "--root", scene.root, "--process", "kubelet.stop=true"]);
-    expect([files.code, files.err]).toEqual([2, expect.stringContaining("--process requires a running node")]);
+    expect([files.code, files.err]).toEqual([
+      2,
+      expect.stringContaining("--process requires a running node"),
+    ]);
   });
 });

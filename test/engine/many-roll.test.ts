@@ -110,7 +110,11 @@ describe("a health gate", () => {
       (scene: ManyScene) => scene.many.sick.add("m3"),
       "the etcd member on m3 has no leader",
     ],
-    ["there is an alarm", (scene: ManyScene) => (scene.many.twist = alarm), "alarm NOSPACE of member m2 (2)"],
+    [
+      "there is an alarm",
+      (scene: ManyScene) => (scene.many.twist = alarm),
+      "alarm NOSPACE is active on member m2 (2)",
+    ],
     ["there is a learner", (scene: ManyScene) => (scene.many.twist = learner), "member m9 (9) is a learner"],
     ["terms differ", (scene: ManyScene) => (scene.many.twist = split), "different raft terms (2, 9)"],
   ])(

@@ -91,7 +91,7 @@ describe("documents", () => {
       const answer = await ask(path);
       expect(answer.status).toBe(404);
       expect(await answer.json()).toEqual({
-        error: `there is no ${path}`,
+        error: `${path} not found`,
         hint: "the item may have been removed since the page was loaded; reload the page",
         actions: [expect.objectContaining({ code: "reload-removed" })],
       });

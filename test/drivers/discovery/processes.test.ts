@@ -125,7 +125,9 @@ describe("an API server that is not a static pod", () => {
       ]);
       const [told] = renderFindingGroups(findings, { at: today, nodes, root }, "en");
       expect(told?.next.join("\n")).not.toContain("perennial renew");
-      expect(told?.next.at(-1)).toContain("named by --tls-cert-file in /etc/kubernetes/kube-apiserver.conf");
+      expect(told?.next.at(-1)).toContain(
+        "referenced by --tls-cert-file in /etc/kubernetes/kube-apiserver.conf",
+      );
     },
   );
 
