@@ -166,14 +166,15 @@ describe("a certificate on a running process's command line", () => {
   });
 
   it("is listed from /proc, locally and through a shell", async () => {
-    const words = ["-c", "read line", "-cert", "/opt/app/c.crt"];
+    const words = ["-c", "echo; read line", "-cert", "/opt/app/c.crt"];
     const child = spawn("sh", words);
     const host = openLocalHost({ name: "m1" });
     onTestFinished(async () => {
       child.kill();
       await host.close();
     });
-    await once(child, "spawn");
+    // The spawn event can precede the moment at which /proc shows the arguments.
+    await once(child.stdout, "data");
     for (const listed of [listRunningCommands("/proc"), await listRunningCommandsOnHost(host)])
       expect(listed.filter(({ pid }) => pid === child.pid)).toMatchObject([
         { words: ["sh", ...words], uid: process.getuid?.() },
