@@ -3,39 +3,39 @@ groups:
   - name: perennial
     rules:
       - alert: CertificateRenewal
-        expr: min by (cluster, instance) (x509_cert_not_after) - time() < 28 * 86400 >= 14 * 86400
+        expr: x509_cert_not_after - time() < 28 * 86400 >= 14 * 86400
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "The first certificate of cluster {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}"
-          description: "To list the certificates and see how to renew them, run:\nperennial check"
+          summary: "Certificate {{ $labels.subject_CN }} on {{ $labels.node }} in cluster {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}"
+          description: "Location: {{ $labels.filepath }}{{ $labels.secret_name }} {{ $labels.embedded_key }}{{ $labels.secret_key }}\nTo list the certificates and see how to renew them, run:\nperennial check"
       - alert: CertificateExpiration
-        expr: min by (cluster, instance) (x509_cert_not_after) - time() < 14 * 86400
+        expr: x509_cert_not_after - time() < 14 * 86400
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: "The first certificate of cluster {{ $labels.cluster }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}"
-          description: "To list the certificates and see how to renew them, run:\nperennial check"
+          summary: "Certificate {{ $labels.subject_CN }} on {{ $labels.node }} in cluster {{ $labels.cluster }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}"
+          description: "Location: {{ $labels.filepath }}{{ $labels.secret_name }} {{ $labels.embedded_key }}{{ $labels.secret_key }}\nTo list the certificates and see how to renew them, run:\nperennial check"
       - alert: MspiderHostedKubeAPICertExpiration
-        expr: min by (cluster, instance, node) (x509_cert_not_after{secret_name=~".+-(kube-certs|etcd-certs|apiserver-admin-kubeconfig)"}) - time() < 14 * 86400
+        expr: x509_cert_not_after{secret_name=~".+-(kube-certs|etcd-certs|apiserver-admin-kubeconfig)"} - time() < 14 * 86400
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: "A certificate of hosted mesh {{ $labels.node }} has expired or expires in less than 14 days"
+          summary: "A certificate in Secret {{ $labels.secret_name }} of hosted mesh {{ $labels.node }} has expired or expires in less than 14 days"
           description: "The mesh stops working when the certificate expires. To renew it, run:\nperennial renew --profile hosted-mesh --set mesh={{ $labels.node }}"
       - alert: PerennialFinding
-        expr: max by (cluster, instance, code) (perennial_findings{severity="critical"}) > 0
+        expr: perennial_findings{severity="critical"} > 0
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: "Critical finding {{ $labels.code }} in cluster {{ $labels.cluster }}"
+          summary: "Critical finding {{ $labels.code }}{{ with $labels.node }} on {{ . }}{{ end }} in cluster {{ $labels.cluster }}"
           description: "For details and next steps, run:\nperennial check"
       - alert: PerennialCopiesDiffer
-        expr: max by (cluster, instance, code) (perennial_findings{code=~"replica-differs|outlives-authority",severity!="critical"}) > 0
+        expr: perennial_findings{code=~"replica-differs|outlives-authority",severity!="critical"} > 0
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "Finding {{ $labels.code }} in cluster {{ $labels.cluster }}"
+          summary: "Finding {{ $labels.code }}{{ with $labels.node }} on {{ . }}{{ end }} in cluster {{ $labels.cluster }}"
           description: "A copy is out of date, or a certificate expires after its CA.\nFor details and next steps, run:\nperennial check"
       - alert: PerennialCheckStale
         expr: time() - max by (cluster, instance) (perennial_check_timestamp_seconds) > 2 * 86400

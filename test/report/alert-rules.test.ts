@@ -1,6 +1,5 @@
-// The alerting rules match the files in deploy/, and each fires once when it should.
-import { spawnSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+// The alerting rules match the files in deploy/, and each fires when it should.
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -8,8 +7,8 @@ import { parse } from "yaml";
 import { renderAlertRules, type RulesForm } from "../../src/report/alert-rules.ts";
 import type { Language } from "../../src/report/language.ts";
 import { createFile, simulated } from "../daemon/simulated.ts";
-import { freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
+import { runPromtool, type Series, toInput } from "../support/promtool.ts";
 
 const root = join(import.meta.dirname, "../..");
 const day = 86_400;
@@ -48,22 +47,11 @@ it("the alerts for expiring certificates advise check, which explains how to ren
   ]);
 });
 
-/** Constant series, as `NAME{LABELS} VALUE`. Time starts at 0. */
-type Series = readonly string[];
-
-function toInput(series: Series, minutes: number): object {
-  const input = series.map((line) => {
-    const at = line.lastIndexOf(" ");
-    return { series: line.slice(0, at), values: `${line.slice(at + 1)}x${minutes}` };
-  });
-  return { interval: "1m", input_series: input };
-}
-
 function onReplicas(series: Series, replicas = ["r1", "r2"]): Series {
   return replicas.flatMap((name) => series.map((line) => line.replace("{", `{instance="${name}",`)));
 }
 
-/** Builds a promtool test that expects exactly these alerts, each once. */
+/** Builds a promtool test that expects exactly these alerts, each as often as it is listed. */
 function expectAlerts(series: Series, alerts: readonly string[], minutes = 180): object {
   return {
     ...toInput(series, minutes),
@@ -71,19 +59,13 @@ function expectAlerts(series: Series, alerts: readonly string[], minutes = 180):
       {
         expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
         eval_time: `${minutes}m`,
-        exp_samples: alerts.map((alert) => ({ labels: `{alertname="${alert}"}`, value: 1 })),
+        exp_samples: [...new Set(alerts)].map((alert) => ({
+          labels: `{alertname="${alert}"}`,
+          value: alerts.filter((name) => name === alert).length,
+        })),
       },
     ],
   };
-}
-
-function runPromtool(form: RulesForm, tests: readonly object[], lang: Language = "en"): string {
-  const directory = freshFolder();
-  writeFileSync(join(directory, "rules.yaml"), renderAlertRules(form, lang));
-  const path = join(directory, "test.yaml");
-  writeFileSync(path, JSON.stringify({ rule_files: ["rules.yaml"], evaluation_interval: "5m", tests }));
-  const { stdout, stderr, status } = spawnSync("promtool", ["test", "rules", path], { encoding: "utf8" });
-  return status === 0 ? "passed" : `${stdout}${stderr}`;
 }
 
 const running = ['perennial_build_info{version="1"} 1'];
@@ -93,21 +75,36 @@ const onNodes = (line: string): Series =>
 const expiring = (...days: readonly number[]): Series =>
   days.flatMap((left) => onNodes(`x509_cert_not_after{filepath="${left}.crt"} ${left * day}`));
 
-/** The series of one replica, and the alerts that they cause. */
+const times = (count: number, alert: string): string[] => Array.from({ length: count }, () => alert);
+
+/** The series of one replica, and the alerts that two such replicas cause. */
 const cases: readonly (readonly [series: Series, ...alerts: string[]])[] = [
-  [[...expiring(20, 21, 300), status("due")], "CertificateRenewal"],
-  [[...expiring(10, 20, 300), status("due")], "CertificateExpiration"],
-  [expiring(-1, 20), "CertificateExpiration"],
+  [[...expiring(20, 21, 300), status("due")], ...times(12, "CertificateRenewal")],
+  [
+    [...expiring(10, 20, 300), status("due")],
+    ...times(6, "CertificateExpiration"),
+    ...times(6, "CertificateRenewal"),
+  ],
+  [expiring(-1), ...times(6, "CertificateExpiration")],
   [
     ['x509_cert_not_after{cluster="a",node="mesh",secret_name="mesh-kube-certs"} 0'],
-    "CertificateExpiration",
-    "MspiderHostedKubeAPICertExpiration",
+    ...times(2, "CertificateExpiration"),
+    ...times(2, "MspiderHostedKubeAPICertExpiration"),
   ],
-  [onNodes('perennial_findings{code="replica-differs",severity="critical"} 1'), "PerennialFinding"],
-  [onNodes('perennial_findings{code="replica-differs",severity="warning"} 2'), "PerennialCopiesDiffer"],
+  [
+    onNodes('perennial_findings{code="replica-differs",severity="critical"} 1'),
+    ...times(6, "PerennialFinding"),
+  ],
+  [
+    onNodes('perennial_findings{code="replica-differs",severity="warning"} 2'),
+    ...times(6, "PerennialCopiesDiffer"),
+  ],
   [['perennial_check_timestamp_seconds{cluster="a"} -200000'], "PerennialCheckStale"],
   [['x509_source_up{source_kind="cluster",source_name="a"} 0'], "PerennialClusterSilent"],
-  [onNodes('perennial_served_not_after_timestamp_seconds{stored="false"} 900000'), "PerennialServedDiffers"],
+  [
+    onNodes('perennial_served_not_after_timestamp_seconds{stored="false"} 900000'),
+    ...times(6, "PerennialServedDiffers"),
+  ],
   [['perennial_run{cluster="a",run="r",state="stopped"} 1'], "PerennialRunFailed"],
   [
     [
@@ -151,7 +148,7 @@ it("every rule has a test case", () => {
 
 describe("promtool", needs("promtool"), () => {
   it.each(["en", "zh"] as const)(
-    "fires one alert for a cluster with three nodes and two replicas (%s)",
+    "fires once for a cluster, and once per node and replica for a certificate (%s)",
     (lang) => {
       const tests = cases.map(([series, ...alerts]) =>
         expectAlerts(onReplicas([...running, ...series]), alerts),
@@ -180,7 +177,7 @@ describe("promtool", needs("promtool"), () => {
 
   it("keeps the expiry alert of an unreachable cluster", () => {
     const series = [...running, ...expiring(10), 'x509_source_up{source_kind="cluster",source_name="a"} 0'];
-    const test = expectAlerts(series, ["CertificateExpiration", "PerennialClusterSilent"]);
+    const test = expectAlerts(series, [...times(3, "CertificateExpiration"), "PerennialClusterSilent"]);
     expect(runPromtool("prometheus", [test])).toBe("passed");
   });
 
@@ -242,7 +239,7 @@ describe("promtool", needs("promtool"), () => {
     const tests = [
       unread,
       expectAlerts(['perennial_findings{code="replica-differs"} 1'], ["PerennialCopiesDiffer"]),
-      expectAlerts(expiring(10, 20), ["CertificateExpiration"]),
+      expectAlerts(expiring(10), times(3, "CertificateExpiration")),
     ];
     expect(runPromtool("check", tests)).toBe("passed");
   });

@@ -15,10 +15,5 @@ export interface AlertRule {
 
 export const daySeconds = 86_400;
 
-/** The expiry of a cluster's first certificate is a warning within this number of days. */
+/** The expiry of a certificate is a warning within this number of days. */
 export const warningDays = 28;
-
-/** Returns the expression for the seconds until the first expiry in each group. */
-export function timeToFirstExpiry(labels: string, selector = ""): string {
-  return `min by (${labels}) (x509_cert_not_after${selector}) - time()`;
-}

@@ -1,8 +1,8 @@
 // The alerting rules for the metrics of `check -o prometheus`, most of which the daemon exports too.
-import { type AlertRule, daySeconds, timeToFirstExpiry, warningDays } from "./alert-rule.ts";
+import { type AlertRule, daySeconds, warningDays } from "./alert-rule.ts";
 
 export interface RuleScope {
-  /** The labels that identify a cluster. All others are aggregated. */
+  /** The labels that identify a cluster. The rules about a whole cluster aggregate all others. */
   readonly by: string;
   /** The template that is appended to a command to select the cluster. */
   readonly target: string;
@@ -10,45 +10,50 @@ export interface RuleScope {
 
 const criticalDays = 14;
 const meshSecrets = '{secret_name=~".+-(kube-certs|etcd-certs|apiserver-admin-kubeconfig)"}';
+const timeToExpiry = "x509_cert_not_after - time()";
+const location =
+  "{{ $labels.filepath }}{{ $labels.secret_name }} {{ $labels.embedded_key }}{{ $labels.secret_key }}";
 const details = { en: "For details and next steps, run:", zh: "查看详情和后续步骤：" };
 export const showCause = { en: "To see the cause, run:", zh: "查看原因：" };
 
-export function listExpiryRules({ by, target }: RuleScope): readonly AlertRule[] {
+/** These rules do not aggregate: Alertmanager routes and templates use the labels of the certificate. */
+export function listExpiryRules({ target }: RuleScope): readonly AlertRule[] {
   const listCertificates = [
+    { en: `Location: ${location}`, zh: `位置：${location}` },
     { en: "To list the certificates and see how to renew them, run:", zh: "列出证书并查看续期方法：" },
     `perennial check${target}`,
   ];
   return [
     {
       alert: "CertificateRenewal",
-      expr: `${timeToFirstExpiry(by)} < ${warningDays} * ${daySeconds} >= ${criticalDays} * ${daySeconds}`,
+      expr: `${timeToExpiry} < ${warningDays} * ${daySeconds} >= ${criticalDays} * ${daySeconds}`,
       for: "15m",
       severity: "warning",
       summary: {
-        en: "The first certificate of cluster {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}",
-        zh: "集群 {{ $labels.cluster }} 最早的证书将在 {{ $value | humanizeDuration }} 后过期",
+        en: "Certificate {{ $labels.subject_CN }} on {{ $labels.node }} in cluster {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}",
+        zh: "集群 {{ $labels.cluster }} 中 {{ $labels.node }} 上的证书 {{ $labels.subject_CN }} 将在 {{ $value | humanizeDuration }} 后过期",
       },
       description: listCertificates,
     },
     {
       alert: "CertificateExpiration",
-      expr: `${timeToFirstExpiry(by)} < ${criticalDays} * ${daySeconds}`,
+      expr: `${timeToExpiry} < ${criticalDays} * ${daySeconds}`,
       for: "15m",
       severity: "critical",
       summary: {
-        en: "The first certificate of cluster {{ $labels.cluster }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}",
-        zh: "集群 {{ $labels.cluster }} 最早的证书{{ if gt $value 0.0 }}将在 {{ $value | humanizeDuration }} 后过期{{ else }}已过期{{ end }}",
+        en: "Certificate {{ $labels.subject_CN }} on {{ $labels.node }} in cluster {{ $labels.cluster }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}",
+        zh: "集群 {{ $labels.cluster }} 中 {{ $labels.node }} 上的证书 {{ $labels.subject_CN }} {{ if gt $value 0.0 }}将在 {{ $value | humanizeDuration }} 后过期{{ else }}已过期{{ end }}",
       },
       description: listCertificates,
     },
     {
       alert: "MspiderHostedKubeAPICertExpiration",
-      expr: `${timeToFirstExpiry(`${by}, node`, meshSecrets)} < ${criticalDays} * ${daySeconds}`,
+      expr: `x509_cert_not_after${meshSecrets} - time() < ${criticalDays} * ${daySeconds}`,
       for: "15m",
       severity: "critical",
       summary: {
-        en: `A certificate of hosted mesh {{ $labels.node }} has expired or expires in less than ${criticalDays} days`,
-        zh: `托管网格 {{ $labels.node }} 有证书已过期或将在 ${criticalDays} 天内过期`,
+        en: `A certificate in Secret {{ $labels.secret_name }} of hosted mesh {{ $labels.node }} has expired or expires in less than ${criticalDays} days`,
+        zh: `托管网格 {{ $labels.node }} 的 Secret {{ $labels.secret_name }} 中有证书已过期或将在 ${criticalDays} 天内过期`,
       },
       description: [
         {
@@ -61,28 +66,29 @@ export function listExpiryRules({ by, target }: RuleScope): readonly AlertRule[]
   ];
 }
 
-export function listFindingRules({ by, target }: RuleScope): readonly AlertRule[] {
+/** These rules do not aggregate, so that an alert keeps the label `node`. */
+export function listFindingRules({ target }: RuleScope): readonly AlertRule[] {
   return [
     {
       alert: "PerennialFinding",
-      expr: `max by (${by}, code) (perennial_findings{severity="critical"}) > 0`,
+      expr: 'perennial_findings{severity="critical"} > 0',
       for: "15m",
       severity: "critical",
       summary: {
-        en: "Critical finding {{ $labels.code }} in cluster {{ $labels.cluster }}",
-        zh: "集群 {{ $labels.cluster }} 存在严重问题 {{ $labels.code }}",
+        en: "Critical finding {{ $labels.code }}{{ with $labels.node }} on {{ . }}{{ end }} in cluster {{ $labels.cluster }}",
+        zh: "集群 {{ $labels.cluster }}{{ with $labels.node }} 的 {{ . }}{{ end }} 存在严重问题 {{ $labels.code }}",
       },
       description: [details, `perennial check${target}`],
     },
     {
       alert: "PerennialCopiesDiffer",
       // A critical finding has its alert above.
-      expr: `max by (${by}, code) (perennial_findings{code=~"replica-differs|outlives-authority",severity!="critical"}) > 0`,
+      expr: 'perennial_findings{code=~"replica-differs|outlives-authority",severity!="critical"} > 0',
       for: "1h",
       severity: "warning",
       summary: {
-        en: "Finding {{ $labels.code }} in cluster {{ $labels.cluster }}",
-        zh: "集群 {{ $labels.cluster }} 存在问题 {{ $labels.code }}",
+        en: "Finding {{ $labels.code }}{{ with $labels.node }} on {{ . }}{{ end }} in cluster {{ $labels.cluster }}",
+        zh: "集群 {{ $labels.cluster }}{{ with $labels.node }} 的 {{ . }}{{ end }} 存在问题 {{ $labels.code }}",
       },
       description: [
         {

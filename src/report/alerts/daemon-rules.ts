@@ -1,5 +1,5 @@
-// The alerting rules for the metrics that only the daemon exports. Each aggregates the series of all replicas.
-import { type AlertRule, daySeconds, timeToFirstExpiry, warningDays } from "./alert-rule.ts";
+// The alerting rules for the metrics that only the daemon exports. Those about a whole cluster aggregate the series of all replicas.
+import { type AlertRule, daySeconds, warningDays } from "./alert-rule.ts";
 import { showCause } from "./check-rules.ts";
 
 /**
@@ -87,7 +87,7 @@ const statusRules: readonly AlertRule[] = [
   {
     alert: "PerennialClusterNeedsAttention",
     // An expiry has its own alert.
-    expr: `${hasStatus('="due"')} unless ${timeToFirstExpiry("cluster")} < ${warningDays} * ${daySeconds}`,
+    expr: `${hasStatus('="due"')} unless min by (cluster) (x509_cert_not_after) - time() < ${warningDays} * ${daySeconds}`,
     for: "1h",
     severity: "warning",
     summary: {
@@ -126,12 +126,12 @@ const statusRules: readonly AlertRule[] = [
   },
   {
     alert: "PerennialServedDiffers",
-    expr: 'min by (cluster) (perennial_served_not_after_timestamp_seconds{stored="false"}) - time()',
+    expr: 'perennial_served_not_after_timestamp_seconds{stored="false"} - time()',
     for: "1h",
     severity: "warning",
     summary: {
-      en: "A process in cluster {{ $labels.cluster }} is serving a certificate that differs from the one on disk",
-      zh: "集群 {{ $labels.cluster }} 中有进程使用的证书与磁盘上的不同",
+      en: "{{ $labels.served_by }} on {{ $labels.node }} in cluster {{ $labels.cluster }} is serving a certificate that differs from the one on disk",
+      zh: "集群 {{ $labels.cluster }} 中 {{ $labels.node }} 上的 {{ $labels.served_by }} 使用的证书与磁盘上的不同",
     },
     description: [
       {

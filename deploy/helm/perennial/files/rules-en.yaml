@@ -3,39 +3,39 @@ groups:
   - name: perennial
     rules:
       - alert: CertificateRenewal
-        expr: min by (cluster) (x509_cert_not_after) - time() < 28 * 86400 >= 14 * 86400
+        expr: x509_cert_not_after - time() < 28 * 86400 >= 14 * 86400
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "The first certificate of cluster {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}"
-          description: "To list the certificates and see how to renew them, run:\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+          summary: "Certificate {{ $labels.subject_CN }} on {{ $labels.node }} in cluster {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}"
+          description: "Location: {{ $labels.filepath }}{{ $labels.secret_name }} {{ $labels.embedded_key }}{{ $labels.secret_key }}\nTo list the certificates and see how to renew them, run:\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: CertificateExpiration
-        expr: min by (cluster) (x509_cert_not_after) - time() < 14 * 86400
+        expr: x509_cert_not_after - time() < 14 * 86400
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: "The first certificate of cluster {{ $labels.cluster }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}"
-          description: "To list the certificates and see how to renew them, run:\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+          summary: "Certificate {{ $labels.subject_CN }} on {{ $labels.node }} in cluster {{ $labels.cluster }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}"
+          description: "Location: {{ $labels.filepath }}{{ $labels.secret_name }} {{ $labels.embedded_key }}{{ $labels.secret_key }}\nTo list the certificates and see how to renew them, run:\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: MspiderHostedKubeAPICertExpiration
-        expr: min by (cluster, node) (x509_cert_not_after{secret_name=~".+-(kube-certs|etcd-certs|apiserver-admin-kubeconfig)"}) - time() < 14 * 86400
+        expr: x509_cert_not_after{secret_name=~".+-(kube-certs|etcd-certs|apiserver-admin-kubeconfig)"} - time() < 14 * 86400
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: "A certificate of hosted mesh {{ $labels.node }} has expired or expires in less than 14 days"
+          summary: "A certificate in Secret {{ $labels.secret_name }} of hosted mesh {{ $labels.node }} has expired or expires in less than 14 days"
           description: "The mesh stops working when the certificate expires. To renew it, run:\nperennial renew --profile hosted-mesh --set mesh={{ $labels.node }}{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialFinding
-        expr: max by (cluster, code) (perennial_findings{severity="critical"}) > 0
+        expr: perennial_findings{severity="critical"} > 0
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: "Critical finding {{ $labels.code }} in cluster {{ $labels.cluster }}"
+          summary: "Critical finding {{ $labels.code }}{{ with $labels.node }} on {{ . }}{{ end }} in cluster {{ $labels.cluster }}"
           description: "For details and next steps, run:\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialCopiesDiffer
-        expr: max by (cluster, code) (perennial_findings{code=~"replica-differs|outlives-authority",severity!="critical"}) > 0
+        expr: perennial_findings{code=~"replica-differs|outlives-authority",severity!="critical"} > 0
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "Finding {{ $labels.code }} in cluster {{ $labels.cluster }}"
+          summary: "Finding {{ $labels.code }}{{ with $labels.node }} on {{ . }}{{ end }} in cluster {{ $labels.cluster }}"
           description: "A copy is out of date, or a certificate expires after its CA.\nFor details and next steps, run:\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialCheckStale
         expr: time() - max by (cluster) (perennial_check_timestamp_seconds) > 2 * 86400
@@ -108,11 +108,11 @@ groups:
           summary: "Cluster {{ $labels.cluster }} has been unreachable or its file invalid for an hour. Its expiry dates are from the last successful scan"
           description: "To see the cause, run:\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialServedDiffers
-        expr: min by (cluster) (perennial_served_not_after_timestamp_seconds{stored="false"}) - time()
+        expr: perennial_served_not_after_timestamp_seconds{stored="false"} - time()
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "A process in cluster {{ $labels.cluster }} is serving a certificate that differs from the one on disk"
+          summary: "{{ $labels.served_by }} on {{ $labels.node }} in cluster {{ $labels.cluster }} is serving a certificate that differs from the one on disk"
           description: "The process was not restarted after a renewal. The served certificate expires in {{ $value | humanizeDuration }}. To list the processes to restart, run:\nperennial verify{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialClockJumped
         expr: max by (cluster, node) (perennial_clock_jump_seconds) > 86400

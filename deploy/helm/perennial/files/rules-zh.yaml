@@ -3,39 +3,39 @@ groups:
   - name: perennial
     rules:
       - alert: CertificateRenewal
-        expr: min by (cluster) (x509_cert_not_after) - time() < 28 * 86400 >= 14 * 86400
+        expr: x509_cert_not_after - time() < 28 * 86400 >= 14 * 86400
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "集群 {{ $labels.cluster }} 最早的证书将在 {{ $value | humanizeDuration }} 后过期"
-          description: "列出证书并查看续期方法：\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+          summary: "集群 {{ $labels.cluster }} 中 {{ $labels.node }} 上的证书 {{ $labels.subject_CN }} 将在 {{ $value | humanizeDuration }} 后过期"
+          description: "位置：{{ $labels.filepath }}{{ $labels.secret_name }} {{ $labels.embedded_key }}{{ $labels.secret_key }}\n列出证书并查看续期方法：\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: CertificateExpiration
-        expr: min by (cluster) (x509_cert_not_after) - time() < 14 * 86400
+        expr: x509_cert_not_after - time() < 14 * 86400
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: "集群 {{ $labels.cluster }} 最早的证书{{ if gt $value 0.0 }}将在 {{ $value | humanizeDuration }} 后过期{{ else }}已过期{{ end }}"
-          description: "列出证书并查看续期方法：\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+          summary: "集群 {{ $labels.cluster }} 中 {{ $labels.node }} 上的证书 {{ $labels.subject_CN }} {{ if gt $value 0.0 }}将在 {{ $value | humanizeDuration }} 后过期{{ else }}已过期{{ end }}"
+          description: "位置：{{ $labels.filepath }}{{ $labels.secret_name }} {{ $labels.embedded_key }}{{ $labels.secret_key }}\n列出证书并查看续期方法：\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: MspiderHostedKubeAPICertExpiration
-        expr: min by (cluster, node) (x509_cert_not_after{secret_name=~".+-(kube-certs|etcd-certs|apiserver-admin-kubeconfig)"}) - time() < 14 * 86400
+        expr: x509_cert_not_after{secret_name=~".+-(kube-certs|etcd-certs|apiserver-admin-kubeconfig)"} - time() < 14 * 86400
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: "托管网格 {{ $labels.node }} 有证书已过期或将在 14 天内过期"
+          summary: "托管网格 {{ $labels.node }} 的 Secret {{ $labels.secret_name }} 中有证书已过期或将在 14 天内过期"
           description: "证书过期后网格将停止工作。请续期：\nperennial renew --profile hosted-mesh --set mesh={{ $labels.node }}{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialFinding
-        expr: max by (cluster, code) (perennial_findings{severity="critical"}) > 0
+        expr: perennial_findings{severity="critical"} > 0
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: "集群 {{ $labels.cluster }} 存在严重问题 {{ $labels.code }}"
+          summary: "集群 {{ $labels.cluster }}{{ with $labels.node }} 的 {{ . }}{{ end }} 存在严重问题 {{ $labels.code }}"
           description: "查看详情和后续步骤：\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialCopiesDiffer
-        expr: max by (cluster, code) (perennial_findings{code=~"replica-differs|outlives-authority",severity!="critical"}) > 0
+        expr: perennial_findings{code=~"replica-differs|outlives-authority",severity!="critical"} > 0
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "集群 {{ $labels.cluster }} 存在问题 {{ $labels.code }}"
+          summary: "集群 {{ $labels.cluster }}{{ with $labels.node }} 的 {{ . }}{{ end }} 存在问题 {{ $labels.code }}"
           description: "有副本未更新，或证书的过期时间晚于其 CA。\n查看详情和后续步骤：\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialCheckStale
         expr: time() - max by (cluster) (perennial_check_timestamp_seconds) > 2 * 86400
@@ -108,11 +108,11 @@ groups:
           summary: "集群 {{ $labels.cluster }} 已一小时无法连接或文件无效，过期时间来自上次成功的扫描"
           description: "查看原因：\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialServedDiffers
-        expr: min by (cluster) (perennial_served_not_after_timestamp_seconds{stored="false"}) - time()
+        expr: perennial_served_not_after_timestamp_seconds{stored="false"} - time()
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "集群 {{ $labels.cluster }} 中有进程使用的证书与磁盘上的不同"
+          summary: "集群 {{ $labels.cluster }} 中 {{ $labels.node }} 上的 {{ $labels.served_by }} 使用的证书与磁盘上的不同"
           description: "证书已更换而进程未重启。正在使用的证书将在 {{ $value | humanizeDuration }} 后过期。查看需要重启的进程：\nperennial verify{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialClockJumped
         expr: max by (cluster, node) (perennial_clock_jump_seconds) > 86400

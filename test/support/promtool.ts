@@ -1,0 +1,28 @@
+// Runs unit tests of the alerting rules with promtool.
+import { spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { renderAlertRules, type RulesForm } from "../../src/report/alert-rules.ts";
+import type { Language } from "../../src/report/language.ts";
+import { freshFolder } from "./fixtures.ts";
+
+/** Constant series, as `NAME{LABELS} VALUE`. Time starts at 0. */
+export type Series = readonly string[];
+
+export function toInput(series: Series, minutes: number): object {
+  const input = series.map((line) => {
+    const at = line.lastIndexOf(" ");
+    return { series: line.slice(0, at), values: `${line.slice(at + 1)}x${minutes}` };
+  });
+  return { interval: "1m", input_series: input };
+}
+
+/** Returns `passed`, or the output of promtool. */
+export function runPromtool(form: RulesForm, tests: readonly object[], lang: Language = "en"): string {
+  const directory = freshFolder();
+  writeFileSync(join(directory, "rules.yaml"), renderAlertRules(form, lang));
+  const path = join(directory, "test.yaml");
+  writeFileSync(path, JSON.stringify({ rule_files: ["rules.yaml"], evaluation_interval: "5m", tests }));
+  const { stdout, stderr, status } = spawnSync("promtool", ["test", "rules", path], { encoding: "utf8" });
+  return status === 0 ? "passed" : `${stdout}${stderr}`;
+}
