@@ -1,5 +1,4 @@
 // Streams changes as server-sent events. A client gets only the changes of the clusters that it may see.
-import { randomUUID } from "node:crypto";
 import type { ClusterLabels } from "../../core/model/labels.ts";
 import type { Service } from "../service.ts";
 import type { Change } from "../views/documents.ts";
@@ -19,7 +18,7 @@ export interface Events {
 }
 
 interface StoredEvent {
-  readonly number: number;
+  readonly id: number;
   readonly change: Change;
   /** The cluster's labels before and after the change; null if the change concerns no particular cluster. */
   readonly labels: readonly ClusterLabels[] | null;
@@ -32,17 +31,17 @@ const maxQueuedChunks = 256;
 
 export function startEvents(
   service: Pick<Service, "follow" | "labels">,
-  { heartbeatMs = 5_000, maxStored = 2_048 } = {},
+  { heartbeatMs = 5_000, maxStored = 2_048, now = Date.now, random = Math.random } = {},
 ): Events {
-  // Each process numbers its own events. The epoch tells its ids from those of other replicas and of earlier processes.
-  const epoch = randomUUID();
+  const nextId = createIdGenerator(now, random);
   const streams = new Map<Stream, Subscription>();
   const lastLabels = new Map<string, ClusterLabels>();
-  let stored: StoredEvent[] = [];
-  let last = 0;
+  const stored: StoredEvent[] = [];
+  /** The position before the first stored event. */
+  let startId = nextId();
+  const getPosition = (): number => stored.at(-1)?.id ?? startId;
 
-  const format = ({ number, change }: StoredEvent): string =>
-    `id: ${epoch}.${number}\ndata: ${JSON.stringify(change)}\n\n`;
+  const format = ({ id, change }: StoredEvent): string => `id: ${id}\ndata: ${JSON.stringify(change)}\n\n`;
   const end = (stream: Stream): void => {
     if (streams.delete(stream)) stream.close();
   };
@@ -56,12 +55,12 @@ export function startEvents(
 
   const unfollow = service.follow((change, cluster) => {
     const event = {
-      number: ++last,
+      id: nextId(),
       change,
       labels: typeof cluster === "string" ? listLabels(cluster) : null,
     };
     stored.push(event);
-    if (stored.length >= 2 * maxStored) stored = stored.slice(-maxStored);
+    if (stored.length >= 2 * maxStored) startId = stored.splice(0, maxStored).at(-1)?.id ?? startId;
     for (const [stream, subscription] of streams)
       if (isVisible(event, subscription)) send(stream, format(event));
   });
@@ -74,9 +73,10 @@ export function startEvents(
 
   const listMissed = (lastId: string | undefined): readonly StoredEvent[] => {
     if (lastId === undefined) return [];
-    const seen = lastId.startsWith(`${epoch}.`) ? Number(lastId.slice(epoch.length + 1)) : -1;
-    if (seen >= last - stored.length && seen <= last) return stored.filter(({ number }) => number > seen);
-    return [{ number: last, change: { kind: "all", id: "" }, labels: null }];
+    // Only an exact match is a position in this process. The ids of other replicas fall between its own.
+    const seen = Number(lastId);
+    if (seen === startId || stored.some(({ id }) => id === seen)) return stored.filter(({ id }) => id > seen);
+    return [{ id: getPosition(), change: { kind: "all", id: "" }, labels: null }];
   };
 
   return {
@@ -87,7 +87,7 @@ export function startEvents(
         streams.set(stream, subscription);
         const missed = listMissed(subscription.lastId).filter((event) => isVisible(event, subscription));
         // An id without data gives the client a position even if no event arrives before it reconnects.
-        stream.enqueue(Buffer.from(`${missed.map(format).join("")}retry: 2000\nid: ${epoch}.${last}\n\n`));
+        stream.enqueue(Buffer.from(`${missed.map(format).join("")}retry: 2000\nid: ${getPosition()}\n\n`));
       };
       return new ReadableStream(
         { start, cancel: () => void streams.delete(own) },
@@ -99,6 +99,18 @@ export function startEvents(
       unfollow();
       for (const stream of streams.keys()) end(stream);
     },
+  };
+}
+
+/**
+ * Returns a generator of increasing integers, which follow the time so that they also increase across restarts.
+ * The last three digits are random, to distinguish the events that two replicas emit in the same millisecond.
+ */
+function createIdGenerator(now: () => number, random: () => number): () => number {
+  let ms = 0;
+  return () => {
+    ms = Math.max(ms + 1, now());
+    return ms * 1_000 + Math.floor(random() * 1_000);
   };
 }
 

@@ -5,13 +5,13 @@ import type { Service } from "../../../src/daemon/service.ts";
 
 const bindings = [{ role: "viewer", selector: [] }] as const;
 
-function start(maxStored = 100) {
+function start(options: Parameters<typeof startEvents>[1] = {}) {
   let listener: Parameters<Service["follow"]>[0];
   const follow: Service["follow"] = (given) => {
     listener = given;
     return () => {};
   };
-  const events = startEvents({ follow, labels: () => ({}) }, { maxStored });
+  const events = startEvents({ follow, labels: () => ({}) }, { maxStored: 100, ...options });
   onTestFinished(events.close);
   return {
     close: events.close,
@@ -30,7 +30,7 @@ async function getPosition(stream: ReadableStream<Uint8Array>): Promise<string> 
 }
 
 it("replays missed events, or requests a reload if they are no longer stored", async () => {
-  const { open, emit, close } = start(2);
+  const { open, emit, close } = start({ maxStored: 2 });
   const positions: string[] = [];
   for (const id of ["a", "b", "c", "d"]) {
     emit(id);
@@ -47,13 +47,27 @@ it("replays missed events, or requests a reload if they are no longer stored", a
   ]);
 });
 
-it("requests a reload if the last event came from another replica", async () => {
-  const [first, second] = [start(), start()];
+it("requests a reload if the last event came from another replica, even in the same millisecond", async () => {
+  const [first, second] = [
+    start({ now: () => 1, random: () => 0.2 }),
+    start({ now: () => 1, random: () => 0.7 }),
+  ];
   first.emit("a");
   second.emit("b", "c");
   const stream = second.open(await getPosition(first.open()));
   second.close();
   expect(listChanges(await readAll(stream))).toEqual(["all"]);
+});
+
+it("keeps the order of events when the clock is set back", async () => {
+  let time = 1_000;
+  const { open, emit, close } = start({ now: () => (time -= 100) });
+  emit("a");
+  const position = await getPosition(open());
+  emit("b", "c");
+  const stream = open(position);
+  close();
+  expect(listChanges(await readAll(stream))).toEqual(["b", "c"]);
 });
 
 it("disconnects a client that does not read, and keeps the others", async () => {
