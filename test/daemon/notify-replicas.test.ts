@@ -1,35 +1,18 @@
 // Notifications with several replicas on real PostgreSQL, and with a real process that is killed.
 import { afterAll, expect, it } from "vitest";
-import { machineClock } from "../../src/daemon/clock.ts";
-import { type Daemon, startDaemon } from "../../src/daemon/daemon.ts";
-import { createPgBossEngine } from "../../src/daemon/jobs/pg-boss-engine.ts";
-import { defaultSettings } from "../../src/daemon/model/settings.ts";
-import { simulate } from "../../src/daemon/simulation/clusters.ts";
-import { openPostgresql } from "../../src/daemon/store/postgresql.ts";
+import type { Daemon } from "../../src/daemon/daemon.ts";
 import { startDatabase } from "../support/databases.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { createReplicaSet, writeDueCluster } from "../support/replicas.ts";
 import { closeServers } from "../support/tls-server.ts";
 import { configure, listAlerts, type ReceiverEntry, startReceiver, writeConfig } from "./receivers.ts";
+import { startSimulatedReplica } from "./simulated-replica.ts";
 
 afterAll(closeServers);
 
-const ignoreLog = (): void => {};
-
 async function startReplica(url: string, ...receivers: readonly ReceiverEntry[]): Promise<Daemon> {
-  return startDaemon({
-    ...simulate({ count: 2, seed: "test", clock: machineClock, scanMs: 0, stepMs: 100 }),
-    notify: await configure(...receivers),
-    openSql: openPostgresql(url),
-    engine: createPgBossEngine(url, ignoreLog),
-    isShared: true,
-    stateDirectory: null,
-    settings: defaultSettings,
-    clock: machineClock,
-    random: Math.random,
-    log: ignoreLog,
-  });
+  return startSimulatedReplica(url, await configure(...receivers));
 }
 
 it(

@@ -50,7 +50,7 @@ export async function startFleet(count = 4): Promise<Simulated> {
 }
 
 export async function startServer(
-  { service }: Simulated,
+  { service }: Pick<Simulated, "service">,
   options: Partial<HttpOptions> = {},
 ): Promise<TestServer> {
   const page = freshFolder();
