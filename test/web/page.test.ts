@@ -9,10 +9,12 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import type { RenewalPolicy } from "../../src/core/model/renewal-policy.ts";
 import { type RunningHttp, startHttp } from "../../src/daemon/http/start-http.ts";
+import type { Log } from "../../src/daemon/log.ts";
 import type { Service } from "../../src/daemon/service.ts";
 import { type Simulated, simulated } from "../daemon/simulated.ts";
 import { startBrowser } from "../support/browser.ts";
 import { freshFolder } from "../support/fixtures.ts";
+import { createMemoryStore } from "../support/memory-store.ts";
 import { needs } from "../support/prerequisites.ts";
 import { type FakeService, createFakeService, planDigest, planId, runId } from "./fake-service.ts";
 
@@ -73,15 +75,11 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
     listen: string,
     webConfig: string | null = null,
   ): Promise<RunningHttp> {
-    const http = await startHttp(service, {
-      listen,
-      page: folder,
-      localUser: "wei",
-      webConfig,
-      log: (level, event, fields) => {
-        if (level === "error") browserErrors.push(`${event} ${JSON.stringify(fields)}`);
-      },
-    });
+    const log: Log = (level, event, fields) => {
+      if (level === "error") browserErrors.push(`${event} ${JSON.stringify(fields)}`);
+    };
+    const options = { listen, page: folder, localUser: "wei", webConfig, log };
+    const http = await startHttp({ ...service, store: createMemoryStore(log) }, options);
     cleanups.push(() => http.close());
     return http;
   }

@@ -8,11 +8,8 @@ import { AppError } from "../../core/model/errors.ts";
 import { urlHost } from "../../core/model/live.ts";
 import { machineClock, repeat } from "../clock.ts";
 import { errorFields, type Log } from "../log.ts";
-import { defaultSettings } from "../model/settings.ts";
 import type { Service } from "../service.ts";
-import { openDatabase } from "../store/database.ts";
-import { createFleetStore, type FleetStore } from "../store/fleet-store.ts";
-import { openSqlite } from "../store/sqlite.ts";
+import type { FleetStore } from "../store/fleet-store.ts";
 import { createAccess } from "./access.ts";
 import { type AppParts, createApp } from "./app.ts";
 import { startEvents } from "./events.ts";
@@ -49,9 +46,9 @@ const timeouts = { requestTimeout: 30_000, headersTimeout: 30_000 };
 const maxConnections = 1_024;
 const refreshCredentialsMs = 2_000;
 
-/** Starts the server. If the service has no store, sessions and tokens are kept in memory. */
+/** Starts the server. Sessions and tokens are kept in the database of the service's store. */
 export async function startHttp(
-  service: Service & { readonly store?: FleetStore },
+  service: Service & { readonly store: FleetStore },
   options: HttpOptions,
 ): Promise<RunningHttp> {
   const { listen, webConfig, localUser, log } = options;
@@ -70,7 +67,7 @@ export async function startHttp(
         });
   const page = readPage(options.page, proxy.prefix);
   const settings = (): WebSettings | null => watched?.current() ?? null;
-  const store = service.store ?? createMemoryStore(log);
+  const { store } = service;
   const access = createAccess({ config: () => settings()?.config ?? null, store, localUser, now: Date.now });
   const events = startEvents(service);
   const server = createAppServer({ service, access, events, page, proxy, settings, log });
@@ -94,11 +91,6 @@ export async function startHttp(
     refresh: async () => void (await Promise.all([watched?.refresh(), access.refresh()])),
     close,
   };
-}
-
-function createMemoryStore(log: Log): FleetStore {
-  const database = openDatabase({ open: openSqlite(":memory:"), clock: machineClock, log });
-  return createFleetStore(database, { clock: machineClock, settings: defaultSettings });
 }
 
 function createAppServer(parts: AppParts): AnyServer {
