@@ -9,7 +9,8 @@ import { createFileWatcher } from "./jobs/file-watcher.ts";
 import type { JobEngine } from "./jobs/queue.ts";
 import { createRunReporter } from "./jobs/run-reporter.ts";
 import { startScheduler } from "./jobs/scheduler.ts";
-import { errorFields, type Log } from "./log.ts";
+import { logFailure } from "./log-failure.ts";
+import type { Log } from "./log.ts";
 import { createMetrics } from "./metrics/metrics.ts";
 import type { ClusterSource } from "./model/cluster-file.ts";
 import type { DaemonSettings } from "./model/settings.ts";
@@ -78,31 +79,30 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
     try {
       await action();
     } catch (error) {
-      // The database logs its own outage once.
-      if (database.outage() === null) log("error", "task-failed", { task, ...errorFields(error) });
+      logFailure(context, "task-failed", { task, error });
     }
   };
-  // Only a write shows that an outage is over. It also loads the changes of other replicas.
-  const refresh = (): Promise<void> =>
-    database.outage() === null ? store.refresh() : store.write(async () => {});
-  const readFiles = background("read-cluster-files", async () => {
-    await files.reload();
-    reporter.attachExisting();
-    if (database.outage() !== null) await refresh();
-  });
+  let cleanUpAt = 0;
   const cleanUp = background("clean-up", async () => {
+    cleanUpAt = clock.now() + cleanUpMs;
     await database.write((sql) => deleteOldRows(sql, clock.now()));
     commands.deleteRunsExcept(
       new Set(store.list().flatMap(({ runs }) => runs.map(({ order }) => order.key))),
     );
+  });
+  const readFiles = background("read-cluster-files", async () => {
+    const isRead = await files.reload();
+    reporter.attachExisting();
+    if (database.outage() !== null) await store.refresh();
+    // The first successful read loads and imports the records. Before that, the files of every run would look unused.
+    if (isRead && clock.now() >= cleanUpAt) await cleanUp();
   });
   await readFiles();
   const notifier = options.notify && startNotifier(context, engine, options.notify);
   const scheduler = startScheduler({ ...context, reporter }, engine);
   const stoppers = [
     repeat(clock, readFilesMs, readFiles),
-    repeat(clock, cleanUpMs, cleanUp),
-    ...(options.isShared ? [repeat(clock, refreshMs, background("refresh", refresh))] : []),
+    ...(options.isShared ? [repeat(clock, refreshMs, background("refresh", store.refresh))] : []),
   ];
   let stoppingJobs: Promise<void> | undefined;
   const stopJobs = (): Promise<void> => {

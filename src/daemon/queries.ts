@@ -86,9 +86,10 @@ export function createQueries({ store, clock, commands, directory, listProblems 
         .slice(0, maxListedRuns)
         .map(({ record, run }) => toRunRow(record, run, lang)),
     run: async (id, lang, filter) => {
-      // The run may have been started on another replica a moment ago.
-      await store.refresh();
-      const record = listAll(filter).find(({ runs }) => runs.some(({ order }) => order.key === id));
+      const findRecord = () => listAll(filter).find(({ runs }) => runs.some(({ order }) => order.key === id));
+      // The run may have been started on another replica a moment ago. A known run stays readable while only writes fail.
+      if (store.database.outage() === null || findRecord() === undefined) await store.refresh();
+      const record = findRecord();
       const run = record?.runs.find(({ order }) => order.key === id);
       if (record === undefined || run === undefined) return null;
       const { cluster, plan: digest } = run.order;

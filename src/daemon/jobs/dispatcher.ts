@@ -1,5 +1,5 @@
 // Sends the due jobs of one queue. A job is sent again, with growing pauses, for as long as it stays due.
-import { errorFields } from "../log.ts";
+import { logFailure } from "../log-failure.ts";
 import type { ClusterRecord } from "../model/records.ts";
 import { earliest } from "../policy/findings.ts";
 import type { JobContext } from "./context.ts";
@@ -24,7 +24,7 @@ const firstPauseMs = 1_000;
 const maxPauseMs = 60_000;
 
 export function createDispatcher(
-  { store, clock, log }: Pick<JobContext, "store" | "clock" | "log">,
+  context: Pick<JobContext, "store" | "clock" | "log">,
   engine: JobEngine,
   { name, concurrency, handle }: QueueOptions & { readonly name: string },
 ): Dispatcher {
@@ -34,13 +34,12 @@ export function createDispatcher(
     // A failed job is still due, so it is sent again.
     handle: (key, signal) =>
       handle(key, signal).catch((error: unknown) => {
-        if (signal.aborted || store.database.outage() !== null) return;
-        log("error", "job-failed", { queue: name, cluster: key, ...errorFields(error) });
+        if (!signal.aborted) logFailure(context, "job-failed", { queue: name, cluster: key, error });
       }),
   });
   return {
     dispatch: async (records, getDueAt) => {
-      const now = clock.now();
+      const now = context.clock.now();
       const next: typeof sent = new Map();
       const keys: { readonly id: string; readonly dueAt: number }[] = [];
       const times: number[] = [];

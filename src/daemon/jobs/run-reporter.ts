@@ -1,7 +1,7 @@
 // Copies the output of the runs on this machine to the database, with a heartbeat, and passes on requests to stop.
 import { sleep } from "../clock.ts";
 import { errorFields } from "../log.ts";
-import { findActiveRun } from "../model/records.ts";
+import { findActiveRun, type RunRecord } from "../model/records.ts";
 import type { RunLine, RunOrder } from "../model/run.ts";
 import { isAwaitingOutput, recordOutput, updateLatestRun } from "../policy/runs.ts";
 import { appendRunLines } from "../store/runs.ts";
@@ -63,11 +63,13 @@ async function reportRun(
   const lines = [...(fixed ?? [])];
   const unfollow = fixed === undefined ? commands.follow(order, (line) => lines.push(line)) : () => {};
   let [reported, quietMs] = [-1, 0];
+  let process: RunRecord["process"] = null;
   try {
     for (;;) {
       if (lines.length > reported || quietMs >= heartbeatMs) {
         [reported, quietMs] = [lines.length, 0];
-        if (!(await storeOutput(context, { order, lines: [...lines] }, signal))) return;
+        process ??= commands.findProcess(order.key);
+        if (!(await storeOutput(context, { order, process, lines: [...lines] }, signal))) return;
       }
       const record = store.get(order.cluster);
       if (record !== undefined && findActiveRun(record)?.isStopRequested) commands.stop(order.key);
@@ -82,10 +84,9 @@ async function reportRun(
 /** Stores the new lines and the heartbeat. Returns false if the run has ended, or another run has taken its place. */
 function storeOutput(
   context: JobContext,
-  { order, lines }: { readonly order: RunOrder; readonly lines: readonly RunLine[] },
+  { order, process, lines }: Pick<RunRecord, "order" | "process"> & { readonly lines: readonly RunLine[] },
   signal: AbortSignal,
 ): Promise<boolean> {
-  const process = context.commands.findProcess(order.key);
   return writeWithRetry(context, signal, async ({ get, put, sql, now }) => {
     const record = get(order.cluster);
     const run = record?.runs[0];

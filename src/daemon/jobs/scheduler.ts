@@ -1,7 +1,7 @@
 // Sends a job for everything that is due according to the stored records, and stores the changes that only time causes.
 // Every replica runs a scheduler. The queues and the write lock make their duplicate work harmless.
 import { createHash } from "node:crypto";
-import { errorFields } from "../log.ts";
+import { logFailure } from "../log-failure.ts";
 import { type ClusterRecord, findOpenPlan } from "../model/records.ts";
 import { earliest } from "../policy/findings.ts";
 import { scanDueAt } from "../policy/scans.ts";
@@ -39,7 +39,7 @@ export function startScheduler(
   context: JobContext & { readonly reporter: RunReporter },
   engine: JobEngine,
 ): Scheduler {
-  const { store, files, clock, log } = context;
+  const { store, files, clock } = context;
   const work = listWork(context, engine);
   let cancelTimer = (): void => {};
   let running: Promise<void> | null = null;
@@ -61,7 +61,7 @@ export function startScheduler(
 
   const tick = async (): Promise<void> => {
     const nextAt = await schedule().catch((error: unknown) => {
-      if (store.database.outage() === null) log("error", "scheduler-failed", errorFields(error));
+      logFailure(context, "scheduler-failed", { error });
       return clock.now() + retryMs;
     });
     running = null;
@@ -72,16 +72,15 @@ export function startScheduler(
 
   /** Returns when to schedule again. */
   const schedule = async (): Promise<number | null> => {
-    // A write shows whether an outage is over. Until then, the results of jobs could not be stored.
-    if (store.database.outage() !== null) await store.write(async () => {});
+    // Until an outage is over, the results of jobs could not be stored.
+    if (store.database.outage() !== null) await store.refresh();
     await reviewRecords(context);
     const records = store.list();
+    const own = records.filter(({ site }) => site === files.site);
+    const others = records.filter(({ site }) => site !== files.site);
     const times = await Promise.all(
       work.map(({ dispatcher, dueAt, isForOtherSites = false }) =>
-        dispatcher.dispatch(
-          records.filter(({ site }) => (site !== files.site) === isForOtherSites),
-          dueAt,
-        ),
+        dispatcher.dispatch(isForOtherSites ? others : own, dueAt),
       ),
     );
     return earliest([...times, ...records.map(({ reviewAt }) => reviewAt)]);

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { MetricName, Sample } from "../../report/prometheus.ts";
 import type { JobContext } from "../jobs/context.ts";
 import type { JobEngine } from "../jobs/queue.ts";
-import { errorFields } from "../log.ts";
+import { logFailure } from "../log-failure.ts";
 import type { FleetChange } from "../store/fleet-store.ts";
 import { summarizeOutbox } from "../store/outbox.ts";
 import { loadReceiver } from "../store/receivers.ts";
@@ -41,14 +41,10 @@ export function startNotifier(
   engine: JobEngine,
   { receivers, page }: NotifyConfig,
 ): Notifier {
-  const { store, files, clock, log } = context;
+  const { store, files, clock } = context;
   let statuses: readonly OutboxStatus[] = [];
   let [enqueueAt, isStart] = [0, true];
-  const report = (error: unknown): void => {
-    // The database logs its own outage once.
-    if (store.database.outage() === null)
-      log("error", "task-failed", { task: "notify", ...errorFields(error) });
-  };
+  const report = (error: unknown): void => logFailure(context, "task-failed", { task: "notify", error });
 
   const queues = receivers.map((receiver) => ({
     name: receiver.name,

@@ -18,6 +18,7 @@ import type { Sql } from "./sql.ts";
 export interface FleetTransaction extends TransitionContext {
   readonly sql: Sql;
   readonly get: (id: string) => ClusterRecord | undefined;
+  /** Returns all records. The array is reused until the next `put`. */
   readonly list: () => readonly ClusterRecord[];
   /** Reconciles and stores a record, with the history entries and notifications for the change. Returns the stored record. */
   readonly put: (record: ClusterRecord) => Promise<ClusterRecord>;
@@ -43,7 +44,7 @@ export interface FleetStore {
   readonly assess: (record: ClusterRecord) => Reconciled;
   /** @throws AppError `database-unavailable`, or the error of `action`; nothing is stored then */
   readonly write: <T>(action: (transaction: FleetTransaction) => Promise<T>) => Promise<T>;
-  /** Loads the changes of other replicas. */
+  /** Loads the changes of other replicas. During an outage it uses an empty write, because only a write ends an outage. */
   readonly refresh: () => Promise<void>;
   /** Calls `listener` after every change, until the returned function is called. */
   readonly watch: (listener: (change: FleetChange) => void) => () => void;
@@ -101,6 +102,26 @@ export function createFleetStore(
     for (const listener of listeners) listener(change);
   };
 
+  const write: FleetStore["write"] = async (action) => {
+    const { result } = await database.write(
+      async (sql) => {
+        if (sql.dialect === "postgresql") await sql.all("SELECT number FROM revision FOR UPDATE");
+        const pending = await loadChanges(sql);
+        const { revision } = pending;
+        revision.number += 1;
+        const committed = pending.isReset ? new Map<string, ClusterRecord>() : records;
+        const value = await action(
+          createTransaction(sql, { pending, committed }, { now: clock.now(), settings }),
+        );
+        const values = [revision.number, revision.historyId, revision.notificationId];
+        await sql.all("UPDATE revision SET number = ?, history_id = ?, notification_id = ?", values);
+        return { result: value, pending };
+      },
+      ({ pending }) => apply(pending),
+    );
+    return result;
+  };
+
   return {
     database,
     isLoaded: () => applied !== null,
@@ -115,26 +136,11 @@ export function createFleetStore(
       assessments.set(record, { value, at: now });
       return value;
     },
-    write: async (action) => {
-      const { result } = await database.write(
-        async (sql) => {
-          if (sql.dialect === "postgresql") await sql.all("SELECT number FROM revision FOR UPDATE");
-          const pending = await loadChanges(sql);
-          const { revision } = pending;
-          revision.number += 1;
-          const committed = pending.isReset ? new Map<string, ClusterRecord>() : records;
-          const value = await action(
-            createTransaction(sql, { pending, committed }, { now: clock.now(), settings }),
-          );
-          const values = [revision.number, revision.historyId, revision.notificationId];
-          await sql.all("UPDATE revision SET number = ?, history_id = ?, notification_id = ?", values);
-          return { result: value, pending };
-        },
-        ({ pending }) => apply(pending),
-      );
-      return result;
+    write,
+    refresh: async () => {
+      if (database.outage() === null) await database.read(loadChanges, apply);
+      else await write(async () => {});
     },
-    refresh: async () => void (await database.read(loadChanges, apply)),
     watch: (listener) => {
       listeners.add(listener);
       return () => listeners.delete(listener);
@@ -150,6 +156,7 @@ function createTransaction(
   const { revision, records } = pending;
   const { now } = context;
   const get = (id: string): ClusterRecord | undefined => records.get(id) ?? committed.get(id);
+  let listed: readonly ClusterRecord[] | null = null;
   const addHistory = async (event: HistoryEvent): Promise<void> => {
     // Ids follow the time, as those of release 0.1 did.
     revision.historyId = Math.max(revision.historyId + 1, now * 1000);
@@ -164,13 +171,15 @@ function createTransaction(
     ...context,
     sql,
     get,
-    list: () => [...new Map([...committed, ...records]).values()],
+    list: () =>
+      (listed ??= [...(records.size === 0 ? committed : new Map([...committed, ...records])).values()]),
     addHistory,
     put: async (changed) => {
       const before = get(changed.file.id);
       const { record, assessment } = reconcile(changed, context);
       await saveCluster(sql, { before, record, revision: revision.number });
       records.set(record.file.id, record);
+      listed = null;
       const change = { before: before ?? changed, record, assessment, now };
       for (const event of listHistoryEvents(change)) await addHistory(event);
       for (const notification of listNotifications(change)) await addNotification(notification);
