@@ -1,5 +1,5 @@
 // Implements the `ApiServer` port with the credentials of a kubeconfig. Verifies writes by creating and deleting a ConfigMap.
-import { type RequestOptions, request } from "node:https";
+import { type Agent, type RequestOptions, request } from "node:https";
 import { parseKubeconfig, type Kubeconfig, type KubeconfigSource } from "../../core/kubeconfig/kubeconfig.ts";
 import type { ApiServer, WriteCheckRequest } from "../../engine/ports/live.ts";
 import { type ConnectionOptions, createSecureContext, type SecureContext } from "node:tls";
@@ -44,14 +44,18 @@ export type SendApiRequest = (
   limit?: number,
 ) => Promise<ProbeResponse>;
 
-/** Creates an API client without connecting. @throws Error if the kubeconfig does not embed the CA, client certificate and key */
+/**
+ * Creates an API client without connecting. Each request has a separate connection, unless an `agent` is given.
+ * @throws Error if the kubeconfig does not embed the CA, client certificate and key
+ */
 export function createApiClient(
   {
     kubeconfig,
     user,
     endpoint,
     dial,
-  }: Omit<WriteCheckRequest, "name"> & { readonly dial?: Dial | undefined },
+    agent,
+  }: Omit<WriteCheckRequest, "name"> & { readonly dial?: Dial | undefined; readonly agent?: Agent },
   caller?: AbortSignal,
 ): SendApiRequest {
   const identity = identityOf(parseKubeconfig(kubeconfig), user);
@@ -61,7 +65,9 @@ export function createApiClient(
     secureContext ??= createSecureContext(identity);
     const tls = { secureContext, ...verification };
     const signal = AbortSignal.any([AbortSignal.timeout(deadlineMs), ...(caller ? [caller] : [])]);
-    const connectionOptions = await buildConnectionOptions(endpoint, { dial, tls, signal });
+    const connectionOptions = agent
+      ? { agent }
+      : await buildConnectionOptions(endpoint, { dial, tls, signal });
     const options: RequestOptions = { host, port, signal, ...tls, ...connectionOptions };
     return sendHttpRequest(
       request({ ...options, method, path, ...headersOf(body) }),

@@ -13,6 +13,7 @@ import type { WriteCheckRequest } from "../../engine/ports/live.ts";
 import type { Dial } from "../shared/network/dial.ts";
 import { findApiBackends } from "./api-backends.ts";
 import { findWorkload } from "../shared/kubernetes/pod-inputs.ts";
+import { agentOver } from "../shared/kubernetes/transport.ts";
 import type { Workload } from "../../core/model/ca-copies.ts";
 import { type Json, arrayOrEmpty, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import { ReasonError } from "../../core/model/reason.ts";
@@ -41,11 +42,25 @@ export interface SweepOptions {
  */
 export async function sweepApi(
   access: Omit<WriteCheckRequest, "name"> & { readonly dial?: Dial | undefined },
+  options: SweepOptions,
+): Promise<ObservationResult<ClusterScan>> {
+  const { signal } = options;
+  const agent = agentOver(access.dial);
+  try {
+    const client = await attempted(
+      () => Promise.resolve(createApiClient({ ...access, agent }, signal)),
+      signal,
+    );
+    return client.state === "seen" ? await scanCluster(client.value, options) : client;
+  } finally {
+    agent.destroy();
+  }
+}
+
+async function scanCluster(
+  send: SendApiRequest,
   { signal, logsSince, now }: SweepOptions,
 ): Promise<ObservationResult<ClusterScan>> {
-  const client = await attempted(() => Promise.resolve(createApiClient(access, signal)), signal);
-  if (client.state !== "seen") return client;
-  const send = client.value;
   const [nodes, podObjects] = await Promise.all([
     attempted(async () => (await listObjects(send, "/api/v1/nodes")).map(nodeOf), signal),
     attempted(() => listObjects(send, "/api/v1/pods"), signal),

@@ -51,10 +51,11 @@ async function tryEndpoints<T>(
   const over = new AbortController();
   const attempts: Promise<EndpointOutcome<T>>[] = [];
   for (const [index, etcd] of opened.entries()) {
-    const before = Promise.allSettled(attempts);
+    // Resolves to an outcome as soon as an earlier endpoint has responded, or to undefined once all of them have failed.
+    const earlier = Promise.any(attempts).catch(() => undefined);
     const hedgeDelay =
       patienceMs === null ? [] : [sleep(index * patienceMs, undefined, { signal: over.signal })];
-    attempts.push(Promise.race([before, ...hedgeDelay]).then(() => toResponse(etcd, ask)));
+    attempts.push(Promise.race([earlier, ...hedgeDelay]).then((outcome) => outcome ?? toResponse(etcd, ask)));
   }
   try {
     return await firstOf(attempts);

@@ -2,6 +2,7 @@
 import { AppError } from "../../core/model/errors.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
+import { batchCalls } from "../shared/batch-calls.ts";
 import type { PodListing, PodRuntime } from "./pod-runtime.ts";
 
 export interface ChosenRuntime {
@@ -32,12 +33,13 @@ export function openRuntimeChoice(
   absent: readonly string[] = [],
 ): RuntimeChoice {
   let preferred: PodRuntime | null = null;
+  const runtimes = candidates.map(withSharedListings);
 
   return {
     async choose(consumer, wanted, signal, namespace) {
       const tried: ReasonOrText[] = [...absent];
       const responses: ChosenRuntime[] = [];
-      const order = [...candidates].sort((a, b) => Number(b === preferred) - Number(a === preferred));
+      const order = [...runtimes].sort((a, b) => Number(b === preferred) - Number(a === preferred));
       for (const runtime of order) {
         const response = await tryList(runtime, tried, signal, namespace);
         if (response === null) continue;
@@ -54,6 +56,21 @@ export function openRuntimeChoice(
       if (!chosen) throw new AppError("process-unknowable", { consumer, tried });
       return chosen;
     },
+  };
+}
+
+/** Lets the consumers that are observed in parallel share one listing. It starts after all their calls, so none is outdated. */
+function withSharedListings(runtime: PodRuntime): PodRuntime {
+  const listSystemPods = batchCalls(async (calls: readonly null[]) => {
+    const listing = await runtime.list();
+    return calls.map(() => listing);
+  });
+  return {
+    ...runtime,
+    list: (signal, namespace) =>
+      signal === undefined && namespace === undefined
+        ? listSystemPods(null)
+        : runtime.list(signal, namespace),
   };
 }
 

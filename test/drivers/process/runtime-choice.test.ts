@@ -43,6 +43,19 @@ describe("the choice of a runtime", () => {
     expect((await choice.choose("kube-scheduler", isThere)).runtime.through).toBe("cri");
   });
 
+  it("lists once for parallel calls, and again for a later call", async () => {
+    let listings = 0;
+    const counted = runtime("cri", () => {
+      listings += 1;
+      return [scheduler];
+    });
+    const choice = openRuntimeChoice([counted]);
+    await Promise.all(["etcd", "kube-scheduler"].map((consumer) => choice.choose(consumer, isThere)));
+    expect(listings).toBe(1);
+    await choice.choose("etcd", isThere);
+    expect(listings).toBe(2);
+  });
+
   it("picks the first runtime that lists the pod, not the first that responds", async () => {
     const choice = openRuntimeChoice([runtime("cri", () => []), runtime("docker", () => [scheduler])]);
     expect((await choice.choose("kube-scheduler", isThere)).runtime.through).toBe("docker");
