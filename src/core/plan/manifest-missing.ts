@@ -35,7 +35,7 @@ export function planManifestRestores({ movedManifests = [] }: Pick<Facts, "moved
 }
 
 /**
- * Refuses the plan if a static pod manifest is missing and the node's API server is unhealthy, because the API server
+ * Refuses the plan if the manifest of etcd or the API server is missing and the node's API server is unhealthy, because the API server
  * would not recover after the renewal. The plan is not refused if the API server is healthy, because that shows that etcd
  * is running even without a manifest.
  */
@@ -45,7 +45,9 @@ export function manifestRefusals({ inventory }: Facts, live: readonly LiveFacts[
     if (state === "running" && ailment === null) return [];
     const { missingManifests = [] } = inventory.nodes.find((one) => one.node === node) ?? {};
     return missingManifests.flatMap(({ component, manifest, found }): readonly Refusal[] =>
-      found === null ? [{ code: "manifest-missing", nodes: [node], path: manifest, component }] : [],
+      found === null && ["etcd", "kube-apiserver"].includes(component)
+        ? [{ code: "manifest-missing", nodes: [node], path: manifest, component }]
+        : [],
     );
   });
 }

@@ -16,16 +16,23 @@ import {
 import { sansFromUrl } from "./expected-names.ts";
 import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 
-/**
- * Checks whether the static pod manifests of etcd and the API server are missing from a node that needs them, and describes those
- * that are.
- */
+/** For each control-plane component, returns the manifest of another component that shows that this node needs it. */
+const dependents: Readonly<
+  Record<string, (discovery: Discovery, component: string) => Promise<string | null>>
+> = {
+  etcd: findEtcdDependent,
+  "kube-apiserver": findApiServerDependent,
+  "kube-controller-manager": findControllerDependent,
+  "kube-scheduler": findControllerDependent,
+};
+
+/** Describes the static pod manifests of the control plane that are missing from a node that needs them. */
 export async function missingManifests(
   discovery: Discovery,
   processes: readonly ConfiguredProcess[],
 ): Promise<readonly MissingManifest[]> {
   const missing: MissingManifest[] = [];
-  for (const component of ["etcd", "kube-apiserver"]) {
+  for (const [component, findDependent] of Object.entries(dependents)) {
     const description = discovery.profile.consumers.find(({ name }) => name === component);
     const running = processes.filter((one) => one.component === component);
     const runs = discovery.pods.has(component) || running.some(({ runBy }) => runBy !== "process");
@@ -38,8 +45,7 @@ export async function missingManifests(
       movedManifest === undefined
         ? null
         : await manifestAt(discovery.view, expandPathTemplate(discovery, movedManifest));
-    const findDependent = component === "etcd" ? findEtcdDependent : findApiServerDependent;
-    const neededBy = left === null ? await findDependent(discovery) : discovery.profile.title;
+    const neededBy = left === null ? await findDependent(discovery, component) : discovery.profile.title;
     if (neededBy === null) continue;
     const found = left ?? (await searchForManifest(discovery, component, manifest));
     if (running.length > 0 && !(await isStillRunning(discovery.view, found))) continue;
@@ -98,6 +104,16 @@ async function findApiServerDependent(discovery: Discovery): Promise<string | nu
   const [first] = others;
   const certificate = await discovery.view.read(expandPathTemplate(discovery, "{pkiDir}/apiserver.crt"));
   return first === undefined || certificate.state === "absent" ? null : first;
+}
+
+/** Returns the API server's manifest if the kubeconfig of the controller manager or scheduler also exists here. Otherwise null. */
+async function findControllerDependent(discovery: Discovery, component: string): Promise<string | null> {
+  const { profile, pods, view } = discovery;
+  const apiServer = pods.get("kube-apiserver");
+  const kubeconfig = profile.kubeconfigs.find(({ flags }) => flags?.of === component);
+  if (apiServer === undefined || kubeconfig === undefined) return null;
+  const { state } = await view.read(expandPathTemplate(discovery, kubeconfig.path));
+  return state === "absent" ? null : apiServer.manifest;
 }
 
 /** The directories in which operators or an interrupted restart may leave a manifest. Their subdirectories are searched too. */

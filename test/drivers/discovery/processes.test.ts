@@ -302,6 +302,25 @@ describe("additional static pods", () => {
     rmSync(join(root, "root/old"), { recursive: true });
     expect(await missing()).toMatchObject({ found: null });
   });
+
+  it.each([
+    ["kube-scheduler", "scheduler.conf"],
+    ["kube-controller-manager", "controller-manager.conf"],
+  ])("are reported as missing if %s has no manifest but still has %s", async (component, kubeconfig) => {
+    const root = await controlPlane();
+    const missing = async (): Promise<unknown[]> =>
+      (await checked(root)).findings.filter(({ code }) => code === "manifest-missing");
+    mkdirSync(join(root, "root"), { recursive: true });
+    renameSync(
+      join(root, `etc/kubernetes/manifests/${component}.yaml`),
+      join(root, `root/${component}.yaml`),
+    );
+    expect(await missing()).toMatchObject([
+      { severity: "critical", params: { component, found: `/root/${component}.yaml` } },
+    ]);
+    rmSync(join(root, "etc/kubernetes", kubeconfig));
+    expect(await missing()).toEqual([]);
+  });
 });
 
 describe("the kubelet", () => {
