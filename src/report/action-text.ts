@@ -53,7 +53,8 @@ export function printedCommands(actions: readonly Action[]): readonly string[] {
   return actions.flatMap(({ command }) => (command === undefined ? [] : safeText(command)));
 }
 
-function placeText(runOn: RunOn, { places }: Messages): string {
+/** Returns where to run a command, or an empty string for this machine. */
+export function placeText(runOn: RunOn, { places }: Messages): string {
   if (runOn.place === "here") return "";
   return runOn.place === "node" ? places.node(safeText(runOn.node)) : places[runOn.place];
 }

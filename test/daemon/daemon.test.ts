@@ -117,7 +117,7 @@ it("plans ahead, runs the approved plan, and scans again", async () => {
   const { entries } = await service.history({ before: null, cluster: "pay-prod" }, "en");
   expect(entries.map(({ standing, text }) => `${standing ?? ""} ${text}`)).toEqual([
     " Resolved: 30 certificates expired on Mar 04, 2031 (25 minutes ago).",
-    "well Renewal needs approval on Feb 2, 2032. Certificates expire on Mar 3, 2032.",
+    "well Healthy. Certificates expire on Mar 3, 2032. No action is needed until Feb 2, 2032.",
     " Renewal of 30 certificates, approved by wei.",
     " wei approved: Renew 30 certificates (CHG-7).",
     "down 30 certificates expired at 02:34.",

@@ -69,6 +69,15 @@ describe("requests", () => {
     expect(sent).not.toMatch(/<|@all|@所有人|@here/);
   });
 
+  it.each(["slack", "alertmanager"])("joins the lines of an error for %s", async (kind) => {
+    const hook = await startReceiver();
+    const en = "a.yaml is not a valid cluster file:\n  line 1: first\n  line 2: second";
+    await send([hook, { kind }], { detail: { en, zh: en } });
+    expect(hook.requests[0]?.body).toContain(
+      "a.yaml is not a valid cluster file: line 1: first; line 2: second",
+    );
+  });
+
   it("keeps the exact name in an Alertmanager label, and escapes it in annotations (fault 19)", async () => {
     const hook = await startReceiver();
     await send([hook, { kind: "alertmanager" }], {

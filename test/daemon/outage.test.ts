@@ -103,6 +103,12 @@ const cases: readonly Case[] = [
     status: "down",
     runs: 0,
   },
+  ...["kubelet", "kube-proxy"].map((consumer): Case => ({
+    title: `${consumer} is stopped on a worker`,
+    findings: on(["w1"], unhealthy(consumer)),
+    status: "due",
+    runs: 0,
+  })),
   { title: "admin.conf has expired", expired: ["admin.conf", all], status: "due", runs: 0 },
   {
     title: "the schedulers' self-signed metrics certificates have expired",
@@ -152,4 +158,35 @@ it("does not count a worker's kubelet serving certificate as needed by the contr
   const serving = { node: "w1", name: "kubelet-server", management: "renew", usedBy: [], usages: [] };
   const scan = { certificates: [serving] } as unknown as ScanResult;
   expect(mayBeNeeded(scan.certificates[0]!, scan)).toBe(false);
+});
+
+it("names the node on which to run the suggested command", async () => {
+  const command = "journalctl -u kubelet -n 50 --no-pager";
+  const action = { code: "read-log", params: {}, text: "", command, runOn: { place: "node", node: "w1" } };
+  const nextStep = { code: "repair-files", actions: [action] } as unknown as NonNullable<
+    ScanResult["nextStep"]
+  >;
+  const { service } = await simulated(12, ({ source, commands }) => ({
+    source,
+    commands: {
+      ...commands,
+      scan: async (file, signal) => {
+        const outcome = await commands.scan(file, signal);
+        if ("failure" in outcome) return outcome;
+        const certificates = outcome.scan.certificates.map((one) => ({
+          ...one,
+          notAfter: start + 8000 * hourMs,
+        }));
+        return {
+          scan: { ...outcome.scan, certificates, findings: on(["w1"], unhealthy("kubelet")), nextStep },
+        };
+      },
+    },
+  }));
+  expect(service.cluster("edge-hz", "en")?.row).toMatchObject({
+    status: "due",
+    headline: "w1 kubelet is unhealthy.",
+    detail: "Run the command on w1.",
+    command,
+  });
 });

@@ -81,6 +81,10 @@ it("scans, plans, runs and rolls back, and reads a changed cluster file again", 
   if (!("summary" in planned)) throw new Error(JSON.stringify(planned));
   const id = planned.summary.digest.replace("sha256:", "");
   expect(commands.renderPlan(planned.document, cluster.path, "zh")).toContain("apiserver");
+  const printed = commands.renderPlan(planned.document, cluster.path, "en");
+  expect(new Set(printed?.match(/\/[\w/]+\/RUN\/before/g))).toEqual(
+    new Set(["/var/lib/perennial/clusters/one/runs/RUN/before"]),
+  );
 
   const order: RunOrder = {
     key: "run",

@@ -11,7 +11,7 @@ import { makeReason } from "../../core/model/reason.ts";
 import { decodeTextFile } from "../../core/policy/text-form.ts";
 import { parseClusterFile } from "../../core/profile/cluster-file.ts";
 
-export { readSecretFile } from "../../drivers/shared/files/secret-file.ts";
+export { readSecretSetting } from "../../drivers/shared/files/secret-file.ts";
 
 /** The maximum file size, the same as in the YAML reader. */
 const limitBytes = 1024 * 1024;

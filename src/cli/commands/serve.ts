@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { homedir, userInfo } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { readSecretFile } from "../../app/session/cluster-files.ts";
+import { readSecretSetting } from "../../app/session/cluster-files.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { machineClock } from "../../daemon/clock.ts";
 import { openClusterDirectory } from "../../daemon/cluster-directory.ts";
@@ -129,7 +129,10 @@ function realBackends(
 ): Backends {
   const clusters = resolve(directory ?? (webConfig === undefined ? "." : dirname(webConfig)));
   // The URL contains a password, so it is read from a file and never passed as an argument.
-  const url = database === undefined ? null : readSecretFile(database).trim();
+  const url =
+    database === undefined
+      ? null
+      : readSecretSetting(database, { setting: "--database", contains: "url" }).trim();
   return {
     source: openClusterDirectory(
       clusters,

@@ -459,7 +459,12 @@ export interface ErrorParams {
     readonly context: string | null;
     readonly known: readonly string[];
   };
-  "input-unreadable": { readonly path: string; readonly reason: ReasonOrText };
+  "input-unreadable": {
+    readonly path: string;
+    readonly reason: ReasonOrText;
+    /** Set if `path` is the name of a flag or key whose value may be a secret: the expected content of the file. */
+    readonly contains?: "url" | "secret" | "settings";
+  };
   "secret-open": { readonly path: string; readonly mode: string };
   /** The lab lacks the keys of these CAs (common names), so it cannot change the dates of the certificates that they signed. */
   "lab-keys-missing": { readonly authorities: readonly string[] };

@@ -141,6 +141,8 @@ export type RequestFault =
   | "no-role"
   | "session-needed"
   | "form"
+  | "field-missing"
+  | "field-unknown"
   | "not-there";
 
 /** Why an SSH connection to a host failed. */

@@ -5,6 +5,7 @@ import { decodeError, decodePlan } from "../../core/model/decode-refusal.ts";
 import type { StoredError, StoredPlan } from "../../core/model/encode-records.ts";
 import { AppError, attempt, codedError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan.ts";
+import { clusterStateDirectory } from "../../core/model/state-paths.ts";
 import { objectOrEmpty, tryParseJsonBytes } from "../../core/model/untrusted-json.ts";
 import { parsePlan } from "../../core/plan/parse-plan.ts";
 import { hasChanges } from "../../core/plan/steps.ts";
@@ -74,7 +75,15 @@ export function realCommands({ tool, stateDirectory }: RealCommandsOptions): Com
     },
     renderPlan: (document, path, lang) => {
       const plan = tryParsePlan(document);
-      return plan && renderPlan(plan, { lang, color: false, targetArgs: ["-f", path] });
+      return (
+        plan &&
+        renderPlan(plan, {
+          lang,
+          color: false,
+          targetArgs: ["-f", path],
+          nodeDirectory: clusterStateDirectory(plan.cluster),
+        })
+      );
     },
     ...createRunProcesses({ tool, directory: join(stateDirectory, "runs") }),
   };

@@ -22,6 +22,8 @@ const refused: Readonly<Record<RequestFault, ContentfulStatusCode>> = {
   "no-role": 403,
   "session-needed": 403,
   form: 400,
+  "field-missing": 400,
+  "field-unknown": 400,
   "not-there": 404,
 };
 

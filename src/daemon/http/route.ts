@@ -119,7 +119,11 @@ async function readInput<Body, Query>(
 function validate<T>(schema: v.GenericSchema<unknown, T>, value: unknown): T {
   const result = v.safeParse(schema, value);
   if (result.success) return result.output;
+  const missing = result.issues.flatMap((one) => (one.input === undefined ? (v.getDotPath(one) ?? []) : []));
+  if (missing.length > 0) throw refusal("field-missing", missing.join(", "));
   const [issue] = result.issues;
+  if (issue.type === "strict_object" && issue.expected === "never")
+    throw refusal("field-unknown", v.getDotPath(issue) ?? "");
   throw refusal("form", `${v.getDotPath(issue) ?? "JSON"}: ${issue.expected ?? issue.type}`);
 }
 

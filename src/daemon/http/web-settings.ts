@@ -1,8 +1,9 @@
 // Loads the web config file and the files that it names, and reloads them periodically. An invalid update is ignored.
 import { createSecureContext, type SecureContextOptions } from "node:tls";
-import { readConfigFile, readSecretFile } from "../../app/session/cluster-files.ts";
+import { readConfigFile, readSecretSetting } from "../../app/session/cluster-files.ts";
 import { AppError, errorMessage } from "../../core/model/errors.ts";
 import { makeReason } from "../../core/model/reason.ts";
+import { hideMissingPath } from "../../core/model/secret-path.ts";
 import { decodeTextFile } from "../../core/policy/text-form.ts";
 import { isLoopbackName } from "./loopback.ts";
 import type { OidcSettings } from "./oidc.ts";
@@ -108,7 +109,10 @@ async function loadOidc(config: OidcConfig, { externalUrl }: ProxySettings): Pro
   return {
     ...config,
     redirectUri: externalUrl + callbackPath,
-    clientSecret: clientSecretFile === null ? null : readSecretFile(clientSecretFile),
+    clientSecret:
+      clientSecretFile === null
+        ? null
+        : readSecretSetting(clientSecretFile, { setting: "client_secret_file", contains: "secret" }),
     ca: caFile === null ? null : await readText(caFile),
   };
 }
@@ -139,7 +143,11 @@ async function loadTls({
 }
 
 function readPem(source: PemSource): Promise<string> {
-  return "text" in source ? Promise.resolve(source.text) : readText(source.path);
+  if ("text" in source) return Promise.resolve(source.text);
+  return readText(source.path).catch((error: unknown) => {
+    const isKey = source.path.includes("PRIVATE KEY");
+    throw isKey ? hideMissingPath(error, { setting: "key_file", contains: "secret" }) : error;
+  });
 }
 
 function describeSource(source: PemSource): string {

@@ -1,7 +1,7 @@
 // Renders a message as the body of an Alertmanager webhook, version 4 (prometheus.io, "webhook_config").
 import { createHash } from "node:crypto";
 import type { Language } from "../../report/language.ts";
-import { escapeControls, formatLink, type Message } from "./message.ts";
+import { escapeControls, formatLink, joinLines, type Message } from "./message.ts";
 
 export function renderWebhook(message: Message, lang: Language, page: string): object {
   const { cluster, alert, summary, detail, command } = message;
@@ -9,7 +9,7 @@ export function renderWebhook(message: Message, lang: Language, page: string): o
   const labels = { alertname: alert.name, cluster, severity: alert.severity };
   const annotations = {
     summary: escapeControls(summary[lang]),
-    description: [detail[lang], command ?? ""].map(escapeControls).join("\n").trim(),
+    description: [joinLines(detail[lang]), command ?? ""].map(escapeControls).join("\n").trim(),
   };
   // A cluster's alert keeps the key of release 0.1, so that alerts fired by that release can be resolved.
   const key = alert.name === "PerennialCluster" ? cluster : `${cluster}/${alert.name}/${alert.startsAt}`;

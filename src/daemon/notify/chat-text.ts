@@ -1,7 +1,7 @@
 // Renders messages as the text of one chat message.
 import type { Language } from "../../report/language.ts";
 import type { ChatService } from "./chat-services.ts";
-import { escapeControls, formatLink, type Message } from "./message.ts";
+import { escapeControls, formatLink, joinLines, type Message } from "./message.ts";
 
 interface TextOptions {
   readonly service: ChatService;
@@ -27,7 +27,7 @@ export function combineMessages(
 
 function renderMessage(message: Message, { service, lang, page }: TextOptions): string {
   const { cluster, summary, detail, command } = message;
-  return [`${cluster}: ${summary[lang]}`, detail[lang], command ?? "", formatLink(message, page)]
+  return [`${cluster}: ${summary[lang]}`, joinLines(detail[lang]), command ?? "", formatLink(message, page)]
     .filter((line) => line !== "")
     .map((line) => service.escape(escapeControls(line)))
     .join("\n");

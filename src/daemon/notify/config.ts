@@ -1,11 +1,12 @@
 // Reads the file of `--notify`. Webhook URLs contain tokens, so they are stored in separate files.
 import { readFileSync } from "node:fs";
 import * as v from "valibot";
-import { readConfigFile, readSecretFile } from "../../app/session/cluster-files.ts";
+import { readConfigFile, readSecretSetting } from "../../app/session/cluster-files.ts";
 import type { YamlNode } from "../../core/kubeconfig/yaml-tree.ts";
 import type { ConfigProblem } from "../../core/model/cluster.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { type LabelSelector, selectorExample, tryParseSelector } from "../../core/model/labels.ts";
+import { hideMissingPath } from "../../core/model/secret-path.ts";
 import { decodeTextFile } from "../../core/policy/text-form.ts";
 import { fieldNode, filePath, list, mapping, oneOf, parsed, text } from "../../core/profile/config-schema.ts";
 import { resolveConfigPath, resolveOptionalPath } from "../../core/profile/config-values.ts";
@@ -64,17 +65,25 @@ export interface Endpoint {
  * @throws AppError `input-unreadable`, `settings-invalid`, `secret-open`
  */
 export async function readNotifyConfig(path: string, defaultPage = ""): Promise<NotifyConfig> {
-  const bytes = await readConfigFile(path);
+  const bytes = await readConfigFile(path).catch((error: unknown) => {
+    // The URL of a webhook is a secret.
+    throw path.includes("://")
+      ? hideMissingPath(error, { setting: "--notify", contains: "settings" })
+      : error;
+  });
   const { receivers, page } = parseNotifyConfig(decodeTextFile(bytes) ?? bytes.toString(), path);
   receivers.forEach(readEndpoint);
   return { receivers, page: page === "" ? defaultPage.replace(/\/+$/, "") : page };
 }
 
 /** Reads a receiver's files. It is called for each request, so that they can be replaced while the daemon runs. */
-export function readEndpoint({ urlFile, secretFile, caFile }: Receiver): Endpoint {
+export function readEndpoint({ kind, urlFile, secretFile, caFile }: Receiver): Endpoint {
   return {
-    url: readSecretFile(urlFile).trim(),
-    secret: secretFile === null ? "" : readSecretFile(secretFile).trim(),
+    url: readSecretSetting(urlFile, { setting: `url_file (${kind})`, contains: "url" }).trim(),
+    secret:
+      secretFile === null
+        ? ""
+        : readSecretSetting(secretFile, { setting: `secret_file (${kind})`, contains: "secret" }).trim(),
     ca: caFile === null ? undefined : readCaFile(caFile),
   };
 }

@@ -36,3 +36,15 @@ export function escapeControls(text: string): string {
     character === "\n" ? "\\n" : `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
 }
+
+/** Joins the lines of a text, such as the list of problems in a cluster file, into one line. */
+export function joinLines(text: string): string {
+  return text
+    .split("\n")
+    .map((line) => line.trim())
+    .filter((line) => line !== "")
+    .reduce(
+      (joined, line) => (joined === "" ? line : `${joined}${/[:.：。]$/.test(joined) ? "" : ";"} ${line}`),
+      "",
+    );
+}

@@ -5,6 +5,13 @@ import type { ScanResult, ScannedCertificate } from "../model/scan-result.ts";
 
 const components: readonly string[] = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
 
+const nodeAgents: readonly string[] = ["kubelet", "kube-proxy", "k3s-agent", "rke2-agent"];
+
+/** Reports whether a finding is about a process that serves only its own node. The control plane works without it. */
+export function isAboutNodeAgent({ params }: AnyFinding): boolean {
+  return "consumer" in params && nodeAgents.some((name) => name === params.consumer);
+}
+
 /** Reports whether a control-plane component fails without this certificate. */
 function isNeededBy({ usedBy, usages }: ScannedCertificate, component: string): boolean {
   // etcd's client certificate only serves health checks.

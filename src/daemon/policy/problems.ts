@@ -13,7 +13,7 @@ import {
   listReported,
   sortByExpiry,
 } from "./findings.ts";
-import { mayBeNeeded, servesExpired } from "./outage.ts";
+import { isAboutNodeAgent, mayBeNeeded, servesExpired } from "./outage.ts";
 import { isDue } from "./renewal.ts";
 
 export interface Problem {
@@ -47,7 +47,7 @@ export function findOutage(scan: ScanResult): Problem | null {
     scan.findings.filter((one) => one.code === code && one.severity === "critical");
   if (critical("etcd-cluster-unwell").length + critical("etcd-unwell").length > 0)
     return { reason: { code: "etcd-unwell" }, detail: null };
-  const stopped = critical("process-down");
+  const stopped = critical("process-down").filter((one) => !isAboutNodeAgent(one));
   if (stopped.length > 0)
     return { reason: { code: "process-down", names: nameProcesses(stopped) }, detail: null };
   return critical("api-not-writable").length > 0 ? { reason: { code: "api-unwell" }, detail: null } : null;
@@ -107,6 +107,9 @@ export function findExpiring(
 
 /** Returns any other problem. Every critical finding is a problem, except an unreachable node, which has its own status. */
 export function findOtherProblem(scan: ScanResult): Problem | null {
+  const stopped = listFindings(scan, "process-down").filter(({ severity }) => severity === "critical");
+  if (stopped.length > 0)
+    return { reason: { code: "process-down", names: nameProcesses(stopped) }, detail: null, isManual: true };
   const outdated = [
     ...listFindings(scan, "process-holds-old"),
     ...listFindings(scan, "served-differs"),

@@ -3,6 +3,8 @@ import { builtinTitle } from "../../app/session/profile-registry.ts";
 import { serveMessages, statusDetailText, statusHeadline } from "../../report/cluster-status-text.ts";
 import type { Language } from "../../report/language.ts";
 import { shellQuote } from "../../report/shell.ts";
+import { placeText } from "../../report/action-text.ts";
+import { messagesFor } from "../../report/messages.ts";
 import { toolCommand } from "../../report/tool-command.ts";
 import { toLegacyStatus } from "../model/legacy-status.ts";
 import { findOpenPlan } from "../model/records.ts";
@@ -35,7 +37,10 @@ export function toClusterRow({ record, assessment }: Reconciled, now: number, la
   const marks = cachedMarks.get(assessment) ?? listExpiryMarks(scan, file.policy, now);
   cachedMarks.set(assessment, marks);
   const manualStep = scan === null || status === "healthy" ? null : findManualStep(scan);
-  const manualCommand = manualStep?.actions.find((one) => one.command !== undefined)?.command ?? null;
+  const manualAction =
+    command === null ? manualStep?.actions.find((one) => one.command !== undefined) : undefined;
+  const place = manualAction === undefined ? "" : placeText(manualAction.runOn, messagesFor(lang));
+  const details = [statusDetailText(detail, now, lang), place && serveMessages(lang).runCommand(place)];
   const profile = scan?.profile ?? "";
   const failures = countFailures(record);
   return {
@@ -45,8 +50,8 @@ export function toClusterRow({ record, assessment }: Reconciled, now: number, la
     standing: toLegacyStatus(status),
     status,
     headline: statusHeadline(reason, now, lang),
-    detail: statusDetailText(detail, now, lang),
-    command: command === null ? manualCommand : toolCommand(["-f", file.path])(command),
+    detail: details.filter((text) => text !== "").join(" "),
+    command: command === null ? (manualAction?.command ?? null) : toolCommand(["-f", file.path])(command),
     action,
     marks,
     readAt: scan?.at ?? null,

@@ -4,7 +4,7 @@
 import { join } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Host, StreamTarget } from "../shared/ssh/host.ts";
-import { readSecretFile } from "../shared/files/secret-file.ts";
+import { readSecretSetting } from "../shared/files/secret-file.ts";
 import type { FrameShell } from "./frame-shell.ts";
 import { openFrameShell, OpeningFailed } from "./open-frame-shell.ts";
 import { createPooledHost } from "./pooled-host.ts";
@@ -60,7 +60,8 @@ const withManualCommand = [
 /** Returns a callback that reads the sudo password file, if one is configured. The `sudoPassword` option takes precedence. */
 function passwordIn({ sudoPasswordFile }: SshReach): OpenSshHostOptions["sudoPassword"] {
   if (sudoPasswordFile === undefined) return undefined;
-  return () => Promise.resolve(readSecretFile(sudoPasswordFile));
+  return () =>
+    Promise.resolve(readSecretSetting(sudoPasswordFile, { setting: "sudoPasswordFile", contains: "secret" }));
 }
 
 /**

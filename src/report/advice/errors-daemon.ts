@@ -24,6 +24,8 @@ const requestAdvisers: Readonly<Record<RequestFault, (detail: string) => readonl
   "too-many": (seconds) => [note("retry-later", { seconds })],
   host: () => [note("localhost-only"), openTunnel()],
   form: () => [note("read-api-page")],
+  "field-missing": () => [note("read-api-page")],
+  "field-unknown": () => [note("read-api-page")],
   "not-there": () => [note("reload-removed")],
 };
 

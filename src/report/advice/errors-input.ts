@@ -105,11 +105,13 @@ export const inputAdvisers = {
             ),
           ),
         ),
-  "input-unreadable": ({ path, reason }) => [
-    run(
-      "list-file",
-      `ls -l ${shellQuote(hasSystemCode(reason, "ENOENT") || hasReason(reason, "there is no such file") ? parentDirectory(path) : path)}`,
-    ),
+  "input-unreadable": ({ path, reason, contains }) => [
+    contains !== undefined
+      ? note(`pass-${contains}-file`)
+      : run(
+          "list-file",
+          `ls -l ${shellQuote(hasSystemCode(reason, "ENOENT") || hasReason(reason, "there is no such file") ? parentDirectory(path) : path)}`,
+        ),
   ],
   "secret-open": ({ path }) => [run("restrict-mode", `chmod 600 ${shellQuote(path)}`)],
   "not-collected": ({ known }) => [

@@ -42,15 +42,15 @@ const reasons = (now: number): MessagesOf<ClusterStatusReason> => {
       nodes < 2 ? "Renewal in progress." : `Renewal in progress: ${done} of ${nodes} nodes completed.`,
     verifying: () => "The run has ended. Scanning the cluster.",
     "scan-outdated": ({ at }) => `The last scan, ${when(at)}, is out of date.`,
-    "valid-until": ({ at }) => `The first certificate expires on ${day(at)}.`,
+    "valid-until": ({ at }) => `Healthy. The first certificate expires on ${day(at)}.`,
     undoing: () => "Rollback in progress.",
     "no-answer": ({ since }) => `No response since ${moment(since)}.`,
     "node-silent": ({ nodes }) => `No response from ${nodes.join(", ")}.`,
     "file-broken": () => "The cluster file is invalid.",
     "not-read-yet": () => "Not scanned yet.",
-    "renews-itself": ({ at }) => `Renews automatically on ${day(at)}.`,
+    "renews-itself": ({ at }) => `Healthy. Renews automatically on ${day(at)}.`,
     "asks-later": ({ at, endsAt }) =>
-      `Renewal needs approval on ${day(at)}. Certificates expire on ${day(endsAt)}.`,
+      `Healthy. Certificates expire on ${day(endsAt)}. No action is needed until ${day(at)}.`,
     "no-certificates": () => "No certificates were found.",
   };
 };
@@ -89,6 +89,7 @@ const details = (now: number): MessagesOf<ClusterStatusDetail> => ({
 export const serveEn = {
   listening: (url: string) =>
     `The dashboard is at ${url}; press Ctrl-C to stop the daemon. Runs in progress will continue.`,
+  runCommand: (place: string) => `Run the command ${place}.`,
   reasons,
   details,
   plan: {

@@ -123,7 +123,8 @@ describe("changes", () => {
     const path = `/api/plans/${findPlanId(fleet)}/approve`;
     for (const [body, message] of [
       [{ ...approval, ticket: 7 }, "ticket: string"],
-      [{ start: "now", ticket: "" }, 'allowed: "allowed"'],
+      [{ start: "now", ticket: "" }, "missing required field: allowed"],
+      [{ start: "now" }, "missing required fields: ticket, allowed"],
       [{ ...approval, ticket: "x".repeat(70_000) }, "Content-Length <= 65536"],
     ] as const) {
       const response = await root.send(path, body);

@@ -2,6 +2,7 @@
 import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { AppError } from "../../../core/model/errors.ts";
+import { hideMissingPath, type SecretSetting } from "../../../core/model/secret-path.ts";
 import { isPodGroup } from "./pod-group.ts";
 
 /**
@@ -28,5 +29,14 @@ export function readSecretFile(path: string): string {
     if (error instanceof AppError) throw error;
     const reason = error instanceof Error && "code" in error ? String(error.code) : "";
     throw new AppError("input-unreadable", { path, reason }, { cause: error });
+  }
+}
+
+/** Like {@link readSecretFile}, but does not report the path of a missing file, which may be the secret itself. */
+export function readSecretSetting(path: string, setting: SecretSetting): string {
+  try {
+    return readSecretFile(path);
+  } catch (error) {
+    throw hideMissingPath(error, setting);
   }
 }

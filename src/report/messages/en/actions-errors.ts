@@ -87,6 +87,9 @@ export const errorActions = {
   "add-cluster": "correct the cluster name in the context, or add the cluster to the kubeconfig",
   "add-user": "correct the user name in the context, or add the user to the kubeconfig",
   "set-server": "set the server field of the kubeconfig to the API server's address: https://HOST:6443",
+  "pass-url-file": "specify the path of an existing file that contains the URL, not the URL itself",
+  "pass-secret-file": "specify the path of an existing file that contains the secret, not the secret itself",
+  "pass-settings-file": "specify the path of a configuration file, not a URL",
   "correct-path": "correct the path, or run as a user who may read the file",
   "use-http-proxy": "only proxies with an http:// address are supported",
   "use-credential-plugin":

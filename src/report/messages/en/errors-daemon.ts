@@ -16,6 +16,9 @@ const requestFaults: RequestFaultWords = {
   "too-many": () => "too many requests from this address",
   host: (host) => `${host || "an empty name"} is not a host name of the daemon's machine`,
   form: (detail) => `invalid request: ${detail}`,
+  "field-missing": (names) =>
+    `invalid request: missing required ${names.includes(",") ? "fields" : "field"}: ${names}`,
+  "field-unknown": (name) => `invalid request: unknown field: ${name}`,
   "not-there": (address) => `${address} not found`,
 };
 

@@ -76,7 +76,8 @@ export const errors: ErrorMessages = {
       ? `${where} has more than one ${p.title}: ${p.known.join(", ")}`
       : `${where} has no ${p.title} named ${p.name}; available: ${p.known.join(", ")}`;
   },
-  "input-unreadable": (p) => `failed to read ${p.path}: ${p.reason}`,
+  "input-unreadable": (p) =>
+    `failed to read ${p.contains === undefined ? "" : "the file specified by "}${p.path}: ${p.reason}`,
   "secret-open": (p) =>
     `${p.path} contains a password and is readable by other users (mode ${p.mode}); it was not used`,
   "not-collected": (p) => `${p.path} is not in the output of perennial collect`,

@@ -16,6 +16,8 @@ const requestFaults: RequestFaultWords = {
   "too-many": () => "来自该地址的请求过多",
   host: (host) => `${host || "空名称"} 不是本机的主机名`,
   form: (detail) => `请求无效：${detail}`,
+  "field-missing": (names) => `请求无效：缺少必填字段：${names}`,
+  "field-unknown": (name) => `请求无效：未知字段：${name}`,
   "not-there": (address) => `${address} 不存在`,
 };
 

@@ -74,7 +74,8 @@ export const errors: ErrorMessages = {
       ? `${where} 中有多个 ${p.title}：${p.known.join("、")}`
       : `${where} 中没有名为 ${p.name} 的 ${p.title}；现有：${p.known.join("、")}`;
   },
-  "input-unreadable": (p) => `无法读取 ${p.path}：${p.reason}`,
+  "input-unreadable": (p) =>
+    `无法读取 ${p.path}${p.contains === undefined ? "" : " 指定的文件"}：${p.reason}`,
   "secret-open": (p) => `${p.path} 存有密码，而本机其他用户也能读取它（权限 ${p.mode}）：未使用`,
   "not-collected": (p) => `采集数据中没有 ${p.path}`,
   "no-password": () => "标准输入已结束，没有读到密码",
