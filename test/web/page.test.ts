@@ -79,7 +79,8 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
       if (level === "error") browserErrors.push(`${event} ${JSON.stringify(fields)}`);
     };
     const options = { listen, page: folder, localUser: "wei", webConfig, log };
-    const http = await startHttp({ ...service, store: createMemoryStore(log) }, options);
+    // Tests replace methods of the service later, so the server must not get a copy.
+    const http = await startHttp(Object.assign(service, { store: createMemoryStore(log) }), options);
     cleanups.push(() => http.close());
     return http;
   }
