@@ -66,6 +66,8 @@ export type ClusterStatusDetail =
   | { readonly code: "window-too-late"; readonly at: number }
   /** The node is unreachable, and was last read at `at`. */
   | { readonly code: "last-known"; readonly node: string; readonly at: number }
+  /** Runs failed in a cluster that is not renewed automatically. */
+  | { readonly code: "run-failed"; readonly failures: number }
   | { readonly code: "paused"; readonly failures: number }
   /** The plan is approved for a future maintenance window. */
   | { readonly code: "starts"; readonly at: number }

@@ -139,7 +139,9 @@ describe("routing", () => {
       expect.objectContaining({
         status: "firing",
         labels: { alertname: "PerennialCluster", cluster: "tke-global", severity: "warning" },
-        annotations: expect.objectContaining({ summary: "The run was interrupted" }),
+        annotations: expect.objectContaining({
+          summary: expect.stringMatching(/expire.*\. The run was interrupted$/),
+        }),
       }),
     );
   });

@@ -456,6 +456,7 @@ function runView({ now, ticks }: { readonly now: number; readonly ticks: number 
   const doneAt = 3 + ticks;
   const isDone = doneAt >= phases.length;
   return {
+    journalId: null,
     id: runId,
     cluster: "edge-hz",
     state: isDone ? "succeeded" : "running",

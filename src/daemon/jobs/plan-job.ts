@@ -2,8 +2,9 @@
 import { AppError, errorMessage, isAppError } from "../../core/model/errors.ts";
 import type { PlanOutcome } from "../commands/commands.ts";
 import { planId } from "../model/plan-id.ts";
-import { findNameConflict, recordPlanOutcome } from "../policy/planning.ts";
+import { findNameConflict, needsPlan, recordPlanOutcome } from "../policy/planning.ts";
 import { buildPlanRequest } from "../policy/renewal.ts";
+import { assess } from "../policy/status.ts";
 import { savePlanDocument } from "../store/plans.ts";
 import { type JobContext, writeWithRetry } from "./context.ts";
 
@@ -14,6 +15,11 @@ export async function handlePlanJob(context: JobContext, id: string, signal: Abo
   if (!before?.scan || !files.serves(before) || (before.planning.dueAt ?? Infinity) > clock.now()) return;
   const conflict = findNameConflict(before, store.list());
   const request = buildPlanRequest(before.scan, before.file.policy, clock.now());
+  const wasNeeded = needsPlan(
+    before,
+    assess(before, { now: clock.now(), settings: context.settings }),
+    clock.now(),
+  );
   const outcome: PlanOutcome =
     conflict === null
       ? await commands.plan(before.file, request, signal).catch(toRefusal)
@@ -22,7 +28,7 @@ export async function handlePlanJob(context: JobContext, id: string, signal: Abo
   await writeWithRetry(context, signal, async ({ get, put, sql, now }) => {
     const record = get(id);
     if (record === undefined) return;
-    const next = recordPlanOutcome(record, { before, outcome, now });
+    const next = recordPlanOutcome(record, { before, outcome, now, wasNeeded });
     if (next === record) return;
     await put(next);
     if ("summary" in outcome)

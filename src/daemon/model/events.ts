@@ -62,6 +62,14 @@ interface NotificationBase {
   readonly row: Localized<ClusterRow>;
 }
 
+export interface RunFailure {
+  readonly cause: LocalizedText | null;
+  /** The cluster's problem according to its last scan. */
+  readonly problem: LocalizedText | null;
+  /** The command that resumes or shows the run; null if the run never started. */
+  readonly command: string | null;
+}
+
 export type Notification = NotificationBase &
   (
     | {
@@ -76,5 +84,7 @@ export type Notification = NotificationBase &
         readonly kind: "run";
         readonly severity: "warning" | "info";
         readonly run: Localized<RunRow>;
+        /** Absent after a success, and in older notifications. */
+        readonly failure?: RunFailure;
       }
   );

@@ -77,6 +77,8 @@ export interface PlanRecord {
   readonly hold: Hold | null;
   /** The id of the plan's latest run. */
   readonly run: string | null;
+  /** Set if the cluster needed the plan when it was created. Such a plan is withdrawn when the need ends. */
+  readonly wasNeeded?: boolean;
 }
 
 /** An approval or a rejection of a plan. */
@@ -128,6 +130,8 @@ export interface RunRecord {
 export interface RunScope extends Pick<PlanSummary, "certificates" | "authorities"> {
   readonly nodes: number;
   readonly isApiOnly: boolean;
+  /** The names of the processes that are restarted. Absent in older records. */
+  readonly restarts?: readonly string[];
   /** The name and old expiry date of each certificate that is replaced. */
   readonly replaces: readonly { readonly name: string; readonly was: number | null }[];
 }
@@ -139,6 +143,8 @@ export interface RunProgress {
   readonly journalId: string | null;
   readonly nodesDone: number;
   readonly errorCodes: readonly string[];
+  /** The message of the first error, if there was one. */
+  readonly cause?: LocalizedText;
   readonly hasResult: boolean;
   /** True if selected changes to Kubernetes API objects were not made. */
   readonly isIncomplete: boolean;

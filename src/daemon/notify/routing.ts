@@ -89,16 +89,24 @@ function describeStatus({ kind, cluster, row }: StatusNotification): Omit<Messag
   };
 }
 
-function describeRun({ cluster, row, run, severity }: RunNotification): Omit<Message, "alert"> {
+function describeRun({ cluster, row, run, severity, failure }: RunNotification): Omit<Message, "alert"> {
   const { id, state, isIncomplete } = run.en;
-  const failure = state === "stopped" ? "interrupted" : state === "rolled-back" ? "rolledBack" : "failed";
-  const outcome = severity === "info" ? "succeeded" : isIncomplete === true ? "incomplete" : failure;
+  const unsuccessful =
+    state === "stopped" ? "interrupted" : state === "rolled-back" ? "rolledBack" : "failed";
+  const outcome = severity === "info" ? "succeeded" : isIncomplete === true ? "incomplete" : unsuccessful;
+  const { cause = null, problem = null, command = null } = failure ?? {};
   return {
     cluster,
     status: row.en.status,
-    summary: localize((lang) => notificationMessages(lang).run[outcome]),
-    detail: localize((lang) => run[lang].title),
-    command: severity === "info" ? null : row.en.command,
+    summary: localize((lang) => {
+      const { run: outcomes, withProblem } = notificationMessages(lang);
+      // This summary replaces that of the cluster's alert, so it has to repeat the problem.
+      return problem === null ? outcomes[outcome] : withProblem(problem[lang], outcomes[outcome]);
+    }),
+    detail: localize((lang) =>
+      cause === null ? run[lang].title : notificationMessages(lang).withCause(run[lang].title, cause[lang]),
+    ),
+    command,
     path: `/runs/${encodeURIComponent(id)}`,
   };
 }

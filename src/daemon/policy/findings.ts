@@ -76,6 +76,14 @@ export function isRenewable({ kind, management, state, usedBy }: ScannedCertific
   return management === "renew" || (management === "copy" && usedBy.length > 0);
 }
 
+/** Checks whether exactly one node runs an API server. A stopped one is recognized by its serving certificate. */
+export function hasSingleApiServer({ certificates }: ScanResult): boolean {
+  const used = certificates.filter(
+    ({ name, usedBy }) => name === "apiserver" || usedBy.includes("kube-apiserver"),
+  );
+  return new Set(used.map(({ node }) => node)).size === 1;
+}
+
 export function isReadableAuthority({ kind, state }: ScannedCertificate): boolean {
   return kind === "authority" && state === "ok";
 }

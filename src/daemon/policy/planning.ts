@@ -6,7 +6,7 @@ import { localizePlanFailure } from "../model/localized-text.ts";
 import { type ClusterRecord, findActiveRun, findInterruptedRun, findOpenPlan } from "../model/records.ts";
 import type { ScanResult } from "../model/scan-result.ts";
 import { retryMs } from "./failures.ts";
-import { findUnfinishedRun } from "./findings.ts";
+import { findUnfinishedRun, listUnreachableNodes } from "./findings.ts";
 import { listAutomaticallyDue } from "./renewal.ts";
 import type { Assessment } from "./status.ts";
 
@@ -40,10 +40,38 @@ export function hashScan({ cluster, certificates, served, findings }: ScanResult
   return createHash("sha256").update(JSON.stringify(parts)).digest("base64");
 }
 
-/** Records a planning attempt. `before` is the record from which the attempt started. */
+interface PlanAttempt {
+  /** The record from which the attempt started. */
+  readonly before: ClusterRecord;
+  /** False if the plan was created only because a user requested it. */
+  readonly wasNeeded: boolean;
+  readonly outcome: PlanOutcome;
+  readonly now: number;
+}
+
+/** Marks the open plan as stale if it was created for a problem that the latest scan no longer shows. */
+export function withdrawUnneededPlan(
+  record: ClusterRecord,
+  assessment: Assessment,
+  now: number,
+): ClusterRecord {
+  const [plan, { scan }] = [findOpenPlan(record), record];
+  if (plan?.wasNeeded !== true || scan === null || needsPlan(record, assessment, now)) return record;
+  // The problem may still exist on an unreachable node, or be hidden by a run.
+  const hasOpenRun =
+    assessment.status === "running" || (findUnfinishedRun(scan) ?? findInterruptedRun(record)) !== null;
+  if (hasOpenRun || listUnreachableNodes(scan).length > 0) return record;
+  // Without a last attempt, a problem that returns gets a new plan immediately.
+  return {
+    ...record,
+    plan: { ...plan, state: "stale", hold: null },
+    planning: { ...record.planning, lastAttempt: null },
+  };
+}
+
 export function recordPlanOutcome(
   record: ClusterRecord,
-  { before, outcome, now }: { before: ClusterRecord; outcome: PlanOutcome; now: number },
+  { before, outcome, now, wasNeeded }: PlanAttempt,
 ): ClusterRecord {
   const { file } = record;
   // The plan is useless if the file changed or a run started while it was being created.
@@ -63,11 +91,18 @@ export function recordPlanOutcome(
   if (open?.summary.digest === summary.digest) {
     // The decision still applies. Only the preview of the API changes is not covered by the digest.
     const { api } = summary;
-    return api === undefined
-      ? attempted
-      : { ...attempted, plan: { ...open, summary: { ...open.summary, api } } };
+    const kept = wasNeeded ? open : { ...open, wasNeeded };
+    return { ...attempted, plan: api === undefined ? kept : { ...kept, summary: { ...open.summary, api } } };
   }
-  const plan = { summary, cluster: file.id, path: file.path, target: file.target, hold: null, run: null };
+  const plan = {
+    summary,
+    cluster: file.id,
+    path: file.path,
+    target: file.target,
+    hold: null,
+    run: null,
+    wasNeeded,
+  };
   // A rejection postpones the renewal, so it also applies to the plan that replaces the rejected one, unless more has expired.
   const isPostponed = open?.state === "rejected" && open.summary.endsAt === summary.endsAt;
   return {

@@ -7,6 +7,7 @@ import type { ClusterStatusDetail, ClusterStatusReason } from "../../report/clus
 import type { ScannedCertificate, ScanResult } from "../model/scan-result.ts";
 import {
   type DatedCertificate,
+  hasSingleApiServer,
   isReadableAuthority,
   isRenewable,
   listFindings,
@@ -88,7 +89,7 @@ export function findExpiring(
     const nodes = new Set(scan.certificates.filter(isRenewable).map(({ node }) => node));
     return {
       reason: { code: "ends", ...describeDates(leaves) },
-      detail: { code: nodes.size > 1 ? "rolling" : "outage" },
+      detail: { code: nodes.size > 1 && !hasSingleApiServer(scan) ? "rolling" : "outage" },
     };
   }
   const authority = due.find(

@@ -31,9 +31,16 @@ export interface NewRun {
 }
 
 export function toRunScope(summary: PlanSummary): RunScope {
-  const { certificates, authorities, nodes, changes } = summary;
+  const { certificates, authorities, nodes, changes, restarts } = summary;
   const replaces = changes.map(({ name, was }) => ({ name, was }));
-  return { certificates, authorities, nodes: nodes.length, isApiOnly: isApiOnly(summary), replaces };
+  return {
+    certificates,
+    authorities,
+    nodes: nodes.length,
+    isApiOnly: isApiOnly(summary),
+    replaces,
+    restarts,
+  };
 }
 
 export function createRun(order: RunOrder, scope: RunScope | null, isAutomatic: boolean): RunRecord {
@@ -209,7 +216,9 @@ export function recordOutput(record: ClusterRecord, { lines, nodesDone, now }: R
 }
 
 export function summarizeOutput(lines: readonly RunLine[], nodesDone: number): RunProgress {
+  const cause = lines.find((line) => "error" in line)?.error.message;
   return {
+    ...(cause && { cause }),
     lines: lines.length,
     journalId: findJournalId(lines),
     nodesDone,

@@ -13,6 +13,7 @@ import { createRunId } from "../model/run.ts";
 import type { ScanResult } from "../model/scan-result.ts";
 import type { TransitionContext } from "../model/settings.ts";
 import { earliest, keepUnreachableNodes, listUnreachableNodes } from "./findings.ts";
+import { withdrawUnneededPlan } from "./planning.ts";
 import { findOutage } from "./problems.ts";
 import { assess } from "./status.ts";
 
@@ -58,7 +59,7 @@ export function recordScan(
   const isOutdated = !isLatest && scanning.outdatedBy !== null;
   const isOvertaken = !isLatest && !scanning.isRequested;
   if (scanDueAt(record) === null || isOutdated || isOvertaken) return record;
-  const next: ClusterRecord =
+  const scanned: ClusterRecord =
     "failure" in outcome
       ? {
           ...record,
@@ -81,6 +82,8 @@ export function recordScan(
           runs: inferLatestRun(record.runs, outcome.scan),
           plan: discardObsoletePlan(record, outcome.scan),
         };
+  const isPlanChecked = "scan" in outcome && findOpenPlan(scanned) !== null;
+  const next = isPlanChecked ? withdrawUnneededPlan(scanned, assess(scanned, context), context.now) : scanned;
   if (!isLatest) return next;
   const dueAt = Math.round(scheduleNextScan(next, report.random, context));
   return { ...next, scanning: { ...next.scanning, dueAt, isRequested: false } };

@@ -123,7 +123,7 @@ function describeOwnRun(record: ClusterRecord, now: number): Verdict | null {
     severity: null,
     reason: run.state === "running" ? progress : { code: "verifying" },
     detail: null,
-    command: "runs show last",
+    command: run.progress.journalId === null ? null : `runs show ${run.progress.journalId}`,
     action: { kind: "watch", run: run.order.key },
   };
 }
@@ -208,8 +208,9 @@ function describePlanning(record: ClusterRecord): ClusterStatusDetail | null {
   if (plan === null && failure) return { code: "no-plan", text: failure.reason };
   const failures = countFailures(record);
   if (failures === 0) return null;
-  const isRetried = record.file.policy.leaves === "alone" && failures < maxFailures;
-  return isRetried ? { code: "once-more" } : { code: "paused", failures };
+  const { leaves, authorities } = record.file.policy;
+  if (leaves !== "alone" && authorities.length === 0) return { code: "run-failed", failures };
+  return failures < maxFailures ? { code: "once-more" } : { code: "paused", failures };
 }
 
 function chooseNextStep(

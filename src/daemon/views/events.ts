@@ -13,6 +13,7 @@ import type { ScanResult } from "../model/scan-result.ts";
 import type { Reconciled } from "../policy/reconcile.ts";
 import { toClusterRow } from "./overview.ts";
 import { planTitle } from "./plan.ts";
+import { describeRunFailure } from "./run-failure.ts";
 import { toRunRow } from "./run-row.ts";
 
 export interface RecordChange extends Reconciled {
@@ -62,6 +63,7 @@ export function listNotifications(change: RecordChange): readonly Notification[]
         kind: "run",
         severity,
         run: localize((lang) => toRunRow(record, run, lang)),
+        ...(severity === "warning" && { failure: describeRunFailure(run, change, now) }),
       });
   }
   const [previous, { status, severity }] = [before.notified, record.notified];

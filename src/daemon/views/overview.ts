@@ -36,7 +36,8 @@ export function toClusterRow({ record, assessment }: Reconciled, now: number, la
   const { status, reason, detail, command, action } = assessment;
   const marks = cachedMarks.get(assessment) ?? listExpiryMarks(scan, file.policy, now);
   cachedMarks.set(assessment, marks);
-  const manualStep = scan === null || status === "healthy" ? null : findManualStep(scan);
+  const manualStep =
+    scan === null || status === "healthy" || status === "running" ? null : findManualStep(scan);
   const manualAction =
     command === null ? manualStep?.actions.find((one) => one.command !== undefined) : undefined;
   const place = manualAction === undefined ? "" : placeText(manualAction.runOn, messagesFor(lang));

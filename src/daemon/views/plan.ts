@@ -10,7 +10,7 @@ import { isApiOnly, type PlanSummary } from "../model/plan-summary.ts";
 import { getPlanId } from "../model/plan-id.ts";
 import type { PlanRecord } from "../model/records.ts";
 import type { ScanResult } from "../model/scan-result.ts";
-import { earliest } from "../policy/findings.ts";
+import { earliest, hasSingleApiServer } from "../policy/findings.ts";
 import { mayBeNeeded } from "../policy/outage.ts";
 import { findOutage } from "../policy/problems.ts";
 import { describeStillExpired, listStillExpired } from "./still-expired.ts";
@@ -63,7 +63,11 @@ function findApiImpact(plan: PlanRecord, { now, scan }: PlanContext) {
     if ((findFirstExpiry(plan, scan) ?? Infinity) <= now) return "apiReturns";
   }
   if (summary.order === "outage" || summary.mustAllow) return "apiStops";
-  return summary.order === "rolling" ? "apiStays" : "apiRestarts";
+  if (summary.order !== "rolling") return "apiRestarts";
+  // A rolling restart keeps the API available only if another instance takes over.
+  if (summary.restarts.includes("kube-apiserver") && scan !== null && hasSingleApiServer(scan))
+    return "apiRestarts";
+  return summary.restarts.includes("etcd") && summary.members === 1 ? "apiStops" : "apiStays";
 }
 
 export function planTitle(summary: PlanSummary, lang: Language): string {

@@ -9,6 +9,7 @@ export function toRunRow(record: Pick<ClusterRecord, "runs">, run: RunRecord, la
   const { order, state, inferredState, progress, endedAt } = run;
   return {
     id: order.key,
+    journalId: progress.journalId,
     cluster: order.cluster,
     state: inferredState === null ? state : "ended",
     ...(state === "succeeded" && progress.isIncomplete && { isIncomplete: true }),
@@ -24,7 +25,9 @@ function runTitle({ order, scope }: RunRecord, lang: Language): string {
   const messages = serveMessages(lang).run;
   if (order.what === "rollback") return messages.undo;
   if (order.what === "resume") return messages.resume;
-  return scope?.isApiOnly
-    ? messages.update
-    : messages.renew(scope?.certificates ?? 0, scope?.authorities ?? []);
+  if (scope?.isApiOnly) return messages.update;
+  const { certificates = 0, authorities = [], restarts = [] } = scope ?? {};
+  return certificates + authorities.length === 0
+    ? messages.restart(restarts)
+    : messages.renew(certificates, authorities);
 }

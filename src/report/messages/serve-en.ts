@@ -78,6 +78,8 @@ const details = (now: number): MessagesOf<ClusterStatusDetail> => ({
   "last-known": ({ node, at }) =>
     `${node} is unreachable, and was last read ${localTime(now, "en").moment(at)}.`,
   "once-more": () => "The last run failed. Automatic renewal is retried once, after at least an hour.",
+  "run-failed": ({ failures }) =>
+    `${failures === 1 ? "The last run" : `The last ${failures} runs`} failed. Fix the cause, then approve a plan.`,
   paused: ({ failures }) =>
     `${failures === 1 ? "The last run" : `The last ${failures} runs`} failed. Automatic renewal is paused until you approve a plan.`,
   starts: ({ at }) => `Approved. Scheduled start: ${localTime(now, "en").moment(at)}.`,
@@ -136,6 +138,7 @@ export const serveEn = {
   },
   run: {
     renew: (count: number, authorities: readonly string[]) => `Renewal of ${renewed(count, authorities)}`,
+    restart: (names: readonly string[]) => `Restart of ${names.length === 0 ? "components" : joined(names)}`,
     update: "Update of certificate copies in the Kubernetes API",
     resume: "Resumption of an interrupted run",
     undo: "Rollback of a run",

@@ -65,6 +65,7 @@ export const serveZh: typeof serveEn = {
       `下一个维护窗口（${localTime(now, "zh").moment(at)}）晚于证书到期时间。请批准计划以提前续期。`,
     "last-known": ({ node, at }) => `${node} 无法连接，上次读取于 ${localTime(now, "zh").moment(at)}。`,
     "once-more": () => "上次运行失败。自动续期将在至少一小时后重试一次。",
+    "run-failed": ({ failures }) => `最近 ${failures} 次运行失败。请排除原因后再批准计划。`,
     paused: ({ failures }) => `最近 ${failures} 次运行失败。自动续期已暂停，批准计划后恢复。`,
     starts: ({ at }) => `已批准：${localTime(now, "zh").moment(at)} 开始续期。`,
     warnings: ({ count }) => `${count} 条警告。`,
@@ -107,6 +108,7 @@ export const serveZh: typeof serveEn = {
   },
   run: {
     renew: (count, authorities) => `续期 ${renewed(count, authorities)}`,
+    restart: (names) => (names.length === 0 ? "重启组件" : `重启 ${names.join("、")}`),
     update: "更新 Kubernetes API 中的证书副本",
     resume: "继续中断的运行",
     undo: "回滚一次运行",

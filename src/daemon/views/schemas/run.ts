@@ -13,7 +13,10 @@ import {
 } from "./common.ts";
 
 const rowEntries = {
-  id: text("The id of the run."),
+  id: text("The id of the run in this API and in the metrics."),
+  journalId: optionalText(
+    "The id of the run's journal, which `perennial runs show` and `perennial rollback` accept; null if the run has not started.",
+  ),
   cluster: text("The id of the cluster."),
   state: describe(
     v.picklist(["running", "succeeded", "rolled-back", "stopped", "ended", "failed"]),
