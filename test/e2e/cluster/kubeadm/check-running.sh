@@ -116,7 +116,10 @@ proxy_has_current_ca() {
   [ "$(date -d "$started" +%s)" -gt "$(stat -c %Y "$WORK/base/token")" ] || fail "kube-proxy was not restarted on $1"
 }
 
-aggregated_api_responds() { kube_at "$1" get --raw /apis/rig.example/v1; }
+aggregated_api_responds() {
+  kube_at "$1" get --raw /apis/rig.example/v1 ||
+    fail "the aggregated API failed on $1: $(kube get apiservice v1.rig.example -o jsonpath='{.status.conditions[0].message}')"
+}
 
 # ---- Certificates in the API
 
