@@ -76,7 +76,10 @@ function measureFleet(lab: string, clusters: number): Promise<ScansResult> {
     return withDaemon({ wrapper, args }, async ({ pid, url }) => {
       const listOwn = (): readonly string[] => listProcesses(`/proc/${pid}/root/proc`);
       let peakMib = 0;
-      const sampler = setInterval(() => (peakMib = Math.max(peakMib, sumMemoryMib(listOwn()))), sampleMs);
+      const sampler = setInterval(() => {
+        // If the daemon has died, the next scrape reports that.
+        if (existsSync(`/proc/${pid}/root/proc`)) peakMib = Math.max(peakMib, sumMemoryMib(listOwn()));
+      }, sampleMs);
       const { text, scrapeMs } = await scrapeUntilScanned(url, clusters).finally(() =>
         clearInterval(sampler),
       );

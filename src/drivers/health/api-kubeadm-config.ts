@@ -1,6 +1,7 @@
 // Reads the ClusterConfiguration that kubeadm stores in the kubeadm-config ConfigMap.
 import { objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import { createApiClient } from "./api-server.ts";
+import { timeoutSignal } from "../shared/timeout-signal.ts";
 
 const path = "/api/v1/namespaces/kube-system/configmaps/kubeadm-config";
 const timeoutMs = 3000;
@@ -15,7 +16,7 @@ export async function fetchClusterConfiguration(
   login: Parameters<typeof createApiClient>[0],
 ): Promise<string | null> {
   try {
-    const send = createApiClient(login, AbortSignal.timeout(timeoutMs));
+    const send = createApiClient(login, timeoutSignal(timeoutMs));
     const { status, body } = await send("GET", path, undefined, maxCharacters);
     return status === 200
       ? stringOrEmpty(objectOrEmpty(objectOrEmpty(JSON.parse(body))["data"])["ClusterConfiguration"])

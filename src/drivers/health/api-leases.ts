@@ -7,6 +7,7 @@ import type { LeaderLease, LeaseRelease, LeasesRequest } from "../../engine/port
 import type { Dial } from "../shared/network/dial.ts";
 import { type SendApiRequest, createApiClient, describeApiFailure } from "./api-server.ts";
 import { describeRequestError } from "./probes.ts";
+import { timeoutSignal } from "../shared/timeout-signal.ts";
 
 const leases = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases";
 const endpoints = "/api/v1/namespaces/kube-system/endpoints";
@@ -43,7 +44,7 @@ export async function releaseLease(
   release: LeaseRelease & { readonly dial?: Dial | undefined },
   signal?: AbortSignal,
 ): Promise<boolean> {
-  const deadline = AbortSignal.any([AbortSignal.timeout(releaseMs), ...(signal ? [signal] : [])]);
+  const deadline = AbortSignal.any([timeoutSignal(releaseMs), ...(signal ? [signal] : [])]);
   for (let attempt = 0; attempt < releaseAttempts && !deadline.aborted; attempt += 1) {
     try {
       return await clearHolder(createApiClient(release, deadline), release);

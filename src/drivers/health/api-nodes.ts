@@ -11,6 +11,7 @@ import { ReasonError, type ReasonOrText, makeReason } from "../../core/model/rea
 import { listObjects } from "./api-objects.ts";
 import { type SendApiRequest, createApiClient, describeApiFailure } from "./api-server.ts";
 import { describeRequestError } from "./probes.ts";
+import { timeoutSignal } from "../shared/timeout-signal.ts";
 
 const nodesPath = "/api/v1/nodes";
 const leasesPath = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
@@ -61,7 +62,7 @@ export async function isRejectedByKubelet(
   try {
     const send = createApiClient(
       access,
-      AbortSignal.any([AbortSignal.timeout(proxyMs), ...(signal ? [signal] : [])]),
+      AbortSignal.any([timeoutSignal(proxyMs), ...(signal ? [signal] : [])]),
     );
     return (await send("GET", `${nodesPath}/${encodeURIComponent(node)}/proxy/healthz`)).status === 401;
   } catch {

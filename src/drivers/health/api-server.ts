@@ -11,6 +11,7 @@ import {
   buildConnectionOptions,
 } from "./probes.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
+import { timeoutSignal } from "../shared/timeout-signal.ts";
 
 /** The timeout of one request, and of the whole write check. */
 const deadlineMs = 10_000;
@@ -64,7 +65,7 @@ export function createApiClient(
   return async (method, path, body, limit) => {
     secureContext ??= createSecureContext(identity);
     const tls = { secureContext, ...verification };
-    const signal = AbortSignal.any([AbortSignal.timeout(deadlineMs), ...(caller ? [caller] : [])]);
+    const signal = AbortSignal.any([timeoutSignal(deadlineMs), ...(caller ? [caller] : [])]);
     const connectionOptions = agent
       ? { agent }
       : await buildConnectionOptions(endpoint, { dial, tls, signal });
@@ -80,7 +81,7 @@ export function createApiClient(
 type WriteCheck = WriteCheckRequest & { readonly dial: Dial | undefined };
 
 async function writeFailure(proof: WriteCheck, signal?: AbortSignal): Promise<ReasonOrText | null> {
-  const deadline = AbortSignal.timeout(deadlineMs);
+  const deadline = timeoutSignal(deadlineMs);
   const either = AbortSignal.any([deadline, ...(signal ? [signal] : [])]);
   try {
     const send = createApiClient(proof, either);

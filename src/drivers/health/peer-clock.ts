@@ -3,6 +3,7 @@ import { request as requestPlain, type IncomingMessage } from "node:http";
 import { request as requestTls } from "node:https";
 import type { Socket } from "node:net";
 import { networkInterfaces } from "node:os";
+import { timeoutSignal } from "../shared/timeout-signal.ts";
 
 const deadlineMs = 2000;
 /**
@@ -42,7 +43,7 @@ function httpUrl(text: string): URL | null {
 }
 
 function dateOf(url: URL): Promise<string | null> {
-  const signal = AbortSignal.timeout(deadlineMs);
+  const signal = timeoutSignal(deadlineMs);
   return new Promise((resolve) => {
     const options = { method: "GET", path: "/version", agent: false as const, signal };
     const host = {

@@ -25,6 +25,7 @@ import type { Probes } from "../../engine/ports/live.ts";
 import { anyCertificate, readPresentedChain } from "../shared/network/presented-chain.ts";
 import { type Dial, dialFailure, tlsOver } from "../shared/network/dial.ts";
 import { errnoOf } from "../shared/files/directory-handles.ts";
+import { timeoutSignal } from "../shared/timeout-signal.ts";
 
 const defaultDeadlineMs = 3000;
 /** The timeout for connecting through another host. The probe's own timeout starts afterwards. */
@@ -84,7 +85,7 @@ async function served(
   };
   try {
     const stream = dial && (await reach(dial, { host, port }, signal));
-    const deadline = AbortSignal.timeout(deadlineMs);
+    const deadline = timeoutSignal(deadlineMs);
     const either = AbortSignal.any([deadline, ...(signal ? [signal] : [])]);
     const socket = stream ? tlsOver(stream, options) : connect({ host, port, ...options });
     return await leafShown(socket, { deadline, either });
@@ -105,7 +106,7 @@ async function reach(
   { host, port }: Pick<Endpoint, "host" | "port">,
   signal: AbortSignal | undefined,
 ): Promise<Duplex> {
-  const late = AbortSignal.timeout(dialDeadlineMs);
+  const late = timeoutSignal(dialDeadlineMs);
   try {
     return await dial({ kind: "tcp", host, port }, AbortSignal.any([late, ...(signal ? [signal] : [])]));
   } catch (error) {
@@ -120,13 +121,15 @@ async function leafShown(
   { deadline, either }: { readonly deadline: AbortSignal; readonly either: AbortSignal },
 ): Promise<ServedFacts> {
   // The deadline covers the whole handshake, so a server that sends bytes slowly also times out.
-  either.addEventListener("abort", () => socket.destroy(new Error("interrupted")), { once: true });
+  const interrupt = (): void => void socket.destroy(new Error("interrupted"));
+  either.addEventListener("abort", interrupt, { once: true });
   try {
     const [leaf = new Uint8Array()] = await readPresentedChain(socket);
     return factsOf(leaf);
   } catch (error) {
     return { state: "unreachable", reason: describeRequestError(error, deadline) };
   } finally {
+    either.removeEventListener("abort", interrupt);
     socket.destroy();
   }
 }
@@ -225,7 +228,7 @@ async function checkOnce(
   let deadline: AbortSignal | undefined;
   try {
     const stream = dial && (await reach(dial, endpoint, signal));
-    deadline = AbortSignal.timeout(deadlineMs);
+    deadline = timeoutSignal(deadlineMs);
     const either = AbortSignal.any([deadline, ...(signal ? [signal] : [])]);
     const { status, body } = await get(stream && (async () => stream), request, either);
     if (status === 401 || status === 403)

@@ -7,6 +7,7 @@ import { anyCertificate, readPresentedChain } from "../network/presented-chain.t
 import { tlsOver } from "../network/dial.ts";
 import type { KubeRequestOptions, KubeClient } from "./client.ts";
 import { readContainerStatuses, podName, podUid, formatLabelSelector } from "./pods.ts";
+import { timeoutSignal } from "../timeout-signal.ts";
 
 const serverName = "apiserver-loopback-client";
 const handshakeMs = 5000;
@@ -74,7 +75,7 @@ async function readServed(
   client: KubeClient,
   pod: Parameters<KubeClient["connect"]>[0],
 ): Promise<number | null> {
-  const signal = AbortSignal.timeout(handshakeMs);
+  const signal = timeoutSignal(handshakeMs);
   try {
     const socket = tlsOver(await client.connect(pod, signal), { ...anyCertificate, servername: serverName });
     signal.addEventListener("abort", () => socket.destroy(), { once: true });

@@ -13,6 +13,7 @@ import type { ClusterApi, ObjectQuery } from "../../../engine/ports/cluster-api.
 import type { KubeRequestOptions, KubeClient } from "./client.ts";
 import { toApiObject } from "./object-fields.ts";
 import { isOwn } from "./write-values.ts";
+import { timeoutSignal } from "../timeout-signal.ts";
 
 /** Large pages save round trips, but each page is held in memory twice: as text and as parsed objects. */
 const pageSize = 500;
@@ -31,7 +32,7 @@ export function openObjects(
   return {
     scan: (query, visit) => scan({ client, asking: requestOptions }, query, visit),
     async scanCustom(resources, visit) {
-      const timeout = AbortSignal.timeout(limits.totalMs);
+      const timeout = timeoutSignal(limits.totalMs);
       const signal = requestOptions.signal ? AbortSignal.any([requestOptions.signal, timeout]) : timeout;
       const limited = { client, asking: { signal, deadlineMs: limits.pageMs } };
       const unchecked: UncheckedItem[] = [];

@@ -14,6 +14,7 @@ import { sendApiRequest, isUpgraded, type Upgraded } from "./http-responses.ts";
 import type { Environment } from "./kube-source.ts";
 import { readPem } from "./kubeconfig-files.ts";
 import { dialThroughProxy, proxyFor, withoutPassword } from "./proxy.ts";
+import { timeoutSignal } from "../timeout-signal.ts";
 
 export interface ApiRequest {
   /** The Kubernetes API verb, such as `get`, `list` or `update`. */
@@ -147,7 +148,7 @@ export function agentOver(dial: Dial | undefined): Agent {
   type Done = (error: unknown, socket?: unknown) => void;
   const createConnection = (options: RequestOptions, done: Done): void => {
     const place = { kind: "tcp", host: options.host ?? "", port: Number(options.port) } as const;
-    dial(place, AbortSignal.timeout(dialDeadlineMs)).then(
+    dial(place, timeoutSignal(dialDeadlineMs)).then(
       (stream) => done(null, tlsOver(stream, options as ConnectionOptions)),
       done,
     );

@@ -23,6 +23,7 @@ import {
 } from "./grpc-connect.ts";
 import { readFrames } from "./grpc-frames.ts";
 import { grpcStatus, statusOfHeaders, httpFault, statusOfReset } from "./grpc-status.ts";
+import { timeoutSignal } from "../timeout-signal.ts";
 
 export type { GrpcMethod } from "./grpc-call.ts";
 export type { GrpcTarget } from "./grpc-connect.ts";
@@ -142,7 +143,7 @@ class Connection implements GrpcConnection {
   }
 
   async #connect(forget: () => void): Promise<Session> {
-    const deadline = AbortSignal.timeout(this.#options.deadlineMs);
+    const deadline = timeoutSignal(this.#options.deadlineMs);
     try {
       const signal = AbortSignal.any([deadline, this.#closing.signal]);
       const socket = await connectSocket(this.#target, signal, { dial: this.#options.dial });

@@ -5,6 +5,7 @@ import { AppError } from "../../../core/model/errors.ts";
 import { readLimitedBody } from "./read-body.ts";
 import type { Dial } from "./dial.ts";
 import { formatAuthorityHeader, connectSocket, type GrpcTarget, unreachable } from "./grpc-connect.ts";
+import { timeoutSignal } from "../timeout-signal.ts";
 
 export interface HttpRequest {
   readonly method: "GET" | "POST";
@@ -26,7 +27,7 @@ const defaultLimitBytes = 2 ** 20;
 
 /** Sends a request, without following redirects. @throws AppError `endpoint-unreachable`; the signal's reason if aborted */
 export async function requestHttp(target: GrpcTarget, options: HttpRequest): Promise<HttpResponse> {
-  const deadline = AbortSignal.timeout(options.deadlineMs);
+  const deadline = timeoutSignal(options.deadlineMs);
   const signal = AbortSignal.any([deadline, ...(options.signal ? [options.signal] : [])]);
   try {
     const socket = await connectSocket(target, signal, { protocol: "http/1.1", dial: options.dial });

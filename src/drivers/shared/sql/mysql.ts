@@ -12,6 +12,7 @@ import {
   statementMs,
 } from "./database.ts";
 import { makeReason } from "../../../core/model/reason.ts";
+import { timeoutSignal } from "../timeout-signal.ts";
 
 const name = (identifier: string): string => `\`${identifier.replaceAll("`", "``")}\``;
 const read = (column: string, isText: boolean): string =>
@@ -50,7 +51,7 @@ const faults: Readonly<Record<number, SqlFault>> = {
 
 export async function connectMysql(options: ConnectOptions): Promise<Database> {
   const { dial, target, user, password, database, tls, allowsPublicKeyRetrieval = false } = options;
-  const stream = await dial(target, AbortSignal.timeout(statementMs));
+  const stream = await dial(target, timeoutSignal(statementMs));
   try {
     const { createConnection } = await import("mysql2");
     const connection = createConnection({

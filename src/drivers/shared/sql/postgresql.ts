@@ -13,6 +13,7 @@ import {
   statementMs,
 } from "./database.ts";
 import { makeReason } from "../../../core/model/reason.ts";
+import { timeoutSignal } from "../timeout-signal.ts";
 
 const name = (identifier: string): string => `"${identifier.replaceAll('"', '""')}"`;
 
@@ -43,7 +44,7 @@ const faults: Readonly<Record<string, SqlFault>> = {
 
 export async function connectPostgresql(options: ConnectOptions): Promise<Database> {
   const { dial, target, user, password, database, tls } = options;
-  const stream = connected(await dial(target, AbortSignal.timeout(statementMs)));
+  const stream = connected(await dial(target, timeoutSignal(statementMs)));
   try {
     const { Client: PgClient } = await import("pg");
     const client = new PgClient({
