@@ -106,12 +106,15 @@ async function findApiServerDependent(discovery: Discovery): Promise<string | nu
   return first === undefined || certificate.state === "absent" ? null : first;
 }
 
-/** Returns the API server's manifest if the kubeconfig of the controller manager or scheduler also exists here. Otherwise null. */
+/**
+ * Returns the API server's manifest if it is a static pod, and the kubeconfig of the controller manager or scheduler also exists
+ * here. Otherwise null.
+ */
 async function findControllerDependent(discovery: Discovery, component: string): Promise<string | null> {
   const { profile, pods, view } = discovery;
   const apiServer = pods.get("kube-apiserver");
   const kubeconfig = profile.kubeconfigs.find(({ flags }) => flags?.of === component);
-  if (apiServer === undefined || kubeconfig === undefined) return null;
+  if (apiServer === undefined || apiServer.unit !== undefined || kubeconfig === undefined) return null;
   const { state } = await view.read(expandPathTemplate(discovery, kubeconfig.path));
   return state === "absent" ? null : apiServer.manifest;
 }
