@@ -2,6 +2,7 @@
 import type { Capabilities } from "./capabilities.ts";
 import type { NodeName } from "./address.ts";
 import type { AnyFinding, Severity } from "./finding.ts";
+import type { InClusterResult } from "./in-cluster-result.ts";
 import type { Management, Origin, SlotId } from "./inventory.ts";
 import type { NextStep } from "./next-step.ts";
 import type { ApiOutage } from "./outage.ts";
@@ -73,4 +74,6 @@ export interface CheckResult extends Capabilities {
   readonly next?: NextStep;
   /** Set if this machine's API server is down or not ready, and no stored file explains the outage. */
   readonly outage?: ApiOutage;
+  /** Set if webhooks, Secrets and other objects were read from the API. `findings` and `worst` include its findings. */
+  readonly inCluster?: InClusterResult;
 }
