@@ -104,6 +104,7 @@ function linesOf(
     case "step-done":
     case "issued":
     case "undone":
+    case "repair":
       return [];
     case "snapshot-taken": {
       const { file, bytes, form, hasV2Data, v2File } = event.snapshot;
@@ -209,6 +210,7 @@ function after(state: State, event: RunEvent): State {
       return { ...state, undone: state.undone + 1 };
     case "nodes-ready":
       return { ...state, silent: event.count.silent.map(({ node }) => node) };
+    case "repair":
     case "issued":
     case "proved":
     case "snapshot-taken":
@@ -281,6 +283,7 @@ function phaseLine({ phase, run }: State, text: EventMessages, directory: string
     case "workers":
     case "ready":
     case "prove-live":
+    case "repair":
       return [];
     default:
       return assertNever(phase.phase);

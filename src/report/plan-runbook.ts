@@ -1,4 +1,5 @@
 // Renders a plan as a Markdown runbook: every step with its commands, its expected result, when to stop, and how to undo it.
+import { isRepairStep, type RepairStep } from "../core/model/repair.ts";
 import type { Phase, Plan, Step } from "../core/model/plan.ts";
 import { allSteps, installSteps } from "../core/plan/steps.ts";
 import { codeBlock, codeSpan, safeData, safeMarkdown, safeText } from "./escape.ts";
@@ -144,6 +145,7 @@ function apiSections({ plan, lang, targetArgs }: Context): readonly string[] {
 }
 
 function stepSections(step: Step, context: Context): readonly string[] {
+  if (isRepairStep(step)) return [];
   const { runbook, plan: text } = context.messages;
   const row = stepRenderers(step);
   const { run, undo } = row.byHand(step, context.plan);
@@ -168,7 +170,7 @@ function idText(id: string): string {
   return safeText(id).replaceAll("`", String.raw`\x60`);
 }
 
-function whyText(step: Step, { plan, messages }: Context): string {
+function whyText(step: Exclude<Step, RepairStep>, { plan, messages }: Context): string {
   if (step.kind !== "issue" || step.template.form === "authority") return messages.steps[step.kind].why;
   const decision = plan.decisions.find(({ slot }) => slot === step.slot);
   return decision === undefined ? "-" : safeMarkdown(reasonsText(safeData(decision), messages.plan));

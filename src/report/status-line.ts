@@ -57,6 +57,7 @@ export function reduceStatusLine(state: StatusLineState, event: RunEvent): Statu
     case "copies-missed":
     case "run-adopted":
     case "object-restored":
+    case "repair":
     case "swept":
     case "undone":
     case "untouched-ended":

@@ -62,6 +62,13 @@ interface Row<S extends Step> {
 
 const notInScript = (): null => null;
 
+/** A repair is described by its own plan text, and has neither a runbook nor a script. */
+const repairRow: Row<Step> = {
+  line: ({ id }) => id,
+  byHand: () => ({ run: [], undo: [] }),
+  script: notInScript,
+};
+
 const rows: { readonly [K in Step["kind"]]: Row<Extract<Step, { readonly kind: K }>> } = {
   issue: {
     line: ({ name, authority, isSelfSigned }, { plan, steps }) =>
@@ -140,6 +147,11 @@ const rows: { readonly [K in Step["kind"]]: Row<Extract<Step, { readonly kind: K
     byHand: verifyLiveCommands,
     script: (_, { number }) => [`prove_live ${number}`],
   },
+  "issue-serving": repairRow,
+  "edit-object": repairRow,
+  "reload-backend": repairRow,
+  "verify-backend": repairRow,
+  "approve-csr": repairRow,
 };
 
 /**

@@ -103,7 +103,11 @@ function ofNode(node: string, plan: Plan): Plan {
 /** Reduces a plan to the kubelet's certificate, the only one that a worker has. */
 function ofWorker(plan: Plan): Plan {
   const isIts = (step: Step): boolean =>
-    "slot" in step ? step.slot.endsWith("/node") : "object" in step ? step.object.endsWith(paths.node) : true;
+    "slot" in step
+      ? step.slot.endsWith("/node")
+      : "object" in step && step.kind !== "edit-object"
+        ? step.object.endsWith(paths.node)
+        : true;
   const phases = plan.phases.map(({ id, nodes }) => ({
     id,
     nodes: nodes.map((each) => ({ ...each, steps: each.steps.filter(isIts) })),

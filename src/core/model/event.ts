@@ -7,6 +7,7 @@ import type { Stage } from "./stage.ts";
 import type { NodeFailureOutcome } from "./faults.ts";
 import type { PhaseId, Step } from "./plan.ts";
 import type { ReadyCount } from "./readiness.ts";
+import type { RepairEvent } from "./repair-event.ts";
 import type { Archive, IssuedCertificateInfo, RunId, RunOutcome, Snapshot } from "./run.ts";
 
 export type RunEvent =
@@ -82,6 +83,7 @@ export type RunEvent =
       readonly state: "restarting" | "ready" | "not-ready";
       readonly reason?: ReasonOrText;
     }
+  | RepairEvent
   | { readonly type: "swept"; readonly paths: readonly string[] }
   /** `staysDown` names a process that the rollback could not start. The rollback continues. */
   | {

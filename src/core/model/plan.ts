@@ -23,6 +23,7 @@ import type { Notice } from "./notice.ts";
 import type { ManualStep } from "./platform.ts";
 import type { ObjectName } from "./api-object.ts";
 import type { CopiesMode, RestartWorkloadStep, Stage, Survey, UpdateObjectStep } from "./stage.ts";
+import type { Repair, RepairStep } from "./repair.ts";
 import type { GuardedRecord, PlannedRecord } from "./file-record.ts";
 
 /** The lifetime of a new leaf certificate, as in kubeadm. */
@@ -219,7 +220,8 @@ export type Step =
   | RemovePendingKeyStep
   | RestartStep
   | ReadyStep
-  | VerifyLiveStep;
+  | VerifyLiveStep
+  | RepairStep;
 
 /**
  * A step in any stage of a run. Steps that update Kubernetes API objects or restart workloads are planned only when a later stage
@@ -240,7 +242,8 @@ export type PhaseId =
   | "restart"
   | "workers"
   | "ready"
-  | "prove-live";
+  | "prove-live"
+  | "repair";
 
 /**
  * One phase of a plan. Phases run in sequence, and so do a phase's nodes and each node's steps, with two exceptions:
@@ -280,6 +283,8 @@ export interface Plan {
   readonly stages?: readonly Stage[];
   /** The API objects that the later stages would have selected at planning time. For display only. */
   readonly preview?: readonly Survey[];
+  /** Set if the plan repairs something inside the cluster. Its only phase is then `repair`, and it changes no file. */
+  readonly repair?: Repair;
   /** Set when the plan is for the nodes of a `cluster.yaml`. */
   readonly nodes?: PlanCluster;
   /** Manual steps to follow a successful run, in order; part of what is approved. Absent if there are none. */
@@ -287,7 +292,7 @@ export interface Plan {
   /** Whether each process of a live node is restarted. For display only. */
   readonly restarts?: readonly RestartDecision[];
   /**
-   * `sha256:` of the guards, phases, stages, manual steps, profile id and root. Times, versions, decisions and notices are
+   * `sha256:` of the guards, phases, stages, repair, manual steps, profile id and root. Times, versions, decisions and notices are
    * excluded.
    */
   readonly digest: string;

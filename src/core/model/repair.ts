@@ -152,6 +152,34 @@ export type RepairStep =
   | VerifyBackendStep
   | ApproveCsrStep;
 
+const repairKinds: ReadonlySet<string> = new Set<RepairStep["kind"]>([
+  "issue-serving",
+  "edit-object",
+  "reload-backend",
+  "verify-backend",
+  "approve-csr",
+]);
+
+export function isRepairKind(kind: string): kind is RepairStep["kind"] {
+  return repairKinds.has(kind);
+}
+
+export function isRepairStep(step: { readonly kind: string }): step is RepairStep {
+  return isRepairKind(step.kind);
+}
+
+/**
+ * The annotation that marks a webhook configuration while a run has set the failure policy of some entries to `Ignore`. Its value
+ * is the JSON of a {@link Suspension}. It is added and removed in the same write as the failure policy.
+ */
+export const suspensionAnnotation = "perennial/suspended";
+
+export interface Suspension {
+  readonly run: string;
+  /** The names of the entries whose failure policy was `Fail`. */
+  readonly webhooks: readonly string[];
+}
+
 /** Why a target cannot be repaired. */
 export type RepairRefusal = { readonly target: RepairTarget } & (
   | { readonly code: "not-found"; readonly known: readonly string[] }

@@ -14,9 +14,19 @@ type Covered = Omit<Plan, "decisions" | "notices" | "refusals">;
  * with steps that an earlier version would misread must therefore have a new `format`.
  */
 export function digestOfPlan(plan: Omit<Covered, "digest">): string {
-  const { format, root, profile, guards, phases, stages, nodes, manual } = plan;
+  const { format, root, profile, guards, phases, stages, nodes, manual, repair } = plan;
   const { id, definition } = profile;
-  return digestOf({ format, root, profile: { id, definition }, guards, phases, stages, nodes, manual });
+  return digestOf({
+    format,
+    root,
+    profile: { id, definition },
+    guards,
+    phases,
+    stages,
+    nodes,
+    manual,
+    repair,
+  });
 }
 
 /**
@@ -27,7 +37,7 @@ export function digestOfPlan(plan: Omit<Covered, "digest">): string {
 export function isIntact(plan: Covered): boolean {
   if (plan.digest === digestOfPlan(plan)) return true;
   const { format, toolVersion, root, profile, guards, phases, nodes, manual } = plan;
-  if (typeof toolVersion !== "string" || plan.stages !== undefined) return false;
+  if (typeof toolVersion !== "string" || plan.stages !== undefined || plan.repair !== undefined) return false;
   return plan.digest === digestOf({ format, toolVersion, root, profile, guards, phases, nodes, manual });
 }
 

@@ -32,6 +32,7 @@ const eventTypes: Readonly<Record<RunEvent["type"], true>> = {
   "object-updated": true,
   "object-restored": true,
   workload: true,
+  repair: true,
   "run-started": true,
   "run-resumed": true,
   "phase-started": true,

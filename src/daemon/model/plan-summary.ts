@@ -83,6 +83,7 @@ export function toRunColumn({ kind }: Pick<Step, "kind">): RunColumn {
     case "issue":
     case "install":
     case "take":
+    case "issue-serving":
       return "issue";
     case "stage":
       return "stage";
@@ -90,11 +91,15 @@ export function toRunColumn({ kind }: Pick<Step, "kind">): RunColumn {
     case "ready":
       return "gate";
     case "swap":
+    case "edit-object":
+    case "approve-csr":
       return "swap";
     case "bounce":
+    case "reload-backend":
       return "restart";
     case "prove":
     case "prove-live":
+    case "verify-backend":
     case "forget":
       return "prove";
   }

@@ -4,6 +4,7 @@
 // A kind that waits or restarts must journal its own intent and effect, so that `recover` can tell what was started (a stopped
 // member is started first). Nodes are part of a step's addresses; a kind that needs one connection per node groups its own steps.
 import type { AnyStep } from "../../core/model/plan.ts";
+import { isRepairKind, type RepairStep } from "../../core/model/repair.ts";
 import { archive } from "./archive.ts";
 import { backUp } from "./back-up.ts";
 import { restartHandler } from "./bounce.ts";
@@ -22,7 +23,8 @@ import { swap } from "./swap.ts";
 import { reuseCertificateHandler } from "./take.ts";
 import { updateObject } from "./update-object.ts";
 
-type Handlers = { readonly [K in AnyStep["kind"]]: StepHandler<Extract<AnyStep, { kind: K }>> };
+type HandledKind = Exclude<AnyStep, RepairStep>["kind"];
+type Handlers = { readonly [K in HandledKind]: StepHandler<Extract<AnyStep, { kind: K }>> };
 
 const handlers: Handlers = {
   snapshot,
@@ -53,6 +55,7 @@ export function isKnownKind(kind: string): boolean {
 
 /** Returns the handler for a step kind. The handler must only be given steps of that kind. */
 export function getStepHandler(kind: AnyStep["kind"]): StepHandler {
+  if (isRepairKind(kind)) throw new TypeError(`${kind} is executed by engine/repair`);
   // The table pairs each kind with its own step type, which the union of handlers cannot express.
   return handlers[kind];
 }

@@ -185,7 +185,9 @@ function layoutLines(plan: Plan): readonly string[] {
 /** Returns one shell function per phase. Phases that the plan does not have get an empty function. */
 function phases(plan: Plan, numbers: ScriptNumbering): readonly string[] {
   const planned = new Set(plan.phases.map(({ id }) => id));
-  const missing = (Object.keys(messagesFor("en").phases) as PhaseId[]).filter((id) => !planned.has(id));
+  const missing = (Object.keys(messagesFor("en").phases) as PhaseId[]).filter(
+    (id) => id !== "repair" && !planned.has(id),
+  );
   const name = (id: PhaseId): string => `phase_${id.replaceAll("-", "_")}`;
   return [
     ...plan.phases.flatMap((phase) => shellFunction(name(phase.id), phaseLines(phase, plan, numbers))),

@@ -3,6 +3,7 @@
 import type { ReadyStep } from "../../../core/model/live-step.ts";
 import type { PhaseId, Step } from "../../../core/model/plan.ts";
 import type { MinReady } from "../../../core/model/readiness.ts";
+import type { RepairStep } from "../../../core/model/repair.ts";
 import { flags } from "../../flags.ts";
 import type { ArchiveWords, PhaseWords, StepWords } from "../types.ts";
 import { counted } from "./runs.ts";
@@ -88,6 +89,11 @@ export const phases = {
     title: "compare the served certificates with the plan, read from etcd, write to the API",
     line: ({ readsEtcd, writesApi }) =>
       `check the certificate on every listening port${readsEtcd ? ", a read from etcd" : ""}${writesApi ? ", a write to the API" : ""}`,
+  },
+  repair: {
+    name: "repair",
+    title: "repair certificates inside the cluster",
+    line: ({ count }) => `run ${count === 1 ? "1 step" : `${count} steps`} through the Kubernetes API`,
   },
 } satisfies Readonly<Record<PhaseId, PhaseWords>>;
 
@@ -191,4 +197,4 @@ export const steps = {
     expected: "one line ending in `ok` per listener, and `ok` from /readyz",
     stop: "an output line begins with STOP, which means that the process on that line still holds the old certificate",
   },
-} satisfies Readonly<Record<Step["kind"], StepWords>>;
+} satisfies Readonly<Record<Exclude<Step, RepairStep>["kind"], StepWords>>;

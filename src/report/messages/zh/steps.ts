@@ -81,6 +81,11 @@ export const phases: typeof englishPhases = {
     line: ({ readsEtcd, writesApi }) =>
       `检查各监听端口使用的证书${readsEtcd ? "、一次 etcd 读" : ""}${writesApi ? "、一次 API 写" : ""}`,
   },
+  repair: {
+    name: "修复",
+    title: "修复集群内的证书",
+    line: ({ count }) => `通过 Kubernetes API 执行 ${count} 个步骤`,
+  },
 };
 
 export const steps: typeof englishSteps = {

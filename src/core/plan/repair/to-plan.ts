@@ -1,0 +1,45 @@
+// Wraps the steps of a repair in a plan, which can be saved, approved and executed like any other.
+import type { NodeName } from "../../model/address.ts";
+import type { Plan } from "../../model/plan.ts";
+import { isRepairStep, type Repair, type RepairStep } from "../../model/repair.ts";
+import { digestOfPlan } from "../digest.ts";
+import { allSteps } from "../steps.ts";
+
+export interface RepairPlanParts extends Pick<
+  Plan,
+  "toolVersion" | "cluster" | "root" | "profile" | "request"
+> {
+  readonly repair: Repair;
+  /** In execution order. */
+  readonly steps: readonly RepairStep[];
+  /** The planning time in ms since the epoch. */
+  readonly at: number;
+  /** The label under which the steps are listed. No step runs on a node. */
+  readonly node?: NodeName;
+}
+
+/** Returns a plan whose only phase, `repair`, has the steps in the given order. Without steps, it has no phase. */
+export function toRepairPlan(parts: RepairPlanParts): Plan {
+  const { toolVersion, cluster, root, profile, request, repair, steps, at, node = "cluster" } = parts;
+  const plan: Omit<Plan, "digest"> = {
+    format: "perennial/plan/v1",
+    toolVersion,
+    cluster,
+    root,
+    profile,
+    createdAt: new Date(at).toISOString(),
+    request,
+    decisions: [],
+    notices: [],
+    refusals: [],
+    guards: [],
+    phases: steps.length === 0 ? [] : [{ id: "repair", nodes: [{ node, steps }] }],
+    repair,
+  };
+  return { ...plan, digest: digestOfPlan(plan) };
+}
+
+/** Returns the steps of a repair in execution order. */
+export function listRepairSteps(plan: Plan): readonly RepairStep[] {
+  return allSteps(plan).filter((step) => isRepairStep(step));
+}
