@@ -8,7 +8,7 @@ import { decodeTextFile } from "../core/policy/text-form.ts";
 export async function readHostedClusterFile(path: string): Promise<Cluster | null> {
   if (!(await mayBeHostedClusterFile(path))) return null;
   const cluster = await readClusterFile(path);
-  return cluster.api === undefined ? null : cluster;
+  return cluster.api === undefined || cluster.scope !== undefined ? null : cluster;
 }
 
 /** Checks cheaply whether a file may describe a hosted control plane. Errors are reported later, when the session opens it. */

@@ -1,5 +1,6 @@
 // A cluster as the operator describes it in `cluster.yaml`: its nodes and how to connect to each.
 import type { ObjectName } from "./api-object.ts";
+import type { InClusterScope } from "./in-cluster.ts";
 import type { RenewalPolicy } from "./renewal-policy.ts";
 import type { NodeName } from "./address.ts";
 import type { ReasonOrText } from "./reason.ts";
@@ -50,8 +51,10 @@ export interface Cluster {
   readonly params: Readonly<Record<string, string>>;
   /** Empty if `api` is set. */
   readonly nodes: readonly ClusterNode[];
-  /** Set for a control plane that another cluster runs in pods. */
+  /** Set for a control plane that another cluster runs in pods, and for a file with only a kubeconfig. */
   readonly api?: KubeconfigSelection;
+  /** Set for a file with only a kubeconfig: the part of the cluster that is checked. */
+  readonly scope?: InClusterScope;
   /** Objects in the cluster's Kubernetes API that hold certificate copies, and are updated when the nodes are renewed. */
   readonly copies?: readonly ObjectName[];
   /** The TKEStack management cluster that stores this cluster's ClusterCredential. */
@@ -103,4 +106,5 @@ export type ConfigProblemCode =
   | "duplicate"
   | "not-a-selector"
   | "duplicate-receiver"
+  | "needs-nodes"
   | "second-local";

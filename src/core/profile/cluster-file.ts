@@ -5,7 +5,7 @@ import { objectExample, tryParseObjectName } from "../model/api-object.ts";
 import type { Cluster, ClusterNode, ConfigProblem, NodeRole } from "../model/cluster.ts";
 import { tryParseDuration } from "../model/duration.ts";
 import { AppError } from "../model/errors.ts";
-import { isLabelKey, isLabelValue } from "../model/labels.ts";
+import { isLabelKey, isLabelValue, selectorExample, tryParseSelector } from "../model/labels.ts";
 import { defaultRenewalPolicy } from "../model/renewal-policy.ts";
 import { type ConnectionContext, connectionFields, sshDefaults, toConnection } from "./cluster-connection.ts";
 import { renewalPolicy } from "./cluster-renewal-policy.ts";
@@ -22,11 +22,13 @@ import {
   matching,
   oneOf,
   parsed,
+  problem,
   text,
   validField,
 } from "./config-schema.ts";
 import {
   clusterNamePattern,
+  namespacePattern,
   nodeNamePattern,
   resolveConfigPath,
   resolveOptionalPath,
@@ -62,6 +64,27 @@ const nodesFields = {
 
 /** The top-level keys for a control plane that is hosted in another cluster's pods. */
 const hostedFields = { kubeconfig: v.optional(filePath), context: v.optional(text) };
+
+/** Rejects a key that applies only to the renewal of a control plane. */
+const needsNodes = v.optional(v.never(problem("needs-nodes")));
+const renewalFields = {
+  set: needsNodes,
+  validity: needsNodes,
+  renewalPolicy: needsNodes,
+  upkeep: needsNodes,
+};
+
+/** The top-level keys for a cluster that is checked only through its API. */
+const kubeconfigFields = {
+  ...hostedFields,
+  namespaces: v.optional(
+    list(matching((value) => namespacePattern.test(value), "not-of-form", "kube-system")),
+  ),
+  selector: v.optional(
+    matching((value) => tryParseSelector(value) !== null, "not-a-selector", selectorExample),
+  ),
+  ...renewalFields,
+};
 
 function commonFields(file: string, { ids }: KnownProfiles) {
   const profileFile: ConfigSchema<string> = v.pipe(
@@ -99,6 +122,16 @@ export function parseClusterFile(source: string, path: string, profiles: KnownPr
     mapping({ ...common, ...hostedFields }, aliases),
     v.transform((fields) => toCluster(fields, { nodes: [], api: toKubeconfig(fields, path) })),
   );
+  const kubeconfigOnly: ConfigSchema<Cluster> = v.pipe(
+    mapping({ ...common, ...kubeconfigFields }, Object.keys(renewalFields)),
+    v.transform((fields) =>
+      toCluster(fields, {
+        nodes: [],
+        api: toKubeconfig(fields, path),
+        scope: { namespaces: [...new Set(fields.namespaces)], selector: fields.selector ?? null },
+      }),
+    ),
+  );
   const onNodes: ConfigSchema<Cluster> = v.pipe(
     mapping({ ...common, ...nodesFields }, aliases),
     v.transform((fields) =>
@@ -110,7 +143,7 @@ export function parseClusterFile(source: string, path: string, profiles: KnownPr
     ),
   );
   const result = parseConfig(source, {
-    schema: (root) => (isHosted(root) ? hosted : onNodes),
+    schema: (root) => (hasOnlyKubeconfig(root) ? kubeconfigOnly : isHosted(root) ? hosted : onNodes),
     rules: (root, findLine) => [
       ...findRepeatedPolicy(root, findLine),
       ...findInvalidLabelKeys(root, findLine),
@@ -121,9 +154,14 @@ export function parseClusterFile(source: string, path: string, profiles: KnownPr
   return result.value;
 }
 
+function hasOnlyKubeconfig(root: YamlNode): boolean {
+  const has = (key: string): boolean => root.kind === "map" && root.entries.has(key);
+  return Object.keys(hostedFields).some(has) && !has("profile") && !has("nodes");
+}
+
 function toCluster(
   fields: FieldValues<ReturnType<typeof commonFields>>,
-  location: Pick<Cluster, "nodes" | "api" | "copies" | "globalCluster">,
+  location: Pick<Cluster, "nodes" | "api" | "scope" | "copies" | "globalCluster">,
 ): Cluster {
   return {
     name: fields.name,

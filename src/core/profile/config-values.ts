@@ -32,3 +32,6 @@ export function resolveConfigPath(file: string, path: string): string {
 export function resolveOptionalPath(file: string, path: string | undefined): string | null {
   return path === undefined ? null : resolveConfigPath(file, path);
 }
+
+/** The name of a Kubernetes namespace: an RFC 1123 label. */
+export const namespacePattern = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;

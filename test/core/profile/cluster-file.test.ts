@@ -71,6 +71,32 @@ describe("a cluster file", () => {
     ]);
   });
 
+  it("accepts only a kubeconfig, optionally with namespaces and a selector", () => {
+    const parse = (...lines: readonly string[]) => parseCluster([...head, ...lines].join("\n"), path);
+    expect(parse("kubeconfig: kube/eks", "namespaces: [a, b, a]", "selector: team in (x,y)")).toMatchObject({
+      profile: null,
+      nodes: [],
+      api: { kubeconfig: "/home/ops/clusters/kube/eks", context: null },
+      scope: { namespaces: ["a", "b"], selector: "team in (x,y)" },
+    });
+    expect(parse("context: eks")).toMatchObject({
+      api: { kubeconfig: null, context: "eks" },
+      scope: { namespaces: [], selector: null },
+    });
+    expect(shortFaults(...head, "kubeconfig: x", "namespaces: [A/b]", "selector: a b")).toEqual([
+      "5 namespaces[0] not-of-form",
+      "6 selector not-a-selector",
+    ]);
+    expect(shortFaults(...head)).toEqual(["1 nodes missing"]);
+  });
+
+  it.each(["renewalPolicy: {renew: auto}", "upkeep: {renew: ask}", "validity: 2y", "set: {a: b}"])(
+    "rejects %s in a file with only a kubeconfig",
+    (line) => {
+      expect(shortFaults(...head, "kubeconfig: x", line)).toEqual([`5 ${line.split(":")[0]} needs-nodes`]);
+    },
+  );
+
   it("configures how the daemon renews the cluster", () => {
     const { upkeep } = parseCluster(
       [

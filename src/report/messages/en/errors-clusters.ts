@@ -32,6 +32,8 @@ const faults: { readonly [C in ConfigProblemCode]: (fault: Worded<ConfigProblem>
   "not-a-selector": ({ value, detail }) => `${value} is not a label selector, such as ${detail}`,
   "duplicate-receiver": ({ value, detail }) =>
     `${value} is already used by another receiver (line ${detail})`,
+  "needs-nodes": () =>
+    "does not apply to a cluster file with only a kubeconfig, because no control plane is renewed: remove it, or list the nodes",
   "second-local": ({ value }) => `${value} cannot be local: another node is already local`,
 };
 
