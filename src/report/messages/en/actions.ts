@@ -4,6 +4,7 @@ import { errorActions } from "./actions-errors.ts";
 import { findingActions } from "./actions-findings.ts";
 import { planActions } from "./actions-plans.ts";
 import { ownerActions } from "./owners.ts";
+import { ownerProcedureActions } from "./actions-owner-procedures.ts";
 import { nextActions } from "./actions-next.ts";
 
 export const actions = {
@@ -13,6 +14,7 @@ export const actions = {
   ...planActions,
   ...nextActions,
   ...ownerActions,
+  ...ownerProcedureActions,
 };
 
 export type ActionWords = typeof actions;

@@ -5,6 +5,7 @@ import { errorActions } from "./actions-errors.ts";
 import { findingActions } from "./actions-findings.ts";
 import { planActions } from "./actions-plans.ts";
 import { ownerActions } from "./owners.ts";
+import { ownerProcedureActions } from "./actions-owner-procedures.ts";
 import { nextActions } from "./actions-next.ts";
 
 export const actions: ActionWords = {
@@ -14,6 +15,7 @@ export const actions: ActionWords = {
   ...planActions,
   ...nextActions,
   ...ownerActions,
+  ...ownerProcedureActions,
 };
 
 export const places: typeof english = {

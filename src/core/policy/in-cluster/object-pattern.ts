@@ -1,0 +1,53 @@
+// Patterns that recognize a product by the metadata of its objects.
+import type { ObjectOwner } from "../../model/api-object.ts";
+import type { ObjectMetadata, StoredField } from "./facts.ts";
+
+/** An object matches if it meets every condition that is set. */
+export interface ObjectPattern {
+  readonly name?: RegExp;
+  readonly namespace?: string;
+  /** The key of a label, or `KEY=VALUE`. */
+  readonly label?: string;
+  /** The key of an annotation, and a pattern for its value. */
+  readonly annotation?: readonly [key: string, value?: RegExp];
+  /** The kind in the owner reference of the object's controller. */
+  readonly controller?: RegExp;
+  /** The name of a field manager. */
+  readonly manager?: RegExp;
+  readonly managedBy?: ObjectOwner["tool"];
+  /** A key of a Secret or ConfigMap that holds a certificate or a private key. */
+  readonly key?: string;
+}
+
+export interface MatchedObject {
+  readonly metadata: ObjectMetadata;
+  readonly fields?: readonly StoredField[];
+}
+
+export function matchesPattern({ metadata, fields = [] }: MatchedObject, pattern: ObjectPattern): boolean {
+  const { name, namespace, label, annotation, controller, manager, managedBy, key } = pattern;
+  return (
+    (name === undefined || name.test(metadata.ref.name)) &&
+    (namespace === undefined || namespace === metadata.ref.namespace) &&
+    (label === undefined || hasLabel(metadata, label)) &&
+    (annotation === undefined || hasAnnotation(metadata, annotation)) &&
+    (controller === undefined ||
+      metadata.ownerReferences.some(({ isController, kind }) => isController && controller.test(kind))) &&
+    (manager === undefined || metadata.managers.some((one) => manager.test(one))) &&
+    (managedBy === undefined || managedBy === metadata.managedBy?.tool) &&
+    (key === undefined || fields.some((field) => field.key === key))
+  );
+}
+
+function hasLabel({ labels }: ObjectMetadata, label: string): boolean {
+  const equals = label.indexOf("=");
+  return equals < 0 ? label in labels : labels[label.slice(0, equals)] === label.slice(equals + 1);
+}
+
+function hasAnnotation(
+  { annotations }: ObjectMetadata,
+  [key, pattern]: NonNullable<ObjectPattern["annotation"]>,
+): boolean {
+  const value = annotations[key];
+  return value !== undefined && (pattern?.test(value) ?? true);
+}

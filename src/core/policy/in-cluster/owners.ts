@@ -1,0 +1,77 @@
+// Finds the owner of a certificate in the table of owners, and decides whether that owner is renewing it on time.
+import type { BackendAddress, CertificateOwner } from "../../model/in-cluster.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+import { isAuthority } from "../../pki/verify.ts";
+import type { Caller, ObjectMetadata, StoredObject } from "./facts.ts";
+import { type MatchedObject, matchesPattern } from "./object-pattern.ts";
+import { type InstanceSource, type OwnerEntry, type OwnerPattern, ownerTable } from "./owner-table.ts";
+
+const dayMs = 86_400_000;
+const entries: ReadonlyMap<string, OwnerEntry> = new Map(Object.entries(ownerTable));
+
+export interface OwnerEvidence {
+  /** The Secret or ConfigMap with the certificate; null if the pods mount none, or if it could not be read. */
+  readonly secret: StoredObject | null;
+  readonly callers: readonly Caller[];
+  /** null if the certificate does not belong to a backend. */
+  readonly address: BackendAddress | null;
+}
+
+/** Returns the product or tool that issues a certificate, or null if the objects name none. */
+export function findCertificateOwner({ secret, callers }: OwnerEvidence): CertificateOwner | null {
+  for (const [id, entry] of entries) {
+    const match =
+      findMatch(secret === null ? [] : [secret], entry.stored) ??
+      (entry.isInMemory === true && secret !== null ? null : findMatch(callers, entry.callers));
+    if (match === null) continue;
+    const { product, role, renews } = entry;
+    return { id, product, instance: match.instance, role, renewsAutomatically: renews !== undefined };
+  }
+  return null;
+}
+
+function findMatch(
+  objects: readonly MatchedObject[],
+  patterns: readonly OwnerPattern[] = [],
+): { readonly instance: string | null } | null {
+  for (const pattern of patterns) {
+    const object = objects.find((one) => matchesPattern(one, pattern));
+    if (object !== undefined) return { instance: readInstance(object.metadata, pattern.instance) };
+  }
+  return null;
+}
+
+/** Returns `NAMESPACE/NAME`, `KIND/NAME` for an owner reference, or the name of a release or application. */
+function readInstance(metadata: ObjectMetadata, source: InstanceSource | undefined): string | null {
+  if (source === undefined) return null;
+  if (source === "managed-by") return metadata.managedBy?.name ?? null;
+  if (source === "controller") {
+    const reference = metadata.ownerReferences.find(({ isController }) => isController);
+    return reference === undefined ? null : `${reference.kind}/${reference.name}`;
+  }
+  const { name, namespace } = metadata.ref;
+  const value = "name" in source ? source.name.exec(name)?.[1] : metadata.annotations[source.annotation];
+  if (value === undefined) return null;
+  return namespace === null || value.includes("/") ? value : `${namespace}/${value}`;
+}
+
+/**
+ * Returns the time after which an automatic renewal is overdue, or null if the owner never renews this certificate.
+ * `renewalTime` is the time that the owner itself has scheduled, if it is known.
+ */
+export function renewalDeadline(
+  owner: CertificateOwner | null,
+  certificate: Certificate,
+  renewalTime?: number,
+): number | null {
+  const { renews, keepsCa } = (owner === null ? undefined : entries.get(owner.id)) ?? {};
+  if (renews === undefined || (keepsCa === true && isAuthority(certificate))) return null;
+  const { notBefore, notAfter } = certificate;
+  const lifetime = notAfter - notBefore;
+  const defaultLead = "share" in renews ? lifetime * renews.share : renews.days * dayMs;
+  // A lead time that exceeds the lifetime shows that the defaults were changed.
+  const estimate = notAfter - (defaultLead < lifetime ? defaultLead : lifetime / 3);
+  const due = renewalTime !== undefined && renewalTime < notAfter ? renewalTime : estimate;
+  // Owners check periodically, and issuing takes time.
+  return Math.round(due + Math.min((notAfter - due) / 10, dayMs));
+}

@@ -1,0 +1,237 @@
+// The procedure of each owner of a certificate inside a cluster, as ordered advice (ADR 0033).
+import type { ObjectName } from "../../core/model/api-object.ts";
+import type { Workload } from "../../core/model/ca-copies.ts";
+import type { BackendAddress, CallerRef, CertificateOwner } from "../../core/model/in-cluster.ts";
+import type { OwnerId } from "../../core/policy/in-cluster/owner-table.ts";
+import { shellQuote } from "../shell.ts";
+import { remoteTool, type Tool } from "../tool-command.ts";
+import { type Action, note, onControlPlane, run, when } from "./action.ts";
+import { kubectlCommand, restartWorkloadCommands } from "./commands/kubectl-in-cluster.ts";
+
+/** A certificate that needs its owner's attention. An `owned` refusal has this shape. */
+export interface OwnedCertificate {
+  readonly owner: CertificateOwner;
+  /** The Secret or ConfigMap with the certificate, if it is known. */
+  readonly secret: ObjectName | null;
+  /** The workloads that load the certificate. */
+  readonly workloads: readonly Pick<Workload, "kind" | "namespace" | "name">[];
+  /** null if the certificate does not belong to a backend. */
+  readonly address: BackendAddress | null;
+  readonly callers?: readonly CallerRef[];
+  /** What has to change. The default is `certificate`. */
+  readonly cause?: "certificate" | "bundle" | "stale-pod";
+  /** True if the certificate to replace is a CA. */
+  readonly isCa?: boolean;
+}
+
+interface Context extends OwnedCertificate {
+  readonly tool: Tool;
+  /** The namespace of the Secret or the Service. */
+  readonly namespace: string | null;
+  /** Builds a kubectl command in that namespace. */
+  readonly kubectl: (...args: readonly string[]) => string;
+}
+
+type Procedure = (context: Context) => readonly Action[];
+
+/** Splits `NAMESPACE/NAME`. */
+function splitInstance({ owner, namespace }: Context): readonly [namespace: string, name: string] {
+  const [first = "", second] = (owner.instance ?? "").split("/");
+  return second === undefined ? [namespace ?? "", first] : [first, second];
+}
+
+function restart(code: "restart-owner" | "restart-to-load", { workloads, tool }: Context): readonly Action[] {
+  return restartWorkloadCommands(workloads, tool).map((command) => run(code, command));
+}
+
+/** Restarts the owner's pods, which are found by their label if the workloads are unknown. */
+function restartOwner(context: Context, selector: string): readonly Action[] {
+  const known = restart("restart-owner", context);
+  return known.length > 0
+    ? known
+    : [run("restart-owner", context.kubectl("rollout", "restart", "deployment", "-l", selector))];
+}
+
+const certManager: Procedure = (context) => {
+  const { tool, cause, isCa, address } = context;
+  const [namespace, name] = splitInstance(context);
+  if (cause === "bundle") return cainjector(context);
+  const cmctl = ["cmctl", "renew", ...tool.kubectlOptions, "-n", namespace, name].map(shellQuote).join(" ");
+  return [
+    run(
+      "describe-certificate",
+      kubectlCommand(tool, namespace, ["describe", `certificates.cert-manager.io/${name}`]),
+    ),
+    ...when(isCa, note("renew-issuer-first")),
+    run("trigger-cert-manager", cmctl, { isBackend: address !== null }),
+    ...restart("restart-to-load", context),
+  ];
+};
+
+const cainjector: Procedure = ({ tool }) => [
+  run(
+    "check-cainjector",
+    kubectlCommand(tool, null, ["get", "pods", "-A", "-l", "app.kubernetes.io/component=cainjector"]),
+  ),
+];
+
+const certManagerWebhook: Procedure = (context) => {
+  const [namespace, name] = splitInstance(context);
+  const kubectl = (...args: readonly string[]): string => kubectlCommand(context.tool, namespace, args);
+  const selector = "app.kubernetes.io/name in (webhook,cainjector)";
+  return [
+    run("restart-cert-manager", kubectl("rollout", "restart", "deployment", "-l", selector)),
+    run("delete-cert-manager-ca", kubectl("delete", `secret/${name}`)),
+  ];
+};
+
+const rancher: Procedure = ({ tool, kubectl, isCa }) => [
+  run(
+    "delete-rancher-configuration",
+    kubectlCommand(tool, null, [
+      "delete",
+      "mutatingwebhookconfiguration/rancher.cattle.io",
+      "--ignore-not-found",
+    ]),
+  ),
+  run(
+    "delete-regenerated-secret",
+    kubectl("delete", "secret", "cattle-webhook-tls", ...(isCa === true ? ["cattle-webhook-ca"] : [])),
+  ),
+  run("restart-owner", kubectl("delete", "pod", "-l", "app=rancher-webhook")),
+];
+
+const kyverno: Procedure = (context) => {
+  const { address, secret, kubectl } = context;
+  const service =
+    address?.kind === "service"
+      ? `${address.name}.${address.namespace}.svc`
+      : (secret?.name.replace(/\.kyverno-tls-(?:ca|pair)$/, "") ?? "kyverno-svc.kyverno.svc");
+  const names = ["ca", "pair"].map((part) => `${service}.kyverno-tls-${part}`);
+  return [
+    run("delete-ca-and-pair", kubectl("delete", "secret", ...names, "--ignore-not-found")),
+    ...restartOwner(context, "app.kubernetes.io/component in (admission-controller,cleanup-controller)"),
+  ];
+};
+
+/** The ConfigMap with Istio's root is in every namespace, so its namespace does not locate istiod. */
+function restartIstiod({ tool, secret, namespace }: Context): Action {
+  const home = secret?.resource === "configmaps" ? "istio-system" : namespace;
+  return run(
+    "restart-istiod",
+    kubectlCommand(tool, home, ["rollout", "restart", "deployment", "-l", "app=istiod"]),
+  );
+}
+
+const linkerdIssuer: Procedure = ({ tool, kubectl }) => {
+  const linkerd = ["linkerd", ...tool.kubectlOptions.map(shellQuote), "upgrade"].join(" ");
+  const files = "--identity-issuer-certificate-file=FILE --identity-issuer-key-file=KEY";
+  return [
+    note("repair-linkerd-webhooks-first"),
+    run(
+      "upgrade-linkerd-issuer",
+      `${linkerd} ${files} | ${kubectlCommand(tool, null, ["apply", "-f", "-"])}`,
+    ),
+    run("restart-to-load", kubectl("rollout", "restart", "deployment/linkerd-identity")),
+  ];
+};
+
+/** Advises how to replace a client certificate that etcd's CA signed. */
+export function etcdClientActions(
+  { secret, workloads }: Pick<OwnedCertificate, "secret" | "workloads">,
+  tool: Tool,
+): readonly Action[] {
+  const object = shellQuote(`secret/${secret?.namespace ?? ""}/${secret?.name ?? ""}`);
+  return [
+    onControlPlane(run("update-etcd-copy", remoteTool(`renew --copy ${object}`))),
+    note("reissue-etcd-client"),
+    ...restartWorkloadCommands(workloads, tool).map((command) => run("restart-to-load", command)),
+  ];
+}
+
+const etcdClient: Procedure = (context) => etcdClientActions(context, context.tool);
+
+/** A new CA key would lock out the nodes of the cluster that the CA belongs to. */
+const renewTenantCa: Procedure = () => [note("renew-tenant-ca")];
+
+function forLeaf(procedure: Procedure): Procedure {
+  return (context) => (context.isCa === true ? renewTenantCa : procedure)(context);
+}
+
+const issuedOnce: Procedure = ({ owner: { product } }) => [note("issued-once", { product })];
+
+const updateSource: Procedure = ({ owner: { product, instance } }) => [
+  note("update-installer-source", { product, instance }),
+];
+
+const procedures: Readonly<Record<OwnerId, Procedure>> = {
+  "cert-manager-webhook": certManagerWebhook,
+  "cert-manager": certManager,
+  cainjector: (context) =>
+    context.cause === "bundle"
+      ? cainjector(context)
+      : [note("replace-injected-secret"), ...restart("restart-to-load", context)],
+  rancher,
+  gatekeeper: (context) => restartOwner(context, "gatekeeper.sh/operation=webhook"),
+  kyverno,
+  "istio-plugged-ca": (context) => [note("reissue-istio-ca"), restartIstiod(context), note("restart-mesh")],
+  istio: (context) => [note("keep-istio-root"), restartIstiod(context), note("restart-mesh")],
+  istiod: (context) => [...when(context.isCa, note("keep-istio-root")), restartIstiod(context)],
+  "linkerd-issuer": linkerdIssuer,
+  "linkerd-roots": () => [
+    note("repair-linkerd-webhooks-first"),
+    note("rotate-linkerd-root"),
+    note("restart-mesh"),
+  ],
+  "linkerd-webhook": () => [note("linkerd-upgrade-renews")],
+  kamaji: forLeaf(({ kubectl, secret }) => [
+    run(
+      "annotate-kamaji-secret",
+      kubectl("annotate", `secret/${secret?.name ?? ""}`, "certs.kamaji.clastix.io/rotate=", "--overwrite"),
+    ),
+  ]),
+  vcluster: forLeaf((context) => {
+    const [namespace, name] = splitInstance(context);
+    return [run("rotate-vcluster", `vcluster certs rotate ${shellQuote(name)} -n ${shellQuote(namespace)}`)];
+  }),
+  "cluster-api": forLeaf(({ kubectl, secret }) => [
+    run("delete-owned-kubeconfig", kubectl("delete", `secret/${secret?.name ?? ""}`)),
+  ]),
+  "cluster-api-manual": forLeaf(({ owner }) => [
+    note("reissue-kubeconfig", { ca: `${owner.instance ?? ""}-ca` }),
+  ]),
+  calico: etcdClient,
+  cilium: etcdClient,
+  certgen: () => [note("certgen-keeps-secret")],
+  datashim: issuedOnce,
+  percona: issuedOnce,
+  "kubesphere-s2i": issuedOnce,
+  "metrics-server": (context) => [
+    onControlPlane(run("check-front-proxy-client", remoteTool("check"))),
+    ...context.workloads.map(({ kind, name }) =>
+      run("check-kubelet-scrapes", context.kubectl("logs", `${kind}/${name}`, "--tail=20")),
+    ),
+    ...restart("restart-owner", context),
+  ],
+  controller: (context) => [
+    note("renew-through-controller", { instance: context.owner.instance }),
+    ...restart("restart-to-load", context),
+  ],
+  "argo-cd": updateSource,
+  flux: updateSource,
+  helm: updateSource,
+};
+
+/**
+ * Returns the steps that make an owner replace its certificate, in order. For an `installer` of a backend's certificate, which
+ * `renew` repairs, it returns only what the operator has to know about that installer.
+ */
+export function ownerActions(certificate: OwnedCertificate, tool: Tool): readonly Action[] {
+  const { owner, secret, address, cause } = certificate;
+  const namespace = secret?.namespace ?? (address?.kind === "service" ? address.namespace : null);
+  const kubectl = (...args: readonly string[]): string => kubectlCommand(tool, namespace, args);
+  const context = { ...certificate, tool, namespace, kubectl };
+  if (cause === "stale-pod") return restart("restart-to-load", context);
+  const table: Readonly<Partial<Record<string, Procedure>>> = procedures;
+  return (table[owner.id] ?? procedures.controller)(context);
+}
