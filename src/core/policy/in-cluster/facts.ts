@@ -187,6 +187,11 @@ export interface CsrFacts {
   readonly endpointHosts: readonly string[];
   /** The addresses of the API servers themselves, from the endpoints of the Service `kubernetes`. */
   readonly apiServerAddresses: readonly string[];
+  /**
+   * The host names of the machines that run an API server: the label `kubernetes.io/hostname` of the Leases in `kube-system`
+   * with the label `apiserver.kubernetes.io/identity=kube-apiserver`. Absent or empty if they could not be read.
+   */
+  readonly apiServerHostnames?: readonly string[];
 }
 
 export interface InClusterFacts {

@@ -21,7 +21,8 @@ const faults: MessagesOf<TlsFault> = {
   expired: ({ notAfter, isCa }) => `${certificate(isCa)} expired on ${formatDate(notAfter)}`,
   "not-yet-valid": ({ notBefore, isCa }) =>
     `${certificate(isCa)} is not valid before ${formatDate(notBefore)}, which indicates a wrong clock`,
-  untrusted: ({ issuer }) => `the caBundle does not contain the CA that signed the serving certificate (${issuer})`,
+  untrusted: ({ issuer }) =>
+    `the caBundle does not contain the CA that signed the serving certificate (${issuer})`,
   "wrong-name": ({ expected, names }) =>
     names.length === 0
       ? `the serving certificate has no subject alternative name, but needs ${expected}`
@@ -59,9 +60,10 @@ const objections: MessagesOf<CsrObjection> = {
   "requester-not-node": ({ username }) => `the requester ${username} is not a node`,
   "node-unknown": ({ node }) => `the node ${node} does not exist`,
   "request-invalid": () =>
-    "the request is malformed, has an invalid signature, has no names, or has an unexpected extension or type of name",
+    "the request is malformed, has an invalid signature, has no names, or has a wildcard or an unexpected name or extension",
   "subject-differs": ({ subject }) => `the subject ${subject} does not match the requesting node`,
-  "usages-differ": ({ usages }) => `the usages (${list(usages)}) are not those of a kubelet serving certificate`,
+  "usages-differ": ({ usages }) =>
+    `the usages (${list(usages)}) are not those of a kubelet serving certificate`,
   "name-not-of-node": ({ name }) => `${name} is not an address of the node`,
   "name-of-api": ({ name }) => `${name} would let the node impersonate the API server`,
   "name-of-service": ({ name, service }) => `${name} would let the node impersonate the Service ${service}`,

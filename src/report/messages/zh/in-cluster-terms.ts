@@ -56,14 +56,15 @@ const objections: MessagesOf<CsrObjection> = {
   "other-signer": ({ signerName }) => `签名者是 ${signerName}，而不是 kubernetes.io/kubelet-serving`,
   "requester-not-node": ({ username }) => `请求者 ${username} 不是节点`,
   "node-unknown": ({ node }) => `节点 ${node} 不存在`,
-  "request-invalid": () => "请求格式错误、签名无效、没有 SAN，或含有不应出现的扩展或名称类型",
+  "request-invalid": () => "请求格式错误、签名无效、没有 SAN，或含有通配符、不应出现的名称或扩展",
   "subject-differs": ({ subject }) => `主体 ${subject} 与发起请求的节点不符`,
   "usages-differ": ({ usages }) => `用途（${list(usages)}）与 kubelet 服务端证书不符`,
   "name-not-of-node": ({ name }) => `${name} 不是该节点的地址`,
   "name-of-api": ({ name }) => `${name} 会让该节点能够冒充 API 服务器`,
   "name-of-service": ({ name, service }) => `${name} 会让该节点能够冒充 Service ${service}`,
   "name-of-other-node": ({ name, node }) => `${name} 会让该节点能够冒充节点 ${node}`,
-  "not-compared": ({ resource }) => `无法列出${resource === "nodes" ? "节点" : " Service"}，因此无法核对其中的名称`,
+  "not-compared": ({ resource }) =>
+    `无法列出${resource === "nodes" ? "节点" : " Service"}，因此无法核对其中的名称`,
   superseded: ({ by }) => `该节点有更新的请求 ${by}`,
 };
 
