@@ -164,6 +164,7 @@ const lateNames = {
   "en/live": "live",
   "en/plan": "plan",
   "en/refusals": "refusals",
+  "en/repair": "repair",
   "en/runbook": "runbook",
   "en/runs": "runs",
   "en/stages": "stages",

@@ -138,6 +138,18 @@ export const errorMeanings: Descriptions<ErrorCode> = {
     en: "The run was not rolled back, because files or other objects have changed since the run wrote them.",
     zh: "该运行写入的对象此后已被修改，因此未回滚。",
   },
+  "repair-refused": {
+    en: "A webhook or an aggregated API cannot be repaired, or a CSR must not be approved. The message lists the reason for each target.",
+    zh: "无法修复某个 Webhook 或聚合 API，或者某个 CSR 不应批准。消息中列出了每个目标的原因。",
+  },
+  "repair-needs-api": {
+    en: "A repair needs a kubeconfig, or a running control-plane node with `admin.conf`.",
+    zh: "修复需要 kubeconfig，或带有 `admin.conf` 且正在运行的控制平面节点。",
+  },
+  "approval-needed": {
+    en: "Kubelet CSRs are approved only at the prompt or with `apply --approved DIGEST`, never with `--yes` alone.",
+    zh: "kubelet CSR 只能在确认提示中或通过 `apply --approved DIGEST` 批准，不能仅凭 `--yes` 批准。",
+  },
   "stage-api-lost": {
     en: "The work on the nodes is complete, but the run cannot update or restore objects because the API server is not responding.",
     zh: "节点上的操作已完成，但 API 无响应，无法更新或恢复其中的对象。",

@@ -2,11 +2,13 @@
 import { assertNever } from "../core/model/errors.ts";
 import type { RunEvent } from "../core/model/event.ts";
 import type { PhaseId } from "../core/model/plan.ts";
+import type { RepairEvent } from "../core/model/repair-event.ts";
 import { safeData, safeText } from "./escape.ts";
 import { withoutStore } from "./file-address.ts";
 import type { Language } from "./language.ts";
 import { messagesFor, type Messages } from "./messages.ts";
 import { phaseName } from "./phase-name.ts";
+import { repairEventLine } from "./repair-progress.ts";
 import { stageEventLine } from "./stage-text.ts";
 
 type EventMessages = Messages["runs"]["events"];
@@ -49,6 +51,7 @@ interface State {
   readonly phase: Counted | null;
   /** The number of objects restored since the rollback began. */
   readonly undone: number;
+  readonly isRollingBack: boolean;
   /** The nodes that had not reported at the last readiness count. */
   readonly silent: readonly string[];
 }
@@ -62,7 +65,7 @@ export function createProgress({ lang, stateDirectory, nodeDirectory }: Progress
   const words = { text: runs.events, live: live.events };
   const folder = safeText(stateDirectory);
   const before = safeText(nodeDirectory ?? stateDirectory);
-  let state: State = { run: "", phase: null, undone: 0, silent: [] };
+  let state: State = { run: "", phase: null, undone: 0, isRollingBack: false, silent: [] };
   return {
     linesFor(original) {
       const event = safeData(original);
@@ -104,8 +107,9 @@ function linesOf(
     case "step-done":
     case "issued":
     case "undone":
-    case "repair":
       return [];
+    case "repair":
+      return labelled(repairLabel(event, state), repairEventLine(event, lang));
     case "snapshot-taken": {
       const { file, bytes, form, hasV2Data, v2File } = event.snapshot;
       // The files of a stopped etcd member are copied on its own node.
@@ -179,6 +183,10 @@ function linesOf(
   }
 }
 
+function repairLabel({ what }: RepairEvent, { isRollingBack }: State): string {
+  return isRollingBack ? "rollback" : what === "verified" ? "prove" : "repair";
+}
+
 /** Returns the process name, prefixed with its node if there are several: `m1 etcd`. */
 function placed({ node, consumer }: Extract<RunEvent, { readonly type: "process" }>): string {
   return node === undefined ? consumer : `${node} ${consumer}`;
@@ -203,9 +211,10 @@ function after(state: State, event: RunEvent): State {
     case "node-started":
     case "node-done":
     case "step-failed":
-    case "rollback-started":
     case "run-ended":
       return { ...state, phase: null };
+    case "rollback-started":
+      return { ...state, phase: null, isRollingBack: true };
     case "undone":
       return { ...state, undone: state.undone + 1 };
     case "nodes-ready":

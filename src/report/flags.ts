@@ -38,6 +38,7 @@ export const flags = {
   skipUnreachable: "--skip-unreachable",
   signed: "--signed",
   stateDir: "--state-dir",
+  suspendWebhooks: "--suspend-webhooks",
   validity: "--validity",
   verbose: "--verbose",
   window: "--window",

@@ -152,6 +152,8 @@ function record(section: Section, event: RunEvent): void {
   if (event.type === "node-started" || event.type === "node-done" || event.type === "worker-failed")
     track(event.node, event.type === "node-started");
   if (event.type === "workload") track(formatWorkload(event.workload), event.state === "restarting");
+  if (event.type === "repair" && "workload" in event)
+    track(formatWorkload(event.workload), event.what === "restarting");
   if (event.type === "process")
     track(
       [event.node ?? [], event.consumer].flat().join(" "),

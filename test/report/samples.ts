@@ -1,6 +1,7 @@
 // Sample parameters for every code. A new code without a sample does not compile.
 // Object.entries returns the codes as strings.
 /* oxlint-disable typescript/no-unsafe-type-assertion */
+import { repairRefusalSamples } from "./repair-samples.ts";
 import { profileFaultCodes } from "../../src/core/model/profile-fault.ts";
 import type { ErrorCode, ErrorParams } from "../../src/core/model/errors.ts";
 import type { Owner } from "../../src/core/model/owner.ts";
@@ -233,6 +234,9 @@ export function errorSamples(text: string) {
   // Text that a parser quotes may be malicious.
   const reason: Reason = makeReason("there is no user {}", text);
   return {
+    "repair-refused": { refusals: repairRefusalSamples(text) },
+    "repair-needs-api": { targets: [text] },
+    "approval-needed": { isYes: true, typed: "renew kubelet-csrs", planArguments: "kubelet-csrs" },
     "der-malformed": { reason: reason, offset: 4 },
     "pem-malformed": { reason: "truncated", line: 3 },
     "certificate-malformed": { reason: reason },

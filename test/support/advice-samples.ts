@@ -29,6 +29,7 @@ import { renewalOfDue } from "../../src/core/plan/trial-renewal.ts";
 /** Additional parameters with which an error recommends different commands than its sample does. */
 const errorBranches: { readonly [C in ErrorCode]?: readonly Partial<ErrorParams[C]>[] } = {
   "api-refused": [{ status: 401 }, { status: 500 }],
+  "approval-needed": [{ typed: "apply x", digest: "x" }],
   declined: [{ isOneOfSeveral: true }],
   "gate-refused": [{ objections: [{ code: "member-unreachable", node: "x", reason: "x" }] }],
   "job-not-started": [{ image: "" }],

@@ -17,6 +17,7 @@ import { builtCli, type CliOptions, type CliResult, finished, runCli } from "./c
 import { freshFolder } from "./fixtures.ts";
 import { daemonAdvisers } from "../../src/report/advice/errors-daemon.ts";
 import { hostAdvisers } from "../../src/report/advice/errors-hosts.ts";
+import { repairAdvisers } from "../../src/report/advice/repair-refusals.ts";
 import { inputAdvisers } from "../../src/report/advice/errors-input.ts";
 import { runAdvisers } from "../../src/report/advice/errors-runs.ts";
 import { serverAdvisers } from "../../src/report/advice/errors-servers.ts";
@@ -102,6 +103,7 @@ const errorAdvisers = [
   daemonAdvisers,
   hostAdvisers,
   inputAdvisers,
+  repairAdvisers,
   runAdvisers,
   serverAdvisers,
   storeAdvisers,

@@ -21,6 +21,7 @@ import type {
 import type { SupervisorRef } from "./live.ts";
 import type { Owner } from "./owner.ts";
 import type { Refusal } from "./refusal.ts";
+import type { RepairRefusalErrors } from "./repair-errors.ts";
 import type { Reason, ReasonOrText } from "./reason.ts";
 import type { ConfigProblem } from "./cluster.ts";
 import type { EtcdClient, EtcdGateProblem } from "./quorum.ts";
@@ -421,6 +422,11 @@ export interface ErrorParams {
   "daemon-runs": { readonly path: string; readonly pid: number };
   /** `address` is host:port, `cause` the system error code. */
   "listen-failed": { readonly address: string; readonly cause: string };
+
+  // --- repairs inside the cluster
+  "repair-refused": RepairRefusalErrors["repair-refused"];
+  "repair-needs-api": RepairRefusalErrors["repair-needs-api"];
+  "approval-needed": RepairRefusalErrors["approval-needed"];
 
   // --- app, cli
   /** The plan has steps that `plan --script` cannot express in shell. */

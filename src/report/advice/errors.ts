@@ -5,6 +5,7 @@ import { type Action, distinctActions } from "./action.ts";
 import { atAddress } from "./at-address.ts";
 import { daemonAdvisers } from "./errors-daemon.ts";
 import { hostAdvisers } from "./errors-hosts.ts";
+import { repairAdvisers } from "./repair-refusals.ts";
 import { inputAdvisers } from "./errors-input.ts";
 import { runAdvisers } from "./errors-runs.ts";
 import { serverAdvisers } from "./errors-servers.ts";
@@ -29,6 +30,7 @@ export function adviseCodedError<C extends ErrorCode>(
 ): readonly Action[] {
   const advisers: ErrorAdvisers = {
     ...inputAdvisers,
+    ...repairAdvisers,
     ...storeAdvisers,
     ...runAdvisers,
     ...serverAdvisers,

@@ -9,6 +9,7 @@ import { live } from "./en/live.ts";
 import { actions, nextStep, places } from "./en/actions.ts";
 import { plan } from "./en/plan.ts";
 import { refusals } from "./en/refusals.ts";
+import { repair } from "./en/repair.ts";
 import { runbook } from "./en/runbook.ts";
 import { runs } from "./en/runs.ts";
 import { stages } from "./en/stages.ts";
@@ -39,6 +40,9 @@ export const en = {
   },
   get refusals() {
     return refusals;
+  },
+  get repair() {
+    return repair;
   },
   get runbook() {
     return runbook;

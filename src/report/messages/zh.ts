@@ -10,6 +10,7 @@ import { live } from "./zh/live.ts";
 import { actions, nextStep, places } from "./zh/actions.ts";
 import { plan } from "./zh/plan.ts";
 import { refusals } from "./zh/refusals.ts";
+import { repair } from "./zh/repair.ts";
 import { runbook } from "./zh/runbook.ts";
 import { runs } from "./zh/runs.ts";
 import { stages } from "./zh/stages.ts";
@@ -30,6 +31,7 @@ export const zh: typeof en = {
   live,
   plan,
   refusals,
+  repair,
   runbook,
   runs,
   phases,

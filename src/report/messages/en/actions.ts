@@ -1,5 +1,6 @@
 // English: the wording of every action, and of where its command is typed. The types of the actions follow from this table.
 import { commonActions } from "./actions-common.ts";
+import { repairActions } from "./repair-errors.ts";
 import { errorActions } from "./actions-errors.ts";
 import { findingActions } from "./actions-findings.ts";
 import { planActions } from "./actions-plans.ts";
@@ -11,6 +12,7 @@ export const actions = {
   ...commonActions,
   ...findingActions,
   ...errorActions,
+  ...repairActions,
   ...planActions,
   ...nextActions,
   ...ownerActions,

@@ -1,6 +1,7 @@
 // Chinese: the wording of every action, and of where its command is typed.
 import type { ActionWords, nextStep as englishNextStep, places as english } from "../en/actions.ts";
 import { commonActions } from "./actions-common.ts";
+import { repairActions } from "./repair-errors.ts";
 import { errorActions } from "./actions-errors.ts";
 import { findingActions } from "./actions-findings.ts";
 import { planActions } from "./actions-plans.ts";
@@ -12,6 +13,7 @@ export const actions: ActionWords = {
   ...commonActions,
   ...findingActions,
   ...errorActions,
+  ...repairActions,
   ...planActions,
   ...nextActions,
   ...ownerActions,

@@ -7,6 +7,7 @@ import { errorsClusters } from "./errors-clusters.ts";
 import { errorsDaemon } from "./errors-daemon.ts";
 import { errorsContent } from "./errors-content.ts";
 import { errorsKubeconfigs } from "./errors-kubeconfigs.ts";
+import { repairErrors } from "./repair-errors.ts";
 import { errorsStore } from "./errors-store.ts";
 import { errorsMany } from "./errors-many.ts";
 import { errorsProfiles } from "./errors-profiles.ts";
@@ -46,6 +47,7 @@ export const errors: ErrorMessages = {
   ...errorsClusters,
   ...errorsDaemon,
   ...errorsStore,
+  ...repairErrors,
   ...errorsMany,
   ...errorsRuns,
   ...errorsServers,

@@ -1,0 +1,91 @@
+// English: why a webhook or an aggregated API is not repaired or a CSR is not approved, and the actions for these errors.
+import { formatObjectName } from "../../../core/model/api-object.ts";
+import { formatWorkload } from "../../../core/model/ca-copies.ts";
+import { type CallerRef, formatBackend, formatRepairTarget } from "../../../core/model/in-cluster.ts";
+import type { RepairRefusal } from "../../../core/model/repair.ts";
+import type { Worded } from "../../display-data.ts";
+import { flags } from "../../flags.ts";
+import { messageForCode } from "../../message-for-code.ts";
+import { formatDate } from "../../time.ts";
+import type { ErrorMessages, MessagesOf, Texts } from "../types.ts";
+import { inClusterTerms as terms } from "./in-cluster-terms.ts";
+
+function webhooks(callers: readonly CallerRef[]): string {
+  return terms.list([...new Set(callers.map(terms.caller))]);
+}
+
+const missing = {
+  webhook: "the cluster has no validating or mutating webhook configuration with this name",
+  crd: "the cluster has no CustomResourceDefinition with this name and a conversion webhook",
+  apiservice: "the cluster has no APIService with this name that refers to a Service",
+  csr: "no kubelet CSR with this name is pending",
+  "kubelet-csrs": "no kubelet CSR is pending",
+};
+
+const refusals: MessagesOf<RepairRefusal> = {
+  "not-found": ({ target }) => missing[target.kind],
+  "not-read": ({ what, reason }) => `failed to read ${what}: ${reason}`,
+  "service-missing": ({ address }) => `the Service of ${formatBackend(address)} does not exist`,
+  "external-backend": ({ address }) =>
+    `${formatBackend(address)} is not served by pods that a Service selects, so Perennial cannot replace its certificate`,
+  "secret-unknown": ({ address }) =>
+    `no Secret that the pods of ${formatBackend(address)} use contains their serving certificate and its key`,
+  "secret-immutable": ({ secret }) => `${formatObjectName(secret)} is immutable`,
+  "not-verified": () =>
+    "the API server does not verify this certificate (insecureSkipTLSVerify), so a new one would change nothing",
+  owned: ({ owner, address }) =>
+    `${owner.product} manages the certificate of ${formatBackend(address)}, so Perennial does not overwrite it`,
+  "clock-behind": ({ notBefore }) =>
+    `the certificate is not valid before ${formatDate(notBefore)}, which indicates a wrong clock`,
+  "bare-pod": ({ workload }) =>
+    `${formatWorkload(workload)} has to be restarted, but no Deployment, DaemonSet or StatefulSet would recreate it`,
+  "blocks-itself": (p) => `the failing ${webhooks(p.webhooks)} would reject the requests that repair it`,
+  "blocked-by-other": (p) =>
+    `the ${webhooks(p.webhooks)} also fails, and would reject the requests of this repair`,
+  "csr-rejected": ({ objection }) => `the CSR is not approved, because ${terms.objection(objection)}`,
+};
+
+function refusalLine(refusal: Worded<RepairRefusal>): string {
+  return `  ${formatRepairTarget(refusal.target)}: ${messageForCode<RepairRefusal>(refusal, refusals)}`;
+}
+
+export const repairErrors = {
+  "repair-refused": (p) =>
+    ["the plan was refused; nothing was changed", ...p.refusals.map(refusalLine)].join("\n"),
+  "repair-needs-api": ({ targets }) =>
+    `${targets.join(", ")} can only be renewed through the Kubernetes API, but no kubeconfig was specified and no running control-plane node with admin.conf was found`,
+  "approval-needed": ({ isYes }) =>
+    `${isYes ? `${flags.yes} does not approve kubelet CSRs` : "approving kubelet CSRs requires confirmation, but no terminal is available"}: a kubelet reports its own addresses, so a person has to review the requested names`,
+} satisfies Partial<ErrorMessages>;
+
+export const repairActions = {
+  "repair-similar": (p: Texts<"name">) => `if you meant ${p.name}`,
+  "repair-list-targets": "list the failing webhooks and APIs, and the pending CSRs",
+  "repair-check-access": "make sure that the API server responds, and that your user has this permission",
+  "repair-find-service":
+    "reinstall the product; if it was uninstalled, delete its webhook configuration or APIService, but never a CRD. To list the Services",
+  "repair-external":
+    "renew the certificate on that server, and add its CA to the caBundle. Then verify the result",
+  "repair-restart-workload":
+    "a server that generates its certificate at startup gets a new one after a restart",
+  "repair-see-product":
+    "otherwise, renew it as described in the product's documentation. Then verify the result",
+  "repair-make-mutable": "recreate the Secret as a mutable one with the same values",
+  "repair-describe-api": "if the API is unavailable, the cause is not the caBundle. To show its status",
+  "repair-compare-clock":
+    "correct the clock that is wrong. Compare this machine with the control-plane nodes",
+  "repair-use-controller": "run the pod in a Deployment. To show its definition",
+  "repair-suspension":
+    "Perennial can suspend the webhook during the repair: it sets failurePolicy to Ignore, so matching requests are admitted without the webhook, and restores it afterwards, or with resume or rollback after a crash",
+  "repair-suspend": "to allow the suspension",
+  "repair-other-first": "repair that webhook first",
+  "repair-then-verify": "then verify the result",
+  "repair-again": "then repeat the command",
+  "repair-newer-csr": "review the newer request",
+  "repair-show-csr": "show the request",
+  "repair-deny-csr": "if the request is not legitimate, deny it",
+  "repair-with-kubeconfig": "specify the cluster",
+  "csr-save-plan": "without a terminal, save the plan, review it, and use the apply command that it prints",
+  "csr-apply-digest": "after you have reviewed the plan, approve it by its digest",
+  "csr-prompt": "to review and confirm the requests in a terminal",
+};

@@ -1,0 +1,122 @@
+// English: the plan, the progress and the result of a repair inside the cluster.
+import type { CertificateOwner } from "../../../core/model/in-cluster.ts";
+import type { BackendRepair, EditObjectStep } from "../../../core/model/repair.ts";
+import { formatDate, spanEn } from "../../time.ts";
+import { inClusterTerms } from "./in-cluster-terms.ts";
+import { counted } from "./runs.ts";
+
+type EditMessages = Readonly<Record<EditObjectStep["purpose"], (object: string) => string>>;
+
+const methods: Readonly<Record<BackendRepair["method"], string>> = {
+  reissue: "issue a new serving certificate with the existing CA",
+  "renew-ca": "renew the CA with its existing key, and issue a new serving certificate",
+  "new-ca":
+    "replace the CA, because its key is not available; the new CA's key signs one certificate and is discarded",
+  "update-bundle": "add the CA of the current certificate to the caBundle",
+  restart: "make the pods serve the certificate that is already in their Secret",
+};
+
+const edits: EditMessages = {
+  suspend: (object) => `Set failurePolicy to Ignore in ${object}`,
+  "add-ca": (object) => `Add the CA to the caBundle of ${object}`,
+  "write-secret": (object) => `Write the new certificate to ${object}`,
+  unsuspend: (object) => `Restore failurePolicy in ${object}`,
+  "remove-ca": (object) => `Remove the old CA from the caBundle of ${object}`,
+};
+
+const edited: EditMessages = {
+  suspend: (object) => `${object}: suspended (failurePolicy: Ignore)`,
+  "add-ca": (object) => `${object}: CA added to the caBundle`,
+  "write-secret": (object) => `${object}: new certificate written`,
+  unsuspend: (object) => `${object}: failurePolicy restored`,
+  "remove-ca": (object) => `${object}: old CA removed from the caBundle`,
+};
+
+const restored: EditMessages = {
+  suspend: (object) => `${object}: failurePolicy restored`,
+  "add-ca": (object) => `${object}: previous caBundle restored`,
+  "write-secret": (object) => `${object}: previous certificate restored`,
+  unsuspend: (object) => `${object}: suspended during the rollback (failurePolicy: Ignore)`,
+  "remove-ca": (object) => `${object}: old CA added to the caBundle again`,
+};
+
+export const repair = {
+  terms: inClusterTerms,
+  usage: {
+    mixed: (target: string, other: string) =>
+      `${target} cannot be combined with ${other}: renew certificates on nodes with a separate command`,
+    noEffect: (option: string, target: string) => `${option} has no effect on ${target}`,
+    needsTarget: (option: string) =>
+      `${option} applies only to a repair: specify webhook/NAME, crd/NAME or apiservice/NAME`,
+    notRepairPlan: (option: string) => `${option} applies only to a plan that repairs a webhook or an API`,
+  },
+  plan: {
+    title: (targets: string, server: string) => `Plan for ${targets} on ${server}`,
+    labels: { problem: "Problem:", state: "State:", effect: "Effect:", method: "Method:" },
+    healthy: (notAfter: number | null) =>
+      `calls succeed${notAfter === null ? "" : `; the current certificate is valid until ${formatDate(notAfter)}`}`,
+    methods,
+    changes: "Steps:",
+    issue: (name: string, seconds: number) =>
+      `Issue a certificate for ${name}, valid for ${spanEn(seconds * 1000)} or until its CA expires`,
+    edits,
+    reload: (workloads: string) => `Restart ${workloads}, unless the pods load the Secret without a restart`,
+    verify: (backend: string) => `Verify the certificate that ${backend} serves`,
+    approve: (count: number) => `Approve ${counted(count, "kubelet serving CSR")}:`,
+    csrColumns: ["CSR", "NODE", "NAMES"],
+    skipped: "Not approved:",
+    warning: "Warning: ",
+    suspended: (webhooks: string) =>
+      `${webhooks} is suspended during the repair. Matching requests are admitted without it.`,
+    emptyDir: (workloads: string) =>
+      `a restart deletes the contents of the emptyDir volumes of ${workloads}.`,
+    installer: ({ product, instance }: CertificateOwner) =>
+      `${product}${instance === null ? "" : ` (${instance})`} installed this certificate, and may restore the old certificate or caBundle at its next upgrade or sync. Verify the cluster again afterwards.`,
+    review:
+      "a kubelet reports its own addresses. Make sure that every name belongs to its node. An approval cannot be rolled back.",
+    digest: (digest: string) => `Digest: ${digest}`,
+    next: (command: string) => `To run this plan: ${command}`,
+    nothingPending: "No kubelet serving CSR is pending. Nothing was changed.",
+    nothingApproved: "No pending CSR can be approved. Nothing was changed.",
+    nothingToRepair: "There is nothing to repair. Nothing was changed.",
+  },
+  progress: {
+    issued: (name: string, serial: string, notAfter: number) =>
+      `certificate for ${name} issued: serial ${serial}, valid until ${formatDate(notAfter)}`,
+    edited,
+    restored,
+    awaitingReload: (backend: string, seconds: number) =>
+      `waiting up to ${seconds} s for the pods of ${backend} to load the Secret`,
+    reloaded: (backend: string) => `the pods of ${backend} serve the certificate in the Secret`,
+    restarting: (workload: string) => `restarting ${workload}`,
+    restarted: (workload: string) => `${workload} is ready`,
+    verified: (backend: string, pods: number, called: string) =>
+      `${backend}: ${[
+        pods === 0
+          ? "no pod was probed"
+          : `${counted(pods, "pod serves", "pods serve")} a trusted certificate`,
+        called === "" ? "no request was sent through the API server" : `the API server reached ${called}`,
+      ].join("; ")}`,
+    approved: (csr: string, node: string) => `${csr} approved for node ${node}`,
+    approvalKept: (csr: string, node: string) => `${csr} of node ${node} stays approved`,
+  },
+  result: {
+    repaired: (run: string, backends: string) =>
+      `Done: run ${run} repaired ${backends}, and verified that every caBundle accepts the serving certificate.`,
+    approved: (run: string, count: number) => `Done: run ${run} approved ${counted(count, "CSR")}.`,
+    undo: (command: string, isBroken: boolean) =>
+      `To roll back${isBroken ? " (calls then fail again)" : ""}: ${command}`,
+    verify: (command: string) => `To check the cluster again: ${command}`,
+    failedRolledBack: "All objects were restored.",
+    failedAbandoned: "Nothing in the cluster was changed.",
+    rolledBack: (run: string) => `Run ${run} was rolled back. The objects that it changed were restored.`,
+    approvalsKept: (run: string) => `Run ${run} was marked as rolled back. Its CSRs stay approved.`,
+  },
+  rollback: {
+    restores: (run: string) => `A rollback of run ${run} restores these objects:`,
+    restarts: (workloads: string) => `It may restart ${workloads}.`,
+    suspends: (webhooks: string) => `It suspends ${webhooks} until the objects are restored.`,
+    fails: "These problems return:",
+    keepsApprovals: (csrs: string) => `An approval cannot be rolled back. These CSRs stay approved: ${csrs}`,
+  },
+};

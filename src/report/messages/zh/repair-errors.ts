@@ -1,0 +1,84 @@
+// Chinese: why a webhook or an aggregated API is not repaired or a CSR is not approved, and the actions for these errors.
+import { formatObjectName } from "../../../core/model/api-object.ts";
+import { formatWorkload } from "../../../core/model/ca-copies.ts";
+import { type CallerRef, formatBackend, formatRepairTarget } from "../../../core/model/in-cluster.ts";
+import type { RepairRefusal } from "../../../core/model/repair.ts";
+import type { Worded } from "../../display-data.ts";
+import { flags } from "../../flags.ts";
+import { messageForCode } from "../../message-for-code.ts";
+import { formatDateIso } from "../../time.ts";
+import type { repairActions as english } from "../en/repair-errors.ts";
+import type { ErrorMessages, MessagesOf } from "../types.ts";
+import { inClusterTerms as terms } from "./in-cluster-terms.ts";
+
+function webhooks(callers: readonly CallerRef[]): string {
+  return terms.list([...new Set(callers.map(terms.caller))]);
+}
+
+const missing = {
+  webhook: "集群中没有此名称的验证性或变更性 Webhook 配置",
+  crd: "集群中没有此名称且带有转换 Webhook 的 CustomResourceDefinition",
+  apiservice: "集群中没有此名称且指向 Service 的 APIService",
+  csr: "没有此名称的待批准 kubelet CSR",
+  "kubelet-csrs": "没有待批准的 kubelet CSR",
+};
+
+const refusals: MessagesOf<RepairRefusal> = {
+  "not-found": ({ target }) => missing[target.kind],
+  "not-read": ({ what, reason }) => `读取 ${what} 失败：${reason}`,
+  "service-missing": ({ address }) => `${formatBackend(address)} 对应的 Service 不存在`,
+  "external-backend": ({ address }) =>
+    `${formatBackend(address)} 不是由 Service 选中的 Pod 提供的，Perennial 无法替换其证书`,
+  "secret-unknown": ({ address }) =>
+    `${formatBackend(address)} 的 Pod 所用的 Secret 中都没有其服务端证书和私钥`,
+  "secret-immutable": ({ secret }) => `${formatObjectName(secret)} 不可变更（immutable）`,
+  "not-verified": () => "API 服务器不校验此证书（insecureSkipTLSVerify），更换证书不会有任何效果",
+  owned: ({ owner, address }) =>
+    `${formatBackend(address)} 的证书由 ${owner.product} 管理，Perennial 不会覆盖它`,
+  "clock-behind": ({ notBefore }) => `证书要到 ${formatDateIso(notBefore)} 才生效，说明时钟有误`,
+  "bare-pod": ({ workload }) =>
+    `需要重启 ${formatWorkload(workload)}，但没有 Deployment、DaemonSet 或 StatefulSet 会重建它`,
+  "blocks-itself": (p) => `出现故障的${webhooks(p.webhooks)} 会拒绝修复它自身所需的请求`,
+  "blocked-by-other": (p) => `${webhooks(p.webhooks)} 也有故障，会拒绝本次修复所需的请求`,
+  "csr-rejected": ({ objection }) => `不批准此 CSR：${terms.objection(objection)}`,
+};
+
+function refusalLine(refusal: Worded<RepairRefusal>): string {
+  return `  ${formatRepairTarget(refusal.target)}：${messageForCode<RepairRefusal>(refusal, refusals)}`;
+}
+
+export const repairErrors = {
+  "repair-refused": (p) => ["计划被拒绝，未做任何更改", ...p.refusals.map(refusalLine)].join("\n"),
+  "repair-needs-api": ({ targets }) =>
+    `${targets.join("、")} 只能通过 Kubernetes API 续期，但既未指定 kubeconfig，也未找到带有 admin.conf 且正在运行的控制平面节点`,
+  "approval-needed": ({ isYes }) =>
+    `${isYes ? `${flags.yes} 不能用于批准 kubelet CSR` : "批准 kubelet CSR 需要确认，但当前没有终端"}：节点地址由 kubelet 自行上报，所申请的名称必须经人工审核`,
+} satisfies Partial<ErrorMessages>;
+
+export const repairActions: typeof english = {
+  "repair-similar": (p) => `如果要找的是 ${p.name}`,
+  "repair-list-targets": "列出有故障的 Webhook 和 API，以及待批准的 CSR",
+  "repair-check-access": "确认 API 服务器有响应，且当前用户具有相应权限",
+  "repair-find-service":
+    "请重新安装该产品；如果它已被卸载，请删除其 Webhook 配置或 APIService，但切勿删除 CRD。列出 Service",
+  "repair-external": "在该服务器上续期证书，并把其 CA 加入 caBundle，然后验证结果",
+  "repair-restart-workload": "如果服务器在启动时生成证书，重启即可获得新证书",
+  "repair-see-product": "否则请按该产品的文档续期，然后验证结果",
+  "repair-make-mutable": "以相同的内容重建可变更的 Secret",
+  "repair-describe-api": "如果该 API 不可用，原因不在 caBundle。查看其状态",
+  "repair-compare-clock": "请校正有误的时钟。比较本机与控制平面节点的时间",
+  "repair-use-controller": "请改用 Deployment 运行该 Pod。查看其定义",
+  "repair-suspension":
+    "Perennial 可以在修复期间暂停该 Webhook：把 failurePolicy 设为 Ignore，匹配的请求将不经该 Webhook 直接放行；修复后会恢复原设置，进程崩溃时由 resume 或 rollback 恢复",
+  "repair-suspend": "如需允许暂停",
+  "repair-other-first": "请先修复那个 Webhook",
+  "repair-then-verify": "然后验证结果",
+  "repair-again": "然后重新执行",
+  "repair-newer-csr": "审核更新的请求",
+  "repair-show-csr": "查看该请求",
+  "repair-deny-csr": "如果该请求不合法，请拒绝它",
+  "repair-with-kubeconfig": "指定集群",
+  "csr-save-plan": "没有终端时，请保存计划，审核后执行它输出的 apply 命令",
+  "csr-apply-digest": "审核计划后，凭计划校验值批准",
+  "csr-prompt": "在终端中审核并确认这些请求",
+};

@@ -1,0 +1,167 @@
+// Renders the plan of a repair inside the cluster: the problems, the steps, the CSRs and the warnings.
+import { formatWorkload } from "../core/model/ca-copies.ts";
+import { displayWidth } from "../core/model/display-width.ts";
+import { assertNever } from "../core/model/errors.ts";
+import { formatBackend, formatRepairTarget } from "../core/model/in-cluster.ts";
+import type { Plan } from "../core/model/plan.ts";
+import type { ApproveCsrStep, BackendRepair, Repair, RepairStep } from "../core/model/repair.ts";
+import { listRepairSteps } from "../core/plan/repair/to-plan.ts";
+import { painter } from "./color.ts";
+import { safeData, safeText } from "./escape.ts";
+import type { Language } from "./language.ts";
+import { type Messages, messagesFor } from "./messages.ts";
+import { formatShortObject } from "./repair-progress.ts";
+import { formatTable } from "./table.ts";
+import { wrapText } from "./wrap.ts";
+
+export interface RepairTextOptions {
+  readonly lang: Language;
+  readonly color: boolean;
+  readonly width?: number;
+  /** Also lists the fields that each step writes. */
+  readonly isVerbose?: boolean;
+  /** The command that runs the plan. Absent if the plan is saved, or is about to be confirmed. */
+  readonly next?: string;
+}
+
+interface Context {
+  readonly messages: Messages;
+  readonly isVerbose: boolean;
+  /** Wraps `text` so that its lines are aligned after `prefix`. */
+  readonly hang: (prefix: string, text: string) => string;
+}
+
+/** Renders a repair plan, with a trailing newline. */
+export function renderRepairPlan(plan: Plan, original: Repair, options: RepairTextOptions): string {
+  const { lang, color, width = Number.POSITIVE_INFINITY, isVerbose = false, next } = options;
+  const messages = messagesFor(lang);
+  const { plan: words, terms } = messages.repair;
+  const paint = painter(color);
+  const hang = (prefix: string, text: string): string => {
+    const indent = displayWidth(prefix);
+    return prefix + wrapText(text, width - indent).replaceAll("\n", `\n${" ".repeat(indent)}`);
+  };
+  const context = { messages, isVerbose, hang };
+  const repair = safeData(original);
+  const steps = safeData(listRepairSteps(plan));
+  const closing = [words.digest(safeText(plan.digest)), ...(next === undefined ? [] : [words.next(next)])];
+  const blocks = [
+    [paint("bold", words.title(terms.list(repair.targets.map(formatRepairTarget)), repair.server))],
+    ...repair.backends.map((backend) => backendLines(backend, context)),
+    stepLines(steps, context),
+    approvalLines(steps, context),
+    skippedLines(repair, context),
+    listWarnings(repair, steps, messages).map((text) => paint("yellow", hang(words.warning, text))),
+    steps.length === 0 ? [describeEmptyRepair(repair, messages)] : closing,
+  ];
+  return `${blocks.flatMap((lines) => (lines.length === 0 ? [] : lines.join("\n"))).join("\n\n")}\n`;
+}
+
+/** Returns one sentence for each caller that rejects the backend's certificate. The strings must already be escaped. */
+export function describeFaults({ callers }: BackendRepair, { repair, check }: Messages): readonly string[] {
+  const { terms } = repair;
+  const faults = callers.flatMap(({ caller, fault }) =>
+    fault === null ? [] : `${terms.caller(caller)}${check.colon}${terms.fault(fault)}`,
+  );
+  return [...new Set(faults)];
+}
+
+function backendLines(backend: BackendRepair, { messages, hang }: Context): readonly string[] {
+  const { plan: words, terms } = messages.repair;
+  const { labels } = words;
+  const column = Math.max(...Object.values(labels).map(displayWidth)) + 1;
+  const rows = (label: string, texts: readonly string[]): readonly string[] =>
+    [...new Set(texts)].map((text, index) => {
+      const shown = index === 0 ? label : "";
+      return hang(`  ${shown}${" ".repeat(column - displayWidth(shown))}`, text);
+    });
+  const faults = describeFaults(backend, messages);
+  const effects = backend.callers.flatMap(({ effect, fault }) =>
+    fault === null ? [] : terms.effect(effect),
+  );
+  return [
+    formatBackend(backend.address),
+    ...(faults.length === 0
+      ? rows(labels.state, [words.healthy(backend.notAfter)])
+      : rows(labels.problem, faults)),
+    ...rows(labels.effect, effects),
+    ...rows(labels.method, [words.methods[backend.method]]),
+  ];
+}
+
+function describeStep(
+  step: Exclude<RepairStep, ApproveCsrStep>,
+  { plan: words, terms }: Messages["repair"],
+): string {
+  switch (step.kind) {
+    case "issue-serving":
+      return words.issue(step.dnsNames[0] ?? "", step.validitySeconds);
+    case "edit-object":
+      return words.edits[step.purpose](formatShortObject(step.object));
+    case "reload-backend":
+      return words.reload(terms.list(step.workloads.map(formatWorkload)));
+    case "verify-backend":
+      return words.verify(formatBackend(step.address));
+    default:
+      return assertNever(step);
+  }
+}
+
+function stepLines(steps: readonly RepairStep[], { messages, isVerbose, hang }: Context): readonly string[] {
+  const listed = steps.filter((step) => step.kind !== "approve-csr");
+  const lines = listed.flatMap((step, index) => {
+    const prefix = `  ${String(index + 1).padStart(String(listed.length).length)}. `;
+    const fields = isVerbose && step.kind === "edit-object" ? step.edits.map(({ pointer }) => pointer) : [];
+    return [
+      hang(prefix, describeStep(step, messages.repair)),
+      ...fields.map((pointer) => `${" ".repeat(prefix.length + 2)}${pointer}`),
+    ];
+  });
+  return lines.length === 0 ? [] : [messages.repair.plan.changes, ...lines];
+}
+
+/** Lists every name of every CSR without shortening, because the operator approves exactly these. */
+function approvalLines(steps: readonly RepairStep[], { messages }: Context): readonly string[] {
+  const { plan: words } = messages.repair;
+  const rows = steps
+    .filter((step) => step.kind === "approve-csr")
+    .map(({ name, node, names }) => [name, node, names.join(", ")]);
+  if (rows.length === 0) return [];
+  const table = formatTable([words.csrColumns, ...rows], { paint: (line) => `  ${line}` });
+  return [words.approve(rows.length), table.trimEnd()];
+}
+
+function skippedLines({ skippedCsrs }: Repair, { messages, hang }: Context): readonly string[] {
+  const { plan: words, terms } = messages.repair;
+  const lines = skippedCsrs.map(({ name, objection }) =>
+    hang(`  ${name}${messages.check.colon}`, terms.objection(objection)),
+  );
+  return lines.length === 0 ? [] : [words.skipped, ...lines];
+}
+
+function listWarnings(
+  { backends }: Repair,
+  steps: readonly RepairStep[],
+  messages: Messages,
+): readonly string[] {
+  const { plan: words, terms } = messages.repair;
+  const withEmptyDir = steps
+    .flatMap((step) => (step.kind === "reload-backend" ? step.workloads : []))
+    .filter(({ hasEmptyDir }) => hasEmptyDir);
+  const warnings = [
+    ...backends.flatMap(({ suspended }) => suspended.map((caller) => words.suspended(terms.caller(caller)))),
+    ...withEmptyDir.map((workload) => words.emptyDir(formatWorkload(workload))),
+    ...backends.flatMap(({ owner, method }) =>
+      owner?.role === "installer" && method !== "restart" ? words.installer(owner) : [],
+    ),
+    ...(steps.some(({ kind }) => kind === "approve-csr") ? [words.review] : []),
+  ];
+  return [...new Set(warnings)];
+}
+
+/** Returns the sentence for a plan without steps. */
+function describeEmptyRepair({ targets, skippedCsrs }: Repair, messages: Messages): string {
+  const { plan: words } = messages.repair;
+  if (skippedCsrs.length > 0) return words.nothingApproved;
+  return targets.every(({ kind }) => kind === "kubelet-csrs") ? words.nothingPending : words.nothingToRepair;
+}
