@@ -7,7 +7,7 @@ import { type PemBlock, parsePem, replacePemBlocks } from "../pki/pem.ts";
 /** The beginning of a PEM block, in plain text and as base64. */
 export const pemMarks = ["-----BEGIN ", "LS0tLS1CRUdJTi"] as const;
 
-const embeddedPem = /(?<![A-Za-z\d+/])LS0tLS1CRUdJTi[A-Za-z\d+/]+={0,2}/g;
+export const embeddedPem = /(?<![A-Za-z\d+/])LS0tLS1CRUdJTi[A-Za-z\d+/]+={0,2}/g;
 
 export function decodeField({ encoding, value }: Field): Buffer {
   return Buffer.from(value, encoding === "base64" ? "base64" : "utf8");

@@ -6,11 +6,19 @@ import { child, type YamlNode } from "./yaml-tree.ts";
 
 /** Returns `certificateValidityPeriod` (v1beta4) in seconds, or null if the text sets no usable one. */
 export function readValidityPeriod(text: string): number | null {
-  const documents = attempt(() => parseYaml(text));
-  if (isAppError(documents)) return null;
-  const configuration = documents.find((document) => readField(document, "kind") === "ClusterConfiguration");
-  const seconds = tryParseDuration(readField(configuration, "certificateValidityPeriod"));
+  const seconds = tryParseDuration(readField(findConfiguration(text), "certificateValidityPeriod"));
   return seconds === 0 ? null : seconds;
+}
+
+/** Returns `controlPlaneEndpoint` as `HOST[:PORT]`; empty if the text sets none. */
+export function readControlPlaneEndpoint(text: string): string {
+  return readField(findConfiguration(text), "controlPlaneEndpoint");
+}
+
+function findConfiguration(text: string): YamlNode | undefined {
+  const documents = attempt(() => parseYaml(text));
+  if (isAppError(documents)) return undefined;
+  return documents.find((document) => readField(document, "kind") === "ClusterConfiguration");
 }
 
 function readField(document: YamlNode | undefined, key: string): string {

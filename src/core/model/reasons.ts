@@ -476,6 +476,13 @@ export const reasonTemplates = [
   "a restart would delete its data, which is not on a volume",
   "it signs service-account tokens; keep it: --keep-key",
   "it signs service-account tokens, and its certificate is missing",
+  // --- reading certificates inside a cluster
+  "KEY=VALUE, KEY!=VALUE, KEY in (A,B), KEY, !KEY",
+  "its certificate cannot be parsed",
+  "pods were not probed",
+  "the pod has no such port",
+  "the pod is not running",
+  "the namespace does not exist",
   // --- unreachable hosts and servers
   "no answer in time",
   ...serverWords,

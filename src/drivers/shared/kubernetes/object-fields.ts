@@ -52,7 +52,7 @@ function collectFields(value: unknown, pointer: string, fields: Field[]): void {
 const minLength = 64;
 
 /** Returns how a string encodes PEM data, or null if it contains none. */
-function detectEncoding(text: string): Field["encoding"] | null {
+export function detectEncoding(text: string): Field["encoding"] | null {
   if (text.length < minLength) return null;
   if (/^[A-Za-z\d+/\r\n]+={0,2}\s*$/.test(text)) {
     if (text.startsWith(pemMarks[1])) return "base64";
@@ -62,7 +62,7 @@ function detectEncoding(text: string): Field["encoding"] | null {
   return pemMarks.some((mark) => text.includes(mark)) ? "text" : null;
 }
 
-function isPublished({ group, resource, namespace, name }: ObjectRef, { type }: Json): boolean {
+export function isPublished({ group, resource, namespace, name }: ObjectRef, { type }: Json): boolean {
   if (group !== "") return false;
   if (resource === "secrets") return type === "kubernetes.io/service-account-token";
   return (
@@ -71,7 +71,7 @@ function isPublished({ group, resource, namespace, name }: ObjectRef, { type }: 
   );
 }
 
-function findOwner(metadata: Json): ObjectOwner | null {
+export function findOwner(metadata: Json): ObjectOwner | null {
   const [labels, annotations] = [objectOrEmpty(metadata["labels"]), objectOrEmpty(metadata["annotations"])];
   const controller = arrayOrEmpty(metadata["ownerReferences"])
     .map(objectOrEmpty)

@@ -131,11 +131,11 @@ async function* readPages(
   }
 }
 
-function collectionPath({ group, version, namespace, resource }: Omit<ObjectRef, "name">): string {
+export function collectionPath({ group, version, namespace, resource }: Omit<ObjectRef, "name">): string {
   const scope = namespace === null ? "" : `/namespaces/${encodeURIComponent(namespace)}`;
   return `${group === "" ? "/api" : `/apis/${group}`}/${version}${scope}/${resource}`;
 }
 
-function objectPath(ref: ObjectRef): string {
+export function objectPath(ref: ObjectRef): string {
   return `${collectionPath(ref)}/${encodeURIComponent(ref.name)}`;
 }

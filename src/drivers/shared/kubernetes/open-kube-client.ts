@@ -32,13 +32,20 @@ export interface KubeClientOptions extends KubeSourceOptions {
  * @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable`
  */
 export async function openKubeClient(options: KubeClientOptions): Promise<KubeClient> {
-  const { environment, kubeconfig, context, dial } = options;
+  const { environment, dial } = options;
   const access = await openKubeSource(kubeSource(options), options);
-  const kubectl = [
+  return connectKubeClient({ access, environment, dial }, kubectlFlags(options));
+}
+
+/** Returns the flags that make kubectl use the same kubeconfig and context. */
+export function kubectlFlags({
+  kubeconfig,
+  context,
+}: Pick<KubeClientOptions, "kubeconfig" | "context">): readonly string[] {
+  return [
     ...(kubeconfig === null ? [] : ["--kubeconfig", kubeconfig]),
     ...(context === null ? [] : ["--context", context]),
   ];
-  return connectKubeClient({ access, environment, dial }, kubectl);
 }
 
 /**

@@ -4,10 +4,11 @@ import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../../
 import type { KubeRequestOptions, KubeClient } from "./client.ts";
 import { isActive } from "./pods.ts";
 
-const rootCa = "kube-root-ca.crt";
+export const rootCa = "kube-root-ca.crt";
 
 /** Makes the API server leave out the contents of the objects in a list. */
-const metadataOnly = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
+export const metadataOnly =
+  "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 
 export async function listPodInputs(
   client: KubeClient,
@@ -98,7 +99,8 @@ function containersIn(spec: Json): readonly Json[] {
   return [...arrayOrEmpty(spec["initContainers"]), ...arrayOrEmpty(spec["containers"])].map(objectOrEmpty);
 }
 
-function objectsIn(pod: Json): readonly string[] {
+/** Returns the Secrets and ConfigMaps in the volumes and environment of a pod, formatted by `formatObjectName`. */
+export function objectsIn(pod: Json): readonly string[] {
   const references = [
     ...volumesIn(pod).flatMap(sourcesIn),
     ...containersIn(objectOrEmpty(pod["spec"])).flatMap(({ env, envFrom }) => [
@@ -152,7 +154,7 @@ function secretsIn(volume: Json): readonly string[] {
     .filter((name) => name !== "");
 }
 
-function parseTime(value: unknown): number | null {
+export function parseTime(value: unknown): number | null {
   const time = Date.parse(stringOrEmpty(value));
   return Number.isNaN(time) ? null : time;
 }

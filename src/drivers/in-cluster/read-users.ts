@@ -1,0 +1,135 @@
+// Finds the workloads, Ingresses and Gateways that refer to each Secret and ConfigMap.
+import type { Workload } from "../../core/model/ca-copies.ts";
+import { type Json, stringOrEmpty } from "../../core/model/untrusted-json.ts";
+import type { Backend } from "../../core/policy/in-cluster/facts.ts";
+import { findWorkload, objectsIn, rootCa } from "../shared/kubernetes/pod-inputs.ts";
+import { isActive } from "../shared/kubernetes/pods.ts";
+import { listInScope, type ScopedReader } from "./list-in-scope.ts";
+import { objectsOf, parseLabels, parseName, valueAt } from "./parse-metadata.ts";
+
+/** An object, as `KIND/NAMESPACE/NAME`, and the formatted names of the Secrets and ConfigMaps that it refers to. */
+export interface References {
+  readonly user: string;
+  readonly objects: readonly string[];
+}
+
+export type WorkloadTemplate = Backend["workloads"][number];
+
+export interface ParsedWorkload extends References {
+  readonly template: WorkloadTemplate;
+}
+
+const workloadKinds = ["deployment", "daemonset", "statefulset"] as const;
+
+export async function readWorkloads(reader: ScopedReader): Promise<readonly ParsedWorkload[]> {
+  const lists = await Promise.all(
+    workloadKinds.map((kind) =>
+      listInScope(reader, { group: "apps", versions: ["v1"], resource: `${kind}s` }, (item) =>
+        parseWorkload(kind, item),
+      ),
+    ),
+  );
+  return lists.flatMap(({ items }) => items);
+}
+
+/** Reads the references of pods, CronJobs, Ingresses and Gateways. Returns null if the pods could not be listed. */
+export async function readReferences(reader: ScopedReader): Promise<readonly References[] | null> {
+  const [pods, cronJobs, ingresses, gateways] = await Promise.all([
+    listInScope(reader, { group: "", versions: ["v1"], resource: "pods" }, parsePod),
+    // Kubernetes 1.20 serves CronJobs only as v1beta1.
+    listInScope(reader, { group: "batch", versions: ["v1", "v1beta1"], resource: "cronjobs" }, parseCronJob),
+    listInScope(
+      reader,
+      { group: "networking.k8s.io", versions: ["v1"], resource: "ingresses" },
+      parseIngress,
+    ),
+    readGateways(reader),
+  ]);
+  return pods.isComplete ? [...pods.items, ...cronJobs.items, ...ingresses.items, ...gateways] : null;
+}
+
+/** A Gateway can refer to a Secret in another namespace, so all Gateways are listed if that is permitted. */
+async function readGateways(reader: ScopedReader): Promise<readonly References[]> {
+  const query = {
+    group: "gateway.networking.k8s.io",
+    versions: ["v1", "v1beta1"],
+    resource: "gateways",
+    deadlineMs: 10_000,
+  };
+  const isQuiet = reader.scope.namespaces.length > 0;
+  const everywhere = { ...reader, scope: { ...reader.scope, namespaces: [] } };
+  const all = await listInScope(everywhere, { ...query, isQuiet }, parseGateway);
+  return (all.isComplete || !isQuiet ? all : await listInScope(reader, query, parseGateway)).items;
+}
+
+/** Maps each Secret and ConfigMap to its users, in alphabetical order. */
+export function indexUsers(references: readonly References[]): ReadonlyMap<string, readonly string[]> {
+  const users = new Map<string, Set<string>>();
+  for (const { user, objects } of references)
+    for (const object of objects) users.set(object, (users.get(object) ?? new Set<string>()).add(user));
+  return new Map(Array.from(users, ([object, names]) => [object, [...names].toSorted()]));
+}
+
+export function parseWorkload(kind: Exclude<Workload["kind"], "pod">, item: Json): ParsedWorkload {
+  const pod = podFromTemplate(item, valueAt(item, "spec", "template"));
+  return {
+    ...describe(kind, item, objectsIn(pod)),
+    template: {
+      workload: { ...findWorkload(pod), kind },
+      labels: parseLabels(valueAt(item, "metadata", "labels")),
+      podLabels: parseLabels(valueAt(item, "spec", "template", "metadata", "labels")),
+      secrets: secretNames(pod),
+    },
+  };
+}
+
+/** Returns the names of the Secrets in the volumes and environment of a pod. */
+export function secretNames(pod: Json): readonly string[] {
+  return objectsIn(pod).flatMap((object) => /^secrets\/[^/]*\/(.+)$/.exec(object)?.[1] ?? []);
+}
+
+function podFromTemplate(owner: Json, template: unknown): Json {
+  return { metadata: parseName(owner), spec: valueAt(template, "spec") };
+}
+
+function describe(kind: string, item: Json, objects: readonly string[]): References {
+  const { namespace, name } = parseName(item);
+  return {
+    user: `${kind}/${namespace}/${name}`,
+    objects: objects.filter((one) => !one.endsWith(`/${rootCa}`)),
+  };
+}
+
+export function parsePod(pod: Json): References | null {
+  if (!isActive(pod)) return null;
+  const { kind, namespace, name } = findWorkload(pod);
+  return describe(kind, { metadata: { namespace, name } }, objectsIn(pod));
+}
+
+export function parseCronJob(item: Json): References {
+  const template = valueAt(item, "spec", "jobTemplate", "spec", "template");
+  return describe("cronjob", item, objectsIn(podFromTemplate(item, template)));
+}
+
+export function parseIngress(item: Json): References {
+  const { namespace } = parseName(item);
+  const names = objectsOf(valueAt(item, "spec", "tls")).flatMap(
+    ({ secretName }) => stringOrEmpty(secretName) || [],
+  );
+  return describe(
+    "ingress",
+    item,
+    names.map((name) => `secrets/${namespace}/${name}`),
+  );
+}
+
+export function parseGateway(item: Json): References {
+  const secrets = objectsOf(valueAt(item, "spec", "listeners"))
+    .flatMap((listener) => objectsOf(valueAt(listener, "tls", "certificateRefs")))
+    .filter(({ group = "", kind = "Secret" }) => group === "" && kind === "Secret")
+    .map(
+      ({ namespace, name }) =>
+        `secrets/${stringOrEmpty(namespace) || parseName(item).namespace}/${stringOrEmpty(name)}`,
+    );
+  return describe("gateway", item, secrets);
+}

@@ -1,0 +1,51 @@
+// Sends the read-only requests that make the API server call aggregated APIs and conversion webhooks.
+import { toFailureReason } from "../../core/model/error-reason.ts";
+import { isAppError } from "../../core/model/errors.ts";
+import { arrayOrEmpty } from "../../core/model/untrusted-json.ts";
+import type { Caller, CallResult } from "../../core/policy/in-cluster/facts.ts";
+import { type ApiReader, refusalStatus } from "./api-reader.ts";
+import { createLimit } from "./limit.ts";
+import type { ParsedCaller } from "./parse-callers.ts";
+
+/** A backend that is down makes a call hang, and hundreds of custom resources can share one conversion webhook. */
+const limits = { concurrency: 8, callMs: 8000, totalMs: 20_000 };
+
+const notSent = { state: "not-sent" } as const;
+
+/** Returns the callers with the results of their calls. Callers outside the scope are not called. */
+export function sendCalls(reader: ApiReader, callers: readonly ParsedCaller[]): Promise<readonly Caller[]> {
+  const limit = createLimit(limits.concurrency);
+  const endsAt = performance.now() + limits.totalMs;
+  const send = async ({ caller, callPath }: ParsedCaller): Promise<Caller> => {
+    if (callPath === null || !caller.isInScope) return caller;
+    const call = await limit(async () => {
+      if (performance.now() < endsAt) return sendCall(reader, caller, callPath);
+      reader.record({ what: caller.ref.object.name, reason: "no answer in time" });
+      return notSent;
+    });
+    return { ...caller, call };
+  };
+  // Aggregated APIs are few, and must not wait for conversion webhooks.
+  const first = new Map(
+    callers.filter(({ caller }) => caller.ref.kind === "apiservice").map((one) => [one, send(one)]),
+  );
+  return Promise.all(callers.map((one) => first.get(one) ?? send(one)));
+}
+
+async function sendCall({ client, signal }: ApiReader, { ref }: Caller, path: string): Promise<CallResult> {
+  const isConversion = ref.kind === "conversion";
+  try {
+    const response = await client.get(path, { signal, deadlineMs: limits.callMs });
+    // An empty list needs no conversion.
+    return isConversion && arrayOrEmpty(response?.["items"]).length === 0 ? notSent : { state: "succeeded" };
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!isAppError(error)) throw error;
+    const status = refusalStatus(error);
+    // Every user may read discovery documents, so a 403 for an aggregated API comes from its backend.
+    const isRejectedEarly = status === 429 || (status === 403 && isConversion);
+    const isTimeout = isAppError(error, "endpoint-unreachable") && error.params.reason === "timeout";
+    if (isRejectedEarly || (status === null && !isTimeout)) return notSent;
+    return { state: "failed", message: isTimeout ? "no answer in time" : toFailureReason(error) };
+  }
+}
