@@ -1,0 +1,70 @@
+// Finds the failing webhooks that would reject a write that a repair needs.
+import { type AdmissionRequest, mayIntercept } from "../../policy/in-cluster/admission.ts";
+import type { BackendDiagnosis } from "../../policy/in-cluster/diagnosis.ts";
+import type { Backend, Caller, InClusterFacts, ObjectMetadata } from "../../policy/in-cluster/facts.ts";
+
+/** Returns the fail-closed webhooks of a backend that the API server cannot call. */
+export function findFailingWebhooks({ backend, callers }: BackendDiagnosis): readonly Caller[] {
+  const isDown =
+    backend.state === "missing" ||
+    (backend.state === "found" && !backend.pods.some(({ isReady }) => isReady));
+  return callers.flatMap(({ caller, problem }) =>
+    caller.admission?.failurePolicy === "Fail" && (isDown || problem?.isLatent === false) ? [caller] : [],
+  );
+}
+
+export function findBlockers(
+  webhooks: readonly Caller[],
+  requests: readonly AdmissionRequest[],
+): readonly Caller[] {
+  return webhooks.filter(
+    ({ admission }) => admission !== null && requests.some((one) => mayIntercept(admission, one)),
+  );
+}
+
+/** Returns the request that updates an object. There is none for a webhook configuration, which no webhook intercepts. */
+export function updateRequests(
+  { ref, labels }: ObjectMetadata,
+  facts: InClusterFacts,
+): readonly AdmissionRequest[] {
+  if (ref.group === "admissionregistration.k8s.io") return [];
+  const namespace =
+    ref.namespace === null ? null : { labels: facts.namespaceLabels.get(ref.namespace) ?? null };
+  return [{ group: ref.group, resource: ref.resource, operations: ["UPDATE"], namespace, labels }];
+}
+
+/** Returns the requests that Perennial, the controllers and the kubelet send while a backend's pods are replaced. */
+export function restartRequests(
+  { address, workloads, pods }: Backend,
+  facts: InClusterFacts,
+): readonly AdmissionRequest[] {
+  if (address.kind !== "service") return [];
+  const namespace = { labels: facts.namespaceLabels.get(address.namespace) ?? null };
+  const operations = ["CREATE", "UPDATE", "DELETE"];
+  const podLabels = [...workloads.map((one) => one.podLabels), ...pods.map(({ labels }) => labels)];
+  return [
+    ...workloads.flatMap(({ workload: { kind }, labels, podLabels: inherited }) => [
+      { group: "apps", resource: `${kind}s`, operations: ["UPDATE"], namespace, labels },
+      {
+        group: "apps",
+        resource: kind === "deployment" ? "replicasets" : "controllerrevisions",
+        operations,
+        namespace,
+        labels: inherited,
+      },
+    ]),
+    ...podLabels.flatMap((labels) => [
+      { group: "", resource: "pods", operations, namespace, labels },
+      { group: "", resource: "pods", subresource: "status", operations: ["UPDATE"], namespace, labels },
+    ]),
+    { group: "", resource: "pods", subresource: "binding", operations: ["CREATE"], namespace, labels: {} },
+    { group: "", resource: "endpoints", operations: ["UPDATE"], namespace, labels: null },
+    {
+      group: "discovery.k8s.io",
+      resource: "endpointslices",
+      operations: ["UPDATE"],
+      namespace,
+      labels: null,
+    },
+  ];
+}

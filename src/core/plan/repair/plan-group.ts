@@ -1,0 +1,95 @@
+// Plans the repair of the backends that share one serving Secret, or explains why it is refused.
+import { formatObjectName } from "../../model/api-object.ts";
+import type { RepairTarget } from "../../model/in-cluster.ts";
+import type { RepairRefusal } from "../../model/repair.ts";
+import type { BackendDiagnosis } from "../../policy/in-cluster/diagnosis.ts";
+import type { InClusterFacts } from "../../policy/in-cluster/facts.ts";
+import { chooseMethod } from "./choose-method.ts";
+import { type GroupRepair, planBundleEdits, type PlannedEdit, planSecretEdits } from "./edits.ts";
+import { listWorkloads, refuseUnread } from "./select-backends.ts";
+
+export interface PlannedGroup extends GroupRepair {
+  readonly target: RepairTarget;
+  readonly edits: readonly PlannedEdit[];
+  /** The backends whose pods have to load the Secret. */
+  readonly reloaded: readonly BackendDiagnosis[];
+}
+
+interface GroupInput {
+  readonly target: RepairTarget;
+  readonly facts: InClusterFacts;
+  /** All backends of the cluster. */
+  readonly all: readonly BackendDiagnosis[];
+  readonly validitySeconds: number | null;
+}
+
+export function planGroup(diagnosis: BackendDiagnosis, input: GroupInput): PlannedGroup | RepairRefusal {
+  const { target, facts, all, validitySeconds } = input;
+  const { backend, secret } = diagnosis;
+  const early = refuseEarly(diagnosis, target);
+  if (early !== null) return early;
+  if (secret === null || secret.keyField === null || backend.state !== "found")
+    return refuseWithoutSecret(diagnosis, input);
+
+  const { object } = secret;
+  const diagnoses = all.filter((one) => one.secret?.certificateField === secret.certificateField);
+  const method = chooseMethod({ secret, diagnoses }, facts, validitySeconds);
+  const owned = diagnoses.map((one) => refuseOwned(one, target)).find((one) => one !== null);
+  if (owned !== undefined && method.name !== "restart") return owned;
+  const issues = "issuer" in method;
+  if (issues && object.isImmutable) return { target, code: "secret-immutable", secret: object.metadata.ref };
+
+  const reloaded = diagnoses.filter(({ stalePods }) => issues || stalePods.length > 0);
+  const workload = reloaded.flatMap((one) => listWorkloads(one.backend)).find(({ kind }) => kind === "pod");
+  if (workload !== undefined) return { target, code: "bare-pod", workload };
+  const issueStep = `issue/${formatObjectName(object.metadata.ref)}/${secret.certificateField.key}`;
+  const repair = { secret, diagnoses, method, issueStep };
+  return {
+    ...repair,
+    target,
+    reloaded,
+    edits: [...planBundleEdits(repair, facts.at), ...planSecretEdits(repair)],
+  };
+}
+
+function refuseEarly(
+  { backend: { state, address }, callers }: BackendDiagnosis,
+  target: RepairTarget,
+): RepairRefusal | null {
+  if (state === "missing") return { target, code: "service-missing", address };
+  if (state === "external") return { target, code: "external-backend", address };
+  for (const { problem } of callers)
+    if (problem?.fault.code === "not-yet-valid")
+      return { target, code: "clock-behind", notBefore: problem.fault.notBefore };
+  return null;
+}
+
+function refuseOwned(
+  { owner, backend, secret, callers }: BackendDiagnosis,
+  target: RepairTarget,
+): RepairRefusal | null {
+  if (owner?.role !== "controller") return null;
+  return {
+    target,
+    code: "owned",
+    owner,
+    address: backend.address,
+    secret: secret?.object.metadata.ref ?? null,
+    workloads: listWorkloads(backend),
+    callers: callers.map(({ caller }) => caller.ref),
+  };
+}
+
+function refuseWithoutSecret(diagnosis: BackendDiagnosis, { target, facts }: GroupInput): RepairRefusal {
+  const { address } = diagnosis.backend;
+  const namespace = address.kind === "service" ? address.namespace : "";
+  return (
+    refuseOwned(diagnosis, target) ??
+    refuseUnread(target, facts, ["secrets", "services", "pods"], namespace) ?? {
+      target,
+      code: "secret-unknown",
+      address,
+      workloads: listWorkloads(diagnosis.backend),
+    }
+  );
+}

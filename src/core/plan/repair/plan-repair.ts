@@ -1,0 +1,137 @@
+// Plans the repair of named webhooks, CRDs and APIServices, and the approval of kubelet CSRs (ADR 0033).
+import { distinctBy } from "../../model/distinct.ts";
+import type { RepairTarget } from "../../model/in-cluster.ts";
+import type { BackendRepair, Repair, RepairRefusal, RepairStep } from "../../model/repair.ts";
+import { diagnoseBackends } from "../../policy/in-cluster/diagnose-backends.ts";
+import type { BackendDiagnosis } from "../../policy/in-cluster/diagnosis.ts";
+import type { Caller, InClusterFacts } from "../../policy/in-cluster/facts.ts";
+import { findBlockers, findFailingWebhooks, restartRequests, updateRequests } from "./blockers.ts";
+import { planSuspension } from "./edits.ts";
+import { planCsrs } from "./plan-csrs.ts";
+import { planGroup, type PlannedGroup } from "./plan-group.ts";
+import { listGuards, orderSteps } from "./repair-steps.ts";
+import { selectBackends } from "./select-backends.ts";
+
+export interface RepairRequest {
+  readonly targets: readonly RepairTarget[];
+  /** null keeps the lifetime of the current certificate, but at least a year. */
+  readonly validitySeconds: number | null;
+  readonly suspendsWebhooks: boolean;
+}
+
+export interface PlannedRepair extends Pick<Repair, "guards" | "backends" | "skippedCsrs"> {
+  readonly steps: readonly RepairStep[];
+}
+
+/** @param all the diagnoses of `facts`, if the caller already has them */
+export function planRepair(
+  facts: InClusterFacts,
+  { targets, validitySeconds, suspendsWebhooks }: RepairRequest,
+  all: readonly BackendDiagnosis[] = diagnoseBackends(facts),
+): PlannedRepair | { readonly refusals: readonly RepairRefusal[] } {
+  const csrs = planCsrs(
+    targets.filter(({ kind }) => kind === "csr" || kind === "kubelet-csrs"),
+    facts,
+  );
+  const results = targets.flatMap((target): readonly (PlannedGroup | RepairRefusal)[] => {
+    if (target.kind === "csr" || target.kind === "kubelet-csrs") return [];
+    const selected = selectBackends(target, all, facts);
+    return "code" in selected
+      ? [selected]
+      : selected.map((one) => planGroup(one, { target, facts, all, validitySeconds }));
+  });
+  const planned = distinctBy(
+    results.filter((one) => "method" in one),
+    ({ issueStep }) => issueStep,
+  );
+  const groups = planned.map((group) => ({ ...group, ...classifyBlockers(group, { planned, all, facts }) }));
+  const refusals = [
+    ...results.filter((one) => "code" in one),
+    ...groups.flatMap(({ target, suspended, others }): readonly RepairRefusal[] => {
+      if (others.length > 0)
+        return [{ target, code: "blocked-by-other", webhooks: others.map(({ ref }) => ref) }];
+      if (suspended.length === 0 || suspendsWebhooks) return [];
+      return [{ target, code: "blocks-itself", webhooks: suspended.map(({ ref }) => ref) }];
+    }),
+    ...csrs.refusals,
+  ];
+  if (refusals.length > 0) return { refusals };
+  const edits = groups.flatMap((group) => [...group.edits, ...group.suspended.flatMap(planSuspension)]);
+  return {
+    guards: listGuards(groups, edits),
+    backends: groups.flatMap(summarize),
+    skippedCsrs: csrs.skippedCsrs,
+    steps: [...orderSteps(groups, edits), ...csrs.steps],
+  };
+}
+
+interface Blockers {
+  /** The webhooks that cannot be repaired before this group, so that only suspending them helps. */
+  readonly suspended: readonly Caller[];
+  /** The webhooks that can and must be repaired first. */
+  readonly others: readonly Caller[];
+}
+
+function classifyBlockers(
+  group: PlannedGroup,
+  {
+    planned,
+    all,
+    facts,
+  }: {
+    readonly planned: readonly PlannedGroup[];
+    readonly all: readonly BackendDiagnosis[];
+    readonly facts: InClusterFacts;
+  },
+): Blockers {
+  const requests = [
+    ...group.edits.flatMap(({ object }) => updateRequests(object, facts)),
+    ...group.reloaded.flatMap(({ backend }) => restartRequests(backend, facts)),
+  ];
+  const ownFailing = group.diagnoses.flatMap(findFailingWebhooks);
+  const suspended: Caller[] = [];
+  const others: Caller[] = [];
+  for (const diagnosis of all) {
+    const repair = planned.find(({ diagnoses }) => diagnoses.includes(diagnosis));
+    // Its bundles are written first, and then it works again.
+    if (repair?.reloaded.length === 0 && diagnosis.backend.pods.some(({ isReady }) => isReady)) continue;
+    const blockers = findBlockers(findFailingWebhooks(diagnosis), requests);
+    // Two webhooks can block each other's repair. Advising to repair the other one first would be a loop.
+    const isDeadlock = findBlockers(ownFailing, likelyRequests(diagnosis, facts)).length > 0;
+    (repair !== undefined || isDeadlock ? suspended : others).push(...blockers);
+  }
+  return { suspended, others };
+}
+
+/** Returns the requests with which any tool would replace a backend's certificate. */
+function likelyRequests(
+  { secret, backend }: BackendDiagnosis,
+  facts: InClusterFacts,
+): ReturnType<typeof restartRequests> {
+  if (backend.state !== "found") return [];
+  return [
+    ...(secret === null ? [] : updateRequests(secret.object.metadata, facts)),
+    ...restartRequests(backend, facts),
+  ];
+}
+
+function summarize({
+  diagnoses,
+  method,
+  secret,
+  suspended,
+}: PlannedGroup & Blockers): readonly BackendRepair[] {
+  return diagnoses.map(({ backend, callers, owner }, index) => ({
+    address: backend.address,
+    method: method.name,
+    callers: callers.map(({ caller, effect, problem }) => ({
+      caller: caller.ref,
+      effect,
+      fault: problem?.fault ?? null,
+    })),
+    secret: secret.object.metadata.ref,
+    notAfter: secret.leaf.notAfter,
+    owner,
+    suspended: index === 0 ? suspended.map(({ ref }) => ref) : [],
+  }));
+}

@@ -1,0 +1,61 @@
+// Resolves the name of a webhook, CRD or APIService to the backends that a repair changes.
+import { distinct, distinctBy } from "../../model/distinct.ts";
+import { formatWorkload, type Workload } from "../../model/ca-copies.ts";
+import { type RepairTarget, repairTargetFor } from "../../model/in-cluster.ts";
+import type { RepairRefusal } from "../../model/repair.ts";
+import type { BackendDiagnosis } from "../../policy/in-cluster/diagnosis.ts";
+import type { Backend, Caller, InClusterFacts } from "../../policy/in-cluster/facts.ts";
+
+export type NamedTarget = Extract<RepairTarget, { readonly name: string }>;
+
+/** The resources that configure callers. If one is unread, a new CA could miss a `caBundle`. */
+export const callerResources = [
+  "validatingwebhookconfigurations",
+  "mutatingwebhookconfigurations",
+  "customresourcedefinitions",
+  "apiservices",
+];
+
+/** Returns the backends to repair. If a configuration calls several and only some fail, the healthy ones are left alone. */
+export function selectBackends(
+  target: NamedTarget,
+  diagnoses: readonly BackendDiagnosis[],
+  facts: InClusterFacts,
+): RepairRefusal | readonly BackendDiagnosis[] {
+  const unread = refuseUnread(target, facts, callerResources);
+  if (unread !== null) return unread;
+  const ofKind = facts.callers.filter(({ ref }) => repairTargetFor(ref).kind === target.kind);
+  const isNamed = (caller: Caller): boolean =>
+    ofKind.includes(caller) && [caller.ref.object.name, caller.ref.webhook].includes(target.name);
+  if (!ofKind.some(isNamed))
+    return { target, code: "not-found", known: distinct(ofKind.map(({ ref }) => ref.object.name)) };
+  const named = diagnoses.filter(({ callers }) =>
+    callers.some(({ caller }) => isNamed(caller) && !caller.skipsVerification),
+  );
+  if (named.length === 0) return { target, code: "not-verified" };
+  const failing = named.filter(({ callers }) => callers.some(({ problem }) => problem !== null));
+  if (failing.length > 0) return failing;
+  const inCluster = named.filter(({ backend }) => backend.state !== "external");
+  return inCluster.length > 0 ? inCluster : named;
+}
+
+/** Refuses the repair if one of `resources` could not be read, in the whole cluster or in `namespace`. */
+export function refuseUnread(
+  target: RepairTarget,
+  { unchecked }: InClusterFacts,
+  resources: readonly string[],
+  namespace?: string,
+): RepairRefusal | null {
+  const item = unchecked.find(({ what }) => {
+    const [resource = "", where = namespace] = what.split("/");
+    return resources.includes(resource.split(".")[0] ?? "") && where === namespace;
+  });
+  return item === undefined ? null : { target, code: "not-read", what: item.what, reason: item.reason };
+}
+
+export function listWorkloads({ pods, workloads }: Backend): readonly Workload[] {
+  return distinctBy(
+    [...workloads, ...pods].map(({ workload }) => workload),
+    formatWorkload,
+  );
+}

@@ -1,0 +1,76 @@
+// Verifies a serving certificate as the API server does when it calls a webhook or an aggregated API.
+import type { TlsFault } from "../../model/in-cluster.ts";
+import { isExpired, isNotYetValid } from "../../model/validity.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+import { extendedKeyUsages, subjectAltNames } from "../../pki/extensions.ts";
+import { formatName, parseName } from "../../pki/names.ts";
+import { verifyChain } from "../../pki/verify.ts";
+
+export interface ServingCheck {
+  readonly leaf: Certificate;
+  readonly intermediates: readonly Certificate[];
+  readonly anchors: readonly Certificate[];
+  readonly serverName: string;
+  /** ms since the epoch. */
+  readonly at: number;
+}
+
+/** `path` is the accepted chain, leaf first. */
+export type ServingVerdict =
+  | { readonly fault: TlsFault }
+  | { readonly fault: null; readonly path: readonly Certificate[] };
+
+export function verifyServing(check: ServingCheck): ServingVerdict {
+  const { leaf, intermediates, anchors, at } = check;
+  const fault = findLeafFault(check);
+  if (fault !== null) return { fault };
+  const result = verifyChain({ leaf, intermediates, anchors, atMs: at });
+  if (result.ok) return { fault: null, path: result.path };
+  const { reason, path, at: invalid } = result;
+  if (path === undefined || invalid === undefined)
+    return { fault: { code: "untrusted", issuer: formatName(parseName(leaf.issuerDer)) } };
+  // Name constraints are not evaluated. Reporting them would raise an alarm for a working webhook.
+  if (reason === "name-constraints-unchecked") {
+    const late = path.map((one) => findTimeFault(one, at, true)).find((one) => one !== null);
+    return late === undefined ? { fault: null, path } : { fault: late };
+  }
+  return { fault: findTimeFault(invalid, at, true) ?? { code: "unusable" } };
+}
+
+/** Returns the fault that a certificate has regardless of the CAs that the client trusts. */
+export function findLeafFault({
+  leaf,
+  serverName,
+  at,
+}: Pick<ServingCheck, "leaf" | "serverName" | "at">): TlsFault | null {
+  const late = findTimeFault(leaf, at, false);
+  if (late !== null) return late;
+  if (!hasServerName(leaf, serverName))
+    return {
+      code: "wrong-name",
+      expected: serverName,
+      names: subjectAltNames(leaf).map(({ value }) => value),
+    };
+  return mayServe(leaf) ? null : { code: "unusable" };
+}
+
+export function findTimeFault(certificate: Certificate, at: number, isCa: boolean): TlsFault | null {
+  if (isExpired(certificate, at)) return { code: "expired", notAfter: certificate.notAfter, isCa };
+  return isNotYetValid(certificate, at)
+    ? { code: "not-yet-valid", notBefore: certificate.notBefore, isCa }
+    : null;
+}
+
+/** Checks the alternative names only, because Go ignores the common name since 1.15 (Kubernetes 1.19). */
+export function hasServerName(certificate: Certificate, serverName: string): boolean {
+  const wanted = serverName.toLowerCase();
+  const wildcard = wanted.replace(/^[^.]+/, "*");
+  return subjectAltNames(certificate).some(({ kind, value }) =>
+    kind === "dns" ? [wanted, wildcard].includes(value.toLowerCase()) : kind === "ip" && value === wanted,
+  );
+}
+
+function mayServe(certificate: Certificate): boolean {
+  const usages = extendedKeyUsages(certificate)?.usages ?? [];
+  return usages.length === 0 || usages.some((usage) => usage === "serverAuth" || usage === "any");
+}
