@@ -36,6 +36,14 @@ export const errorMeanings: Descriptions<ErrorCode> = {
     en: "The nodes could not be confirmed to belong to the cluster that `--kubeconfig` or `--context` selects.",
     zh: "无法确认节点属于 `--kubeconfig` 或 `--context` 指定的集群。",
   },
+  "needs-nodes": {
+    en: "The command needs the files on nodes, but only a kubeconfig is available.",
+    zh: "该命令需要访问节点上的文件，但当前只有 kubeconfig。",
+  },
+  "no-admin-kubeconfig": {
+    en: "No node has both an API server and a valid admin kubeconfig.",
+    zh: "没有任何节点同时具备 API 服务器和有效的管理员 kubeconfig。",
+  },
   "splice-unsafe": {
     en: "The file cannot be edited without changing unrelated parts of it.",
     zh: "无法在不改动其他内容的情况下编辑该文件。",

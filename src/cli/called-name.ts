@@ -9,12 +9,16 @@ import { shellQuote } from "../report/shell.ts";
  */
 export function detectProgramName(environment: Readonly<Record<string, string | undefined>>): string | null {
   const called = environment["PERENNIAL_CALLED"] ?? "";
-  const name = called.slice(called.lastIndexOf("/") + 1);
-  if (name === "kubectl-perennial") return "kubectl perennial";
+  if (isKubectlPlugin(environment)) return "kubectl perennial";
   if (!called.includes("/")) return null;
   const directories = (environment["PATH"] ?? "").split(delimiter);
   const isFound = directories.some(
     (directory) => directory !== "" && existsSync(join(directory, "perennial")),
   );
   return isFound ? null : shellQuote(called);
+}
+
+/** Checks whether the program was called as `kubectl perennial`. */
+export function isKubectlPlugin(environment: Readonly<Record<string, string | undefined>>): boolean {
+  return /(?:^|\/)kubectl-perennial$/.test(environment["PERENNIAL_CALLED"] ?? "");
 }

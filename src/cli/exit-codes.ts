@@ -23,6 +23,8 @@ const special: Partial<Record<ErrorCode, number>> = {
   "cluster-invalid": exitCodes.usage,
   locked: exitCodes.locked,
   "cluster-mismatch": exitCodes.refused,
+  "needs-nodes": exitCodes.refused,
+  "no-admin-kubeconfig": exitCodes.refused,
   "plan-stale": exitCodes.refused,
   "plan-done": exitCodes.refused,
   "plan-invalid": exitCodes.refused,

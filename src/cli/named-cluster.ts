@@ -11,13 +11,18 @@ import { clusterCommands, type NodeOptions } from "./options.ts";
 type ClusterOptions = Pick<NodeOptions, "kubeconfig" | "context">;
 const names = ["kubeconfig", "context"] as const;
 
-/** Compares the cluster that `--kubeconfig` and `--context` name with the session's nodes. Returns null if neither is given. */
+/**
+ * Compares the cluster that `--kubeconfig` and `--context` name with the session's nodes. Returns null if neither is given, or
+ * if the session has no nodes.
+ */
 export async function compareWithFlags(
   session: Session,
   { kubeconfig, context }: ClusterOptions,
   io: Io,
 ): Promise<NamedCluster | null> {
   if (kubeconfig === undefined && context === undefined) return null;
+  if (session.kubeconfigOnly !== undefined) return null;
+  if (session.sameCluster !== undefined) return session.sameCluster.named;
   const { compareNamedCluster } = await import("../app/check/named-cluster.ts");
   return compareNamedCluster(session, { kubeconfig: kubeconfig ?? null, context: context ?? null }, io.now());
 }

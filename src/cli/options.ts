@@ -8,7 +8,7 @@ export interface NodeOptions {
   readonly profile?: string;
   readonly set: readonly string[];
   readonly stateDir?: string;
-  /** The kubeconfig of the cluster that hosts the control plane, or of the cluster that the nodes must belong to. */
+  /** The kubeconfig of the cluster to work on, or of the cluster that hosts the control plane. */
   readonly kubeconfig?: string;
   readonly context?: string;
   readonly allowLinksTo?: readonly string[];
@@ -18,6 +18,8 @@ export interface NodeOptions {
   readonly askBecomePass?: boolean;
   /** `--file`: a cluster file or a directory of them, for the commands in {@link clusterCommands}. */
   readonly file?: string;
+  /** Set by a command that is about this machine, whichever cluster the kubeconfig points to. */
+  readonly isAboutThisMachine?: boolean;
 }
 
 export interface RenewOptions extends NodeOptions {

@@ -1,4 +1,5 @@
-// Opens the sessions that a command line selects: a single node, or the nodes of `-f`, one cluster at a time.
+// Opens the sessions that a command line selects: a single node, the cluster of a kubeconfig, or the nodes of `-f`, one cluster at
+// a time.
 import { resolveParams } from "../core/profile/profile.ts";
 import type { ProfileChoice } from "../app/read/gather.ts";
 import { isProfilePath } from "../core/profile/is-profile-path.ts";
@@ -9,6 +10,7 @@ import { cliMessages } from "../report/cli-messages.ts";
 import { type ClusterPart, clustersToJson, renderClusters } from "../report/clusters.ts";
 import { renderJson, renderYaml } from "../report/data-text.ts";
 import { toolVersion } from "../app/version.ts";
+import { isKubectlPlugin } from "./called-name.ts";
 import { exitCodeOfError, exitCodes } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
 import { compareWithFlags, refuseOverriddenFlags } from "./named-cluster.ts";
@@ -17,7 +19,8 @@ import { askPasswords } from "./passwords.ts";
 import { parseLiveChoice, parseProfileChoice } from "./requests.ts";
 
 /**
- * Opens the session, runs `action` and closes the session.
+ * Opens the session, runs `action` and closes the session. It has no nodes if a kubeconfig selects the cluster and this machine is
+ * not one of its nodes. Reading nodes then fails; see `requireNodes`.
  * @throws AppError `cluster-mismatch` if `--kubeconfig` or `--context` selects a cluster that the session's nodes do not belong
  *   to
  */
@@ -108,7 +111,7 @@ async function withSessionOf<T>(
     const profile = choice.loaded && !isReadOnly(choice.loaded) ? choice.loaded.profile : null;
     if (profile?.place === undefined) {
       const session = openNode(options.root, singleNodeOptions);
-      if (failure === undefined) return guarded(session);
+      if (failure === undefined) return guarded(await followKubeconfig(session, options, io));
       // The unreadable profile may describe a hosted control plane. Use this node's runs only if one of them used that profile.
       const { hasRunOfProfile } = await import("../app/run/runs-of-profile.ts");
       if (await hasRunOfProfile(session, profileChoice.id ?? "")) return guarded(session);
@@ -136,6 +139,21 @@ async function withSessionOf<T>(
     passwords: await passwords(),
   });
   return runAndClose(session, guarded);
+}
+
+/** Replaces the session of this machine if `--kubeconfig`, `--context` or kubectl's own configuration selects the cluster. */
+async function followKubeconfig(local: Session, options: NodeOptions, io: Io): Promise<Session> {
+  const { kubeconfig = null, context = null, stateDir = null } = options;
+  const { environment, isMachineClock } = io;
+  const isImplied = kubeconfig === null && context === null;
+  if (options.root !== "/" || options.isAboutThisMachine === true) return local;
+  if (isImplied && !isKubectlPlugin(environment)) return local;
+  const { selectByKubeconfig } = await import("../app/session/kubeconfig-session.ts");
+  return selectByKubeconfig(
+    local,
+    { kubeconfig, context },
+    { environment, isMachineClock, stateDirectory: stateDir, isImplied, at: io.now() },
+  );
 }
 
 async function runAndClose<T>(session: Session, action: (session: Session) => Promise<T>): Promise<T> {

@@ -257,6 +257,8 @@ export function errorSamples(text: string) {
       nodes: [text],
       nodesServer: text,
     },
+    "needs-nodes": { isUnreadable: false },
+    "no-admin-kubeconfig": { nodes: [text] },
     "splice-unsafe": { reason: reason },
     "manifest-malformed": { reason: reason },
     "profile-invalid": { profile: text, reason: text },

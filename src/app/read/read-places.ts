@@ -5,7 +5,7 @@ import type { Facts } from "../../core/policy/facts.ts";
 import { mergeFacts } from "../../core/policy/merge-facts.ts";
 import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 import type { Place } from "../session/place.ts";
-import type { Session } from "../session/session.ts";
+import { requireNodes, type Session } from "../session/session.ts";
 
 export interface ReadPlace {
   readonly place: Place;
@@ -29,12 +29,14 @@ export interface ReadPlaces<T extends ReadPlace = ReadPlace> {
 /**
  * Calls `read` for every node in parallel.
  * With a cluster file, a node for which `read` fails is returned in `unread` and does not affect the other nodes.
- * @throws AppError the error of `read`, if the session has a single node without a cluster file
+ * @throws AppError the error of `read`, if the session has a single node without a cluster file; the errors of `requireNodes`
  */
 export async function readPlaces<T extends ReadPlace>(
-  { cluster, places }: Pick<Session, "cluster" | "places">,
+  session: Pick<Session, "cluster" | "places" | "kubeconfigOnly" | "skippedNodes">,
   read: (place: Place) => Promise<T>,
 ): Promise<ReadPlaces<T>> {
+  requireNodes(session);
+  const { cluster, places } = session;
   const results = await inParallel(places, maxConcurrentNodes, async (place): Promise<T | UnreadPlace> => {
     try {
       return await read(place);

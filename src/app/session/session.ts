@@ -1,9 +1,11 @@
-// Defines a session: the nodes that one command works on (a single node, or those of a cluster file) and their state directory.
+// Defines a session: the target of one command (a single node, the nodes of a cluster file, or only the API of a cluster) and its
+// state directory.
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import type { NodeName } from "../../core/model/address.ts";
-import type { Cluster, ClusterNode } from "../../core/model/cluster.ts";
+import type { Cluster, ClusterNode, KubeconfigSelection } from "../../core/model/cluster.ts";
 import { AppError } from "../../core/model/errors.ts";
+import type { NamedCluster, SkippedNodes } from "../../core/model/named-cluster.ts";
 import {
   clusterStateDirectory,
   clusterStateSubdirectory,
@@ -20,7 +22,7 @@ import { type LiveChoice, type Place, type PlaceOptions, openLocalPlace } from "
 export interface Session {
   /** The cluster file, or null for a single node. */
   readonly cluster: Cluster | null;
-  /** The nodes, in the order of the cluster file. There is exactly one without a cluster file. */
+  /** The nodes, in the order of the cluster file. Without a cluster file, there is one, or none with `kubeconfigOnly`. */
   readonly places: readonly Place[];
   /** The profile selection for the nodes. */
   readonly choice: ProfileChoice;
@@ -29,6 +31,12 @@ export interface Session {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** False if the time is simulated. The machine's files and other clocks are then not compared with it. */
   readonly isMachineClock: boolean;
+  /** Set if the session has no nodes, and reaches its cluster only with this kubeconfig. */
+  readonly kubeconfigOnly?: KubeconfigSelection;
+  /** With `kubeconfigOnly`, why the local machine is not part of the session. */
+  readonly skippedNodes?: SkippedNodes;
+  /** Set if the operator selected a kubeconfig, and the local machine is a node of its cluster. */
+  readonly sameCluster?: { readonly selection: KubeconfigSelection; readonly named: NamedCluster };
 }
 
 export interface SessionOptions {
@@ -106,9 +114,32 @@ export async function closeSession({ places }: Session): Promise<void> {
 /** Returns a cluster's default state directory: below /var/lib/perennial for root, otherwise below the XDG state directory. */
 function defaultStateDirectory(name: string, environment: SessionOptions["environment"]): string {
   if (process.getuid?.() === 0) return clusterStateDirectory(name);
+  return join(userStateDirectory(environment), name);
+}
+
+/** Returns Perennial's directory below the user's XDG state directory. */
+export function userStateDirectory(environment: SessionOptions["environment"]): string {
   const base = environment["XDG_STATE_HOME"];
   const home = environment["HOME"] ?? homedir();
-  return join(base === undefined || base === "" ? join(home, ".local/state") : base, "perennial", name);
+  return join(base === undefined || base === "" ? join(home, ".local/state") : base, "perennial");
+}
+
+/** Returns the operator's kubeconfig for the session's cluster, or null if its API is reached through the nodes. */
+export function selectedKubeconfig({ kubeconfigOnly, sameCluster }: Session): KubeconfigSelection | null {
+  return kubeconfigOnly ?? sameCluster?.selection ?? null;
+}
+
+/**
+ * Rejects a session that has only a kubeconfig.
+ * @throws AppError `cluster-mismatch` on a node of another cluster, otherwise `needs-nodes`
+ */
+export function requireNodes({
+  kubeconfigOnly,
+  skippedNodes,
+}: Pick<Session, "kubeconfigOnly" | "skippedNodes">): void {
+  if (kubeconfigOnly === undefined) return;
+  if (skippedNodes?.because === "other-cluster") throw new AppError("cluster-mismatch", skippedNodes.named);
+  throw new AppError("needs-nodes", { isUnreadable: skippedNodes?.because === "unreadable" });
 }
 
 /** Opens the state directory that holds the session's lock, plans and journals. */
@@ -118,9 +149,10 @@ export function mainState({ cluster, places, stateDirectory, environment }: Sess
   return openStateDirectory(stateDirectory, { failpoints: failpointsFromEnvironment(environment) });
 }
 
-/** Returns the only node of a single-node session. */
-export function singlePlace({ places }: Pick<Session, "places">): Place {
-  const [place] = places;
+/** Returns the only node of a single-node session. @throws the errors of {@link requireNodes} */
+export function singlePlace(session: Pick<Session, "places" | "kubeconfigOnly" | "skippedNodes">): Place {
+  requireNodes(session);
+  const [place] = session.places;
   if (place) return place;
   throw new TypeError("a session without a place");
 }

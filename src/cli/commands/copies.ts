@@ -22,7 +22,7 @@ export async function runCopies(names: readonly string[], options: CopiesOptions
   const cluster = kubeconfig === null && context === null ? null : { kubeconfig, context };
   // Do not require `--kubeconfig` to match the nodes, because the operator may be searching another cluster for copies.
   const guard = async (): Promise<void> => {};
-  const found = await eachSession({ ...options, guard }, io, async (session) => {
+  const found = await eachSession({ ...options, guard, isAboutThisMachine: true }, io, async (session) => {
     const answer = await whileReading(io, () => findCopies(session, { names, at, cluster }));
     return { answer, exitCode: answer.unread.length > 0 ? exitCodes.attention : exitCodes.ok };
   });

@@ -1,6 +1,7 @@
 // `perennial diagnose [FILE...|-]`.
 import { diagnoseNode } from "../../app/diagnose/diagnose.ts";
 import { type Diagnoses, diagnosePlaces } from "../../app/diagnose/diagnose-places.ts";
+import { requireNodes } from "../../app/session/session.ts";
 import { toolVersion } from "../../app/version.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { needsAttention } from "../../core/policy/diagnose/diagnose.ts";
@@ -59,9 +60,10 @@ async function runDiagnoses(
   const request = { files, at, withinMs: parseDuration(options.within) * 1000 };
   const inputs = { input: () => io.input(), signal: io.signal };
   if (facts === undefined)
-    return eachSession(options, io, async (session) =>
-      answered(await whileReading(io, () => diagnosePlaces(session, request, inputs))),
-    );
+    return eachSession({ ...options, isAboutThisMachine: files.length > 0 }, io, async (session) => {
+      requireNodes(session);
+      return answered(await whileReading(io, () => diagnosePlaces(session, request, inputs)));
+    });
   const node = await loadFactsNode(facts, io, options);
   const result = await diagnoseNode(node, { ...request, choice: parseProfileChoice(options) }, inputs);
   return singleOutcome(answered({ at, cluster: null, nodes: [result], failed: [] }), nodeArguments(options));

@@ -38,7 +38,7 @@ export interface InitOptions extends NodeOptions {
 export async function runInit(options: InitOptions, io: Io): Promise<number> {
   const named = namedNodes(options);
   const at = io.now();
-  const { draft, next } = await withSession(options, io, (session) =>
+  const { draft, next } = await withSession({ ...options, isAboutThisMachine: true }, io, (session) =>
     // This can take a while, because control-plane nodes that are down have to time out.
     whileReading(io, async () => {
       const found = await draftCluster(session, { named, at, signal: io.signal });

@@ -66,6 +66,10 @@ export interface ErrorParams {
   "kubeconfig-missing": { readonly tried: readonly string[] };
   /** `--kubeconfig` or `--context` selects a cluster that the nodes do not belong to, or whose identity cannot be confirmed. */
   "cluster-mismatch": NamedCluster;
+  /** The command works on nodes, but only a kubeconfig is available. `isUnreadable` is set on a node that needs root. */
+  "needs-nodes": { readonly isUnreadable: boolean };
+  /** None of these nodes has both an API server and a valid admin kubeconfig. */
+  "no-admin-kubeconfig": { readonly nodes: readonly string[] };
   "splice-unsafe": { readonly reason: Reason };
   "manifest-malformed": { readonly reason: Reason };
 

@@ -13,3 +13,9 @@ export interface NamedCluster {
   /** The API server that the kubeconfigs on these nodes point to, or null if they have none. */
   readonly nodesServer: string | null;
 }
+
+/** Why a session for the cluster of a kubeconfig does not include the local machine. */
+export type SkippedNodes =
+  | { readonly because: "not-a-node" | "unreadable" }
+  /** The machine is a node of another cluster, or of a cluster that cannot be identified. */
+  | { readonly because: "other-cluster"; readonly named: NamedCluster };

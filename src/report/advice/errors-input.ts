@@ -91,6 +91,7 @@ export const inputAdvisers = {
       : [
           run("name-nodes", plainTool("init --node NAME=ADDRESS --node NAME=ADDRESS")),
           run("name-root-or-profile", plainTool("profile list")),
+          ...when(root === "/", run("check-with-kubeconfig", plainTool("check --kubeconfig ~/.kube/config"))),
         ]),
   ],
   "not-kubeadm": ({ owner }) => ownerProcedure(owner),
@@ -178,6 +179,11 @@ export const inputAdvisers = {
   "profile-unknown": ({ known }) => [note("known-names", { known }), listProfiles()],
   "kubeconfig-unusable": (params) => [adviseKubeconfig(params)],
   "cluster-mismatch": adviseOtherCluster,
+  "needs-nodes": ({ isUnreadable }, tool) => [
+    note(isUnreadable ? "work-as-root" : "work-on-context"),
+    run("check-with-kubeconfig", tool("check")),
+  ],
+  "no-admin-kubeconfig": (_, tool) => [run("renew-nodes-first", tool("check"))],
   "kubeconfig-missing": () => [
     run("export-admin-kubeconfig", "export KUBECONFIG=/etc/kubernetes/admin.conf"),
   ],

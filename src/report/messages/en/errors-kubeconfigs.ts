@@ -27,5 +27,9 @@ export const errorsKubeconfigs = {
   "kubeconfig-unusable": (p) =>
     `${p.path}${p.entry === "" ? "" : `, ${p.entry}`}: ${faults[p.fault](p.detail)}`,
   "cluster-mismatch": (p) => `${namedClusterEn.sentence(p)}; nothing was changed`,
+  "needs-nodes": (p) =>
+    `this command needs the files on the cluster's nodes, but ${p.isUnreadable ? "this user cannot read the files of this node" : "this machine is not a node"}; nothing was changed`,
+  "no-admin-kubeconfig": (p) =>
+    `failed to connect to the Kubernetes API: found no API server with a valid admin kubeconfig on ${p.nodes.join(", ")}`,
   "kubeconfig-missing": (p) => `no kubeconfig found (tried ${p.tried.join(", ")})`,
 } satisfies Partial<ErrorMessages>;

@@ -58,7 +58,11 @@ export const errorActions: typeof english = {
   "outcome-unknown": "无法确定最后一条命令是否已在远程主机上完成；Perennial 重复某个步骤之前会先检查当前状态",
   "work-on-context":
     "若要操作 kubeconfig 上下文指向的集群，请在该集群的控制平面节点上执行本命令，或用 -f FILE 指定其集群文件",
-  "work-on-nodes": "若要操作本节点或集群文件中的节点，请去掉 --kubeconfig 和 --context",
+  "work-on-nodes":
+    "若要操作本节点或集群文件中的节点，请直接运行 perennial，且不要指定 --kubeconfig 和 --context",
+  "work-as-root": "若要操作本节点，请用 sudo 重新执行该命令",
+  "check-with-kubeconfig": "只用 kubeconfig 检查集群中的 Webhook、APIService 和 Secret",
+  "renew-nodes-first": "请用 --kubeconfig FILE 指定可用的 kubeconfig，或先检查节点",
   "inspect-damage": "请从备份恢复该文件；列出其中的 PEM 块并定位错误",
   "list-profiles": "查看可用的 profile",
   "correct-or-restore": "请修正该文件，或从备份恢复",

@@ -25,5 +25,9 @@ export const errorsKubeconfigs = {
   "kubeconfig-unusable": (p) =>
     `${p.path}${p.entry === "" ? "" : `，${p.entry}`}：${faults[p.fault](p.detail)}`,
   "cluster-mismatch": (p) => `${namedClusterZh.sentence(p)}；未做任何改动`,
+  "needs-nodes": (p) =>
+    `该命令需要访问集群节点上的文件，但${p.isUnreadable ? "当前用户无权读取本节点的文件" : "本机不是节点"}；未做任何改动`,
+  "no-admin-kubeconfig": (p) =>
+    `无法连接 Kubernetes API：${p.nodes.join("、")} 上没有 API 服务器，或没有有效的管理员 kubeconfig`,
   "kubeconfig-missing": (p) => `未找到 kubeconfig（已尝试 ${p.tried.join("、")}）`,
 } satisfies Partial<ErrorMessages>;

@@ -1,0 +1,111 @@
+// Reads the certificates inside a session's cluster: with the operator's kubeconfig, or with the admin kubeconfig of a node.
+import { resolve } from "node:path";
+import type { KubeconfigSelection } from "../../core/model/cluster.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import type { InClusterScope } from "../../core/model/in-cluster.ts";
+import type { ApiPlace } from "../../core/model/stage.ts";
+import { findServers } from "../../core/plan/copies/stages.ts";
+import type { InClusterFacts } from "../../core/policy/in-cluster/facts.ts";
+import { readWithKubeconfig } from "../../drivers/in-cluster/read-connection.ts";
+import { readInCluster } from "../../drivers/in-cluster/read-in-cluster.ts";
+import type { ReadNodes } from "../plan/plan-stages.ts";
+import { selectedKubeconfig, type Session } from "../session/session.ts";
+
+export interface InClusterRequest {
+  /** ms since the epoch. */
+  readonly at: number;
+  readonly scope: InClusterScope;
+  /** False to skip the TLS handshakes with pods. */
+  readonly probes: boolean;
+  readonly signal: AbortSignal;
+}
+
+export interface InClusterReading {
+  readonly facts: InClusterFacts;
+  /** How a plan connects to the same API. */
+  readonly place: ApiPlace;
+  /** The URL of the API server that was queried. */
+  readonly server: string;
+}
+
+const readyDeadlineMs = 3000;
+
+/**
+ * Reads the facts of the session's cluster. With the operator's kubeconfig, an API that cannot be queried is reported in
+ * `facts.connection.failure`. Through a node, it is an error.
+ * @throws AppError `needs-probe`, `no-admin-kubeconfig`, and the errors of the kubeconfig and of the API client
+ */
+export async function readInClusterFacts(
+  session: Session,
+  request: InClusterRequest,
+): Promise<InClusterReading> {
+  const selection = selectedKubeconfig(session);
+  return selection === null
+    ? readFromNodes(session, request)
+    : readFromKubeconfig(session, selection, request);
+}
+
+async function readFromKubeconfig(
+  { environment }: Session,
+  { kubeconfig, context }: KubeconfigSelection,
+  request: InClusterRequest,
+): Promise<InClusterReading> {
+  const facts = await readWithKubeconfig({ kubeconfig, context, environment }, request);
+  // A run may be resumed from another directory, or after the current context has changed.
+  const place = {
+    id: "global",
+    kubeconfig: kubeconfig === null ? null : resolve(kubeconfig),
+    context: facts.connection?.context ?? context,
+  } as const;
+  return { facts, place, server: facts.connection?.server ?? "" };
+}
+
+async function readFromNodes(session: Session, request: InClusterRequest): Promise<InClusterReading> {
+  const [{ readRunning }, { mergePlaceFacts }, { withStores }, { storeOfNodes }] = await Promise.all([
+    import("../read/read-running.ts"),
+    import("../read/read-places.ts"),
+    import("../session/session-ports.ts"),
+    import("../session/node-ports.ts"),
+  ]);
+  if (!session.places.some(({ canConnect }) => canConnect))
+    throw new AppError("needs-probe", { nodes: session.places.flatMap(({ nodeName }) => nodeName ?? []) });
+  const places = await readRunning(session, { at: request.at, commands: {}, isReadOnly: true });
+  const facts = mergePlaceFacts(session, places);
+  if (facts === null) throw places.unread[0]?.error ?? new TypeError("a session without a place");
+  const live = places.read.flatMap((node) => node.live?.facts ?? []);
+  return withStores(places.read, (stores) =>
+    readThroughNodes(session, { facts, live, store: storeOfNodes(stores) }, request),
+  );
+}
+
+/**
+ * Reads the facts through the first ready API server of nodes that have already been read.
+ * @throws AppError `no-admin-kubeconfig`, or the error of the last API server
+ */
+export async function readThroughNodes(
+  session: Session,
+  nodes: ReadNodes,
+  request: InClusterRequest,
+): Promise<InClusterReading> {
+  const { openThroughNode } = await import("../session/cluster-apis.ts");
+  const servers = findServers({ ...nodes, replaced: new Set() });
+  let failure: AppError = new AppError("no-admin-kubeconfig", {
+    nodes: nodes.facts.inventory.nodes.map(({ node }) => node),
+  });
+  for (const server of servers) {
+    try {
+      const client = await openThroughNode(session, nodes.store, server);
+      try {
+        await client.text("/readyz", { signal: request.signal, deadlineMs: readyDeadlineMs });
+        const facts = await readInCluster(client, request);
+        return { facts, place: { id: "cluster", servers }, server: client.server };
+      } finally {
+        client.close();
+      }
+    } catch (error) {
+      if (!isAppError(error)) throw error;
+      failure = error;
+    }
+  }
+  throw failure;
+}
