@@ -6,6 +6,9 @@
 //	ha-tool api                      run an aggregated API that accepts only the front proxy
 //	ha-tool platform DIR ENDPOINTS   run TKEStack's platform API with the etcd certificates in DIR
 //	ha-tool monitor DIR ENDPOINTS    run an etcd client with the certificates in DIR
+//	ha-tool webhook DIR [-reload]    run webhooks and an aggregated API with DIR/tls.crt and DIR/tls.key
+//	ha-tool call KUBECONFIG SECONDS PATH BODY
+//	                                 send requests that depend on that server and count the failures
 //	ha-tool load KUBECONFIG SECONDS  write to the API and count the failures
 //	ha-tool observe KUBECONFIG URL   print the state of the control plane five times a second
 //	ha-tool redate leaves|cas NOT_BEFORE NOT_AFTER CA_FILE... -- FILE...
@@ -38,6 +41,10 @@ func main() {
 		fmt.Println(args[0])
 	case "load":
 		load(ctx, args[0], time.Duration(must(strconv.Atoi(args[1])))*time.Second)
+	case "call":
+		call(ctx, args[0], time.Duration(must(strconv.Atoi(args[1])))*time.Second, args[2], args[3])
+	case "webhook":
+		runWebhook(ctx, args[0], args[len(args)-1] == "-reload")
 	case "observe":
 		observe(ctx, args[0], args[1])
 	case "redate":
@@ -79,15 +86,15 @@ func certPool(bundle []byte) *x509.CertPool {
 	return pool
 }
 
-// send returns the body of the response. Any status but 200 is an error.
+// send returns the body of the response. Any status but 200 and 201 is an error.
 func send(client *http.Client, request *http.Request) ([]byte, error) {
 	response, err := client.Do(request)
 	if err != nil {
 		return nil, err
 	}
 	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		body, _ := io.ReadAll(io.LimitReader(response.Body, 200))
+	if response.StatusCode != http.StatusOK && response.StatusCode != http.StatusCreated {
+		body, _ := io.ReadAll(io.LimitReader(response.Body, 600))
 		return nil, fmt.Errorf("status %s: %q", response.Status, body)
 	}
 	return io.ReadAll(response.Body)

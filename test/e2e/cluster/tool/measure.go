@@ -67,7 +67,10 @@ func (c *apiClient) do(method, path, body string) ([]byte, error) {
 		server = c.address
 	}
 	request := must(http.NewRequest(method, server+path, strings.NewReader(body)))
-	request.Header.Set("Content-Type", "application/merge-patch+json")
+	request.Header.Set("Content-Type", "application/json")
+	if method == "PATCH" {
+		request.Header.Set("Content-Type", "application/merge-patch+json")
+	}
 	return send(c.client, request)
 }
 
