@@ -1,6 +1,7 @@
 // The meaning of every finding code, for docs/reference/codes.md. A new code does not compile until it is listed here.
 import type { FindingCode } from "../../src/core/model/finding.ts";
 import type { Descriptions } from "./markdown.ts";
+import { storedFindingMeanings } from "./stored-finding-meanings.ts";
 
 const missing = {
   en: "The certificate, key or kubeconfig does not exist.",
@@ -300,6 +301,7 @@ export const findingMeanings: Descriptions<FindingCode> = {
     en: "An API object contains a certificate that is signed by a cluster CA and is due for renewal. Perennial does not renew it, because it is not a copy of a node's certificate.",
     zh: "API 对象中含有由集群 CA 签发、即将或已经过期、但不是节点证书副本的证书。",
   },
+  ...storedFindingMeanings,
   "api-copies-omitted": {
     en: "More API objects contain outdated copies of certificates, but the output does not list them all.",
     zh: "还有更多含有过时副本的 API 对象未逐一列出。",

@@ -10,6 +10,7 @@ import { type Reason, makeReason } from "../../src/core/model/reason.ts";
 import type { FindingCode, FindingParams } from "../../src/core/model/finding.ts";
 import type { KeepReason, RenewReason } from "../../src/core/model/decision.ts";
 import type { Notice } from "../../src/core/model/notice.ts";
+import { storedFindingSamples } from "./stored-samples.ts";
 import { decodeRefusal } from "../../src/core/model/decode-refusal.ts";
 
 /**
@@ -38,6 +39,7 @@ export function findingSamples(text: string) {
     "authority-expiring": { notAfter: at, withinMs: 2_592_000_000 },
     "authority-not-yet-valid": { notBefore: at },
     "outlives-authority": { notAfter: at, authority: text, authorityNotAfter: at },
+    ...storedFindingSamples(text, at),
     "certificate-missing": {},
     "key-missing": { path: text },
     "kubeconfig-missing": {},

@@ -11,6 +11,7 @@ import type { PlatformSkipReason, PlatformFacts } from "./platform.ts";
 import type { NamedCluster } from "./named-cluster.ts";
 import type { ObjectOwner } from "./api-object.ts";
 import type { DueLeaf, StaleCopy } from "./stage.ts";
+import type { StoredFindingParams } from "./stored-finding.ts";
 import type { Workload } from "./ca-copies.ts";
 import type { Refusal } from "./refusal.ts";
 import type { ReasonOrText } from "./reason.ts";
@@ -72,7 +73,7 @@ interface QuerySource {
  * The parameters of every finding code. Timestamps are ms since the epoch, `...Hex` fields are lowercase hex without separators,
  * and modes are octal text such as `0600`.
  */
-export interface FindingParams {
+export interface FindingParams extends StoredFindingParams {
   // --- time
   /** `seenAt` is the machine's last recorded time before a period with no activity (see `ClockWitness`). */
   "clock-ahead": {

@@ -12,6 +12,7 @@ import { type GroupAdviser, groupAdvisers } from "./findings-groups.ts";
 import { adviseHosted } from "./findings-hosted.ts";
 import { identityAdvisers } from "./findings-identity.ts";
 import { liveAdvisers } from "./findings-live.ts";
+import { storedAdvisers } from "./findings-stored.ts";
 import { adviseObstacle } from "./obstacles.ts";
 import type { FindingAdvisers, Subject } from "./subject.ts";
 import { mergedRefusals } from "../../core/model/refusal.ts";
@@ -34,6 +35,7 @@ const advisers: FindingAdvisers = {
   ...fileAdvisers,
   ...identityAdvisers,
   ...copyAdvisers,
+  ...storedAdvisers,
   ...liveAdvisers,
   ...apiAdvisers,
   ...clusterAdvisers,

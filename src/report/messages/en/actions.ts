@@ -3,6 +3,7 @@ import { commonActions } from "./actions-common.ts";
 import { repairActions } from "./repair-errors.ts";
 import { errorActions } from "./actions-errors.ts";
 import { findingActions } from "./actions-findings.ts";
+import { storedActions } from "./findings-stored.ts";
 import { planActions } from "./actions-plans.ts";
 import { ownerActions } from "./owners.ts";
 import { ownerProcedureActions } from "./actions-owner-procedures.ts";
@@ -11,6 +12,7 @@ import { nextActions } from "./actions-next.ts";
 export const actions = {
   ...commonActions,
   ...findingActions,
+  ...storedActions,
   ...errorActions,
   ...repairActions,
   ...planActions,

@@ -9,6 +9,7 @@ import { findingsIdentity } from "./findings-identity.ts";
 import { findingsKubeconfigs } from "./findings-kubeconfigs.ts";
 import { findingsLive } from "./findings-live.ts";
 import { findingsRuns } from "./findings-runs.ts";
+import { findingsStored } from "./findings-stored.ts";
 import { findingsTime } from "./findings-time.ts";
 import { platformFindings } from "./platform.ts";
 
@@ -18,6 +19,7 @@ export const findings: FindingMessages = {
   ...findingsKubeconfigs,
   ...findingsCopies,
   ...findingsCover,
+  ...findingsStored,
   ...findingsLive,
   ...oldCaFindingsEn,
   ...apiCopyFindingsEn,

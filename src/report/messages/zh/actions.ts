@@ -4,6 +4,7 @@ import { commonActions } from "./actions-common.ts";
 import { repairActions } from "./repair-errors.ts";
 import { errorActions } from "./actions-errors.ts";
 import { findingActions } from "./actions-findings.ts";
+import { storedActions } from "./findings-stored.ts";
 import { planActions } from "./actions-plans.ts";
 import { ownerActions } from "./owners.ts";
 import { ownerProcedureActions } from "./actions-owner-procedures.ts";
@@ -12,6 +13,7 @@ import { nextActions } from "./actions-next.ts";
 export const actions: ActionWords = {
   ...commonActions,
   ...findingActions,
+  ...storedActions,
   ...errorActions,
   ...repairActions,
   ...planActions,
