@@ -1,5 +1,6 @@
 // The meaning of every finding code, for docs/reference/codes.md. A new code does not compile until it is listed here.
 import type { FindingCode } from "../../src/core/model/finding.ts";
+import { backendFindingMeanings } from "./backend-finding-meanings.ts";
 import type { Descriptions } from "./markdown.ts";
 import { storedFindingMeanings } from "./stored-finding-meanings.ts";
 
@@ -293,6 +294,7 @@ export const findingMeanings: Descriptions<FindingCode> = {
     en: "The in-memory certificate of a TKEStack API server is due for renewal. The finding is critical after expiry.",
     zh: "TKEStack API 服务器的内存证书需要续期。过期后为严重级别。",
   },
+  ...backendFindingMeanings,
   "api-copy-outdated": {
     en: "An API object contains an outdated copy of a certificate.",
     zh: "API 对象中含有过时的证书副本。",

@@ -1,6 +1,7 @@
 // Sample parameters for every code. A new code without a sample does not compile.
 // Object.entries returns the codes as strings.
 /* oxlint-disable typescript/no-unsafe-type-assertion */
+import { backendFindingSamples } from "./backend-samples.ts";
 import { repairRefusalSamples } from "./repair-samples.ts";
 import { profileFaultCodes } from "../../src/core/model/profile-fault.ts";
 import type { ErrorCode, ErrorParams } from "../../src/core/model/errors.ts";
@@ -33,6 +34,7 @@ export const owner: Owner = {
 export function findingSamples(text: string) {
   return {
     "certificate-expired": { notAfter: at },
+    ...backendFindingSamples(text),
     "certificate-expiring": { notAfter: at, withinMs: 2_592_000_000 },
     "certificate-not-yet-valid": { notBefore: at },
     "authority-expired": { notAfter: at },

@@ -5,6 +5,7 @@ import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
 import { type Action, distinctActions, locate, runOnNode, type RunOn, note } from "./action.ts";
 import { apiAdvisers } from "./findings-api.ts";
+import { backendAdvisers } from "./findings-backends.ts";
 import { clusterAdvisers } from "./findings-clusters.ts";
 import { copyAdvisers } from "./findings-copies.ts";
 import { fileAdvisers } from "./findings-files.ts";
@@ -38,6 +39,7 @@ const advisers: FindingAdvisers = {
   ...storedAdvisers,
   ...liveAdvisers,
   ...apiAdvisers,
+  ...backendAdvisers,
   ...clusterAdvisers,
 };
 

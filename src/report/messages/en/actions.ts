@@ -1,4 +1,5 @@
 // English: the wording of every action, and of where its command is typed. The types of the actions follow from this table.
+import { backendActions } from "./findings-backends.ts";
 import { commonActions } from "./actions-common.ts";
 import { repairActions } from "./repair-errors.ts";
 import { errorActions } from "./actions-errors.ts";
@@ -13,6 +14,7 @@ export const actions = {
   ...commonActions,
   ...findingActions,
   ...storedActions,
+  ...backendActions,
   ...errorActions,
   ...repairActions,
   ...planActions,

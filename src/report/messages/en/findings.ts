@@ -1,4 +1,5 @@
 // English: the messages for all findings.
+import { findingsBackends } from "./findings-backends.ts";
 import type { FindingMessages } from "../types.ts";
 import { apiCopyFindingsEn } from "../api-copies.ts";
 import { oldCaFindingsEn } from "../old-ca.ts";
@@ -23,6 +24,7 @@ export const findings: FindingMessages = {
   ...findingsLive,
   ...oldCaFindingsEn,
   ...apiCopyFindingsEn,
+  ...findingsBackends,
   ...findingsClusters,
   ...findingsRuns,
   ...platformFindings,

@@ -1,4 +1,5 @@
 // Chinese: the wording of every action, and of where its command is typed.
+import { backendActions } from "./findings-backends.ts";
 import type { ActionWords, nextStep as englishNextStep, places as english } from "../en/actions.ts";
 import { commonActions } from "./actions-common.ts";
 import { repairActions } from "./repair-errors.ts";
@@ -14,6 +15,7 @@ export const actions: ActionWords = {
   ...commonActions,
   ...findingActions,
   ...storedActions,
+  ...backendActions,
   ...errorActions,
   ...repairActions,
   ...planActions,

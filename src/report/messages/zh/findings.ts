@@ -1,4 +1,5 @@
 // Chinese: the messages for all findings.
+import { findingsBackends } from "./findings-backends.ts";
 import type { FindingMessages } from "../types.ts";
 import { apiCopyFindingsZh } from "../api-copies.ts";
 import { oldCaFindingsZh } from "../old-ca.ts";
@@ -23,6 +24,7 @@ export const findings: FindingMessages = {
   ...findingsLive,
   ...oldCaFindingsZh,
   ...apiCopyFindingsZh,
+  ...findingsBackends,
   ...findingsClusters,
   ...findingsRuns,
   ...platformFindings,
