@@ -1,4 +1,4 @@
-// Lists the callers of each backend, the certificates in their bundles, and the certificates that its pods serve. Pure.
+// Lists the callers of each backend, and the certificates in their bundles, in its Secret and on its pods. Pure.
 import { formatObjectName } from "../../model/api-object.ts";
 import { formatWorkload } from "../../model/ca-copies.ts";
 import { distinctBy } from "../../model/distinct.ts";
@@ -53,7 +53,7 @@ export function backendCertificateRows(
   diagnoses: readonly BackendDiagnosis[],
   facts: InClusterFacts,
 ): readonly InClusterCertificateRow[] {
-  const rows = diagnoses.flatMap((one) => [...bundleRows(one, facts), ...podRows(one, facts)]);
+  const rows = diagnoses.flatMap((one) => [...bundleRows(one, facts), ...secretRows(one, facts), ...podRows(one, facts)]);
   const key = ({ location, sha256 }: InClusterCertificateRow): string => JSON.stringify([location, sha256]);
   // The entries of a configuration usually repeat one bundle. It matters if any of them depends on it.
   const alarms = new Set(rows.filter(({ alarm }) => alarm).map(key));
@@ -94,6 +94,29 @@ function findAnchors(
   return chains.flatMap(
     (chain) =>
       byExpiry.find((ca) => chain.some((one) => isSameCertificate(one, ca) || isSignedBy(one, ca))) ?? [],
+  );
+}
+
+/** The API server takes the CA from the `caBundle`, so only the serving chain in the Secret raises an alarm. */
+function secretRows(diagnosis: BackendDiagnosis, facts: InClusterFacts): readonly InClusterCertificateRow[] {
+  const { secret, owner } = diagnosis;
+  if (secret === null) return [];
+  const { metadata, fields } = secret.object;
+  const users = facts.users && (facts.users.get(formatObjectName(metadata.ref)) ?? []);
+  const chain = [secret.leaf, ...secret.intermediates.filter((one) => !isSignedBy(one, one))];
+  const needed = callersInScope(diagnosis).some((one) => isVerified(one, diagnosis)) ? chain : [];
+  return fields.flatMap((field) =>
+    field.certificates.map((certificate) =>
+      certificateRow(certificate, {
+        location: { kind: "object", object: metadata.ref, key: field.key },
+        owner,
+        users,
+        alarm:
+          field === secret.certificateField &&
+          needed.includes(certificate) &&
+          needsOperator(diagnosis, { certificate, isStale: false }, facts),
+      }),
+    ),
   );
 }
 
