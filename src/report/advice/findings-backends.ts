@@ -55,7 +55,13 @@ function showCaller({ callers: [caller] }: AffectedBackend, tool: Tool): Action 
   return run("backend-show-caller", kubectlCommand(tool, null, ["get", ...args, "-o", "yaml"]));
 }
 
-function adviseRejected({ params, tool }: { readonly params: RejectedBackend; readonly tool: Tool }): readonly Action[] {
+function adviseRejected({
+  params,
+  tool,
+}: {
+  readonly params: RejectedBackend;
+  readonly tool: Tool;
+}): readonly Action[] {
   return adviseRepair(params, "isCa" in params.fault && params.fault.isCa, tool);
 }
 

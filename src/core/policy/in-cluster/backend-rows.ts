@@ -53,7 +53,11 @@ export function backendCertificateRows(
   diagnoses: readonly BackendDiagnosis[],
   facts: InClusterFacts,
 ): readonly InClusterCertificateRow[] {
-  const rows = diagnoses.flatMap((one) => [...bundleRows(one, facts), ...secretRows(one, facts), ...podRows(one, facts)]);
+  const rows = diagnoses.flatMap((one) => [
+    ...bundleRows(one, facts),
+    ...secretRows(one, facts),
+    ...podRows(one, facts),
+  ]);
   const key = ({ location, sha256 }: InClusterCertificateRow): string => JSON.stringify([location, sha256]);
   // The entries of a configuration usually repeat one bundle. It matters if any of them depends on it.
   const alarms = new Set(rows.filter(({ alarm }) => alarm).map(key));

@@ -1,6 +1,7 @@
 // Evaluates the facts from a cluster's API: all findings, ranked by effect, and one row for each certificate and caller. Pure.
 import type { AnyFinding, Severity } from "../../model/finding.ts";
 import type { InClusterResult } from "../../model/in-cluster-result.ts";
+import { accessFindings, accessRows } from "./access-findings.ts";
 import { backendFindings } from "./backend-findings.ts";
 import { backendCertificateRows, callerRows } from "./backend-rows.ts";
 import { countServingCsrs, csrFindings } from "./csr-findings.ts";
@@ -8,6 +9,7 @@ import { diagnoseBackends } from "./diagnose-backends.ts";
 import type { BackendDiagnosis } from "./diagnosis.ts";
 import { rankEffect } from "./effects.ts";
 import type { InClusterFacts } from "./facts.ts";
+import { storedFindings, storedRows } from "./stored-findings.ts";
 import { suspendedFindings } from "./suspended-findings.ts";
 
 const worstFirst: readonly Severity[] = ["critical", "warning", "info"];
@@ -22,10 +24,14 @@ export function evaluateInCluster(
   diagnoses: readonly BackendDiagnosis[] = diagnoseBackends(facts),
 ): InClusterResult {
   const { connection, scope, csrs, unchecked, at } = facts;
+  const access = accessFindings(facts, options);
   const findings = [
+    ...access.filter(({ code }) => code !== "in-cluster-not-checked"),
     ...suspendedFindings(facts.callers),
     ...backendFindings(diagnoses, facts, options).toSorted((a, b) => rankByEffect(a) - rankByEffect(b)),
+    ...storedFindings(facts, diagnoses, options),
     ...csrFindings(csrs, at),
+    ...access.filter(({ code }) => code === "in-cluster-not-checked"),
   ];
   return {
     connection: connection && {
@@ -38,7 +44,11 @@ export function evaluateInCluster(
     findings: findings
       .toSorted((a, b) => worstFirst.indexOf(a.severity) - worstFirst.indexOf(b.severity))
       .map((finding) => Object.assign({}, finding, { isInCluster: true } as const)),
-    certificates: [...backendCertificateRows(diagnoses, facts)],
+    certificates: [
+      ...accessRows(facts),
+      ...backendCertificateRows(diagnoses, facts),
+      ...storedRows(facts, diagnoses),
+    ],
     callers: diagnoses.flatMap((diagnosis) => callerRows(diagnosis, facts)),
     pendingCsrs: countServingCsrs(csrs),
     unchecked,
