@@ -5,6 +5,7 @@ import { encodeRefusal } from "../core/model/encode-refusal.ts";
 import type { AuthorityRow, CertificateRow, CheckResult, StoredState } from "../core/model/check.ts";
 import { findOriginalRow } from "./check-tables.ts";
 import { renderFinding } from "./finding-text.ts";
+import { inClusterToJson } from "./in-cluster-json.ts";
 import { formatTimestamp } from "./time.ts";
 import { localizeActions } from "./action-text.ts";
 import { nextStepToJson } from "./next-step-text.ts";
@@ -33,6 +34,7 @@ export interface CheckJsonOptions {
 export function checkToJson(result: CheckResult, { version, exitCode, targetArgs }: CheckJsonOptions) {
   const { at, cluster, profile, nodes, root, worst } = result;
   const context = targetArgs ? { ...result, targetArgs } : result;
+  const inClusterFindings = new Set(result.inCluster?.findings);
   return {
     kind: "CertificateExpirationInfo",
     apiVersion: "output.kubeadm.k8s.io/v1alpha3",
@@ -74,11 +76,14 @@ export function checkToJson(result: CheckResult, { version, exitCode, targetArgs
         address: encodeAddress(address),
         params,
         ...restrictions,
+        ...(inClusterFindings.has(finding) && { inCluster: true }),
         message: sentence,
         next,
         actions: localizeActions(actions, "en"),
       };
     }),
+    ...(result.inCluster && { inCluster: inClusterToJson(result.inCluster) }),
+    ...(result.skippedNodes && { skippedNodes: result.skippedNodes }),
     ...(result.outage && { apiOutage: result.outage }),
     ...(result.next && { nextStep: nextStepToJson(result.next, context) }),
   };

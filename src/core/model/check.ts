@@ -4,6 +4,7 @@ import type { NodeName } from "./address.ts";
 import type { AnyFinding, Severity } from "./finding.ts";
 import type { InClusterResult } from "./in-cluster-result.ts";
 import type { Management, Origin, SlotId } from "./inventory.ts";
+import type { SkippedNodes } from "./named-cluster.ts";
 import type { NextStep } from "./next-step.ts";
 import type { ApiOutage } from "./outage.ts";
 
@@ -76,4 +77,6 @@ export interface CheckResult extends Capabilities {
   readonly outage?: ApiOutage;
   /** Set if webhooks, Secrets and other objects were read from the API. `findings` and `worst` include its findings. */
   readonly inCluster?: InClusterResult;
+  /** Set if only a kubeconfig was used, so that no node was read. */
+  readonly skippedNodes?: SkippedNodes;
 }
