@@ -155,8 +155,8 @@ export const errorMeanings: Descriptions<ErrorCode> = {
     zh: "修复需要 kubeconfig，或带有 `admin.conf` 且正在运行的控制平面节点。",
   },
   "approval-needed": {
-    en: "Kubelet CSRs are approved only at the prompt or with `apply --approved DIGEST`, never with `--yes` alone.",
-    zh: "kubelet CSR 只能在确认提示中或通过 `apply --approved DIGEST` 批准，不能仅凭 `--yes` 批准。",
+    en: "Kubelet CSRs are approved only at the prompt or with `apply --approved DIGEST`, never with `--yes`.",
+    zh: "kubelet CSR 只能在确认提示中或通过 `apply --approved DIGEST` 批准，不能用 `--yes` 批准。",
   },
   "stage-api-lost": {
     en: "The work on the nodes is complete, but the run cannot update or restore objects because the API server is not responding.",

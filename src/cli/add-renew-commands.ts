@@ -1,5 +1,5 @@
 // Defines the commands `plan`, `renew` and `apply`.
-import type { Command } from "commander";
+import type { Command, OptionValues } from "commander";
 import { type CommandContext, liveCommand, output, renewCommand } from "./command-parts.ts";
 import type { ApplyOptions, RenewCommandOptions } from "./commands/renew.ts";
 import { addClusterOption, addPlanningOptions, addRunOptions, isDryRun } from "./options.ts";
@@ -15,9 +15,10 @@ export function addRenewCommands(program: Command, { io, messages: words, done }
     .option("--runbook", words.options.runbook)
     .option("--script", words.options.script)
     .option("--detailed-exitcode", words.options.detailedExitcode)
+    .option("--suspend-webhooks", words.options.suspendWebhooks)
     .addOption(output(words, "table", "json", "yaml"))
     .action(async (names: string[], _: unknown, command: Command) => {
-      await done((await load()).runPlanCommand(names, command.optsWithGlobals<PlanOptions>(), io));
+      await done((await load()).runPlanCommand(names, withGivenFlags<PlanOptions>(command), io));
     });
   addRunOptions(addPlanningOptions(renewCommand(program, "renew", words), words), words)
     .argument("[name...]", words.args.names)
@@ -25,9 +26,10 @@ export function addRenewCommands(program: Command, { io, messages: words, done }
     .option("--resume", words.options.resumeFirst)
     .option("--csr-dir <dir>", words.options.csrDir)
     .option("--signed <dir>", words.options.signed)
+    .option("--suspend-webhooks", words.options.suspendWebhooks)
     .addOption(output(words, "table", "json"))
     .action(async (names: string[], _: unknown, command: Command) => {
-      const options = command.optsWithGlobals<RenewCommandOptions>();
+      const options = withGivenFlags<RenewCommandOptions>(command);
       const { runPlanCommand, runRenew } = await load();
       await done(isDryRun(options) ? runPlanCommand(names, options, io) : runRenew(names, options, io));
     });
@@ -37,8 +39,22 @@ export function addRenewCommands(program: Command, { io, messages: words, done }
     .option("--approved <digest>", words.options.approved)
     .option("--window <start/end>", words.options.window)
     .option("--accept-clock", words.options.acceptClock)
+    .option("--suspend-webhooks", words.options.suspendWebhooks)
     .addOption(output(words, "table", "json"))
     .action(async (path: string, _: unknown, command: Command) => {
-      await done((await load()).runApply(path, command.optsWithGlobals<ApplyOptions>(), io));
+      await done((await load()).runApply(path, withGivenFlags<ApplyOptions>(command), io));
     });
+}
+
+/** Returns the options of a command, and the names of those on the command line, whose values may equal their defaults. */
+function withGivenFlags<T extends OptionValues>(
+  command: Command,
+): T & { readonly givenFlags: readonly string[] } {
+  const given = command.options.filter(
+    (option) => command.getOptionValueSourceWithGlobals(option.attributeName()) === "cli",
+  );
+  const values = command.optsWithGlobals<T>();
+  // `--probe` and `--no-probe` share one value.
+  const typed = given.filter((option) => option.negate === (values[option.attributeName()] === false));
+  return { ...values, givenFlags: typed.flatMap(({ long }) => long ?? []) };
 }

@@ -36,6 +36,8 @@ function examplesByCommand(): Readonly<Record<string, Examples>> {
       renewCluster: "renew -f cluster.yaml",
       renewSan: "renew apiserver --add-san lb.example",
       renewCsr: "renew --csr-dir csr",
+      renewWebhook: "renew webhook/policy --kubeconfig admin.conf",
+      renewKubeletCsrs: "renew kubelet-csrs",
     },
     apply: { apply: "apply plan.json", applyCluster: "apply plan.json -f cluster.yaml --ticket CHG-1234" },
     resume: { resume: "resume", resumeCluster: "resume -f cluster.yaml" },

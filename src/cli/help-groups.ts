@@ -26,6 +26,7 @@ const optionGroups: Groups<"optionGroups"> = {
     "window",
     "accept-clock",
     "accept-outage",
+    "suspend-webhooks",
     "allow-links-to",
     "break-lock",
     "break-lock-of",

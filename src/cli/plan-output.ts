@@ -11,9 +11,11 @@ import { hasDueCertificates } from "../core/plan/copies/stage-plan.ts";
 import { hasChanges } from "../core/plan/steps.ts";
 import { type CliMessages, cliMessages } from "../report/cli-messages.ts";
 import { renderJson, renderYaml } from "../report/data-text.ts";
+import { flags } from "../report/flags.ts";
 import { coversOneOfSeveralMembers } from "../report/plan-summary.ts";
 import { renderRunbook } from "../report/plan-runbook.ts";
 import { type PlanTextOptions, renderPlan } from "../report/plan-text.ts";
+import { renderRepairPlan } from "../report/repair-plan-text.ts";
 import { renderShortPlan } from "../report/short-plan.ts";
 import { shellQuote } from "../report/shell.ts";
 import { commandLine } from "./command-line.ts";
@@ -104,20 +106,21 @@ function toRenewCommand(args: readonly string[]): string {
   return `${programName()} ${kept.map(shellQuote).join(" ")}`;
 }
 
-function planText(
+export function planText(
   plan: Plan,
   { options, io, session }: PlanOutputContext<NodeOptions & Pick<PlanOptions, "verbose">>,
   textOptions: Pick<PlanTextOptions, "next" | "step" | "isAsked">,
 ): string {
-  const render = options.verbose === true ? renderPlan : renderShortPlan;
-  return render(plan, {
+  const isVerbose = options.verbose === true;
+  const layout = {
     ...textOptions,
     ...(io.width === null ? {} : { width: io.width }),
     lang: io.lang,
     color: io.hasColor,
-    ...runDirectories(session),
-    targetArgs: nodeArguments(options),
-  });
+  };
+  if (plan.repair !== undefined) return renderRepairPlan(plan, plan.repair, { ...layout, isVerbose });
+  const render = isVerbose ? renderPlan : renderShortPlan;
+  return render(plan, { ...layout, ...runDirectories(session), targetArgs: nodeArguments(options) });
 }
 
 /** Throws a plan's refusals before any text output. JSON and YAML output is printed in full before the error. */
@@ -134,9 +137,9 @@ function savePlan(
   const messages = cliMessages(io.lang);
   writeOut(path, `${JSON.stringify(encodePlan(plan), null, 2)}\n`);
   io.err(`${messages.planSaved(path, plan.digest)}\n`);
-  io.err(
-    `${messages.applySaved(commandLine(["apply", path, "--approved", plan.digest], nodeArguments(options)))}\n`,
-  );
+  const suspends = plan.repair?.backends.some(({ suspended }) => suspended.length > 0) === true;
+  const args = ["apply", path, flags.approved, plan.digest, ...(suspends ? [flags.suspendWebhooks] : [])];
+  io.err(`${messages.applySaved(commandLine(args, nodeArguments(options)))}\n`);
 }
 
 type ApplyContext = PlanOutputContext<RunCommandOptions & NodeOptions & { readonly output: string }> & {

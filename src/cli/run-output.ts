@@ -14,6 +14,7 @@ import { leftBehindLines } from "../report/left-behind-text.ts";
 import { manualObject } from "../report/manual-steps.ts";
 import { messagesFor } from "../report/messages.ts";
 import { replacesExpired } from "../report/plan-summary.ts";
+import { repairResultLines } from "../report/repair-run-text.ts";
 import { createShortProgress } from "../report/short-progress.ts";
 import { safeText } from "../report/escape.ts";
 import { toolCommand } from "../report/tool-command.ts";
@@ -160,6 +161,12 @@ export function reportRun(result: RunResult, { plan, options, io, printNext }: R
   if (options.output === "json")
     io.out(`${JSON.stringify({ type: "result", ...runResultToJson(result) })}\n`);
   const targetArgs = nodeArguments(options);
+  if (result.outcome === "succeeded" && plan.repair !== undefined) {
+    repairResultLines(plan, { run: result.run, lang: io.lang, tool: toolCommand(targetArgs) }).forEach(
+      printLine,
+    );
+    return exitCodes.ok;
+  }
   if (result.outcome === "succeeded") {
     const counts = { issued: result.issued.length, files: result.changed.length };
     // Print this first, because operators take the last lines as the next thing to do.
@@ -192,7 +199,7 @@ export function reportRun(result: RunResult, { plan, options, io, printNext }: R
     io.err(errorText + rollbackFailureHint(result, targetArgs, io));
   }
   for (const object of result.leftAlone) io.err(`hint: ${messages.leftAlone(safeText(object))}\n`);
-  return reportFailure(result, targetArgs, io);
+  return reportFailure(result, { plan, options, io });
 }
 
 /**
@@ -255,14 +262,16 @@ function isConcurrentChange(error: unknown): boolean {
   );
 }
 
-function reportFailure(result: RunResult, targetArgs: readonly string[], io: Io): number {
+function reportFailure(result: RunResult, { plan, options, io }: ReportContext): number {
   const messages = cliMessages(io.lang);
+  const targetArgs = nodeArguments(options);
+  const closed = plan.repair === undefined ? messages : messagesFor(io.lang).repair.result;
   switch (result.outcome) {
     case "rolled-back":
-      io.err(`hint: ${messages.failedRolledBack}\n`);
+      io.err(`hint: ${closed.failedRolledBack}\n`);
       return exitCodes.failed;
     case "abandoned":
-      io.err(`hint: ${messages.failedAbandoned}\n`);
+      io.err(`hint: ${closed.failedAbandoned}\n`);
       return signalCode(result) ?? (result.error ? exitCodeOfError(result.error.code) : exitCodes.failed);
     case "succeeded":
     case "interrupted":

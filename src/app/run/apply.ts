@@ -97,6 +97,8 @@ function fail(
  * @throws AppError `plan-invalid`
  */
 export function refuseOtherTarget(session: Session, plan: Plan): void {
+  // The UIDs in its guards and steps tie a repair to its cluster, however that is reached.
+  if (plan.repair !== undefined) return;
   const { cluster } = session;
   if (cluster !== null) {
     if (plan.nodes === undefined || plan.cluster !== cluster.name)
@@ -112,7 +114,7 @@ export function refuseOtherTarget(session: Session, plan: Plan): void {
 
 /** Rejects a plan that was made for another root directory. @throws AppError `plan-invalid` */
 function refuseOtherRoot(session: Session, plan: Plan): void {
-  if (session.cluster !== null) return;
+  if (session.cluster !== null || plan.repair !== undefined) return;
   const { root } = singlePlace(session);
   if (plan.root !== root) fail(plan.root, makeReason("it was made for the root {}, not {}", plan.root, root));
 }
@@ -124,7 +126,14 @@ function refuseOtherRoot(session: Session, plan: Plan): void {
 export async function refuseWhileOpen(session: Session, plan: Plan): Promise<void> {
   refuseOtherTarget(session, plan);
   refuseOtherRoot(session, plan);
-  const names = listAffectedNodes(plan);
+  await refuseUnfinishedRun(session, listAffectedNodes(plan));
+}
+
+/**
+ * Rejects a new run while another one is unfinished. `names` lists the nodes whose state directories must be readable.
+ * @throws AppError `run-unfinished`, `run-unfinished-elsewhere`, `locked`
+ */
+export async function refuseUnfinishedRun(session: Session, names: readonly string[] = []): Promise<void> {
   const isNeeded = ({ node }: { readonly node: string | null }): boolean =>
     node === null || names.includes(node);
   // Ignore unfinished runs that changed nothing. They are closed once the plan is approved.

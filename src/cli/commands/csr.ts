@@ -13,6 +13,7 @@ import { safeText } from "../../report/escape.ts";
 import { formatTable } from "../../report/table.ts";
 import { commandLine } from "../command-line.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { findRepair } from "../find-repair.ts";
 import type { Io } from "../io.ts";
 import { type PlanningOptions, type RenewOptions, nodeArguments } from "../options.ts";
 import { buildRenewRequest } from "../requests.ts";
@@ -34,6 +35,8 @@ export async function runCsrCommand(
 ): Promise<number> {
   refuseMixed(options);
   return withSession(options, io, async (session) => {
+    // This rejects a repair target, because --csr-dir has no effect on it.
+    await findRepair(names, { options, io, session });
     const requested = await requestCertificates(session, buildRenewRequest(names, options), {
       directory: options.csrDir,
       at: io.now(),

@@ -28,9 +28,11 @@ import { parseMinReadyOption, parseBatch } from "../min-ready.ts";
 import { type PrintNext, withNextStepLast } from "../next-step-last.ts";
 import { isDryRun, nodeArguments, type NodeOptions, type PlanningOptions } from "../options.ts";
 import { withAbsoluteRoot, planExitCode, type PlanOptions, showAndApply, printPlan } from "../plan-output.ts";
+import type { RepairOptions } from "../repair-options.ts";
 import { parseArchiveOptions, buildRenewRequest } from "../requests.ts";
 import { parseWindow } from "../durations.ts";
 import { withRunSession, withSession } from "../sessions.ts";
+import { findRepair, refuseSuspendFlag } from "../find-repair.ts";
 import { writeOut } from "../write-out.ts";
 import { externalCaAdvice, runCsrCommand } from "./csr.ts";
 import { resumeFirst } from "./runs.ts";
@@ -54,6 +56,8 @@ export async function runPlanCommand(
       reason: cliMessages(io.lang).usage.excludes("--runbook --out", selection),
     });
   return withSession(options, io, async (session) => {
+    const selected = await findRepair(names, { options, io, session });
+    if (selected !== null) return (await loadRepair()).printRepairPlan(selected, { options, io, session });
     if (options.script === true)
       return writeScript(await makePlan(names, session, { options, io }), session, { options, io });
     const advice: { step?: NextStep } = {};
@@ -63,6 +67,8 @@ export async function runPlanCommand(
     return printPlan(plan, { options, io, session, ...advice });
   });
 }
+
+const loadRepair = () => import("./repair.ts");
 
 interface CommandCall<T> {
   readonly options: T;
@@ -164,6 +170,8 @@ export async function runRenew(
   if (csrDir !== undefined) return runCsrCommand(names, { ...options, csrDir }, io);
   const keys = createKeyPregenerator();
   const renew = async (session: Session, printNext: PrintNext): Promise<number> => {
+    const selected = await findRepair(names, { options, io, session });
+    if (selected !== null) return (await loadRepair()).runRepair(selected, { options, io, session });
     const resumed = options.resume === true ? await resumeFirst(session, options, io) : exitCodes.ok;
     if (resumed !== exitCodes.ok) return resumed;
     const unwritable: AppError[] = [];
@@ -223,7 +231,7 @@ function reportUnmatchedCertificates(plan: Plan, code: number, io: Io): number {
   return exitCodes.attention;
 }
 
-export interface ApplyOptions extends RunCommandOptions, NodeOptions {
+export interface ApplyOptions extends RunCommandOptions, RepairOptions {
   readonly approved?: string;
   readonly dryRun?: string | true;
   readonly output: string;
@@ -238,6 +246,9 @@ async function applySaved(path: string, givenOptions: ApplyOptions, io: Io): Pro
   const plan = parsePlan(path, readPlanFile(path));
   if (givenOptions.approved !== undefined && givenOptions.approved !== plan.digest)
     throw new AppError("digest-differs", { approved: givenOptions.approved, found: plan.digest });
+  const { repair } = plan;
+  if (repair !== undefined) return (await loadRepair()).applyRepair({ plan, repair }, givenOptions, io);
+  refuseSuspendFlag(givenOptions, "notRepairPlan", io);
   // Without --root or -f, use the plan's root. Suggested commands then include it.
   const root = givenOptions.root === "/" && givenOptions.file === undefined ? plan.root : givenOptions.root;
   const options = { ...givenOptions, root, allowLinksTo: plan.request.allowLinksTo };

@@ -26,12 +26,16 @@ import {
   renderRollbackPreview,
   wordForExpired,
 } from "../../report/rollback-preview-text.ts";
+import { outlookMessages } from "../../report/messages/outlook.ts";
+import { previewRepairRollback, repairRolledBackLines } from "../../report/repair-run-text.ts";
 import { renderRunReport } from "../../report/run-report.ts";
 import { renderPrunable, renderRun, renderRuns } from "../../report/runs-text.ts";
 import { toolCommand } from "../../report/tool-command.ts";
 import { commandLine } from "../command-line.ts";
 import { parseDuration } from "../durations.ts";
 import { AppError } from "../../core/model/errors.ts";
+import type { Plan } from "../../core/model/plan.ts";
+import type { RunRecord } from "../../core/model/run-record.ts";
 import type { RollbackImpact } from "../../core/model/rollback-impact.ts";
 import { confirm } from "../confirm.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -90,7 +94,7 @@ function reportResume(resumed: Resumed | null, options: ResumeOptions, io: Io): 
   // `resume` also completes an interrupted rollback.
   if (result.outcome === "rolled-back" && result.error === null) {
     const { authorities = [] } = plan.request;
-    io.out(`${undoneLine(result, { authorities, options, io })}\n`);
+    io.out(`${undoneLine(result, { plan, authorities, options, io })}\n`);
     return exitCodes.ok;
   }
   const code = reportRun(result, { plan, options, io });
@@ -104,13 +108,17 @@ export function runRollback(run: string, options: ResumeOptions, io: Io): Promis
 async function undoRun(run: string, options: ResumeOptions, io: Io): Promise<number> {
   return withRunSession(options, io, async (session) => {
     const id = await undoableRun(session, run);
-    const impact = await rollbackOutlook(session, id);
-    await confirmRollback(impact, options, io);
+    const record = await readRunRecord(session, id);
+    const { plan } = record;
+    const impact = plan.repair === undefined ? await rollbackOutlook(session, id) : null;
+    await (impact === null
+      ? confirmRepairRollback(record, options, io)
+      : confirmRollback(impact, options, io));
     const result = await runWithProgress({ options, io, session }, (runOptions) =>
       rollback(session, id, { ...runOptions, acceptExpired: true }),
     );
-    const authorities = impact.ended.flatMap(({ name, isAuthority }) => (isAuthority ? [name] : []));
-    return reportRollback(result, { authorities, options, io });
+    const authorities = (impact?.ended ?? []).flatMap(({ name, isAuthority }) => (isAuthority ? [name] : []));
+    return reportRollback(result, { plan, authorities, options, io });
   });
 }
 
@@ -132,7 +140,23 @@ async function confirmRollback(impact: RollbackImpact, options: ResumeOptions, i
   await confirm(question, { ...confirmOptions, word: wordForExpired, warning });
 }
 
+/** Shows what the rollback of a repair restores, and prompts like {@link confirmRollback}. */
+async function confirmRepairRollback(record: RunRecord, options: ResumeOptions, io: Io): Promise<void> {
+  const { run } = record.summary;
+  const isYes = options.yes === true;
+  const { lines, restoresExpired } = previewRepairRollback(record, { lang: io.lang, at: io.now() });
+  const text = lines.map((line) => `${line}\n`).join("");
+  if (options.output !== "json" && (isYes || io.isInteractive)) io.out(text);
+  else if (!isYes && io.isInteractive) io.err(text);
+  const warning = lines.map((line) => line.trim());
+  const confirmOptions = { isYes, command: "rollback", look: `runs show ${run}`, warning, io };
+  await (restoresExpired
+    ? confirm(outlookMessages[io.lang].ask, { ...confirmOptions, word: wordForExpired })
+    : confirm(cliMessages(io.lang).ask.rollback(run), confirmOptions));
+}
+
 interface RollbackOutputContext {
+  readonly plan: Plan;
   /** The expired CAs that the rollback restored. The advised renewal has to include them. */
   readonly authorities: readonly string[];
   readonly options: ResumeOptions;
@@ -141,9 +165,11 @@ interface RollbackOutputContext {
 
 function undoneLine(
   { run, restarted, down }: RunResult,
-  { authorities, options, io }: RollbackOutputContext,
+  { plan, authorities, options, io }: RollbackOutputContext,
 ): string {
   const targetArgs = nodeArguments(options);
+  if (plan.repair !== undefined)
+    return repairRolledBackLines(plan, { run, lang: io.lang, tool: toolCommand(targetArgs) }).join("\n");
   const verify = commandLine(["verify"], targetArgs);
   const renew = renewCasCommand(authorities, toolCommand(targetArgs));
   const undone = cliMessages(io.lang).rolledBack(

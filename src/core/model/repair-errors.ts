@@ -7,9 +7,12 @@ export interface RepairRefusalErrors {
   /** Neither a kubeconfig nor a control-plane node gives access to the API that has these targets. */
   "repair-needs-api": { readonly targets: readonly string[] };
   /** A plan approves CSRs, and no person has confirmed it. `typed` has the quoted arguments of the command, without `--yes`. */
-  "approval-needed": { readonly isYes: boolean; readonly typed: string } & (
-    | { readonly digest: string }
-    /** The quoted arguments with which `plan` creates the same plan. */
-    | { readonly planArguments: string }
-  );
+  "approval-needed": {
+    readonly isYes: boolean;
+    readonly typed: string;
+    /** The digest of a saved plan, unless the command already has it. */
+    readonly digest?: string;
+    /** For `renew`, the quoted arguments with which `plan` creates the same plan. */
+    readonly planArguments?: string;
+  };
 }

@@ -9,7 +9,6 @@ import { isFixedByRenewal, getObstacleCode } from "../policy/fixed-by-renewal.ts
 import { isPermissionFinding } from "../policy/unreadable.ts";
 import { repairSharedFiles, replacedAuthorities } from "./shared-file-repairs.ts";
 import { findRemedies } from "./copies/remedies.ts";
-import { inClusterStep } from "./in-cluster-step.ts";
 import { hasChanges } from "./steps.ts";
 import { type Planner, renewalOfDue } from "./trial-renewal.ts";
 import type { Refusal } from "../model/refusal.ts";
@@ -33,15 +32,11 @@ export interface Situation {
 
 /** Returns the one step that the operator should take next. */
 export function nextStep(situation: Situation): NextStep {
-  const urgent = situation.findings.filter(({ severity }) => severity !== "info");
-  const findings = urgent.filter(({ isInCluster }) => isInCluster !== true);
+  const findings = situation.findings.filter(({ severity }) => severity !== "info");
   const blocked = blockingStep(findings) ?? outageStep(situation);
   if (blocked !== null) return blocked;
   const { facts } = situation;
-  const onNodes = facts === null ? firstCritical(findings) : recoveryStep({ ...situation, facts, findings });
-  // A repair inside the cluster needs a working control plane.
-  const step =
-    onNodes.code === "none" ? inClusterStep(urgent.filter(({ isInCluster }) => isInCluster)) : onNodes;
+  const step = facts === null ? firstCritical(findings) : recoveryStep({ ...situation, facts, findings });
   return situation.findings.some(({ code }) => code === "clock-ahead")
     ? { ...step, isClockInDoubt: true }
     : step;

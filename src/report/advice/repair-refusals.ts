@@ -116,11 +116,14 @@ export const repairAdvisers = {
       `${program} plan ${targets.map(shellQuote).join(" ")} ${flags.kubeconfig} FILE`,
     ),
   ],
-  "approval-needed": (params, { program }) => {
-    const command = `${program} ${params.typed}`;
-    const prompt = run("csr-prompt", command);
-    return "digest" in params
-      ? [run("csr-apply-digest", `${command} ${flags.approved} ${shellQuote(params.digest)}`), prompt]
-      : [run("csr-save-plan", `${program} plan ${params.planArguments} ${flags.out} FILE`), prompt];
+  "approval-needed": ({ typed, digest, planArguments }, { program }) => {
+    const command = `${program} ${typed}`;
+    if (digest !== undefined)
+      return [run("csr-apply-digest", `${command} ${flags.approved} ${shellQuote(digest)}`)];
+    if (planArguments === undefined) return [run("csr-apply-digest", command)];
+    return [
+      run("csr-save-plan", `${program} plan ${planArguments} ${flags.out} FILE`),
+      run("csr-prompt", command),
+    ];
   },
 } satisfies Partial<ErrorAdvisers>;

@@ -72,7 +72,7 @@ export const cliHelpEn = {
   },
   args: {
     names:
-      "Certificate names as in kubeadm (apiserver, admin.conf, ...), IDs in the form NODE/NAME (m1/apiserver), or all (default: the certificates that are due for renewal)",
+      "Certificate names as in kubeadm (apiserver, admin.conf, ...), IDs in the form NODE/NAME (m1/apiserver), or all (default: the certificates that are due for renewal). To repair objects in the cluster instead: webhook/NAME, crd/NAME or apiservice/NAME. To approve kubelet serving CSRs: csr/NAME or kubelet-csrs",
     logs: "Local log files, or - for standard input (default: the node's logs)",
     copied: "Certificate or CA name as shown by check (ca, admin.conf), file, or SHA-256 fingerprint",
     files: "Files, HOST:PORT, or - for standard input",
@@ -151,6 +151,8 @@ export const cliHelpEn = {
     restartWorkloads: "Also restart workloads outside kube-system that use the old CA certificate",
     restart:
       "Restart this workload or pod even if it has an emptyDir, such as deployment/shop/web (repeatable)",
+    suspendWebhooks:
+      "Set failurePolicy to Ignore during the repair of a webhook that would reject its own repair; --yes does not imply this",
     acceptOutage: "Proceed even if etcd has no quorum or will lose it",
     skipUnreachable: "Skip unreachable nodes (with -f)",
     minReady:
@@ -237,6 +239,8 @@ export const cliHelpEn = {
     renewCluster: "Renew the certificates that are due for renewal on all nodes",
     renewSan: "Add a subject alternative name to the API server's certificate",
     renewCsr: "Write CSRs for an external CA",
+    renewWebhook: "Repair the certificate of an admission webhook",
+    renewKubeletCsrs: "Review and approve the pending serving CSRs of kubelets",
     apply: "Apply a plan on this node",
     applyCluster: "Apply a cluster's plan and record the change ticket",
     resume: "Resume the interrupted run on this node",

@@ -69,7 +69,7 @@ export const cliHelpZh: typeof cliHelpEn = {
   },
   args: {
     names:
-      "kubeadm 的证书名称（apiserver、admin.conf 等）、NODE/NAME 形式的 ID（m1/apiserver）或 all（默认：需要续期的证书）",
+      "kubeadm 的证书名称（apiserver、admin.conf 等）、NODE/NAME 形式的 ID（m1/apiserver）或 all（默认：需要续期的证书）。修复集群内的对象：webhook/NAME、crd/NAME 或 apiservice/NAME。批准 kubelet 服务端证书 CSR：csr/NAME 或 kubelet-csrs",
     logs: "本机的日志文件，- 表示标准输入（默认：节点的日志）",
     copied: "check 所列的证书或 CA 名称（ca、admin.conf 等）、文件或 SHA-256 指纹",
     files: "文件或 HOST:PORT，- 表示标准输入",
@@ -133,6 +133,8 @@ export const cliHelpZh: typeof cliHelpEn = {
     copy: "同时更新该 Kubernetes 对象中的证书副本，如 secret/monitoring/etcd-client（可重复）",
     restartWorkloads: "同时重启 kube-system 之外使用旧 CA 证书的工作负载",
     restart: "重启该工作负载或 Pod，即使它使用 emptyDir，如 deployment/shop/web（可重复）",
+    suspendWebhooks:
+      "如果 Webhook 会拒绝修复它自身的请求，则在修复期间把 failurePolicy 设为 Ignore；--yes 不包含此选项",
     acceptOutage: "即使 etcd 没有或将失去法定人数也继续",
     skipUnreachable: "跳过无法连接的节点（配合 -f）",
     minReady:
@@ -217,6 +219,8 @@ export const cliHelpZh: typeof cliHelpEn = {
     renewCluster: "续期所有节点上需要续期的证书",
     renewSan: "为 API 服务器的证书添加主体备用名称（SAN）",
     renewCsr: "为外部 CA 生成 CSR",
+    renewWebhook: "修复准入 Webhook 的证书",
+    renewKubeletCsrs: "审核并批准 kubelet 待批准的服务端证书 CSR",
     apply: "在本节点上执行计划",
     applyCluster: "执行集群的计划并记录变更单号",
     resume: "继续本节点上中断的运行",

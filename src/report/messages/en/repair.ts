@@ -54,7 +54,7 @@ export const repair = {
     title: (targets: string, server: string) => `Plan for ${targets} on ${server}`,
     labels: { problem: "Problem:", state: "State:", effect: "Effect:", method: "Method:" },
     healthy: (notAfter: number | null) =>
-      `calls succeed${notAfter === null ? "" : `; the current certificate is valid until ${formatDate(notAfter)}`}`,
+      `the certificate is trusted${notAfter === null ? "" : `, and valid until ${formatDate(notAfter)}`}`,
     methods,
     changes: "Steps:",
     issue: (name: string, seconds: number) =>

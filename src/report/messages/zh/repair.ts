@@ -14,8 +14,7 @@ export const repair: typeof english = {
   plan: {
     title: (targets, server) => `${targets} 的计划（${server}）`,
     labels: { problem: "问题：", state: "现状：", effect: "影响：", method: "方法：" },
-    healthy: (notAfter) =>
-      `调用正常${notAfter === null ? "" : `，当前证书有效期至 ${formatDateIso(notAfter)}`}`,
+    healthy: (notAfter) => `证书可信${notAfter === null ? "" : `，有效期至 ${formatDateIso(notAfter)}`}`,
     methods: {
       reissue: "用现有 CA 签发新的服务端证书",
       "renew-ca": "用现有私钥续期 CA，并签发新的服务端证书",

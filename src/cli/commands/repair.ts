@@ -1,0 +1,128 @@
+// `perennial plan`, `renew` and `apply` for webhooks, aggregated APIs and kubelet CSRs.
+import { planRepairFor } from "../../app/repair/plan-repair-for.ts";
+import type { SortedNames } from "../../app/repair/repair-targets.ts";
+import { applyPlan, dryRunPlan, refuseUnfinishedRun, refuseWhileOpen } from "../../app/run/apply.ts";
+import type { Session } from "../../app/session/session.ts";
+import { formatRepairTarget } from "../../core/model/in-cluster.ts";
+import type { Plan } from "../../core/model/plan.ts";
+import type { Repair } from "../../core/model/repair.ts";
+import { hasChanges } from "../../core/plan/steps.ts";
+import { cliMessages } from "../../report/cli-messages.ts";
+import { shellQuote } from "../../report/shell.ts";
+import { confirm } from "../confirm.ts";
+import { exitCodes } from "../exit-codes.ts";
+import type { Io } from "../io.ts";
+import { isDryRun } from "../options.ts";
+import { type PlanOptions, planText, printPlan, withAbsoluteRoot } from "../plan-output.ts";
+import {
+  refuseSuspension,
+  refuseUnusedOptions,
+  refuseYesForCsrs,
+  type RepairOptions,
+  skipsPrompt,
+} from "../repair-options.ts";
+import { buildRenewRequest } from "../requests.ts";
+import { reportRun, type RunCommandOptions, runWithProgress } from "../run-output.ts";
+import { withRunSession } from "../sessions.ts";
+import { whileReading } from "../status-line.ts";
+import { resumeFirst } from "./runs.ts";
+
+interface RepairCall<T> {
+  readonly options: RepairOptions & T;
+  readonly io: Io;
+  readonly session: Session;
+}
+
+type RunOptions = RunCommandOptions & { readonly output: string };
+
+function makePlan(
+  { targets }: SortedNames,
+  { options, io, session }: RepairCall<PlanOptions>,
+): Promise<Plan> {
+  return whileReading(io, () =>
+    planRepairFor(session, {
+      targets,
+      request: buildRenewRequest([], options),
+      suspendsWebhooks: options.suspendWebhooks === true,
+      typed: io.args.map(shellQuote).join(" "),
+      at: io.now(),
+      signal: io.signal,
+    }),
+  );
+}
+
+/** Runs `plan`, or `renew --dry-run`. */
+export async function printRepairPlan(selected: SortedNames, call: RepairCall<PlanOptions>): Promise<number> {
+  refuseYesForCsrs(selected.targets, call.options, call.io);
+  return printPlan(await makePlan(selected, call), call);
+}
+
+export async function runRepair(
+  selected: SortedNames,
+  call: RepairCall<PlanOptions & RunOptions & { readonly resume?: boolean }>,
+): Promise<number> {
+  const { options, io, session } = call;
+  refuseYesForCsrs(selected.targets, options, io);
+  const resumed = options.resume === true ? await resumeFirst(session, options, io) : exitCodes.ok;
+  if (resumed !== exitCodes.ok) return resumed;
+  // A half-finished repair would distort the diagnosis, and could lead to a misleading refusal.
+  await refuseUnfinishedRun(session);
+  return confirmAndApply(await makePlan(selected, call), call, "renew");
+}
+
+/** Runs `apply` for a repair plan. Without options that select a cluster, it uses the kubeconfig that the plan was made with. */
+export function applyRepair(
+  { plan, repair }: { readonly plan: Plan; readonly repair: Repair },
+  given: RepairOptions & RunOptions & { readonly dryRun?: string | true },
+  io: Io,
+): Promise<number> {
+  refuseUnusedOptions({ targets: repair.targets, certificates: [] }, given, io);
+  refuseSuspension(plan, given, io);
+  const options = { ...given, ...selectionOfPlan(plan, repair, given) };
+  return withRunSession(options, io, async (session) => {
+    if (!isDryRun(options)) return confirmAndApply(plan, { options, io, session }, "apply");
+    await dryRunPlan(session, plan, { signal: io.signal });
+    return printPlan(plan, { options, io, session });
+  });
+}
+
+function selectionOfPlan({ root }: Plan, { place }: Repair, given: RepairOptions): Partial<RepairOptions> {
+  if (given.file !== undefined || given.kubeconfig !== undefined || given.context !== undefined) return {};
+  if (place.id === "cluster") return given.root === "/" ? { root } : {};
+  const { kubeconfig, context } = place;
+  return { ...(kubeconfig !== null && { kubeconfig }), ...(context !== null && { context }) };
+}
+
+async function confirmAndApply(
+  plan: Plan,
+  call: RepairCall<RunOptions>,
+  command: "renew" | "apply",
+): Promise<number> {
+  const { options, io, session } = call;
+  const isJson = options.output === "json";
+  if (!hasChanges(plan)) {
+    const nothing = { type: "nothing-to-do", digest: plan.digest, skippedCsrs: plan.repair?.skippedCsrs };
+    io.out(isJson ? `${JSON.stringify(nothing)}\n` : planText(plan, call, {}));
+    return exitCodeOfSkipped(plan);
+  }
+  await refuseWhileOpen(session, plan);
+  if (!isJson) io.out(`${planText(plan, call, {})}\n`);
+  const isYes = skipsPrompt(plan, { ...options, isSaved: command === "apply" }, io);
+  // Standard output has only JSON, but nobody should confirm a plan without seeing it.
+  if (isJson && !isYes && io.isInteractive) io.err(`${planText(plan, call, {})}\n`);
+  const look = [
+    "plan",
+    ...(plan.repair?.targets ?? []).map((target) => shellQuote(formatRepairTarget(target))),
+  ];
+  const preview = isJson && command === "renew" && { look: look.join(" ") };
+  await confirm(cliMessages(io.lang).ask.apply, { isYes, command, io, ...preview });
+  const result = await runWithProgress(call, (runOptions) => applyPlan(session, plan, runOptions));
+  const code = reportRun(result, { plan, options: withAbsoluteRoot(options, session), io });
+  return code === exitCodes.ok ? exitCodeOfSkipped(plan) : code;
+}
+
+/** Returns exit code 3 if a node's newest CSR was rejected, because that node still has no serving certificate. */
+function exitCodeOfSkipped({ repair }: Plan): number {
+  const isRejected = repair?.skippedCsrs.some(({ objection }) => objection.code !== "superseded");
+  return isRejected === true ? exitCodes.attention : exitCodes.ok;
+}
