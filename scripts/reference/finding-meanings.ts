@@ -1,6 +1,8 @@
 // The meaning of every finding code, for docs/reference/codes.md. A new code does not compile until it is listed here.
 import type { FindingCode } from "../../src/core/model/finding.ts";
+import { backendFindingMeanings } from "./backend-finding-meanings.ts";
 import type { Descriptions } from "./markdown.ts";
+import { storedFindingMeanings } from "./stored-finding-meanings.ts";
 
 const missing = {
   en: "The certificate, key or kubeconfig does not exist.",
@@ -292,6 +294,7 @@ export const findingMeanings: Descriptions<FindingCode> = {
     en: "The in-memory certificate of a TKEStack API server is due for renewal. The finding is critical after expiry.",
     zh: "TKEStack API 服务器的内存证书需要续期。过期后为严重级别。",
   },
+  ...backendFindingMeanings,
   "api-copy-outdated": {
     en: "An API object contains an outdated copy of a certificate.",
     zh: "API 对象中含有过时的证书副本。",
@@ -300,6 +303,7 @@ export const findingMeanings: Descriptions<FindingCode> = {
     en: "An API object contains a certificate that is signed by a cluster CA and is due for renewal. Perennial does not renew it, because it is not a copy of a node's certificate.",
     zh: "API 对象中含有由集群 CA 签发、即将或已经过期、但不是节点证书副本的证书。",
   },
+  ...storedFindingMeanings,
   "api-copies-omitted": {
     en: "More API objects contain outdated copies of certificates, but the output does not list them all.",
     zh: "还有更多含有过时副本的 API 对象未逐一列出。",

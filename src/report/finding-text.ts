@@ -56,9 +56,10 @@ export function renderFindingGroups(
   lang: Language,
 ): readonly FindingGroup[] {
   return worstFirst.flatMap((severity) => {
-    const own = findings.filter((finding) => finding.severity === severity);
+    const ofSeverity = findings.filter((finding) => finding.severity === severity);
+    const own = ofSeverity.filter(({ isInCluster }) => isInCluster !== true);
     const codes = [...new Set(own.map(({ code }) => code))];
-    return codes.toSorted(unreadFirst).flatMap((code) => {
+    const onNodes = codes.toSorted(unreadFirst).flatMap((code) => {
       const all = own.filter((finding) => finding.code === code);
       const ofCode = all.filter((finding) => !hasOwnEffect(finding));
       return [
@@ -67,6 +68,9 @@ export function renderFindingGroups(
         ...all.filter(hasOwnEffect).map((one) => [one]),
       ].flatMap((group) => groupsOf(group, context, lang));
     });
+    // Grouping these by code would undo their ranking by effect.
+    const inCluster = ofSeverity.filter(({ isInCluster }) => isInCluster);
+    return [...onNodes, ...inCluster.flatMap((finding) => groupsOf([finding], context, lang))];
   });
 }
 

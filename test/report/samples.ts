@@ -1,6 +1,7 @@
 // Sample parameters for every code. A new code without a sample does not compile.
 // Object.entries returns the codes as strings.
 /* oxlint-disable typescript/no-unsafe-type-assertion */
+import { backendFindingSamples } from "./backend-samples.ts";
 import { repairRefusalSamples } from "./repair-samples.ts";
 import { profileFaultCodes } from "../../src/core/model/profile-fault.ts";
 import type { ErrorCode, ErrorParams } from "../../src/core/model/errors.ts";
@@ -10,6 +11,7 @@ import { type Reason, makeReason } from "../../src/core/model/reason.ts";
 import type { FindingCode, FindingParams } from "../../src/core/model/finding.ts";
 import type { KeepReason, RenewReason } from "../../src/core/model/decision.ts";
 import type { Notice } from "../../src/core/model/notice.ts";
+import { storedFindingSamples } from "./stored-samples.ts";
 import { decodeRefusal } from "../../src/core/model/decode-refusal.ts";
 
 /**
@@ -32,12 +34,14 @@ export const owner: Owner = {
 export function findingSamples(text: string) {
   return {
     "certificate-expired": { notAfter: at },
+    ...backendFindingSamples(text),
     "certificate-expiring": { notAfter: at, withinMs: 2_592_000_000 },
     "certificate-not-yet-valid": { notBefore: at },
     "authority-expired": { notAfter: at },
     "authority-expiring": { notAfter: at, withinMs: 2_592_000_000 },
     "authority-not-yet-valid": { notBefore: at },
     "outlives-authority": { notAfter: at, authority: text, authorityNotAfter: at },
+    ...storedFindingSamples(text, at),
     "certificate-missing": {},
     "key-missing": { path: text },
     "kubeconfig-missing": {},

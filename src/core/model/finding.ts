@@ -1,4 +1,5 @@
 // Findings: the problems that checks report, each a code with typed parameters. `report` renders the messages.
+import type { BackendFindingParams } from "./backend-findings.ts";
 import type { Address, NodeName } from "./address.ts";
 import type { InactivityWitness } from "./clock.ts";
 import type { NodeRole, NodeConnection } from "./cluster.ts";
@@ -11,6 +12,7 @@ import type { PlatformSkipReason, PlatformFacts } from "./platform.ts";
 import type { NamedCluster } from "./named-cluster.ts";
 import type { ObjectOwner } from "./api-object.ts";
 import type { DueLeaf, StaleCopy } from "./stage.ts";
+import type { StoredFindingParams } from "./stored-finding.ts";
 import type { Workload } from "./ca-copies.ts";
 import type { Refusal } from "./refusal.ts";
 import type { ReasonOrText } from "./reason.ts";
@@ -72,7 +74,7 @@ interface QuerySource {
  * The parameters of every finding code. Timestamps are ms since the epoch, `...Hex` fields are lowercase hex without separators,
  * and modes are octal text such as `0600`.
  */
-export interface FindingParams {
+export interface FindingParams extends StoredFindingParams, BackendFindingParams {
   // --- time
   /** `seenAt` is the machine's last recorded time before a period with no activity (see `ClockWitness`). */
   "clock-ahead": {
@@ -497,6 +499,8 @@ export interface Finding<C extends FindingCode = FindingCode> {
   readonly unwritten?: Obstacle;
   /** Set if the planner refuses to renew this certificate by name. */
   readonly refusals?: readonly Refusal[];
+  /** Set for the findings of an `InClusterResult`, which are already ranked by effect. */
+  readonly isInCluster?: true;
 }
 
 /** A finding of any code. A `switch` on `code` narrows the type of `params`. */

@@ -9,6 +9,7 @@ import { isFixedByRenewal, getObstacleCode } from "../policy/fixed-by-renewal.ts
 import { isPermissionFinding } from "../policy/unreadable.ts";
 import { repairSharedFiles, replacedAuthorities } from "./shared-file-repairs.ts";
 import { findRemedies } from "./copies/remedies.ts";
+import { inClusterStep } from "./in-cluster-step.ts";
 import { hasChanges } from "./steps.ts";
 import { type Planner, renewalOfDue } from "./trial-renewal.ts";
 import type { Refusal } from "../model/refusal.ts";
@@ -32,11 +33,15 @@ export interface Situation {
 
 /** Returns the one step that the operator should take next. */
 export function nextStep(situation: Situation): NextStep {
-  const findings = situation.findings.filter(({ severity }) => severity !== "info");
+  const urgent = situation.findings.filter(({ severity }) => severity !== "info");
+  const findings = urgent.filter(({ isInCluster }) => isInCluster !== true);
   const blocked = blockingStep(findings) ?? outageStep(situation);
   if (blocked !== null) return blocked;
   const { facts } = situation;
-  const step = facts === null ? firstCritical(findings) : recoveryStep({ ...situation, facts, findings });
+  const onNodes = facts === null ? firstCritical(findings) : recoveryStep({ ...situation, facts, findings });
+  // A repair inside the cluster needs a working control plane.
+  const step =
+    onNodes.code === "none" ? inClusterStep(urgent.filter(({ isInCluster }) => isInCluster)) : onNodes;
   return situation.findings.some(({ code }) => code === "clock-ahead")
     ? { ...step, isClockInDoubt: true }
     : step;

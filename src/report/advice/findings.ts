@@ -5,6 +5,7 @@ import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
 import { type Action, distinctActions, locate, runOnNode, type RunOn, note } from "./action.ts";
 import { apiAdvisers } from "./findings-api.ts";
+import { backendAdvisers } from "./findings-backends.ts";
 import { clusterAdvisers } from "./findings-clusters.ts";
 import { copyAdvisers } from "./findings-copies.ts";
 import { fileAdvisers } from "./findings-files.ts";
@@ -12,6 +13,7 @@ import { type GroupAdviser, groupAdvisers } from "./findings-groups.ts";
 import { adviseHosted } from "./findings-hosted.ts";
 import { identityAdvisers } from "./findings-identity.ts";
 import { liveAdvisers } from "./findings-live.ts";
+import { storedAdvisers } from "./findings-stored.ts";
 import { adviseObstacle } from "./obstacles.ts";
 import type { FindingAdvisers, Subject } from "./subject.ts";
 import { mergedRefusals } from "../../core/model/refusal.ts";
@@ -34,8 +36,10 @@ const advisers: FindingAdvisers = {
   ...fileAdvisers,
   ...identityAdvisers,
   ...copyAdvisers,
+  ...storedAdvisers,
   ...liveAdvisers,
   ...apiAdvisers,
+  ...backendAdvisers,
   ...clusterAdvisers,
 };
 

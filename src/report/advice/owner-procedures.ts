@@ -149,8 +149,6 @@ export function etcdClientActions(
   ];
 }
 
-const etcdClient: Procedure = (context) => etcdClientActions(context, context.tool);
-
 /** A new CA key would lock out the nodes of the cluster that the CA belongs to. */
 const renewTenantCa: Procedure = () => [note("renew-tenant-ca")];
 
@@ -200,8 +198,8 @@ const procedures: Readonly<Record<OwnerId, Procedure>> = {
   "cluster-api-manual": forLeaf(({ owner }) => [
     note("reissue-kubeconfig", { ca: `${owner.instance ?? ""}-ca` }),
   ]),
-  calico: etcdClient,
-  cilium: etcdClient,
+  calico: updateSource,
+  cilium: updateSource,
   certgen: () => [note("certgen-keeps-secret")],
   datashim: issuedOnce,
   percona: issuedOnce,

@@ -29,6 +29,8 @@ export interface OwnerEntry {
   readonly callers?: readonly OwnerPattern[];
   /** Set if `callers` applies only while the pods mount no Secret with their certificate. */
   readonly isInMemory?: true;
+  /** Set if `callers` applies only to an APIService with `insecureSkipTLSVerify`. */
+  readonly isUnverified?: true;
 }
 
 const lastThird = { share: 1 / 3 };
@@ -150,12 +152,6 @@ export const ownerTable = {
     stored: [
       { name: /^vc-/, key: "client-certificate", instance: { name: /^vc-(.+)$/ } },
       { name: /-certs$/, label: "app=vcluster", instance: { name: /^(.+)-certs$/ } },
-      {
-        name: /-certs$/,
-        key: "apiserver-kubelet-client.crt",
-        controller: /^Service$/,
-        instance: { name: /^(.+)-certs$/ },
-      },
     ],
   },
   "cluster-api": {
@@ -210,6 +206,7 @@ export const ownerTable = {
     product: "metrics-server",
     role: "controller",
     isInMemory: true,
+    isUnverified: true,
     callers: [
       { name: /^v1beta1\.metrics\.k8s\.io$/, label: "k8s-app=metrics-server" },
       { name: /^v1beta1\.metrics\.k8s\.io$/, label: "app.kubernetes.io/name=metrics-server" },

@@ -20,9 +20,10 @@ export interface OwnerEvidence {
 /** Returns the product or tool that issues a certificate, or null if the objects name none. */
 export function findCertificateOwner({ secret, callers }: OwnerEvidence): CertificateOwner | null {
   for (const [id, entry] of entries) {
+    const eligible = entry.isUnverified === true ? callers.filter((one) => one.skipsVerification) : callers;
     const match =
       findMatch(secret === null ? [] : [secret], entry.stored) ??
-      (entry.isInMemory === true && secret !== null ? null : findMatch(callers, entry.callers));
+      (entry.isInMemory === true && secret !== null ? null : findMatch(eligible, entry.callers));
     if (match === null) continue;
     const { product, role, renews } = entry;
     return { id, product, instance: match.instance, role, renewsAutomatically: renews !== undefined };

@@ -1,8 +1,10 @@
 // English: the wording of every action, and of where its command is typed. The types of the actions follow from this table.
+import { backendActions } from "./findings-backends.ts";
 import { commonActions } from "./actions-common.ts";
 import { repairActions } from "./repair-errors.ts";
 import { errorActions } from "./actions-errors.ts";
 import { findingActions } from "./actions-findings.ts";
+import { storedActions } from "./findings-stored.ts";
 import { planActions } from "./actions-plans.ts";
 import { ownerActions } from "./owners.ts";
 import { ownerProcedureActions } from "./actions-owner-procedures.ts";
@@ -11,6 +13,8 @@ import { nextActions } from "./actions-next.ts";
 export const actions = {
   ...commonActions,
   ...findingActions,
+  ...storedActions,
+  ...backendActions,
   ...errorActions,
   ...repairActions,
   ...planActions,

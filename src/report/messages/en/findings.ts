@@ -1,4 +1,5 @@
 // English: the messages for all findings.
+import { findingsBackends } from "./findings-backends.ts";
 import type { FindingMessages } from "../types.ts";
 import { apiCopyFindingsEn } from "../api-copies.ts";
 import { oldCaFindingsEn } from "../old-ca.ts";
@@ -9,6 +10,7 @@ import { findingsIdentity } from "./findings-identity.ts";
 import { findingsKubeconfigs } from "./findings-kubeconfigs.ts";
 import { findingsLive } from "./findings-live.ts";
 import { findingsRuns } from "./findings-runs.ts";
+import { findingsStored } from "./findings-stored.ts";
 import { findingsTime } from "./findings-time.ts";
 import { platformFindings } from "./platform.ts";
 
@@ -18,9 +20,11 @@ export const findings: FindingMessages = {
   ...findingsKubeconfigs,
   ...findingsCopies,
   ...findingsCover,
+  ...findingsStored,
   ...findingsLive,
   ...oldCaFindingsEn,
   ...apiCopyFindingsEn,
+  ...findingsBackends,
   ...findingsClusters,
   ...findingsRuns,
   ...platformFindings,

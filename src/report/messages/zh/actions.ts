@@ -1,9 +1,11 @@
 // Chinese: the wording of every action, and of where its command is typed.
+import { backendActions } from "./findings-backends.ts";
 import type { ActionWords, nextStep as englishNextStep, places as english } from "../en/actions.ts";
 import { commonActions } from "./actions-common.ts";
 import { repairActions } from "./repair-errors.ts";
 import { errorActions } from "./actions-errors.ts";
 import { findingActions } from "./actions-findings.ts";
+import { storedActions } from "./findings-stored.ts";
 import { planActions } from "./actions-plans.ts";
 import { ownerActions } from "./owners.ts";
 import { ownerProcedureActions } from "./actions-owner-procedures.ts";
@@ -12,6 +14,8 @@ import { nextActions } from "./actions-next.ts";
 export const actions: ActionWords = {
   ...commonActions,
   ...findingActions,
+  ...storedActions,
+  ...backendActions,
   ...errorActions,
   ...repairActions,
   ...planActions,

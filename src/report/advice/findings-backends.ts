@@ -1,0 +1,129 @@
+// Advice for findings about webhooks, aggregated APIs and the CSRs of kubelets.
+import { formatResource } from "../../core/model/api-object.ts";
+import type {
+  AcceptedRepair,
+  AffectedBackend,
+  BackendFindingParams,
+  RejectedBackend,
+  RepairableBackend,
+} from "../../core/model/backend-findings.ts";
+import { formatRepairTarget, type RepairTarget } from "../../core/model/in-cluster.ts";
+import { suspensionAnnotation } from "../../core/model/repair.ts";
+import { flags } from "../flags.ts";
+import { shellQuote } from "../shell.ts";
+import { remoteTool, type Tool } from "../tool-command.ts";
+import { type Action, note, onControlPlane, run, when } from "./action.ts";
+import { clockCommand } from "./commands/clock.ts";
+import { kubectlCommand } from "./commands/kubectl-in-cluster.ts";
+import { ownerActions } from "./owner-procedures.ts";
+import { adviseRepairRefusal } from "./repair-refusals.ts";
+import type { FindingAdvisers } from "./subject.ts";
+
+function targetCommand(command: string, target: RepairTarget, tool: Tool): string {
+  return tool(`${command} ${shellQuote(formatRepairTarget(target))}`);
+}
+
+function repair({ target, suspended }: AcceptedRepair, tool: Tool): Action {
+  const command = targetCommand("renew", target, tool);
+  if (suspended.length === 0) return run("backend-repair", command);
+  const webhooks = suspended.flatMap(({ webhook }) => webhook ?? []);
+  return run("backend-repair-suspending", `${command} ${flags.suspendWebhooks}`, { webhooks });
+}
+
+function adviseRepair(params: RepairableBackend, isCa: boolean, tool: Tool): readonly Action[] {
+  const { backend: address, owner, secret, workloads, callers, cause, remedy, target } = params;
+  const ofOwner =
+    owner === null ? [] : ownerActions({ owner, address, secret, workloads, callers, cause, isCa }, tool);
+  // For an installer, these actions only warn that it may write the old certificate again.
+  const warnings = when(owner?.role === "installer" && cause !== "stale-pod", ...ofOwner);
+  if (remedy?.code === "renew") return [...warnings, repair(remedy, tool)];
+  if (remedy?.code === "blocked")
+    return [
+      note("backend-blocked", { names: [...new Set(remedy.webhooks.map(({ object }) => object.name))] }),
+      ...remedy.first.map((one) => repair(one, tool)),
+    ];
+  const refusal = remedy?.refusal;
+  // The planner is asked about a configuration, which can also call another product's backend.
+  if (owner?.role === "controller" && ofOwner.length > 0) return ofOwner;
+  if (refusal === undefined) return [run("backend-plan", targetCommand("plan", target, tool))];
+  if (refusal.code === "external-backend") return [note("backend-external"), showCaller(params, tool)];
+  return [...warnings, ...adviseRepairRefusal(refusal, tool)];
+}
+
+function showCaller({ callers: [caller] }: AffectedBackend, tool: Tool): Action {
+  const args = caller === undefined ? [] : [formatResource(caller.object), caller.object.name];
+  return run("backend-show-caller", kubectlCommand(tool, null, ["get", ...args, "-o", "yaml"]));
+}
+
+function adviseRejected({
+  params,
+  tool,
+}: {
+  readonly params: RejectedBackend;
+  readonly tool: Tool;
+}): readonly Action[] {
+  return adviseRepair(params, "isCa" in params.fault && params.fault.isCa, tool);
+}
+
+/** Returns a command about the backend's first workload, or else one that shows the caller. */
+function inspectBackend(params: AffectedBackend, verb: "logs" | "describe", tool: Tool): Action {
+  const [workload] = params.workloads;
+  if (workload === undefined) return showCaller(params, tool);
+  const args = [
+    verb,
+    `${workload.kind}/${workload.name}`,
+    ...(verb === "logs" ? ["--all-containers", "--tail=50"] : []),
+  ];
+  return run(
+    verb === "logs" ? "backend-read-log" : "backend-describe",
+    kubectlCommand(tool, workload.namespace, args),
+  );
+}
+
+function restorePolicy({ object, webhooks }: BackendFindingParams["webhook-suspended"], tool: Tool): Action {
+  const patch = [
+    ...webhooks.flatMap(({ name, index }) => [
+      { op: "test", path: `/webhooks/${index}/name`, value: name },
+      { op: "replace", path: `/webhooks/${index}/failurePolicy`, value: "Fail" },
+    ]),
+    { op: "remove", path: `/metadata/annotations/${suspensionAnnotation.replace("/", "~1")}` },
+  ];
+  const args = ["patch", object.resource, object.name, "--type=json", "-p", JSON.stringify(patch)];
+  return run("suspended-restore", kubectlCommand(tool, null, args));
+}
+
+export const backendAdvisers: FindingAdvisers<keyof BackendFindingParams> = {
+  "backend-certificate-expired": adviseRejected,
+  "backend-certificate-invalid": adviseRejected,
+  "backend-bundle-mismatch": adviseRejected,
+  "backend-certificate-not-yet-valid": () => [run("backend-compare-clocks", clockCommand)],
+  "backend-certificate-expiring": ({ params, tool }) => adviseRepair(params, params.isCa, tool),
+  "backend-pod-stale": ({ params, tool }) => adviseRepair(params, false, tool),
+  "backend-call-failed": ({ params, tool }) => [
+    ...when(
+      params.certificate !== "unknown" && params.target.kind === "apiservice",
+      onControlPlane(run("backend-front-proxy", remoteTool("verify"))),
+    ),
+    ...when(params.certificate === "unknown" && params.workloads.length > 0, note("backend-allow-probes")),
+    inspectBackend(params, "logs", tool),
+  ],
+  "backend-unavailable": ({ params, tool }) =>
+    params.why === "service-missing"
+      ? [
+          note(params.target.kind === "crd" ? "backend-reinstall" : "backend-reinstall-or-remove"),
+          showCaller(params, tool),
+        ]
+      : [inspectBackend(params, "describe", tool)],
+  "webhook-suspended": ({ params, tool }) => [
+    restorePolicy(params, tool),
+    run("suspended-resume", tool("resume")),
+  ],
+  "kubelet-csr-pending": ({ tool }) => [
+    run("csrs-approve", targetCommand("renew", { kind: "kubelet-csrs" }, tool)),
+  ],
+  "kubelet-csr-rejected": ({ params: { csr, objection }, tool }) =>
+    adviseRepairRefusal({ code: "csr-rejected", target: { kind: "csr", name: csr }, objection }, tool),
+  "kubelet-client-csr-pending": ({ params, tool }) => [
+    run("csr-client-inspect", kubectlCommand(tool, null, ["describe", "csr", params.csr])),
+  ],
+};

@@ -1,0 +1,130 @@
+// English: findings about webhooks, aggregated APIs and the CSRs of kubelets, and their actions.
+import type {
+  AffectedBackend,
+  BackendFindingParams,
+  RejectedBackend,
+} from "../../../core/model/backend-findings.ts";
+import { backendServerName } from "../../../core/model/in-cluster.ts";
+import { formatDate, spanEn } from "../../time.ts";
+import { combineEffects, objectPath, otherCallers } from "../backend-parts.ts";
+import type { FindingMessages } from "../types.ts";
+import { inClusterTerms as terms } from "./in-cluster-terms.ts";
+
+function effects(p: AffectedBackend, isFuture = false): string {
+  return combineEffects(p.effects, terms.list)
+    .map((effect) => terms.effect(effect, isFuture))
+    .join(", and ");
+}
+
+function place(p: AffectedBackend): string {
+  const others = otherCallers(p);
+  return [
+    `backend ${backendServerName(p.backend)}`,
+    ...(p.secret === null ? [] : [`Secret ${objectPath(p.secret)}`]),
+    ...(others.length === 0 ? [] : [`also called by ${terms.list(others)}`]),
+  ].join(", ");
+}
+
+function ownerOf({ owner }: AffectedBackend): string {
+  if (owner === null) return "no known controller renews the certificate";
+  const name = `${owner.product}${owner.instance === null ? "" : ` (${owner.instance})`}`;
+  return owner.role === "controller"
+    ? `the certificate is managed by ${name}`
+    : `the certificate was installed by ${name}, which does not renew it`;
+}
+
+function sentence(p: AffectedBackend, ...clauses: readonly string[]): string {
+  return [...clauses, ownerOf(p), place(p)].join("; ");
+}
+
+function rejected({ params: p }: { readonly params: RejectedBackend }): string {
+  const isOutdatedBundle = p.cause === "bundle" && p.fault.code !== "untrusted";
+  return sentence(
+    p,
+    `${terms.fault(p.fault)}${isOutdatedBundle ? ", and the caBundle lacks the valid CA certificate from the Secret" : ""}`,
+    p.isLatent ? `calls still succeed, but once the pods restart, ${effects(p, true)}` : effects(p),
+    ...(p.seenIn === "pod" || p.isLatent ? [] : ["the certificate that the server presents was not checked"]),
+  );
+}
+
+const certificateStates = {
+  valid: "the serving certificate is valid, so it is not the cause",
+  ignored: "the serving certificate is not the cause, because insecureSkipTLSVerify is set",
+  unknown: "the certificate that the server presents could not be checked",
+};
+
+export const findingsBackends: FindingMessages<keyof BackendFindingParams> = {
+  "backend-certificate-expired": rejected,
+  "backend-certificate-not-yet-valid": rejected,
+  "backend-certificate-invalid": rejected,
+  "backend-bundle-mismatch": rejected,
+  "backend-certificate-expiring": ({ params: p, at }) =>
+    sentence(
+      p,
+      `the ${p.isCa ? "CA" : "serving"} certificate expires in ${spanEn(p.notAfter - at)}, on ${formatDate(p.notAfter)}${p.isOverdue ? ", and its automatic renewal is overdue" : ""}`,
+      `after that, ${effects(p, true)}`,
+    ),
+  "backend-pod-stale": ({ params: p }) => {
+    const pods =
+      p.pods.length === 1 ? `the pod ${terms.list(p.pods)} has` : `the pods ${terms.list(p.pods)} have`;
+    const stale = `${pods} not loaded the current certificate from the Secret`;
+    if (p.fault !== null) return sentence(p, `${stale}: ${terms.fault(p.fault)}`, effects(p));
+    if (p.notAfter === null) return sentence(p, stale, "the old certificate is still accepted");
+    return sentence(
+      p,
+      stale,
+      `the old certificate expires on ${formatDate(p.notAfter)}`,
+      `after that, ${effects(p, true)}`,
+    );
+  },
+  "backend-call-failed": ({ params: p }) =>
+    [
+      `a request through the API server failed (${p.reason})`,
+      effects(p),
+      certificateStates[p.certificate],
+      place(p),
+    ].join("; "),
+  "backend-unavailable": ({ params: p }) =>
+    [
+      p.why === "service-missing" ? "the Service does not exist" : "the Service has no Ready pod",
+      effects(p),
+      place(p),
+    ].join("; "),
+  "webhook-suspended": ({ params: { run, webhooks } }) =>
+    `run ${run} set the failurePolicy of ${terms.list(webhooks.map(({ name }) => name))} to Ignore and has not restored it; if a call fails, the webhook is silently skipped`,
+  "kubelet-csr-pending": ({ params: { nodes, since }, at }) =>
+    `${nodes.length === 1 ? "the kubelet" : "the kubelets"} of ${terms.list(nodes)} requested a serving certificate ${spanEn(at - since)} ago, and Kubernetes does not approve such CSRs automatically; without a valid certificate, logs, exec and metrics fail`,
+  "kubelet-csr-rejected": ({ params: { username, objection, others } }) =>
+    `the CSR from ${username} ${objection.code === "not-compared" ? "is pending" : "must not be approved"}: ${terms.objection(objection)}${others === 0 ? "" : `; ${others} more ${others === 1 ? "CSR" : "CSRs"} did not pass the review`}`,
+  "kubelet-client-csr-pending": ({ params: { count, since }, at }) =>
+    `${count === 1 ? "a CSR for a kubelet client certificate has" : `${count} CSRs for kubelet client certificates have`} been pending for ${count === 1 ? "" : "up to "}${spanEn(at - since)}, although kube-controller-manager normally approves such CSRs; a kubelet without a valid client certificate cannot reach the API server`,
+};
+
+export const backendActions = {
+  "backend-repair": "review and run the repair",
+  "backend-repair-suspending": (p: { readonly webhooks: readonly string[] }) =>
+    `${terms.list(p.webhooks)} would reject the repair itself. If requests may skip that policy until the repair has finished, suspend it`,
+  "backend-blocked": (p: { readonly names: readonly string[] }) =>
+    `repair the webhook ${terms.list(p.names)} first, because it fails too and would reject this repair`,
+  "backend-plan": "check whether Perennial can repair it",
+  "backend-external":
+    "the server does not run in a pod that a Service selects; replace its certificate on that server, and update the caBundle if the CA changes",
+  "backend-show-caller": "show the configuration",
+  "backend-compare-clocks":
+    "do not renew the certificate; compare the clocks of this machine, the control plane and the issuer's node",
+  "backend-front-proxy":
+    "check the front-proxy-client certificate, with which the API server authenticates to the backend",
+  "backend-allow-probes":
+    "to check the certificates that the pods serve, use verify with the permission to create pods/portforward",
+  "backend-read-log": "read the backend's log",
+  "backend-describe": "find out why the pods are not Ready",
+  "backend-reinstall":
+    "reinstall the product. Do not delete the CRD or disable its conversion, because either can lose data",
+  "backend-reinstall-or-remove":
+    "reinstall the product, or delete this configuration if the product was uninstalled",
+  "suspended-restore": "only if the run's journal is lost, restore the failure policy manually",
+  "suspended-resume": "finish the run on the machine that started it",
+  "csrs-approve": "review and approve the requests",
+  "csr-client-inspect":
+    "check that kube-controller-manager is running and that RBAC allows the requester to get a node certificate",
+};

@@ -1,0 +1,113 @@
+// Chinese: findings about webhooks, aggregated APIs and the CSRs of kubelets, and their actions.
+import type {
+  AffectedBackend,
+  BackendFindingParams,
+  RejectedBackend,
+} from "../../../core/model/backend-findings.ts";
+import { backendServerName } from "../../../core/model/in-cluster.ts";
+import { formatDateIso, spanZh } from "../../time.ts";
+import { combineEffects, objectPath, otherCallers } from "../backend-parts.ts";
+import type { backendActions as english } from "../en/findings-backends.ts";
+import type { FindingMessages } from "../types.ts";
+import { inClusterTerms as terms } from "./in-cluster-terms.ts";
+
+function effects(p: AffectedBackend, isFuture = false): string {
+  return combineEffects(p.effects, terms.list)
+    .map((effect) => terms.effect(effect, isFuture))
+    .join("，");
+}
+
+function place(p: AffectedBackend): string {
+  const others = otherCallers(p);
+  return [
+    `后端 ${backendServerName(p.backend)}`,
+    ...(p.secret === null ? [] : [`Secret ${objectPath(p.secret)}`]),
+    ...(others.length === 0 ? [] : [`调用方还有 ${terms.list(others)}`]),
+  ].join("，");
+}
+
+function ownerOf({ owner }: AffectedBackend): string {
+  if (owner === null) return "未发现为该证书续期的控制器";
+  const name = `${owner.product}${owner.instance === null ? " " : `（${owner.instance}）`}`;
+  return owner.role === "controller" ? `该证书由 ${name}管理` : `该证书由 ${name}安装，不会自动续期`;
+}
+
+function sentence(p: AffectedBackend, ...clauses: readonly string[]): string {
+  return [...clauses, ownerOf(p), place(p)].join("；");
+}
+
+function rejected({ params: p }: { readonly params: RejectedBackend }): string {
+  const isOutdatedBundle = p.cause === "bundle" && p.fault.code !== "untrusted";
+  return sentence(
+    p,
+    `${terms.fault(p.fault)}${isOutdatedBundle ? "，且 caBundle 中没有 Secret 里有效的 CA 证书" : ""}`,
+    p.isLatent ? `目前调用仍然成功，但 Pod 重启后，${effects(p, true)}` : effects(p),
+    ...(p.seenIn === "pod" || p.isLatent ? [] : ["未检查服务器实际提供的证书"]),
+  );
+}
+
+const certificateStates = {
+  valid: "服务端证书有效，不是故障原因",
+  ignored: "已设置 insecureSkipTLSVerify，因此服务端证书不是故障原因",
+  unknown: "无法检查服务器实际提供的证书",
+};
+
+export const findingsBackends: FindingMessages<keyof BackendFindingParams> = {
+  "backend-certificate-expired": rejected,
+  "backend-certificate-not-yet-valid": rejected,
+  "backend-certificate-invalid": rejected,
+  "backend-bundle-mismatch": rejected,
+  "backend-certificate-expiring": ({ params: p, at }) =>
+    sentence(
+      p,
+      `${p.isCa ? "CA 证书" : "服务端证书"}将在 ${spanZh(p.notAfter - at)}后（${formatDateIso(p.notAfter)}）过期${p.isOverdue ? "，自动续期未按时完成" : ""}`,
+      `过期后，${effects(p, true)}`,
+    ),
+  "backend-pod-stale": ({ params: p }) => {
+    const stale = `Pod ${terms.list(p.pods)} 尚未加载 Secret 中的当前证书`;
+    if (p.fault !== null) return sentence(p, `${stale}：${terms.fault(p.fault)}`, effects(p));
+    if (p.notAfter === null) return sentence(p, stale, "旧证书目前仍被接受");
+    return sentence(p, stale, `旧证书将于 ${formatDateIso(p.notAfter)} 过期`, `过期后，${effects(p, true)}`);
+  },
+  "backend-call-failed": ({ params: p }) =>
+    [
+      `经 API 服务器发出的请求失败（${p.reason}）`,
+      effects(p),
+      certificateStates[p.certificate],
+      place(p),
+    ].join("；"),
+  "backend-unavailable": ({ params: p }) =>
+    [p.why === "service-missing" ? "Service 不存在" : "Service 没有就绪的 Pod", effects(p), place(p)].join(
+      "；",
+    ),
+  "webhook-suspended": ({ params: { run, webhooks } }) =>
+    `任务 ${run} 已将 ${terms.list(webhooks.map(({ name }) => name))} 的 failurePolicy 设为 Ignore，尚未恢复；调用失败时，该 Webhook 会被静默跳过`,
+  "kubelet-csr-pending": ({ params: { nodes, since }, at }) =>
+    `节点 ${terms.list(nodes)} 的 kubelet 在 ${spanZh(at - since)}前申请了服务端证书，而 Kubernetes 不会自动批准这类 CSR；没有有效证书时，日志、exec 和指标都不可用`,
+  "kubelet-csr-rejected": ({ params: { username, objection, others } }) =>
+    `来自 ${username} 的 CSR ${objection.code === "not-compared" ? "尚待批准" : "不应批准"}：${terms.objection(objection)}${others === 0 ? "" : `；另有 ${others} 个 CSR 未通过审查`}`,
+  "kubelet-client-csr-pending": ({ params: { count, since }, at }) =>
+    `${count} 个 kubelet 客户端证书的 CSR 尚待批准，最久的已等待 ${spanZh(at - since)}，而这类 CSR 通常由 kube-controller-manager 自动批准；没有有效的客户端证书，kubelet 无法访问 API 服务器`,
+};
+
+export const backendActions: typeof english = {
+  "backend-repair": "查看并执行修复计划",
+  "backend-repair-suspending": (p) =>
+    `${terms.list(p.webhooks)} 会拒绝修复操作本身。如果允许请求在修复完成前跳过该策略，可以暂时停用它`,
+  "backend-blocked": (p) => `先修复 Webhook ${terms.list(p.names)}，它同样有故障，会拒绝本次修复`,
+  "backend-plan": "检查 Perennial 能否修复",
+  "backend-external":
+    "该服务器不在 Service 选中的 Pod 中运行；请在该服务器上替换证书，CA 变更时还需更新 caBundle",
+  "backend-show-caller": "查看配置",
+  "backend-compare-clocks": "不要续期证书；请比较本机、控制平面和签发方所在节点的时钟",
+  "backend-front-proxy": "检查 front-proxy-client 证书，API 服务器用它向后端认证身份",
+  "backend-allow-probes": "要检查 Pod 实际提供的证书，请使用 verify，并授予 pods/portforward 的 create 权限",
+  "backend-read-log": "查看后端日志",
+  "backend-describe": "查明 Pod 未就绪的原因",
+  "backend-reinstall": "重新安装该产品。不要删除 CRD 或关闭其版本转换，两者都可能丢失数据",
+  "backend-reinstall-or-remove": "重新安装该产品；如果产品已卸载，请删除这项配置",
+  "suspended-restore": "仅当该任务的操作日志已丢失时，才手动恢复失败策略",
+  "suspended-resume": "在发起该任务的机器上完成任务",
+  "csrs-approve": "审查并批准这些请求",
+  "csr-client-inspect": "确认 kube-controller-manager 正在运行，且 RBAC 允许请求者获取节点证书",
+};
