@@ -8,6 +8,7 @@ import { measureCluster } from "./parts/cluster.ts";
 import { measureDaemon } from "./parts/daemon.ts";
 import { measureFiles } from "./parts/files.ts";
 import { measureHosts } from "./parts/hosts.ts";
+import { measureInCluster } from "./parts/in-cluster.ts";
 import { measureLab } from "./parts/lab.ts";
 import { measureParsing } from "./parts/parse.ts";
 import { measureRoll } from "./parts/roll.ts";
@@ -37,6 +38,7 @@ const parts: { readonly [Name in PartName]: Measure<PartData[Name]> } = {
   parse: measureParsing,
   calls: () => runWorker("calls", []) as PartData["calls"],
   search: measureSearch,
+  "in-cluster": measureInCluster,
   lab: measureLab,
   hosts: measureHosts,
   browser: measureBrowser,

@@ -11,6 +11,7 @@ import type { Comparison } from "./support/comparison.ts";
 import { resultsPath } from "./support/paths.ts";
 import type { CallsResult } from "./workers/calls.ts";
 import type { LoadRound, RecoveryRound } from "./workers/cluster.ts";
+import type { InClusterResult } from "./workers/in-cluster.ts";
 import type { SearchResult } from "./workers/search.ts";
 
 export interface PartData {
@@ -22,6 +23,7 @@ export interface PartData {
   readonly parse: readonly Comparison[];
   readonly calls: CallsResult;
   readonly search: SearchResult;
+  readonly "in-cluster": InClusterResult;
   readonly lab: LabResult;
   readonly hosts: readonly HostsResult[];
   readonly browser: readonly BrowserResult[];
@@ -42,6 +44,7 @@ export const partNames: readonly PartName[] = [
   "parse",
   "calls",
   "search",
+  "in-cluster",
   "lab",
   "hosts",
   "browser",

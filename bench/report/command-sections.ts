@@ -68,6 +68,29 @@ export function searchSection({
   };
 }
 
+export function inClusterSection({
+  secrets,
+  certificates,
+  kubectl,
+  checkMs,
+  jsonMs,
+  baselineMs,
+}: PartData["in-cluster"]): Section {
+  const labels = { baseline: "`kubectl get secrets -A -o json`", target: { maxRatio: 1 } };
+  return {
+    title: "Check with a kubeconfig",
+    lines: [
+      `Wall time of whole processes over ${checkMs.length} rounds, with a real kube-apiserver and etcd on loopback. The baseline is kubectl ${kubectl}.`,
+      `Of ${formatCount(secrets)} Secrets, ${formatCount(certificates)} are TLS Secrets, each with its own certificate, a CA certificate and an RSA-2048 key. Ingresses use half of those. The other Secrets hold 2 KiB of random bytes.`,
+      "",
+      ...comparisonTable("ms", 0, [
+        compare({ ...labels, operation: "`check --kubeconfig`" }, [checkMs, baselineMs]),
+        compare({ ...labels, operation: "`check --kubeconfig -o json`" }, [jsonMs, baselineMs]),
+      ]),
+    ],
+  };
+}
+
 export function labSection({ live, files }: PartData["lab"]): Section {
   const operation = "one node, all certificates expired: `renew --yes`, including verification";
   return {

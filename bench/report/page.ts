@@ -6,6 +6,7 @@ import {
   callsSection,
   filesSection,
   hostsSection,
+  inClusterSection,
   labSection,
   parseSection,
   rollSection,
@@ -22,6 +23,7 @@ const sections: { readonly [Name in PartName]: (data: PartData[Name]) => Section
   parse: parseSection,
   calls: callsSection,
   search: searchSection,
+  "in-cluster": inClusterSection,
   lab: labSection,
   hosts: hostsSection,
   browser: browserSection,
@@ -47,7 +49,7 @@ const introduction = [
     [
       [
         "`PERENNIAL_BENCH_ROUNDS`",
-        "The number of rounds. To set it for one part, use `PERENNIAL_BENCH_<NAME>_ROUNDS` with `CLUSTER`, `FILES`, `PARSE`, `SEARCH`, `LAB` or `DAEMON`.",
+        "The number of rounds. To set it for one part, use `PERENNIAL_BENCH_<NAME>_ROUNDS` with `CLUSTER`, `FILES`, `PARSE`, `SEARCH`, `IN_CLUSTER`, `LAB` or `DAEMON`.",
       ],
       [
         "`KUBEBUILDER_ASSETS`",

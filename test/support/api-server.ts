@@ -24,7 +24,8 @@ export interface RealApiServer {
   stop(): Promise<void>;
 }
 
-export async function startApiServer(): Promise<RealApiServer> {
+/** Starts the server, with `flags` in addition to the default ones. */
+export async function startApiServer(flags: readonly string[] = []): Promise<RealApiServer> {
   const program = join(programPath("kubernetes"), "kube-apiserver");
   const etcd = await startEtcd();
   const [port = 0] = await freePorts(1);
@@ -54,6 +55,7 @@ export async function startApiServer(): Promise<RealApiServer> {
       `--service-account-signing-key-file=${accountKey}`,
       "--service-cluster-ip-range=10.96.0.0/16",
       "--disable-admission-plugins=ServiceAccount",
+      ...flags,
     ],
     { stdio: ["ignore", "ignore", "pipe"] },
   );

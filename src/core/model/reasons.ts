@@ -480,6 +480,7 @@ export const reasonTemplates = [
   "KEY=VALUE, KEY!=VALUE, KEY in (A,B), KEY, !KEY",
   "its certificate cannot be parsed",
   "pods were not probed",
+  "the server is not a Kubernetes API server",
   "the pod has no such port",
   "the pod is not running",
   "the namespace does not exist",

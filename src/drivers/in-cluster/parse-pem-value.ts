@@ -13,7 +13,7 @@ const certificateBlock = /-----BEGIN CERTIFICATE-----([^-]+)-----END CERTIFICATE
 const privateKeyBlock = /-----BEGIN ((?:[A-Z]+ )?PRIVATE KEY)-----([^-]+)-----END /g;
 const privateKeyStart = /-----BEGIN (?:[A-Z]+ )?PRIVATE KEY-----/;
 const nestedBlock = /[^\n\xBF-]-----BEGIN /;
-const escapedBlank = /\\+[nrt]/g;
+const escapedBlank = /\\[nrt]/g;
 const kubeconfigFields = ["client-certificate", "certificate-authority", "client-key"].map(
   (name) => new RegExp(`${name}-data["']?\\s*:\\s*(?:[>|]-?\\s+|["'])?([A-Za-z\\d+/]+=*)`, "g"),
 );

@@ -1,8 +1,8 @@
 // Reads the facts about the certificates inside a cluster through its API (ADR 0033). Every request is a read.
 import { toFailureReason } from "../../core/model/error-reason.ts";
-import { type AppError, isAppError } from "../../core/model/errors.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
 import { formatBackend, type InClusterScope } from "../../core/model/in-cluster.ts";
-import { stringOrEmpty, tryParseJsonBytes } from "../../core/model/untrusted-json.ts";
+import { stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { InClusterFacts, Labels } from "../../core/policy/in-cluster/facts.ts";
 import type { KubeClient } from "../shared/kubernetes/client.ts";
 import { withApiReader } from "./api-reader.ts";
@@ -78,8 +78,18 @@ async function readGroups(
   client: KubeClient,
   signal: AbortSignal | undefined,
 ): Promise<ScopedReader["groups"]> {
-  // Unlike `get`, `text` rejects a 404, which means that the server is not a Kubernetes API.
-  const list = tryParseJsonBytes(Buffer.from(await client.text("/apis", signal && { signal })));
+  const list = await client.get("/apis", signal && { signal });
+  if (!Array.isArray(list?.["groups"]))
+    throw new AppError("api-refused", {
+      server: client.server,
+      verb: "get",
+      path: "/apis",
+      status: list === null ? 404 : 200,
+      reason: "the server is not a Kubernetes API server",
+      message: "",
+      kubectl: [],
+      credentials: null,
+    });
   return new Map(
     objectsOf(valueAt(list, "groups")).map(({ name, versions }) => [
       stringOrEmpty(name),

@@ -322,6 +322,7 @@ export const reasons: Readonly<Record<ReasonTemplate, string>> = {
   "it was interrupted": "已被中断",
   "KEY=VALUE, KEY!=VALUE, KEY in (A,B), KEY, !KEY": "KEY=VALUE、KEY!=VALUE、KEY in (A,B)、KEY、!KEY",
   "its certificate cannot be parsed": "无法解析其证书",
+  "the server is not a Kubernetes API server": "该服务器不是 Kubernetes API 服务器",
   "pods were not probed": "未探测 Pod",
   "the pod has no such port": "Pod 没有该端口",
   "the pod is not running": "Pod 未在运行",

@@ -1,0 +1,137 @@
+// Servers that fail, misbehave or require a client certificate.
+import { writeFileSync } from "node:fs";
+import type { RequestListener } from "node:http";
+import { join } from "node:path";
+import { afterAll, describe, expect, it } from "vitest";
+import { wholeCluster } from "../../../src/core/model/in-cluster.ts";
+import { createLimit } from "../../../src/drivers/in-cluster/limit.ts";
+import { probePod } from "../../../src/drivers/in-cluster/probe-pod.ts";
+import { readWithKubeconfig } from "../../../src/drivers/in-cluster/read-connection.ts";
+import { readInCluster } from "../../../src/drivers/in-cluster/read-in-cluster.ts";
+import { openKubeClient } from "../../../src/drivers/shared/kubernetes/open-kube-client.ts";
+import { makeAuthority } from "../../../src/lab/lab-issuer.ts";
+import { freePorts } from "../../support/etcd-server.ts";
+import { forwardPort } from "../../support/fake-kubelet.ts";
+import { freshFolder } from "../../support/fixtures.ts";
+import { kubeconfigText } from "../../support/kubeconfig-text.ts";
+import { expired, now, valid, years } from "../../support/machine-time.ts";
+import { needs } from "../../support/prerequisites.ts";
+import { closeServers, http, https, mutualTls, servingPair } from "../../support/tls-server.ts";
+
+const authority = await makeAuthority("kubernetes", "ECDSA-P256", years);
+const pair = await servingPair(authority, valid);
+const options = { at: now, scope: wholeCluster, probes: true };
+
+function sourceFor(port: number) {
+  const kubeconfig = join(freshFolder(), "config");
+  writeFileSync(kubeconfig, kubeconfigText({ authority, port, user: { token: "a" } }));
+  return { environment: {}, context: null, kubeconfig };
+}
+
+async function fakeApi(listener: RequestListener) {
+  return sourceFor((await https(pair, listener, { onUpgrade: forwardPort })).port);
+}
+
+afterAll(closeServers);
+
+describe("a check with a kubeconfig", () => {
+  it("reads the expired certificate of an API server, and sends it no request", async () => {
+    let requests = 0;
+    const { port } = await https(await servingPair(authority, expired), () => void requests++);
+    const { connection } = await readWithKubeconfig(sourceFor(port), options);
+    expect(connection?.served).toMatchObject({ state: "served", chain: [expired] });
+    expect(String(connection?.failure)).toContain("its certificate has expired");
+    expect(requests).toBe(0);
+  });
+
+  it("reports an API server that is down once", async () => {
+    const [port = 0] = await freePorts(1);
+    const { connection } = await readWithKubeconfig(sourceFor(port), options);
+    expect(connection?.served.state).toBe("failed");
+    expect(String(connection?.failure)).toContain("nothing listens there");
+    const { unchecked } = await readInCluster(await openKubeClient(sourceFor(port)), options);
+    expect(unchecked).toMatchObject([{ what: `https://127.0.0.1:${port}`, isRequired: true }]);
+  });
+
+  it("does not take another web server for an empty cluster", async () => {
+    const facts = await readWithKubeconfig(
+      await fakeApi((_, response) => void response.end("<html>")),
+      options,
+    );
+    expect(facts.connection?.failure).not.toBeNull();
+  });
+
+  it("continues after a list fails, and ignores APIs that are absent", async () => {
+    const paths: string[] = [];
+    const source = await fakeApi(({ url = "" }, response) => {
+      const [path = ""] = url.split("?");
+      paths.push(path);
+      const groups = [{ name: "batch", versions: [{ version: "v1" }, { version: "v1beta1" }] }];
+      response.statusCode = path === "/apis" ? 200 : /secrets|pods/.test(path) ? 500 : 404;
+      response.end(JSON.stringify({ groups }));
+    });
+    const facts = await readWithKubeconfig(source, options);
+    expect(facts.unchecked.map(({ what, isRequired }) => [what, isRequired])).toEqual([
+      ["pods", undefined],
+      ["secrets", true],
+    ]);
+    expect(facts.users).toBeNull();
+    expect(paths.filter((path) => /cronjobs|gateways/.test(path))).toEqual([
+      "/apis/batch/v1/cronjobs",
+      "/apis/batch/v1beta1/cronjobs",
+    ]);
+  });
+
+  it("stops when its signal is aborted", async () => {
+    const controller = new AbortController();
+    const source = await fakeApi(({ url }, response) =>
+      url === "/apis" ? void response.end('{"groups":[]}') : controller.abort(new Error("stopped")),
+    );
+    await expect(readWithKubeconfig(source, { ...options, signal: controller.signal })).rejects.toThrow(
+      "stopped",
+    );
+  });
+});
+
+describe("the probe of a pod", () => {
+  const probe = async (port: number) =>
+    probePod(await openKubeClient(await fakeApi(() => {})), {
+      namespace: "a",
+      name: "a",
+      port,
+      serverName: "a.a.svc",
+    });
+
+  it.for(["tls1_2", "tls1_3"] as const)(
+    "reads a server that requires a client certificate with %s",
+    needs("openssl"),
+    async (version) => {
+      const [port = 0] = await freePorts(1);
+      await mutualTls(pair, version, port);
+      expect(await probe(port)).toMatchObject({
+        state: "served",
+        chain: [{ der: Uint8Array.from(pair.certificateDer) }],
+      });
+    },
+  );
+
+  it("fails for a server without TLS", async () => {
+    const served = await probe((await http(() => {})).port);
+    expect(JSON.stringify(served)).toMatch(/"failed".*it does not speak TLS/);
+  });
+});
+
+describe("a limit", () => {
+  it("runs no more tasks at a time than it allows, also after one fails", async () => {
+    const limit = createLimit(2);
+    let [running, most] = [0, 0];
+    const task = async (): Promise<void> => {
+      most = Math.max(most, ++running);
+      await new Promise(setImmediate);
+      running--;
+      throw new Error("failed");
+    };
+    await Promise.allSettled(Array.from({ length: 7 }, () => limit(task)));
+    expect(most).toBe(2);
+  });
+});
