@@ -21,7 +21,8 @@ export async function createManySecrets(client: KubeClient): Promise<void> {
   });
   const keys = await Promise.all(Array.from({ length: keyCount }, () => makeKey("RSA-2048")));
   const tlsData = (number: number): object => {
-    const key = keys[number % keyCount]!;
+    const key = keys[number % keyCount];
+    if (key === undefined) throw new TypeError("there are no keys");
     const certificateDer = signLeaf(ca, key, {
       notBefore: now - day,
       notAfter: now + (60 + (number % 300)) * day,

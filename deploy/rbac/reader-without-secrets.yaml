@@ -49,3 +49,6 @@ rules:
     resources: [endpoints]
     resourceNames: [kubernetes]
     verbs: [get]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [list]

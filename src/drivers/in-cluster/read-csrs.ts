@@ -22,6 +22,13 @@ const requests = {
   resource: "certificatesigningrequests",
   isRequired: true,
 } as const;
+const apiServerLeases = {
+  group: "coordination.k8s.io",
+  version: "v1",
+  resource: "leases",
+  namespace: "kube-system",
+  labelSelector: "apiserver.kubernetes.io/identity=kube-apiserver",
+};
 const signers = new Set(["kubernetes.io/kubelet-serving", "kubernetes.io/kube-apiserver-client-kubelet"]);
 
 /** @throws AppError `api-refused` or `endpoint-unreachable` if the CSRs cannot be listed; the signal's reason */
@@ -43,12 +50,16 @@ export async function readCsrs(reader: ApiReader): Promise<CsrFacts> {
 
 async function addAddresses(reader: ApiReader, pending: readonly PendingCsr[]): Promise<CsrFacts> {
   if (pending.length === 0) return noCsrs;
-  const [nodes, services, endpoints, clusterInfo, kubeadm] = await Promise.all([
+  const [nodes, services, endpoints, clusterInfo, kubeadm, hostnames] = await Promise.all([
     reader.list({ ...core, resource: "nodes" }, parseNode),
     reader.list({ ...core, resource: "services" }, parseService),
     reader.get({ ...core, resource: "endpoints", namespace: "default", name: "kubernetes" }),
     reader.get({ ...core, resource: "configmaps", namespace: "kube-public", name: "cluster-info" }),
     reader.get({ ...core, resource: "configmaps", namespace: "kube-system", name: "kubeadm-config" }),
+    reader.list(
+      apiServerLeases,
+      (lease) => stringOrEmpty(valueAt(lease, "metadata", "labels", "kubernetes.io/hostname")) || null,
+    ),
   ]);
   const servers = [
     reader.client.server,
@@ -61,6 +72,7 @@ async function addAddresses(reader: ApiReader, pending: readonly PendingCsr[]): 
     // Without the addresses behind the Service `kubernetes`, the comparison with Services is incomplete.
     services: services.state === "listed" && endpoints !== undefined ? services.items : null,
     endpointHosts: [...new Set(servers.map(parseHost))].filter((host) => host !== ""),
+    apiServerHostnames: hostnames.items,
     apiServerAddresses: objectsOf(endpoints?.["subsets"])
       .flatMap(({ addresses, notReadyAddresses }) => [
         ...objectsOf(addresses),

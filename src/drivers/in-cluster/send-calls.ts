@@ -36,8 +36,9 @@ async function sendCall({ client, signal }: ApiReader, { ref }: Caller, path: st
   const isConversion = ref.kind === "conversion";
   try {
     const response = await client.get(path, { signal, deadlineMs: limits.callMs });
-    // An empty list needs no conversion.
-    return isConversion && arrayOrEmpty(response?.["items"]).length === 0 ? notSent : { state: "succeeded" };
+    // A 404 can come from the API server itself, and an empty list needs no conversion.
+    const wasCalled = response !== null && (!isConversion || arrayOrEmpty(response["items"]).length > 0);
+    return wasCalled ? { state: "succeeded" } : notSent;
   } catch (error) {
     signal.throwIfAborted();
     if (!isAppError(error)) throw error;

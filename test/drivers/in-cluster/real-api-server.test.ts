@@ -229,6 +229,7 @@ describe("the facts of a real API server", needs("api-server"), () => {
       name: "hook",
       addresses: ["10.96.0.50"],
     });
+    expect(made.facts.csrs.apiServerHostnames).toContain("cp1");
     expect(await readCsrFacts(made.kube)).toEqual(made.facts.csrs);
     const stranger = await openKubeClient(source(made.server.strangerKubeconfig));
     expect(await errorOf(readCsrFacts(stranger))).toMatchObject({

@@ -243,6 +243,14 @@ async function createCsrs(kube: KubeClient, create: Create): Promise<void> {
   await kube.patch(`${path}/denied/approval`, {
     status: { conditions: [{ type: "Denied", status: "True" }] },
   });
+  await create(
+    "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases",
+    "apiserver-cp1",
+    { spec: { renewTime: "2100-01-01T00:00:00.000000Z", leaseDurationSeconds: 3600 } },
+    {
+      labels: { "apiserver.kubernetes.io/identity": "kube-apiserver", "kubernetes.io/hostname": "cp1" },
+    },
+  );
   await create("/api/v1/namespaces/kube-public/configmaps", "cluster-info", {
     data: { kubeconfig: 'clusters:\n- cluster:\n    server: https://api.example.test:6443\n  name: ""\n' },
   });
