@@ -98,6 +98,8 @@ describe("the facts of a real API server", needs("api-server"), () => {
           await made.kube.get(`/apis/apiregistration.k8s.io/v1/apiservices/v1.${name}.test`),
         ).includes('"status":"True"'),
       );
+    // Older versions register the route some time later.
+    await waitUntil(async () => (await made.kube.get("/apis/working.test/v1")) !== null);
     made.facts = await read(made.server.kubeconfig);
   }, 180_000);
 
