@@ -1,4 +1,5 @@
 // Converts the metadata of an API object to facts.
+import { suspensionAnnotation } from "../../core/model/repair.ts";
 import { pemMarks } from "../../core/codec/object-field.ts";
 import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { Labels, ObjectMetadata } from "../../core/policy/in-cluster/facts.ts";
@@ -30,7 +31,7 @@ export function parseMetadata({ group, version, resource }: ResourceVersion, ite
 
 function isSafeAnnotation(key: string, value: string): boolean {
   return (
-    value.length <= maxAnnotationLength &&
+    (value.length <= maxAnnotationLength || key === suspensionAnnotation) &&
     !key.endsWith("last-applied-configuration") &&
     !pemMarks.some((mark) => value.includes(mark))
   );
