@@ -18,7 +18,7 @@ export interface RepairTextOptions {
   readonly lang: Language;
   readonly color: boolean;
   readonly width?: number;
-  /** Also lists the fields that each step writes. */
+  /** Also lists the fields that each step writes, and the digest. */
   readonly isVerbose?: boolean;
   /** The command that runs the plan. Absent if the plan is saved, or is about to be confirmed. */
   readonly next?: string;
@@ -44,9 +44,14 @@ export function renderRepairPlan(plan: Plan, original: Repair, options: RepairTe
   const context = { messages, isVerbose, hang };
   const repair = safeData(original);
   const steps = safeData(listRepairSteps(plan));
-  const closing = [words.digest(safeText(plan.digest)), ...(next === undefined ? [] : [words.next(next)])];
+  const cluster = safeText(plan.cluster);
+  const target = cluster === repair.server ? cluster : words.cluster(cluster, repair.server);
+  const closing = [
+    ...(isVerbose ? [words.digest(safeText(plan.digest))] : []),
+    ...(next === undefined ? [] : [words.next(next)]),
+  ];
   const blocks = [
-    [paint("bold", words.title(terms.list(repair.targets.map(formatRepairTarget)), repair.server))],
+    [paint("bold", words.title(terms.list(repair.targets.map(formatRepairTarget)), target))],
     ...repair.backends.map((backend) => backendLines(backend, context)),
     stepLines(steps, context),
     approvalLines(steps, context),
@@ -76,8 +81,8 @@ function backendLines(backend: BackendRepair, { messages, hang }: Context): read
       return hang(`  ${shown}${" ".repeat(column - displayWidth(shown))}`, text);
     });
   const faults = describeFaults(backend, messages);
-  const effects = backend.callers.flatMap(({ effect, fault }) =>
-    fault === null ? [] : terms.effect(effect),
+  const effects = backend.callers.flatMap(({ effect, fault, isLatent }) =>
+    fault === null ? [] : terms.effect(effect, isLatent),
   );
   return [
     formatBackend(backend.address),

@@ -1,13 +1,16 @@
 // Renders the result of a repair inside the cluster, and the preview and the result of its rollback.
 import { formatWorkload } from "../core/model/ca-copies.ts";
+import { distinct } from "../core/model/distinct.ts";
 import { formatBackend } from "../core/model/in-cluster.ts";
 import type { Plan } from "../core/model/plan.ts";
-import type { BackendRepair, RepairStep } from "../core/model/repair.ts";
+import type { EditObjectStep, RepairStep } from "../core/model/repair.ts";
+import type { RollbackImpact } from "../core/model/rollback-impact.ts";
 import type { RunRecord } from "../core/model/run-record.ts";
 import { listRepairSteps } from "../core/plan/repair/to-plan.ts";
 import { safeData } from "./escape.ts";
 import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
+import { outlookMessages } from "./messages/outlook.ts";
 import { describeFaults } from "./repair-plan-text.ts";
 import { formatShortObject } from "./repair-progress.ts";
 import type { Tool } from "./tool-command.ts";
@@ -47,12 +50,6 @@ export function repairRolledBackLines(plan: Plan, { run, lang, tool }: ResultOpt
   ];
 }
 
-export interface RepairRollbackPreview {
-  readonly lines: readonly string[];
-  /** True if the rollback restores a certificate that has expired. */
-  readonly restoresExpired: boolean;
-}
-
 /** Returns the steps that the run has started and not rolled back. */
 function listStartedSteps({ plan, summary }: RunRecord): readonly RepairStep[] {
   const started = summary.steps.filter(
@@ -61,54 +58,43 @@ function listStartedSteps({ plan, summary }: RunRecord): readonly RepairStep[] {
   return listRepairSteps(plan).filter((step) => started.some(({ id }) => id === step.id));
 }
 
-/** Adds the fault of a certificate that was valid at the time of the repair, and has expired by `at`. */
-function withExpiry(backend: BackendRepair, at: number): BackendRepair {
-  const { notAfter, secret } = backend;
-  const isReplaced = secret !== null && backend.method !== "restart" && backend.method !== "update-bundle";
-  if (!isReplaced || notAfter === null || notAfter >= at) return backend;
-  const expired = { code: "expired", notAfter, isCa: false } as const;
-  return { ...backend, callers: backend.callers.map((one) => ({ ...one, fault: one.fault ?? expired })) };
-}
-
 /** Describes what a rollback of a repair would restore, and which problems would return. */
 export function previewRepairRollback(
   record: RunRecord,
-  { lang, at }: { readonly lang: Language; readonly at: number },
-): RepairRollbackPreview {
+  { ended }: RollbackImpact,
+  lang: Language,
+): readonly string[] {
   const messages = messagesFor(lang);
   const { rollback: words, terms } = messages.repair;
   const steps = safeData(listStartedSteps(record));
   const edits = steps.filter((step) => step.kind === "edit-object");
-  const hasReplaced = edits.some(({ purpose }) => purpose === "add-ca" || purpose === "write-secret");
-  const backends = safeData(hasReplaced ? (record.plan.repair?.backends ?? []) : [])
-    .filter(({ method }) => method !== "restart")
-    .map((backend) => withExpiry(backend, at));
-  const listed = (heading: string, items: readonly string[]): readonly string[] =>
-    items.length === 0 ? [] : [heading, ...[...new Set(items)].map((item) => `  ${item}`)];
-  const sentence = (format: (names: string) => string, names: readonly string[]): readonly string[] =>
-    names.length === 0 ? [] : [format(terms.list([...new Set(names)]))];
-  const isSecretRestored = edits.some(({ purpose }) => purpose === "write-secret");
+  const hasEdit = (wanted: EditObjectStep["purpose"]): boolean =>
+    edits.some(({ purpose }) => purpose === wanted);
+  const isReplaced = hasEdit("add-ca") || hasEdit("write-secret");
+  const backends = safeData(isReplaced ? (record.plan.repair?.backends ?? []) : []).filter(
+    ({ method }) => method !== "restart",
+  );
   const workloads = steps.flatMap((step) => (step.kind === "reload-backend" ? step.workloads : []));
-  return {
-    lines: [
-      ...listed(
-        words.restores(record.summary.run),
-        edits.map(({ object }) => formatShortObject(object)),
-      ),
-      ...sentence(words.restarts, isSecretRestored ? workloads.map(formatWorkload) : []),
-      ...sentence(
-        words.suspends,
-        backends.flatMap(({ suspended }) => suspended.map(terms.caller)),
-      ),
-      ...listed(
-        words.fails,
-        backends.flatMap((backend) => describeFaults(backend, messages)),
-      ),
-      ...sentence(
-        words.keepsApprovals,
-        steps.flatMap((step) => (step.kind === "approve-csr" ? step.name : [])),
-      ),
-    ],
-    restoresExpired: backends.some(({ callers }) => callers.some(({ fault }) => fault?.code === "expired")),
-  };
+  const suspended = backends.flatMap((backend) => backend.suspended);
+  const listed = (heading: string, items: readonly string[]): readonly string[] =>
+    items.length === 0 ? [] : [heading, ...distinct(items).map((item) => `  ${item}`)];
+  const sentence = (format: (names: string) => string, names: readonly string[]): readonly string[] =>
+    names.length === 0 ? [] : [format(terms.list(distinct(names)))];
+  const faults = backends.flatMap((backend) => describeFaults(backend, messages));
+  const expired = safeData(ended).map(({ name, notAfter }) =>
+    outlookMessages[lang].certificates(name, notAfter),
+  );
+  return [
+    ...listed(
+      words.restores(record.summary.run),
+      edits.map(({ object }) => formatShortObject(object)),
+    ),
+    ...sentence(words.restarts, hasEdit("write-secret") ? workloads.map(formatWorkload) : []),
+    ...sentence(words.suspends, suspended.map(terms.caller)),
+    ...(faults.length > 0 ? listed(words.fails, faults) : listed(words.expired, expired)),
+    ...sentence(
+      words.keepsApprovals,
+      steps.flatMap((step) => (step.kind === "approve-csr" ? step.name : [])),
+    ),
+  ];
 }

@@ -253,7 +253,7 @@ function byHand({ plan, summary }: Context, lang: Language): readonly Block[] {
 
 function commands({ plan, messages: words, stateDirectory }: Context): readonly Block[] {
   const steps = allSteps(plan);
-  if (steps.length === 0) return [];
+  if (steps.length === 0 || plan.repair !== undefined) return [];
   const lines = [
     ...preamble(plan, stateDirectory),
     "take_lock",

@@ -110,14 +110,13 @@ async function undoRun(run: string, options: ResumeOptions, io: Io): Promise<num
     const id = await undoableRun(session, run);
     const record = await readRunRecord(session, id);
     const { plan } = record;
-    const impact = plan.repair === undefined ? await rollbackOutlook(session, id) : null;
-    await (impact === null
-      ? confirmRepairRollback(record, options, io)
-      : confirmRollback(impact, options, io));
+    const impact = await rollbackOutlook(session, id);
+    if (plan.repair === undefined) await confirmRollback(impact, options, io);
+    else await confirmRepairRollback({ record, impact }, options, io);
     const result = await runWithProgress({ options, io, session }, (runOptions) =>
       rollback(session, id, { ...runOptions, acceptExpired: true }),
     );
-    const authorities = (impact?.ended ?? []).flatMap(({ name, isAuthority }) => (isAuthority ? [name] : []));
+    const authorities = impact.ended.flatMap(({ name, isAuthority }) => (isAuthority ? [name] : []));
     return reportRollback(result, { plan, authorities, options, io });
   });
 }
@@ -141,16 +140,20 @@ async function confirmRollback(impact: RollbackImpact, options: ResumeOptions, i
 }
 
 /** Shows what the rollback of a repair restores, and prompts like {@link confirmRollback}. */
-async function confirmRepairRollback(record: RunRecord, options: ResumeOptions, io: Io): Promise<void> {
-  const { run } = record.summary;
+async function confirmRepairRollback(
+  { record, impact }: { readonly record: RunRecord; readonly impact: RollbackImpact },
+  options: ResumeOptions,
+  io: Io,
+): Promise<void> {
+  const { run } = impact;
   const isYes = options.yes === true;
-  const { lines, restoresExpired } = previewRepairRollback(record, { lang: io.lang, at: io.now() });
+  const lines = previewRepairRollback(record, impact, io.lang);
   const text = lines.map((line) => `${line}\n`).join("");
   if (options.output !== "json" && (isYes || io.isInteractive)) io.out(text);
   else if (!isYes && io.isInteractive) io.err(text);
   const warning = lines.map((line) => line.trim());
   const confirmOptions = { isYes, command: "rollback", look: `runs show ${run}`, warning, io };
-  await (restoresExpired
+  await (rollbackRestoresExpired(impact)
     ? confirm(outlookMessages[io.lang].ask, { ...confirmOptions, word: wordForExpired })
     : confirm(cliMessages(io.lang).ask.rollback(run), confirmOptions));
 }
@@ -201,12 +204,13 @@ export type RunsOptions = NodeOptions & { readonly output: string };
 export async function runRunsList(options: RunsOptions, io: Io): Promise<number> {
   return withRunSession(options, io, async (session) => {
     const list = await listRunSummaries(session);
+    const isOneNode = session.cluster === null && session.places.length > 0;
     const { noRuns, noRunsOfCluster } = cliMessages(io.lang);
     if (options.output === "json") io.out(renderJson(list));
     else if (options.output === "yaml") io.out(renderYaml(list));
     else if (list.length > 0) io.out(renderRuns(list, { lang: io.lang }));
-    else io.out(`${session.cluster === null ? noRuns : noRunsOfCluster}\n`);
-    if (session.cluster === null) await printClusterRuns(session, options, io);
+    else io.out(`${isOneNode ? noRuns : noRunsOfCluster}\n`);
+    if (isOneNode) await printClusterRuns(session, options, io);
     return exitCodes.ok;
   });
 }

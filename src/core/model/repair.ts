@@ -48,6 +48,8 @@ export interface BackendRepair {
     readonly caller: CallerRef;
     readonly effect: CallEffect;
     readonly fault: TlsFault | null;
+    /** Set if calls still succeed, and will fail once the pods load the Secret. */
+    readonly isLatent?: true;
   }[];
   readonly secret: ObjectRef | null;
   /** The expiry date of the current serving certificate; null if it is unknown. */

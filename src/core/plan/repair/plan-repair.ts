@@ -128,6 +128,7 @@ function summarize({
       caller: caller.ref,
       effect,
       fault: problem?.fault ?? null,
+      ...(problem?.isLatent === true && { isLatent: true }),
     })),
     secret: secret.object.metadata.ref,
     notAfter: secret.leaf.notAfter,

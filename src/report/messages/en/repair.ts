@@ -52,6 +52,7 @@ export const repair = {
   },
   plan: {
     title: (targets: string, server: string) => `Plan for ${targets} on ${server}`,
+    cluster: (name: string, server: string) => `${name} (${server})`,
     labels: { problem: "Problem:", state: "State:", effect: "Effect:", method: "Method:" },
     healthy: (notAfter: number | null) =>
       `the certificate is trusted${notAfter === null ? "" : `, and valid until ${formatDate(notAfter)}`}`,
@@ -117,6 +118,7 @@ export const repair = {
     restarts: (workloads: string) => `It may restart ${workloads}.`,
     suspends: (webhooks: string) => `It suspends ${webhooks} until the objects are restored.`,
     fails: "These problems return:",
+    expired: "The previous certificates in these objects have expired, so calls will fail:",
     keepsApprovals: (csrs: string) => `An approval cannot be rolled back. These CSRs stay approved: ${csrs}`,
   },
 };

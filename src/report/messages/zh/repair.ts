@@ -12,7 +12,8 @@ export const repair: typeof english = {
     notRepairPlan: (option) => `${option} 仅用于修复 Webhook 或 API 的计划`,
   },
   plan: {
-    title: (targets, server) => `${targets} 的计划（${server}）`,
+    title: (targets, server) => `${targets} 的计划，目标集群：${server}`,
+    cluster: (name, server) => `${name}（${server}）`,
     labels: { problem: "问题：", state: "现状：", effect: "影响：", method: "方法：" },
     healthy: (notAfter) => `证书可信${notAfter === null ? "" : `，有效期至 ${formatDateIso(notAfter)}`}`,
     methods: {
@@ -93,6 +94,7 @@ export const repair: typeof english = {
     restarts: (workloads) => `可能会重启 ${workloads}。`,
     suspends: (webhooks) => `在对象恢复完成之前，将暂停${webhooks}。`,
     fails: "以下问题会再次出现：",
+    expired: "以下对象原来的证书已过期，调用将会失败：",
     keepsApprovals: (csrs) => `批准无法回滚，以下 CSR 保持已批准状态：${csrs}`,
   },
 };
