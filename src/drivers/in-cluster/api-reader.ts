@@ -14,7 +14,10 @@ export type ResourceVersion = Pick<ObjectRef, "group" | "version" | "resource">;
 export interface ListQuery
   extends
     ResourceVersion,
-    Pick<KubeListOptions, "labelSelector" | "fieldSelector" | "accept" | "pageSize" | "deadlineMs"> {
+    Pick<
+      KubeListOptions,
+      "labelSelector" | "fieldSelector" | "accept" | "pageSize" | "deadlineMs" | "isCompressed"
+    > {
   /** Default: all namespaces. */
   readonly namespace?: string | null;
   /** Set if the check is incomplete when the list fails for another reason than a missing permission. */
@@ -45,7 +48,7 @@ export interface ApiReader {
 
 /** Each parallel request needs its own connection, because the client uses HTTP/1.1. */
 const concurrency = 6;
-const pageDefaults = { pageSize: 500, deadlineMs: 30_000 };
+const pageDefaults = { pageSize: 500, deadlineMs: 30_000, isCompressed: true };
 
 /** Runs `work` with a reader. Requests that are still running when `work` ends are cancelled. */
 export async function withApiReader<T>(

@@ -30,7 +30,14 @@ export async function readStored(
       isDetailed: backendNamespaces.has(parseName(item).namespace),
     });
   const query = (resource: StoredOptions["resource"]) =>
-    ({ group: "", resource, fieldSelector: fieldSelectors[resource], isRequired: true }) as const;
+    ({
+      group: "",
+      resource,
+      fieldSelector: fieldSelectors[resource],
+      isRequired: true,
+      // Keys and certificates hardly compress.
+      isCompressed: resource !== "secrets",
+    }) as const;
   const list = (resource: StoredOptions["resource"]) =>
     listInScope(
       reader,

@@ -2,6 +2,7 @@
 import { writeFileSync } from "node:fs";
 import type { RequestListener } from "node:http";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { afterAll, describe, expect, it } from "vitest";
 import { wholeCluster } from "../../../src/core/model/in-cluster.ts";
 import { createLimit } from "../../../src/drivers/in-cluster/limit.ts";
@@ -80,6 +81,29 @@ describe("a check with a kubeconfig", () => {
       "/apis/batch/v1/cronjobs",
       "/apis/batch/v1beta1/cronjobs",
     ]);
+  });
+
+  it("reads compressed lists, and removes a key from the error of a conversion webhook", async () => {
+    const spec = {
+      group: "a.test",
+      names: { plural: "things" },
+      versions: [
+        { name: "v1", served: true, storage: true },
+        { name: "v2", served: true },
+      ],
+      conversion: { strategy: "Webhook", webhook: { clientConfig: { url: "https://a.test" } } },
+    };
+    const source = await fakeApi(({ url = "", headers }, response) => {
+      if (url.includes("/customresourcedefinitions") && headers["accept-encoding"] === "gzip")
+        response
+          .writeHead(200, { "content-encoding": "gzip" })
+          .end(gzipSync(JSON.stringify({ items: [{ spec }] })));
+      else if (url === "/apis/a.test/v2/things?limit=1")
+        response.writeHead(500).end(JSON.stringify({ message: "invalid: -----BEGIN PRIVATE KEY----- abc" }));
+      else response.end('{"groups":[]}');
+    });
+    const { callers } = await readWithKubeconfig(source, options);
+    expect(callers.map(({ call }) => call)).toEqual([{ state: "failed", message: "invalid: ..." }]);
   });
 
   it("stops when its signal is aborted", async () => {

@@ -66,7 +66,7 @@ export function connectApi(transport: ApiTransport, clientDetails: ApiClientDeta
     request: (request, { limitBytes = defaultLimitBytes, ...requestOptions } = {}) =>
       withTimeout(transport, requestOptions, async (attempt) => {
         const response = plain(await sendWithRetries(transport, request, attempt));
-        const body = await readLimitedBody(response, limitBytes);
+        const body = await readDecodedBody(response, limitBytes);
         if (body !== null) return { status: response.statusCode ?? 0, body };
         throw new AppError("api-answer-too-large", {
           server,
@@ -83,6 +83,19 @@ export function connectApi(transport: ApiTransport, clientDetails: ApiClientDeta
       }),
     close: () => transport.close(),
   };
+}
+
+/** Returns the body of a response, decompressed if necessary; null if either form exceeds `limitBytes`. */
+async function readDecodedBody(response: IncomingMessage, limitBytes: number): Promise<Buffer | null> {
+  const body = await readLimitedBody(response, limitBytes);
+  if (body === null || response.headers["content-encoding"] !== "gzip") return body;
+  const { gunzipSync } = await import("node:zlib");
+  try {
+    return gunzipSync(body, { maxOutputLength: limitBytes, chunkSize: 2 ** 18 });
+  } catch (error) {
+    if (error instanceof RangeError) return null;
+    throw error;
+  }
 }
 
 interface Attempt {

@@ -69,8 +69,12 @@ function fetchPage(
     ...(pageSize > 0 && { limit: String(pageSize) }),
     ...(next !== "" && { continue: next }),
   };
-  const { accept } = options;
-  return ask({ verb: "list", path, query, ...(accept !== undefined && { headers: { accept } }) }, options);
+  const { accept, isCompressed = false } = options;
+  const headers = {
+    ...(accept !== undefined && { accept }),
+    ...(isCompressed && { "accept-encoding": "gzip" }),
+  };
+  return ask({ verb: "list", path, query, headers }, options);
 }
 
 interface Collection {

@@ -15,6 +15,8 @@ export interface KubeListOptions extends KubeRequestOptions {
   readonly pageSize?: number;
   /** The Accept header; default JSON. */
   readonly accept?: string;
+  /** Lets the server compress the pages with gzip. */
+  readonly isCompressed?: boolean;
 }
 
 export interface KubeWriteOptions extends KubeRequestOptions {

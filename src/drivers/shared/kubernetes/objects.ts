@@ -92,7 +92,7 @@ async function scan(
  * Removes values from an error message. Validation errors and admission webhooks can quote the rejected value, which may be a
  * private key.
  */
-function withoutValues(message: string): string {
+export function withoutValues(message: string): string {
   return message.replace(/(?:-----BEGIN |[A-Za-z\d+/]{40}|\[\]byte\{|(?:\d+,? ){16}).*/s, "...");
 }
 
