@@ -5,6 +5,8 @@ import { parseAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { ArchiveStep, Plan } from "../core/model/plan.ts";
 import type { CertificateStep } from "../core/model/certificate-step.ts";
+import { isRepairKind } from "../core/model/repair.ts";
+import { findRepairDefect } from "../core/plan/repair/validate-repair.ts";
 import { isIntact } from "../core/plan/digest.ts";
 import {
   allSteps,
@@ -42,6 +44,8 @@ export function checkSteps(plan: Plan): void {
   if (plan.format !== "perennial/plan/v1") throw invalid("format", "the format is unknown");
   if (!isIntact(plan)) throw invalid("digest", "the digest is not that of the content");
   if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
+  const defect = findRepairDefect(plan);
+  if (defect !== null) throw invalid(defect.path, defect.reason);
   checkKinds(plan);
   checkIds(plan);
   checkGuarded(plan);
@@ -66,7 +70,7 @@ function checkDecided(plan: Plan): void {
 }
 
 function checkKinds(plan: Plan): void {
-  const unknown = allSteps(plan).find(({ kind }) => !isKnownKind(kind));
+  const unknown = allSteps(plan).find(({ kind }) => !isKnownKind(kind) && !isRepairKind(kind));
   if (unknown !== undefined) throw invalid(unknown.id, "this version of the tool does not know such a step");
 }
 

@@ -7,6 +7,7 @@ import { stageSteps } from "../core/plan/steps.ts";
 import { isOpen } from "./derive-run.ts";
 import { openRun } from "./open-run.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
+import { removeIssuedKeys } from "./repair/issued-files.ts";
 import { createContext, type RunOptions, createEventReporter } from "./run-context.ts";
 import { updateCopies } from "./update-copies.ts";
 import { withLock } from "./with-lock.ts";
@@ -40,8 +41,10 @@ export function closeRun(
           if (!isAppError(error)) throw error;
         }
       }
+      const context = createContext(ports, options, { ...opened, lock });
+      await removeIssuedKeys(context);
       await opened.journal.append({ type: "run-ended", outcome: "closed" });
-      await updateCopies(createContext(ports, options, { ...opened, lock }));
+      await updateCopies(context);
       return swept;
     },
   );

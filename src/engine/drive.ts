@@ -8,6 +8,7 @@ import { AppError, isAppError } from "../core/model/errors.ts";
 import { listRestartSteps } from "../core/plan/steps.ts";
 import { findFailedStep } from "./failed-step.ts";
 import { openJournal } from "./journal.ts";
+import { removeIssuedKeys } from "./repair/issued-files.ts";
 import { checkWorkers } from "./roll.ts";
 import { zeroSecrets, currentRunView, type RunContext } from "./run-context.ts";
 import { runPhases } from "./run-phases.ts";
@@ -23,6 +24,7 @@ import { updateCopies } from "./update-copies.ts";
 
 /** Executes a run to its end. Failures are reported in the result instead of being thrown. */
 export async function drive(context: RunContext, mode: DriveMode): Promise<RunResult> {
+  if (context.plan.repair) return (await import("./repair/drive-repair.ts")).driveRepair(context);
   try {
     if (!currentRunView(context).areNodesDone) await runNodes(context, mode);
     await runStages(context);
@@ -43,7 +45,7 @@ async function runNodes(context: RunContext, mode: DriveMode): Promise<void> {
   checkWorkers(context);
 }
 
-async function endSucceeded({ ports, journal, run, emit: tell }: RunContext): Promise<void> {
+export async function endSucceeded({ ports, journal, run, emit: tell }: RunContext): Promise<void> {
   await ports.failpoints.hit("run.before-ended");
   await journal.append({ type: "run-ended", outcome: "succeeded" });
   await ports.failpoints.hit("run.after-ended");
@@ -51,13 +53,13 @@ async function endSucceeded({ ports, journal, run, emit: tell }: RunContext): Pr
 }
 
 /** Converts an error to an AppError. An aborted port throws the signal's reason, which can be any value. */
-function errorOf({ signal }: RunContext, error: unknown): AppError {
+export function errorOf({ signal }: RunContext, error: unknown): AppError {
   if (signal?.aborted !== true || error !== signal.reason) return asAppError(error);
   return new AppError("interrupted", { signal: typeof error === "string" ? error : "abort" });
 }
 
 /** A takeover can first appear as another failure, such as a missing temporary file or an expired timeout. */
-function findLockLoss({ lock }: RunContext): Promise<AppError | null> {
+export function findLockLoss({ lock }: RunContext): Promise<AppError | null> {
   return lock.fence(undefined, { allowUnreachable: true }).then(
     () => null,
     (error: unknown) => (isAppError(error, "lock-lost") ? error : null),
@@ -84,6 +86,7 @@ export async function abandon(context: RunContext, error: AppError): Promise<Run
   const { ports, run, lock, emit: tell } = context;
   try {
     await discardStaged(context);
+    await removeIssuedKeys(context);
     const journal = await openJournal(ports, run, lock);
     await journal.append(failedEntry(context, error), { type: "run-ended", outcome: "abandoned" });
     tell({ type: "run-ended", run, outcome: "abandoned" });
@@ -95,7 +98,7 @@ export async function abandon(context: RunContext, error: AppError): Promise<Run
 }
 
 /** Reports both the original failure and the reason why the run is still open. */
-function describeFailedRollback(
+export function describeFailedRollback(
   error: AppError,
   second: unknown,
 ): Pick<RunResult, "error" | "rollbackError"> {

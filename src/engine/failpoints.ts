@@ -112,6 +112,26 @@ export const stageFailpoints = [
   "workload.after-restart",
 ] as const;
 
+/** The failpoints of a repair inside the cluster. */
+export const repairFailpoints = [
+  "repair.after-issue",
+  "repair.before-write",
+  "repair.after-write",
+  "repair.after-policy",
+  "repair.before-restart",
+  "repair.after-restart",
+  "repair.after-approval",
+  "repair.after-restore",
+] as const;
+
+/** The failpoints of the handover from the old pods of a backend to new ones. */
+export const handoverFailpoints = [
+  "handover.after-release",
+  "handover.after-drain",
+  "handover.after-mark",
+  "handover.after-delete",
+] as const;
+
 export const failpoints = [
   ...fileFailpoints,
   ...pendingFailpoints,
@@ -119,6 +139,8 @@ export const failpoints = [
   ...liveFailpoints,
   ...rollFailpoints,
   ...stageFailpoints,
+  ...repairFailpoints,
+  ...handoverFailpoints,
 ] as const;
 
 export type Failpoint = (typeof failpoints)[number];

@@ -88,7 +88,8 @@ async function resumeOpenedRun(
   return view.allStaged ? drive(context, "recover") : startAgain(ports, context, options);
 }
 
-function needsProbe({ live, apis }: EnginePorts, { plan }: OpenedRun): boolean {
+function needsProbe({ live, apis, repairApi }: EnginePorts, { plan }: OpenedRun): boolean {
+  if (plan.repair) return !repairApi;
   return (!live && hasLiveSteps(plan)) || (!apis && plan.stages !== undefined);
 }
 

@@ -53,7 +53,7 @@ function expiredCopies(view: RunView, now: number): readonly ExpiredBackupCertif
 
 async function forecastNodeImpact(input: RollbackForecastInput, view: RunView): Promise<RollbackImpact> {
   const expired = canBeUndone(view) ? await findExpiredBackups(input, view) : [];
-  const profile = input.ports.findPlanProfile(input.plan);
+  const profile = input.plan.repair ? null : input.ports.findPlanProfile(input.plan);
   if (expired.length === 0 || profile === null) return { run: input.run, ended: expired, dead: [] };
   const lacksQuorum = isQuorumLost(input.plan, expired);
   const members = lacksQuorum ? (input.plan.nodes?.members ?? []) : [];

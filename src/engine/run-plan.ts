@@ -41,6 +41,10 @@ export async function runPlan(ports: EnginePorts, plan: Plan, options: RunOption
     await sweepOlder({ ports, plan, lock, emit: tell });
     const { found, differences } = await readGuards(ports.store, plan.guards, options.signal);
     if (differences.length > 0) throw await staleError(ports, plan, differences);
+    if (plan.repair) {
+      const changed = await (await import("./repair/check-repair.ts")).readRepairGuards(ports, plan);
+      if (changed.length > 0) throw await staleError(ports, plan, changed);
+    }
     await ports.failpoints.hit("run.after-guards");
     const run = newRunId(ports);
     const journal = await begin(ports, { plan, run, lock, options });

@@ -73,6 +73,13 @@ export async function dryRunPlan(session: Session, plan: Plan, options: RunOptio
   checkPlan(plan);
   await refuseWhileOpen(session, plan);
   await checkClockForRun(session, plan, options);
+  if (plan.repair) {
+    const { checkRepair } = await import("../../engine/repair/check-repair.ts");
+    return withPlan(session, plan, async (ports) => {
+      await preflightState(session, plan, ports);
+      await checkRepair(ports, plan);
+    });
+  }
   const nodes = resolvePlaces(session, listAffectedNodes(plan));
   await withStores(nodes, async (stores) => {
     const ports = buildEnginePorts(session, { nodes, stores, live: null });

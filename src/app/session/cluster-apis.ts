@@ -26,26 +26,42 @@ type Reader = Pick<Store, "read">;
 const gateDeadlineMs = 3000;
 
 export function openClusterApis(session: Session, store: Reader): ClusterApis {
-  const candidates = (place: ApiPlace): readonly (() => Promise<KubeClient>)[] =>
-    place.id === "global"
-      ? [() => openKubeClient({ ...place, environment: session.environment })]
-      : place.servers.map((server) => () => openThroughNode(session, store, server));
   return {
     timer: systemTimer,
     async connect(place, path, signal) {
       const requestOptions = signal === undefined ? {} : { signal };
-      let failure: unknown = new TypeError("a place without a server");
-      for (const open of candidates(place)) {
-        try {
-          return toClusterApi(await whenServed(await open(), path, requestOptions), requestOptions);
-        } catch (error) {
-          if (!isAppError(error)) throw error;
-          failure = error;
-        }
-      }
-      throw failure;
+      return toClusterApi(
+        await connectToPlace(session, store, { place, path, ...requestOptions }),
+        requestOptions,
+      );
     },
   };
+}
+
+/** Returns a client for the first server of `place` that is ready and serves `path`. @throws AppError the last server's error */
+export async function connectToPlace(
+  session: Session,
+  store: Reader,
+  {
+    place,
+    path,
+    ...requestOptions
+  }: KubeRequestOptions & { readonly place: ApiPlace; readonly path: string },
+): Promise<KubeClient> {
+  const candidates =
+    place.id === "global"
+      ? [() => openKubeClient({ ...place, environment: session.environment })]
+      : place.servers.map((server) => () => openThroughNode(session, store, server));
+  let failure: unknown = new TypeError("a place without a server");
+  for (const open of candidates) {
+    try {
+      return await whenServed(await open(), path, requestOptions);
+    } catch (error) {
+      if (!isAppError(error)) throw error;
+      failure = error;
+    }
+  }
+  throw failure;
 }
 
 /**

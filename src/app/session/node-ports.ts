@@ -57,8 +57,8 @@ export function storeOfNodes(stores: ReadonlyMap<NodeName, WritableStore>): Writ
   };
 }
 
-/** Matches `runs/RUN/before/NODE/...`: a node's backups, which include private keys and never leave that node. */
-const beforeImage = /^runs\/[^/]+\/before\/([^/]+)\//;
+/** Matches `runs/RUN/before/NODE/...` and `runs/RUN/issued/NODE/...`, which include private keys and never leave that node. */
+const beforeImage = /^runs\/[^/]+\/(?:before|issued)\/([^/]+)\//;
 
 /** Matches `pending/NODE/...`: pending keys, stored on the node that will use them so that its own commands find them too. */
 const pendingKey = /^pending\/([^/]+)\//;

@@ -68,9 +68,16 @@ export async function withPlan<T>(
   const read = resolvePlaces(session, [
     ...all.map(({ name }) => name),
     ...(plan.stages ?? []).flatMap(nodesOfStage),
+    ...(plan.repair?.place.id === "cluster" ? plan.repair.place.servers.map(({ node }) => node) : []),
   ]);
   return withStores(read, async (stores) => {
     const ports = buildEnginePorts(session, { nodes, stores, live });
+    if (plan.repair) {
+      const { withRepairApi } = await import("./repair-api.ts");
+      return withRepairApi(session, { place: plan.repair.place, ports }, (repairApi) =>
+        action({ ...ports, repairApi }, stores),
+      );
+    }
     const archives = await archivesOfPlan(plan, ports.failpoints);
     return action({ ...ports, ...archives, ...(await apiPorts(session, plan, ports)) }, stores);
   });
@@ -100,6 +107,7 @@ export async function withFilesOf<T>(
  * certificate that an external CA has signed does not count.
  */
 export function listAffectedNodes(plan: Plan): readonly NodeName[] {
+  if (plan.repair?.place.id === "global") return [];
   return [
     ...plan.guards
       .map(({ address }) => parseAddress(address))
@@ -163,8 +171,12 @@ export function buildReaders({ cluster, stateDirectory }: Session, stores: Store
 
 type RunPorts = Pick<EnginePorts, "state" | "locks" | "copies" | "processes">;
 
-/** Returns the run ports for a single node. The lock is in the node's own state directory, even if runs are stored elsewhere. */
+/**
+ * Returns the run ports for a single node. The lock is in the node's own state directory, even if runs are stored elsewhere.
+ * A session with only a kubeconfig has its lock in the session's state directory.
+ */
 function singleNodePorts(session: Session): RunPorts {
+  if (session.kubeconfigOnly) return { processes: systemProcesses(), state: mainState(session) };
   return {
     processes: singlePlace(session).processes ?? systemProcesses(),
     state: mainState(session),

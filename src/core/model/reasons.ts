@@ -3,6 +3,7 @@
 // The displayed wording is in the language files.
 import type { ErrorCode } from "./errors.ts";
 import type { EndpointFault, HostFault, SnapshotFault, SudoFault } from "./faults.ts";
+import { repairReasons } from "./repair-reasons.ts";
 
 export const faultReasons = {
   refused: "nothing listens there",
@@ -487,6 +488,7 @@ export const reasonTemplates = [
   // --- unreachable hosts and servers
   "no answer in time",
   ...serverWords,
+  ...repairReasons,
 ] as const;
 
 export type ReasonTemplate = (typeof reasonTemplates)[number];

@@ -176,6 +176,13 @@ export function isRepairStep(step: { readonly kind: string }): step is RepairSte
  */
 export const suspensionAnnotation = "perennial/suspended";
 
+/**
+ * The label of a pod that a run has taken from its ReplicaSet, and deletes when its replacement serves. The value is the UID of its
+ * Deployment.
+ */
+export const retiringLabel = "perennial/retiring";
+
+/** The value of {@link suspensionAnnotation}. */
 export interface Suspension {
   readonly run: string;
   /** The names of the entries whose failure policy was `Fail`. */

@@ -6,6 +6,7 @@ import { AppError } from "../model/errors.ts";
 import type { Plan } from "../model/plan.ts";
 import { isObject } from "../model/untrusted-json.ts";
 import { isIntact } from "./digest.ts";
+import { findRepairDefect } from "./repair/validate-repair.ts";
 import { decodeTextFile } from "../policy/text-form.ts";
 
 const limitBytes = 4 * 1024 * 1024;
@@ -31,7 +32,9 @@ export function parsePlan(path: string, bytes: Uint8Array): Plan {
   ];
   if (lacking !== undefined) fail(makeReason("{} is missing", lacking));
   const plan = data as unknown as StoredPlan;
-  return isIntact(plan) ? decodePlan(plan) : fail("the digest is not that of the content");
+  if (!isIntact(plan)) fail("the digest is not that of the content");
+  const defect = findRepairDefect(plan);
+  return defect === null ? decodePlan(plan) : fail(makeReason("{}: {}", defect.path, defect.reason));
 }
 
 function parseJson(bytes: Uint8Array): unknown {

@@ -4,6 +4,7 @@ import type { Plan } from "../../core/model/plan.ts";
 import type { Archives } from "./archives.ts";
 import type { ClusterApis } from "./cluster-api.ts";
 import type { LiveNodes } from "./live.ts";
+import type { RepairApi } from "./repair-api.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import type { Actor, RunId } from "../../core/model/run.ts";
 import type { StateDirectory, Processes } from "./state.ts";
@@ -31,6 +32,8 @@ export interface EnginePorts {
   readonly live?: LiveNodes;
   /** The Kubernetes APIs that later stages use; absent in a files-only run. */
   readonly apis?: ClusterApis;
+  /** The API that a repair changes; absent for other plans, and if only files are accessed. */
+  readonly repairApi?: RepairApi;
   /** Writes encrypted archives; absent when the plan has none. */
   readonly archives?: Archives;
   /** Returns the profile that a plan was made with; null if this version does not have it. */

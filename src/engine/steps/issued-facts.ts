@@ -18,7 +18,10 @@ export function guardedBytes({ found }: RunContext): ReadonlyMap<string, Uint8Ar
 }
 
 /** Returns the public metadata of a certificate, for the journal. */
-export function describeIssued(step: CertificateStep, certificate: Certificate): IssuedCertificateInfo {
+export function describeIssued(
+  step: Pick<CertificateStep, "slot">,
+  certificate: Certificate,
+): IssuedCertificateInfo {
   return {
     slot: step.slot,
     serialHex: certificate.serialHex,

@@ -1,5 +1,4 @@
 // Wraps the steps of a repair in a plan, which can be saved, approved and executed like any other.
-import type { NodeName } from "../../model/address.ts";
 import type { Plan } from "../../model/plan.ts";
 import { isRepairStep, type Repair, type RepairStep } from "../../model/repair.ts";
 import { digestOfPlan } from "../digest.ts";
@@ -14,13 +13,13 @@ export interface RepairPlanParts extends Pick<
   readonly steps: readonly RepairStep[];
   /** The planning time in ms since the epoch. */
   readonly at: number;
-  /** The label under which the steps are listed. No step runs on a node. */
-  readonly node?: NodeName;
 }
 
 /** Returns a plan whose only phase, `repair`, has the steps in the given order. Without steps, it has no phase. */
 export function toRepairPlan(parts: RepairPlanParts): Plan {
-  const { toolVersion, cluster, root, profile, request, repair, steps, at, node = "cluster" } = parts;
+  const { toolVersion, cluster, root, profile, request, repair, steps, at } = parts;
+  // No step runs on a node. If the API is reached through one, that node keeps the backups and the issued keys.
+  const node = (repair.place.id === "cluster" ? repair.place.servers[0]?.node : undefined) ?? "local";
   const plan: Omit<Plan, "digest"> = {
     format: "perennial/plan/v1",
     toolVersion,

@@ -1,8 +1,10 @@
 // Chinese: one translation for each reason in core/model/reasons.ts; a missing one is a compile error. {1} and {2} are its
 // arguments.
 import type { ReasonTemplate } from "../../../core/model/reasons.ts";
+import { repairReasons } from "./repair-reasons.ts";
 
 export const reasons: Readonly<Record<ReasonTemplate, string>> = {
+  ...repairReasons,
   "its end is missing": "内容被截断",
   truncated: "不完整",
   "truncated length": "长度字段不完整",

@@ -1,0 +1,37 @@
+// Compares a CertificateSigningRequest with the step that approves it.
+import type { ObjectRef } from "../../model/api-object.ts";
+import type { ApproveCsrStep } from "../../model/repair.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty } from "../../model/untrusted-json.ts";
+import type { CsrFacts } from "../../policy/in-cluster/facts.ts";
+import { reviewKubeletCsrs } from "../../policy/in-cluster/review-csrs.ts";
+import { isPlannedObject, readPointer } from "./object-values.ts";
+
+export function csrRef({ name }: ApproveCsrStep): ObjectRef {
+  return {
+    group: "certificates.k8s.io",
+    version: "v1",
+    resource: "certificatesigningrequests",
+    namespace: null,
+    name,
+  };
+}
+
+/** `closed` means that the CSR was deleted, replaced or denied, or that its signer rejected it. */
+export function readCsrState(
+  step: ApproveCsrStep,
+  csr: Json | null,
+): "pending" | "approved" | "issued" | "closed" {
+  if (!isPlannedObject(csr, step)) return "closed";
+  const types = arrayOrEmpty(objectOrEmpty(csr["status"])["conditions"]).map(
+    (one) => objectOrEmpty(one)["type"],
+  );
+  if (types.includes("Denied") || types.includes("Failed")) return "closed";
+  if (!types.includes("Approved")) return "pending";
+  return (readPointer(csr, "/status/certificate") ?? "") === "" ? "approved" : "issued";
+}
+
+/** Reviews a CSR again. Returns true if it passes, and requests the names that the operator approved. */
+export function passesReview(step: ApproveCsrStep, facts: CsrFacts): boolean {
+  const review = reviewKubeletCsrs(facts).find(({ uid }) => uid === step.uid);
+  return review?.objection === null && review.node === step.node && review.names.join() === step.names.join();
+}

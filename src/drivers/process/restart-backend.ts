@@ -1,0 +1,109 @@
+// Restarts the pods of a webhook or an aggregated API: by a handover where that is possible, and otherwise like any workload.
+import { formatWorkload } from "../../core/model/ca-copies.ts";
+import { AppError } from "../../core/model/errors.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty } from "../../core/model/untrusted-json.ts";
+import { withoutReconnectMark } from "../../core/plan/repair/caller-bundle.ts";
+import type { Clock, Failpoints } from "../../engine/ports/environment.ts";
+import type { Timer } from "../../engine/ports/live.ts";
+import type { BackendRestart } from "../../engine/ports/repair-api.ts";
+import type { KubeClient } from "../shared/kubernetes/client.ts";
+import { type ObjectPath, objectApiPath } from "../shared/kubernetes/paths.ts";
+import { isActive, isReady, listWorkloadPods, podUid } from "../shared/kubernetes/pods.ts";
+import { changeBundles } from "../shared/kubernetes/reconnect-mark.ts";
+import { type Handover, handOver } from "./hand-over.ts";
+import { replacePods } from "./replace-pods.ts";
+import { chooseRestartMethod, readTemplateSpec, type WorkloadState } from "./restart-method.ts";
+import { isRetiring, listRetiring } from "./retiring-pods.ts";
+import { restoreStrategy } from "./rollout.ts";
+
+export interface BackendRestartOptions {
+  readonly client: KubeClient;
+  readonly timer: Timer;
+  readonly clock: Clock;
+  readonly failpoints: Failpoints;
+}
+
+/** Implements `RepairApi.restart`. */
+export async function restartBackend(
+  options: BackendRestartOptions,
+  request: BackendRestart,
+): Promise<ReasonOrText | null> {
+  const { client } = options;
+  const { kind, namespace, name } = request.workload;
+  if (kind === "pod") throw new TypeError("a pod is no controller");
+  const path: ObjectPath = { namespace, kind: `${kind}s`, name, key: null };
+  // An interrupted rollout may have changed the strategy.
+  if (kind === "deployment") await restoreStrategy(client, path);
+  const object = await client.get(objectApiPath(path));
+  if (object === null) return "its workload no longer exists";
+  const pods = (await listWorkloadPods(client, path)).filter((pod) => isActive(pod) && !isRetiring(pod));
+  const reason = await restart(options, request, { path, object, pods });
+  await changeBundles(client, request.callers, withoutReconnectMark);
+  return reason;
+}
+
+async function restart(
+  options: BackendRestartOptions,
+  request: BackendRestart,
+  state: WorkloadState,
+): Promise<ReasonOrText | null> {
+  const { client, timer, clock, failpoints } = options;
+  const { workload, services, callers, signal, onStart } = request;
+  const stale = state.pods.filter((pod) => request.pods.includes(podUid(pod)));
+  const retiring = await listRetiring({ client, state });
+  const lacksPods = state.pods.length === 0 && objectOrEmpty(state.object["spec"])["replicas"] !== 0;
+  if (stale.length === 0 && retiring.length === 0 && !lacksPods) return null;
+  onStart();
+
+  const startedAt = clock.now();
+  const annotations = { "kubectl.kubernetes.io/restartedAt": new Date(startedAt).toISOString() };
+  const where = formatWorkload(workload);
+  const handover: Handover = {
+    client,
+    timer,
+    failpoints,
+    state,
+    services,
+    callers,
+    signal,
+    startedAt,
+    annotations,
+    pollMs: 250,
+    timeoutMs: 180_000,
+    failure: (reason) => new AppError("bounce-failed", { consumer: where, stage: "return", where, reason }),
+  };
+  if (retiring.length > 0 || (stale.some(isReady) && (await canHandOver(client, state)))) {
+    const outcome = await handOver(handover, stale);
+    if (outcome !== "impossible") return outcome;
+  }
+  // After many rejected pods, a controller waits for minutes before it tries again. A new template makes it try at once.
+  if (lacksPods)
+    await client.patch(objectApiPath(state.path), { spec: { template: { metadata: { annotations } } } });
+  const pods = [...stale, ...retiring].map(podUid);
+  return replacePods({ client, timer, signal }, { workload, pods, markedAt: startedAt });
+}
+
+/** Checks that old and new pods may run at the same time, and that the user may relabel and delete pods. */
+async function canHandOver(client: KubeClient, state: WorkloadState): Promise<boolean> {
+  const { path, object } = state;
+  const isRecreated = objectOrEmpty(objectOrEmpty(object["spec"])["strategy"])["type"] === "Recreate";
+  if (path.kind !== "deployments" || isRecreated || forbidsSurge(object) || hasClaim(object)) return false;
+  if ((await chooseRestartMethod(client, state)) === "in-place") return false;
+  const pods = { group: "", resource: "pods", namespace: path.namespace };
+  return (await Promise.all(["patch", "delete"].map((verb) => client.isAllowed({ ...pods, verb })))).every(
+    Boolean,
+  );
+}
+
+function forbidsSurge({ spec }: Json): boolean {
+  const { maxSurge } = objectOrEmpty(objectOrEmpty(objectOrEmpty(spec)["strategy"])["rollingUpdate"]);
+  return maxSurge === 0 || maxSurge === "0%";
+}
+
+/** A volume may be attachable to only one node. */
+function hasClaim(deployment: Json): boolean {
+  return arrayOrEmpty(readTemplateSpec(deployment)["volumes"]).some(
+    (volume) => "persistentVolumeClaim" in objectOrEmpty(volume),
+  );
+}

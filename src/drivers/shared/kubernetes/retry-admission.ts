@@ -1,0 +1,34 @@
+// Repeats writes that fail because the API server cannot call an admission webhook.
+import { isAppError } from "../../../core/model/errors.ts";
+import type { Timer } from "../../../engine/ports/live.ts";
+import type { KubeClient } from "./client.ts";
+
+const retryMs = 20_000;
+
+/**
+ * Returns a client that repeats such writes for a while. One of several API servers may not yet have seen that a webhook was
+ * suspended or has a new `caBundle`. Repeating is safe, because a write that admission rejects is not stored.
+ */
+export function withAdmissionRetry(client: KubeClient, timer: Timer): KubeClient {
+  const retry = async <T>(write: () => Promise<T>): Promise<T> => {
+    const deadline = timer.elapsedMs() + retryMs;
+    for (;;) {
+      try {
+        return await write();
+      } catch (error) {
+        const isCallFailure =
+          isAppError(error, "api-refused") && error.params.message.includes("failed calling webhook");
+        if (!isCallFailure || timer.elapsedMs() >= deadline) throw error;
+      }
+      await timer.sleep(500);
+    }
+  };
+  // A webhook may take 30 s, which is longer than the default timeout of a request.
+  const slow = { deadlineMs: 35_000 };
+  return {
+    ...client,
+    patch: (path, change, options) => retry(() => client.patch(path, change, { ...slow, ...options })),
+    replace: (path, object, options) => retry(() => client.replace(path, object, { ...slow, ...options })),
+    remove: (path, options) => retry(() => client.remove(path, { ...slow, ...options })),
+  };
+}

@@ -1,0 +1,78 @@
+// Step kind `approve-csr`: reviews the CSR of a kubelet again, approves it, and waits for the certificate.
+import { makeReason, type Reason } from "../../core/model/reason.ts";
+import type { ApproveCsrStep } from "../../core/model/repair.ts";
+import { csrRef, passesReview, readCsrState } from "../../core/plan/repair/csr-state.ts";
+import type { CsrFacts } from "../../core/policy/in-cluster/facts.ts";
+import { checkSignal, type RunContext } from "../run-context.ts";
+import { findRecord, isDone, maxAttempts, poll, repairApi, report, stepFailed } from "./repair-context.ts";
+
+const signingSeconds = 60;
+/** A review lists all nodes and Services, which is too much to repeat for each of hundreds of CSRs. */
+const maxFactsAgeMs = 10_000;
+
+/**
+ * Approves CSRs. One that may no longer be approved does not hold up the others: it is recorded as skipped, and the first such
+ * failure is thrown at the end. A resumed run does not try it again.
+ */
+export async function approveCsrs(context: RunContext, steps: readonly ApproveCsrStep[]): Promise<void> {
+  const api = repairApi(context);
+  let cached: { readonly facts: CsrFacts; readonly at: number } | null = null;
+  const readFacts = async (): Promise<CsrFacts> => {
+    const at = api.timer.elapsedMs();
+    if (cached === null || at - cached.at > maxFactsAgeMs) cached = { facts: await api.readCsrs(), at };
+    return cached.facts;
+  };
+  const failures: Error[] = [];
+  for (const step of steps) {
+    if (isDone(context, step) || findRecord(context, step)?.skipReason != null) continue;
+    checkSignal(context);
+    const reason = (await approve(context, step, readFacts)) ?? (await awaitCertificate(context, step));
+    if (reason === null) {
+      await context.journal.append({ type: "effect", step: step.id, sha256: "issued" });
+      report(context, { what: "approved", csr: step.name, node: step.node });
+    } else {
+      await context.journal.append({ type: "left", step: step.id, reason: String(reason) });
+      failures.push(stepFailed(step, reason));
+    }
+    context.emit({ type: "step-done", phase: "repair", step, changed: reason === null });
+  }
+  if (failures[0] !== undefined) throw failures[0];
+}
+
+/** Returns the reason if the CSR must not be approved. Does nothing if it is no longer pending. */
+async function approve(
+  context: RunContext,
+  step: ApproveCsrStep,
+  readFacts: () => Promise<CsrFacts>,
+): Promise<Reason | null> {
+  const { ports, journal, lock } = context;
+  const api = repairApi(context);
+  for (let attempt = 0; attempt <= maxAttempts; attempt++) {
+    const csr = await api.read(csrRef(step));
+    if (csr === null || readCsrState(step, csr) !== "pending") return null;
+    if (!passesReview(step, await readFacts()))
+      return makeReason("CSR {} was not approved, because it no longer passes the review", step.name);
+    await journal.append({ type: "intent", step: step.id });
+    await lock.fence();
+    if (await api.approveCsr(csr)) await ports.failpoints.hit("repair.after-approval");
+  }
+  return makeReason("another client changed {} during the run", step.name);
+}
+
+/** @throws AppError `step-failed` if the signer does not respond, which would also be true for the remaining CSRs */
+async function awaitCertificate(context: RunContext, step: ApproveCsrStep): Promise<Reason | null> {
+  const state = await poll(
+    context,
+    { seconds: signingSeconds, everyMs: 200 },
+    async () => readCsrState(step, await repairApi(context).read(csrRef(step))),
+    (found) => found !== "approved",
+  );
+  if (state === "approved")
+    throw stepFailed(
+      step,
+      makeReason("CSR {} is approved, but kube-controller-manager has not signed it", step.name),
+    );
+  return state === "issued"
+    ? null
+    : makeReason("CSR {} was denied or deleted, or its signer rejected it", step.name);
+}

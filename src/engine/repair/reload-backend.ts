@@ -1,0 +1,138 @@
+// Step kind `reload-backend`: makes the pods of a backend serve the certificate that its Secret has now. A rollback runs the same
+// code after it has restored the Secret.
+import { isSameObject } from "../../core/model/api-object.ts";
+import { formatWorkload } from "../../core/model/ca-copies.ts";
+import { makeReason, type Reason } from "../../core/model/reason.ts";
+import type { ReloadBackendStep } from "../../core/model/repair.ts";
+import { isExpired } from "../../core/model/validity.ts";
+import type { Certificate } from "../../core/pki/certificate.ts";
+import { equalBytes } from "../../core/pki/der.ts";
+import { sha256Hex } from "../../core/pki/fingerprints.ts";
+import { readSecretKey } from "../../core/plan/repair/object-values.ts";
+import { certificatesIn } from "../../core/policy/observe.ts";
+import { noSuccessor } from "../derive-run.ts";
+import type { BackendRestart, ProbedPod } from "../ports/repair-api.ts";
+import type { RunContext } from "../run-context.ts";
+import { findRecord, poll, repairApi, report, stepFailed } from "./repair-context.ts";
+
+/** controller-runtime polls its certificate files every 10 s, and the kubelet needs a moment to update the volume. */
+const reloadSeconds = 12;
+
+export async function reloadBackend(context: RunContext, step: ReloadBackendStep): Promise<void> {
+  const leaf = await readLeaf(context, step);
+  const ready = (await repairApi(context).probePods(step.address)).filter(({ isReady }) => isReady);
+  await context.journal.append({
+    type: "bounce-begun",
+    step: step.id,
+    instances: ready.map(({ name }) => name),
+  });
+  context.memory.liveTouched = true;
+  const failure = await reload(context, step, leaf);
+  if (failure !== null) throw stepFailed(step, failure);
+  await context.journal.append({ type: "effect", step: step.id, sha256: hashLeaf(leaf) });
+}
+
+/**
+ * Makes the pods serve the restored certificate. If they fail to, the rollback continues only if that is no worse than before the
+ * run: the certificate has expired, or no pod was Ready. Otherwise removing the new CA would cause an outage.
+ */
+export async function reloadRestored(context: RunContext, step: ReloadBackendStep): Promise<void> {
+  const { journal, ports } = context;
+  const leaf = await readLeaf(context, step);
+  await journal.append({ type: "undo-intent", step: step.id });
+  const failure = await reload(context, step, leaf);
+  if (failure !== null) {
+    const wasDown = findRecord(context, step)?.original?.length === 0;
+    if (!wasDown && leaf !== undefined && !isExpired(leaf, ports.clock.now()))
+      throw stepFailed(step, failure);
+    const staysDown = step.workloads.map(formatWorkload).join(", ");
+    context.emit({ type: "step-failed", step: step.id, code: "step-failed", staysDown });
+  }
+  await journal.append({
+    type: "undone",
+    step: step.id,
+    sha256: failure === null ? hashLeaf(leaf) : noSuccessor,
+  });
+}
+
+async function readLeaf(
+  context: RunContext,
+  { certificate }: ReloadBackendStep,
+): Promise<Certificate | undefined> {
+  return certificatesIn(readSecretKey(await repairApi(context).read(certificate.secret), certificate.key))[0];
+}
+
+function hashLeaf(leaf: Certificate | undefined): string {
+  return sha256Hex(leaf?.der ?? new Uint8Array());
+}
+
+/** Returns null if no pod serves another certificate, and otherwise the reason. */
+async function reload(
+  context: RunContext,
+  step: ReloadBackendStep,
+  leaf: Certificate | undefined,
+): Promise<Reason | null> {
+  const api = repairApi(context);
+  const { address } = step;
+  const isCurrent = ({ served }: ProbedPod): boolean =>
+    served.state === "served" &&
+    leaf !== undefined &&
+    equalBytes(served.chain[0]?.der ?? new Uint8Array(), leaf.der);
+  const servesOther = (pod: ProbedPod): boolean => pod.served.state === "served" && !isCurrent(pod);
+  const awaitCurrent = (): Promise<readonly ProbedPod[]> =>
+    poll(
+      context,
+      { seconds: reloadSeconds },
+      () => api.probePods(address),
+      (pods) => !pods.some(servesOther),
+    );
+
+  await context.lock.fence();
+  await api.refreshVolumes(address);
+  if ((await api.probePods(address)).some(servesOther))
+    report(context, { what: "awaiting-reload", address, seconds: reloadSeconds });
+  // A pod that cannot be probed is restarted too, because nothing shows that it has loaded the Secret.
+  const pods = (await awaitCurrent()).filter((pod) => !isCurrent(pod)).map(({ id }) => id);
+  const restarted = new Set<string>();
+  for (const workload of step.workloads) {
+    const name = formatWorkload(workload);
+    const onStart = (): void => {
+      restarted.add(name);
+      report(context, { what: "restarting", workload });
+    };
+    await context.ports.failpoints.hit("repair.before-restart");
+    await context.lock.fence();
+    const reason = await api.restart({
+      ...listRoutes(context, step),
+      workload,
+      pods,
+      onStart,
+      signal: context.signal,
+    });
+    if (reason !== null) return makeReason("{} failed to restart: {}", name, reason);
+    await context.ports.failpoints.hit("repair.after-restart");
+    if (restarted.has(name)) report(context, { what: "restarted", workload });
+  }
+  const stale = (await awaitCurrent()).find(servesOther);
+  if (stale !== undefined)
+    return makeReason("pod {} does not serve the certificate in its Secret", stale.name);
+  if (restarted.size === 0) report(context, { what: "reloaded", address });
+  return null;
+}
+
+/** Returns the Services and callers of all backends that share the step's Secret, because the same pods may serve them. */
+function listRoutes(
+  { plan }: RunContext,
+  { address, certificate }: ReloadBackendStep,
+): Pick<BackendRestart, "services" | "callers"> {
+  const backends = (plan.repair?.backends ?? []).filter(
+    ({ secret }) => secret !== null && isSameObject(secret, certificate.secret),
+  );
+  const services = backends.flatMap((backend) =>
+    backend.address.kind === "service" ? [backend.address.name] : [],
+  );
+  return {
+    services: [...new Set([address.name, ...services])],
+    callers: backends.flatMap(({ callers }) => callers.map(({ caller }) => caller)),
+  };
+}

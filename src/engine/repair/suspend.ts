@@ -1,0 +1,105 @@
+// Step kind `edit-object`, for failure policies. A suspension lasts only while a process is working on the run: it ends whenever
+// the run stops, and `resume` or `rollback` starts it again.
+import { isSameObject } from "../../core/model/api-object.ts";
+import type { EditObjectStep } from "../../core/model/repair.ts";
+import type { Json } from "../../core/model/untrusted-json.ts";
+import { hashValues } from "../../core/plan/repair/object-values.ts";
+import {
+  toManualUnsuspendPatch,
+  toSuspendPatch,
+  toUnsuspendPatch,
+} from "../../core/plan/repair/suspension.ts";
+import { listRepairSteps } from "../../core/plan/repair/to-plan.ts";
+import { findUnsuspend } from "../../core/plan/repair/validate-repair.ts";
+import type { RunContext } from "../run-context.ts";
+import { backUp } from "./backups.ts";
+import { changedByOthers } from "./edit-object.ts";
+import { isBegun, isDone, listEdits, maxAttempts, repairApi, report } from "./repair-context.ts";
+
+function hashPolicies({ edits }: EditObjectStep, policy: "Fail" | "Ignore"): string {
+  return hashValues(edits.map(() => policy));
+}
+
+/** Writes the patch that `toChange` builds until that is empty. Returns whether anything was written. */
+async function converge(
+  context: RunContext,
+  step: EditObjectStep,
+  toChange: (object: Json | null) => Promise<readonly Json[] | null>,
+): Promise<boolean> {
+  const api = repairApi(context);
+  for (let attempt = 0; attempt <= maxAttempts; attempt++) {
+    const object = await api.read(step.object);
+    const patch = await toChange(object);
+    if (patch?.length === 0) return attempt > 0;
+    if (patch === null || object === null) break;
+    await context.lock.fence(undefined, { allowUnreachable: true });
+    if (await api.write(step.object, object, patch))
+      await context.ports.failpoints.hit("repair.after-policy");
+  }
+  throw changedByOthers(step);
+}
+
+/** Returns true once the plan's `unsuspend` step has ended this suspension. */
+export function isEnded(context: RunContext, suspension: EditObjectStep): boolean {
+  const end = findUnsuspend(suspension, listRepairSteps(context.plan));
+  return end !== undefined && isDone(context, end);
+}
+
+/**
+ * Sets the failure policy of a `suspend` step's webhooks to `Ignore`, unless the run has already done so. With `isOptional`, a
+ * configuration that another client has changed is skipped.
+ */
+export async function suspend(
+  context: RunContext,
+  step: EditObjectStep,
+  { isOptional = false } = {},
+): Promise<void> {
+  const sha256 = hashPolicies(step, "Ignore");
+  const hasWritten = await converge(context, step, async (object) => {
+    const patch = toSuspendPatch(step, object, context.run);
+    if (patch === null) return isOptional ? [] : null;
+    if (patch.length === 0) return patch;
+    if (!isBegun(context, step))
+      await backUp(context, step, {
+        undo: toManualUnsuspendPatch(step),
+        expect: hashPolicies(step, "Fail"),
+        sha256,
+      });
+    context.memory.liveTouched = true;
+    return patch;
+  });
+  if (!isDone(context, step)) await context.journal.append({ type: "effect", step: step.id, sha256 });
+  if (hasWritten) report(context, { what: "edited", purpose: "suspend", object: step.object });
+}
+
+function restorePolicies(context: RunContext, step: EditObjectStep, isKnown: boolean): Promise<boolean> {
+  return converge(context, step, async (object) =>
+    toUnsuspendPatch(step, object, { run: context.run, isKnown }),
+  );
+}
+
+export async function unsuspend(context: RunContext, step: EditObjectStep): Promise<void> {
+  await restorePolicies(context, step, true);
+  await context.journal.append({ type: "effect", step: step.id, sha256: hashPolicies(step, "Fail") });
+  report(context, { what: "edited", purpose: "unsuspend", object: step.object });
+}
+
+/** Ends a suspension out of turn. It needs no journal entry, so it also works if the journal cannot be written. */
+export async function liftSuspension(context: RunContext, step: EditObjectStep): Promise<void> {
+  if (!isBegun(context, step)) return;
+  if (await restorePolicies(context, step, !isEnded(context, step)))
+    report(context, { what: "restored", purpose: "suspend", object: step.object });
+}
+
+/** Ends every suspension of the run. A failure does not keep the others from being tried, and is thrown at the end. */
+export async function liftSuspensions(context: RunContext): Promise<void> {
+  const failures: unknown[] = [];
+  for (const step of listEdits(context.plan, "suspend"))
+    await liftSuspension(context, step).catch((error: unknown) => failures.push(error));
+  if (failures.length > 0) throw failures[0];
+}
+
+/** Returns the suspensions that an `unsuspend` step ends. */
+export function listEndedBy({ plan }: RunContext, { object }: EditObjectStep): readonly EditObjectStep[] {
+  return listEdits(plan, "suspend").filter((step) => isSameObject(step.object, object));
+}

@@ -1,0 +1,108 @@
+// Rolls back a repair. The steps are undone in reverse order, except that pods are reloaded only after their Secret is restored.
+// Every `caBundle` then trusts what the pods serve at each moment, as it does in the repair.
+import { isSameObject } from "../../core/model/api-object.ts";
+import { AppError } from "../../core/model/errors.ts";
+import type { EditObjectStep, ReloadBackendStep, RepairStep } from "../../core/model/repair.ts";
+import { listRepairSteps } from "../../core/plan/repair/to-plan.ts";
+import { isOpen } from "../derive-run.ts";
+import { findLaterRuns } from "../later-runs.ts";
+import { checkSignal, currentRunView, type RunContext } from "../run-context.ts";
+import type { UndoCause } from "../steps/step-handler.ts";
+import type { UndoReport } from "../undo-run.ts";
+import { updateCopies } from "../update-copies.ts";
+import { forecastRestores, restoreObject } from "./edit-object.ts";
+import { removeIssuedKeys } from "./issued-files.ts";
+import { reloadRestored } from "./reload-backend.ts";
+import { findRecord, isBegun, isDone, listEdits, pause, propagationMs, report } from "./repair-context.ts";
+import { endsConfigurationChange } from "./run-repair.ts";
+import { liftSuspension, liftSuspensions, listEndedBy, suspend } from "./suspend.ts";
+
+/**
+ * Returns the addresses of the objects that a rollback would restore.
+ * @throws AppError `rollback-refused` if another client has changed one, `store-mismatch` for a damaged backup
+ */
+export async function checkRepairUndo(context: RunContext): Promise<readonly string[]> {
+  const { restored, changed } = await forecastRestores(context);
+  if (changed.length === 0) return restored;
+  const view = currentRunView(context);
+  const later = await findLaterRuns(context.ports.state, view, changed);
+  // A crashed run may still be suspending webhooks, and a refusal must not leave them so.
+  await liftSuspensions(context);
+  throw new AppError("rollback-refused", {
+    run: context.run,
+    changed,
+    ...(later.length > 0 && { later }),
+    ...(isOpen(view) && { isOpen: true }),
+  });
+}
+
+/** Idempotent: steps that are undone are skipped. A failure leaves the run open, but no webhook suspended. */
+export async function undoRepair(context: RunContext, cause: UndoCause): Promise<UndoReport> {
+  const { ports, journal, run, emit } = context;
+  const restored = await checkRepairUndo(context);
+  if (currentRunView(context).state !== "rolling-back")
+    await journal.append({ type: "rollback-started", actor: ports.processes.self(), cause });
+  await updateCopies(context);
+  await ports.failpoints.hit("rollback.after-started");
+  emit({ type: "rollback-started", run, cause });
+  try {
+    await removeIssuedKeys(context);
+    const steps = orderUndo(listRepairSteps(context.plan)).filter((step) => needsUndo(context, step));
+    for (const [index, step] of steps.entries()) {
+      checkSignal(context);
+      await undoStep(context, step);
+      if (endsConfigurationChange(step, steps[index + 1])) await pause(context, propagationMs);
+    }
+  } catch (error) {
+    await liftSuspensions(context);
+    throw error;
+  }
+  await ports.failpoints.hit("rollback.before-ended");
+  await journal.append({ type: "run-ended", outcome: "rolled-back" });
+  emit({ type: "run-ended", run, outcome: "rolled-back" });
+  await updateCopies(context);
+  return { restored, leftAlone: [], restarted: [] };
+}
+
+function writesSecretOf({ certificate }: ReloadBackendStep, step: RepairStep): step is EditObjectStep {
+  return step.kind === "edit-object" && isSameObject(step.object, certificate.secret);
+}
+
+/** Reverses the steps, and moves each reload behind the restoration of its Secret. */
+function orderUndo(steps: readonly RepairStep[]): readonly RepairStep[] {
+  const position = (step: RepairStep): number => {
+    const write = step.kind === "reload-backend" ? steps.findIndex((one) => writesSecretOf(step, one)) : -1;
+    return write === -1 ? steps.indexOf(step) : write - 0.5;
+  };
+  return steps.toSorted((a, b) => position(b) - position(a));
+}
+
+function needsUndo(context: RunContext, step: RepairStep): boolean {
+  if (step.kind === "reload-backend") {
+    // Pods can load a written Secret on their own, before the reload step begins.
+    const writes = listRepairSteps(context.plan).filter((one) => writesSecretOf(step, one));
+    const mayHaveLoaded = [step, ...writes].some((one) => findRecord(context, one)?.intent === true);
+    return mayHaveLoaded && findRecord(context, step)?.undone !== true;
+  }
+  if (step.kind !== "edit-object" || step.purpose !== "unsuspend")
+    return isBegun(context, step) || (step.kind === "approve-csr" && isDone(context, step));
+  // The webhooks would block the rollback of the steps that they would have blocked in the repair.
+  const reloads = listRepairSteps(context.plan).filter(({ kind }) => kind === "reload-backend");
+  return [...listEdits(context.plan, "add-ca", "write-secret"), ...reloads].some((one) =>
+    needsUndo(context, one),
+  );
+}
+
+async function undoStep(context: RunContext, step: RepairStep): Promise<void> {
+  if (step.kind === "approve-csr")
+    return report(context, { what: "approval-kept", csr: step.name, node: step.node });
+  if (step.kind === "reload-backend") return reloadRestored(context, step);
+  if (step.kind !== "edit-object") return;
+  if (step.purpose === "unsuspend") {
+    for (const suspension of listEndedBy(context, step))
+      await suspend(context, suspension, { isOptional: true });
+  } else if (step.purpose === "suspend") {
+    await liftSuspension(context, step);
+    await context.journal.append({ type: "undone", step: step.id, sha256: "Fail" });
+  } else await restoreObject(context, step);
+}

@@ -1,0 +1,97 @@
+// Step kind `verify-backend`: checks each pod against each live `caBundle`, and sends requests through the API server.
+import { formatObjectName } from "../../core/model/api-object.ts";
+import {
+  backendServerName,
+  type CallerRef,
+  formatBackend,
+  type TlsFault,
+} from "../../core/model/in-cluster.ts";
+import { makeReason, type Reason } from "../../core/model/reason.ts";
+import { faultReasons } from "../../core/model/reasons.ts";
+import type { VerifyBackendStep } from "../../core/model/repair.ts";
+import type { Certificate } from "../../core/pki/certificate.ts";
+import { findBundlePointer } from "../../core/plan/repair/caller-bundle.ts";
+import { decodeBase64Value, readPointer } from "../../core/plan/repair/object-values.ts";
+import { verifyServing } from "../../core/policy/in-cluster/tls-fault.ts";
+import { certificatesIn } from "../../core/policy/observe.ts";
+import type { RunContext } from "../run-context.ts";
+import { poll, repairApi, report, stepFailed } from "./repair-context.ts";
+
+/** The API server checks an unavailable APIService only every 30 s. */
+const timeoutSeconds = 75;
+
+/** The reason of a step that found no fault, but no evidence either. */
+export const unverifiable =
+  "nothing could be verified: the pods cannot be probed (this needs the permission to create pods/portforward), and no test request reaches them" satisfies Reason;
+
+interface Verdict {
+  readonly failure: Reason | null;
+  readonly pods: number;
+  readonly called: readonly CallerRef[];
+}
+
+export async function verifyBackend(context: RunContext, step: VerifyBackendStep): Promise<void> {
+  const { failure, pods, called } = await poll(
+    context,
+    { seconds: timeoutSeconds, everyMs: 2000 },
+    () => verify(context, step),
+    (verdict) => verdict.failure === null,
+  );
+  if (failure !== null) throw stepFailed(step, failure);
+  const entry = { step: step.id, sha256: `pods=${pods},requests=${called.length}` };
+  await context.journal.append({ type: "effect", ...entry }, { type: "proof", ...entry });
+  report(context, { what: "verified", address: step.address, pods, called });
+}
+
+function formatCaller({ object, webhook }: CallerRef): string {
+  return webhook ?? formatObjectName(object);
+}
+
+function describeFault({ code }: TlsFault): Reason {
+  return faultReasons[
+    code === "expired" ? "server-expired" : code === "wrong-name" ? "server-name" : "server-untrusted"
+  ];
+}
+
+async function verify(context: RunContext, { address, callers }: VerifyBackendStep): Promise<Verdict> {
+  const api = repairApi(context);
+  const failed = (failure: Reason): Verdict => ({ failure, pods: 0, called: [] });
+  const pods = address.kind === "service" ? await api.probePods(address) : [];
+  if (address.kind === "service" && !pods.some(({ isReady }) => isReady))
+    return failed(makeReason("{} has no Ready pod", formatBackend(address)));
+
+  const verified = new Set<string>();
+  const [serverName, at] = [backendServerName(address), context.ports.clock.now()];
+  for (const caller of callers) {
+    const anchors = await readBundle(context, caller);
+    // Without a bundle, the API server skips verification or uses its system's CAs, so only a request can tell.
+    if (anchors.length === 0) continue;
+    for (const { name, served } of pods) {
+      const [leaf, ...intermediates] = served.state === "served" ? served.chain : [];
+      if (leaf === undefined) continue;
+      const { fault } = verifyServing({ leaf, intermediates, anchors, serverName, at });
+      if (fault !== null)
+        return failed(makeReason("{} rejects pod {}: {}", formatCaller(caller), name, describeFault(fault)));
+      verified.add(name);
+    }
+  }
+
+  const called: CallerRef[] = [];
+  for (const caller of callers) {
+    const result = await api.call(caller);
+    if (result.state === "failed")
+      return failed(makeReason("a test request to {} failed: {}", formatCaller(caller), result.message));
+    if (result.state === "succeeded") called.push(caller);
+  }
+  const areAllVerified =
+    verified.size > 0 && pods.every(({ name, isReady }) => !isReady || verified.has(name));
+  return areAllVerified || called.length > 0
+    ? { failure: null, pods: verified.size, called }
+    : failed(unverifiable);
+}
+
+async function readBundle(context: RunContext, caller: CallerRef): Promise<readonly Certificate[]> {
+  const object = (await repairApi(context).read(caller.object)) ?? {};
+  const pointer = findBundlePointer(caller, object);
+  return pointer === null ? [] : certificatesIn(decodeBase64Value(readPointer(object, pointer)));
+}
