@@ -2,7 +2,7 @@
 import { dirname } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { AnyFinding } from "../../src/core/model/finding.ts";
-import { checkInCluster } from "../../src/core/plan/check-in-cluster.ts";
+import { checkInCluster } from "../../src/core/plan/repair/check-in-cluster.ts";
 import type { InClusterFacts } from "../../src/core/policy/in-cluster/facts.ts";
 import { renderFinding } from "../../src/report/finding-text.ts";
 import { freshFolder } from "../support/fixtures.ts";
@@ -18,6 +18,13 @@ const withinMs = 30 * day;
 
 function problemsIn(facts: InClusterFacts): readonly AnyFinding[] {
   return checkInCluster(facts, { withinMs }).findings.filter(({ severity }) => severity !== "info");
+}
+
+/** Returns the facts that a user without `pods/portforward` gets. */
+function withoutProbes(facts: InClusterFacts): InClusterFacts {
+  const served = { state: "not-checked", reason: "forbidden" } as const;
+  const backends = facts.backends.map((one) => ({ ...one, pods: one.pods.map((pod) => ({ ...pod, served })) }));
+  return { ...facts, backends };
 }
 
 function summarize(finding: AnyFinding) {
@@ -44,21 +51,31 @@ describe("a reported case", needs("kubernetes", "kubectl", "etcd"), () => {
   afterAll(() => cluster.stop());
 
   it.each([...webhookCases, ...storedCases].map((one) => [one.title, one] as const))("%s", async (_, one) => {
-    const healthy = checkInCluster(await cluster.install(one.objects(false)), { withinMs });
+    const facts = await cluster.install(one.objects(false));
+    const healthy = checkInCluster(facts, { withinMs });
     expect(healthy.findings.map(summarize)).toEqual([]);
     const rows = [...healthy.certificates, ...healthy.callers];
-    expect(rows.filter(({ alarm, notAfter }) => alarm && (notAfter ?? Infinity) < now + withinMs)).toEqual([]);
+    expect(rows.filter(({ alarm, notAfter }) => alarm && (notAfter ?? Infinity) < now + withinMs)).toEqual(
+      [],
+    );
+    expect(problemsIn(withoutProbes(facts)).map(summarize)).toEqual([]);
+    expect(problemsIn({ ...withoutProbes(facts), stored: [] }).map(summarize)).toEqual([]);
 
     const problems = problemsIn(await cluster.install(one.objects(true), false));
     const found = problems.map(summarize);
     expect(found).toEqual(
-      one.findings.map(({ sentence = /./, ...rest }) => Object.assign(rest, { sentence: expect.stringMatching(sentence) })),
+      one.findings.map(({ sentence = /./, ...rest }) =>
+        Object.assign(rest, { sentence: expect.stringMatching(sentence) }),
+      ),
     );
-    for (const problem of problems) expect(renderFinding(problem, context, "zh").sentence).not.toMatch(/undefined/);
+    for (const problem of problems)
+      expect(renderFinding(problem, context, "zh").sentence).not.toMatch(/undefined/);
 
     const PATH = `${dirname(programPath("kubectl"))}:${process.env["PATH"]}`;
     const shell = localShell({ environment: { KUBECONFIG: cluster.kubeconfig, HOME: home, PATH } });
-    for (const command of found.flatMap(({ advice }) => advice).filter((line) => line.startsWith("kubectl "))) {
+    for (const command of found
+      .flatMap(({ advice }) => advice)
+      .filter((line) => line.startsWith("kubectl "))) {
       const { code, out, err } = await shell(command);
       // A selector that matches nothing also exits with 0. The pods have no log.
       const hasEffect = command.includes(" logs ") || /deleted|restarted|annotated|^Name:/m.test(out);

@@ -11,7 +11,7 @@ import { readInCluster } from "../../src/drivers/in-cluster/read-in-cluster.ts";
 import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
 import { openKubeClient } from "../../src/drivers/shared/kubernetes/open-kube-client.ts";
 import { startApiServer } from "../support/api-server.ts";
-import { now } from "../support/in-cluster-facts.ts";
+import { day, now } from "../support/in-cluster-facts.ts";
 import { programPath } from "../support/prerequisites.ts";
 import { crd, crt, type Fixture, key, object } from "./objects.ts";
 
@@ -43,7 +43,10 @@ export async function startFixtureCluster(): Promise<FixtureCluster> {
   await create(crd("certificates.cert-manager.io", "Certificate"));
   await create(
     object("rbac.authorization.k8s.io/v1 ClusterRoleBinding clusterrolebindings", "nodes", {
-      spec: { roleRef: { kind: "ClusterRole", name: "system:node" }, subjects: [{ kind: "Group", name: "system:nodes" }] },
+      spec: {
+        roleRef: { kind: "ClusterRole", name: "system:node" },
+        subjects: [{ kind: "Group", name: "system:nodes" }],
+      },
     }),
   );
   let installed: readonly Fixture[] = [];
@@ -57,7 +60,14 @@ export async function startFixtureCluster(): Promise<FixtureCluster> {
       }
       installed = fixtures;
       for (const fixture of fixtures) await create(fixture);
-      return readInCluster(withPods(client, fixtures, isApiUp), { at: now, scope: wholeCluster, probes: true });
+      const facts = await readInCluster(withPods(client, fixtures, isApiUp), {
+        at: now,
+        scope: wholeCluster,
+        probes: true,
+      });
+      // The server stamps objects with the real time, whereas the fixtures' dates are relative to a fixed one.
+      const pending = facts.csrs.pending.map((csr) => Object.assign({}, csr, { createdAt: now - day }));
+      return { ...facts, csrs: { ...facts.csrs, pending } };
     },
     async stop() {
       client.close();
@@ -68,7 +78,16 @@ export async function startFixtureCluster(): Promise<FixtureCluster> {
 
 async function createAsNode(kubeconfig: string, node: string, body: object): Promise<void> {
   const user = [`--as=system:node:${node}`, "--as-group=system:nodes"];
-  const running = promisify(execFile)(programPath("kubectl"), ["--kubeconfig", kubeconfig, ...user, "create", "--raw", "/apis/certificates.k8s.io/v1/certificatesigningrequests", "-f", "-"]);
+  const running = promisify(execFile)(programPath("kubectl"), [
+    "--kubeconfig",
+    kubeconfig,
+    ...user,
+    "create",
+    "--raw",
+    "/apis/certificates.k8s.io/v1/certificatesigningrequests",
+    "-f",
+    "-",
+  ]);
   running.child.stdin?.end(JSON.stringify(body));
   await running;
 }
@@ -78,10 +97,14 @@ function withPods(client: KubeClient, fixtures: readonly Fixture[], isApiUp: boo
   return {
     ...client,
     get: (path, options) =>
-      isApiUp && path.startsWith("/apis/metrics.k8s.io/") ? Promise.resolve({ kind: "APIResourceList" }) : client.get(path, options),
+      isApiUp && path.startsWith("/apis/metrics.k8s.io/")
+        ? Promise.resolve({ kind: "APIResourceList" })
+        : client.get(path, options),
     async connect({ name }) {
       const pair = fixtures.find(({ body }) => body.metadata.name === name)?.serves ?? expect.fail(name);
-      const pod = createServer({ cert: crt(pair), key: key(pair) }, (socket) => socket.on("error", () => {}).end());
+      const pod = createServer({ cert: crt(pair), key: key(pair) }, (socket) =>
+        socket.on("error", () => {}).end(),
+      );
       pod.once("connection", () => pod.close());
       await once(pod.listen(0, "127.0.0.1"), "listening");
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion

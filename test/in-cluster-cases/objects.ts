@@ -11,7 +11,10 @@ type Strings = Readonly<Record<string, string>>;
 export interface Fixture {
   /** The path of the collection. */
   readonly path: string;
-  readonly body: { readonly metadata: { readonly name: string; readonly namespace?: string } } & Record<string, unknown>;
+  readonly body: { readonly metadata: { readonly name: string; readonly namespace?: string } } & Record<
+    string,
+    unknown
+  >;
   readonly manager?: string;
   /** The user who creates the object, if it is not the administrator. */
   readonly node?: string;
@@ -29,7 +32,8 @@ export interface Metadata {
 
 export const crt = (...pairs: readonly { readonly certificate: Certificate }[]): string =>
   pairs.map(({ certificate }) => Buffer.from(encodePem("CERTIFICATE", certificate.der)).toString()).join("");
-export const key = (pair: Pair): string => pair.key.keyObject.export({ type: "pkcs8", format: "pem" }).toString();
+export const key = (pair: Pair): string =>
+  pair.key.keyObject.export({ type: "pkcs8", format: "pem" }).toString();
 export const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
 export function tls(pair: Pair, ca?: Pair): Strings {
@@ -100,18 +104,31 @@ export function controlledBy(apiVersion: string, kind: string, name: string): re
 }
 
 /** Builds an object. `type` is `API_VERSION KIND RESOURCE`, and `id` is `[NAMESPACE/]NAME`. */
-export function object(type: string, id: string, { manager, spec, ...metadata }: Metadata & { readonly spec: object }): Fixture {
+export function object(
+  type: string,
+  id: string,
+  { manager, spec, ...metadata }: Metadata & { readonly spec: object },
+): Fixture {
   const [apiVersion = "", kind, resource] = type.split(" ");
   const [name = "", namespace] = id.split("/").toReversed();
   const prefix = `${apiVersion === "v1" ? "/api" : "/apis"}/${apiVersion}`;
   return {
     path: `${prefix}${namespace === undefined ? "" : `/namespaces/${namespace}`}/${resource}`,
-    body: { apiVersion, kind, metadata: { name, ...(namespace !== undefined && { namespace }), ...metadata }, ...spec },
+    body: {
+      apiVersion,
+      kind,
+      metadata: { name, ...(namespace !== undefined && { namespace }), ...metadata },
+      ...spec,
+    },
     ...(manager !== undefined && { manager }),
   };
 }
 
-export function secret(id: string, stringData: Strings, { type = "Opaque", ...metadata }: Metadata & { readonly type?: string } = {}): Fixture {
+export function secret(
+  id: string,
+  stringData: Strings,
+  { type = "Opaque", ...metadata }: Metadata & { readonly type?: string } = {},
+): Fixture {
   return object("v1 Secret secrets", id, { ...metadata, spec: { type, stringData } });
 }
 
@@ -130,7 +147,14 @@ interface WorkloadOptions {
 
 /** Builds a workload and its running pod. */
 export function workload(id: string, options: WorkloadOptions): readonly Fixture[] {
-  const { labels, kind = "Deployment", secret: secretName, configMap: mapName, serves, isReady = true } = options;
+  const {
+    labels,
+    kind = "Deployment",
+    secret: secretName,
+    configMap: mapName,
+    serves,
+    isReady = true,
+  } = options;
   const volumes = [
     ...(secretName === undefined ? [] : [{ name: "certs", secret: { secretName } }]),
     ...(mapName === undefined ? [] : [{ name: "roots", configMap: { name: mapName } }]),
@@ -141,13 +165,19 @@ export function workload(id: string, options: WorkloadOptions): readonly Fixture
   const isDeployment = kind === "Deployment";
   const pod = object("v1 Pod pods", `${id}-x7k2p`, {
     labels: { ...labels, ...(isDeployment && { "pod-template-hash": "5d9c" }) },
-    ownerReferences: controlledBy("apps/v1", isDeployment ? "ReplicaSet" : kind, isDeployment ? `${name}-5d9c` : name),
+    ownerReferences: controlledBy(
+      "apps/v1",
+      isDeployment ? "ReplicaSet" : kind,
+      isDeployment ? `${name}-5d9c` : name,
+    ),
     spec: { spec },
   });
   const status = {
     phase: "Running",
     conditions: [{ type: "Ready", status: isReady ? "True" : "False" }],
-    containerStatuses: [{ name: "main", ready: isReady, restartCount: 0, image: "main", imageID: "", state: { running: {} } }],
+    containerStatuses: [
+      { name: "main", ready: isReady, restartCount: 0, image: "main", imageID: "", state: { running: {} } },
+    ],
   };
   return [
     object(`apps/v1 ${kind} ${kind.toLowerCase()}s`, id, {
@@ -160,7 +190,9 @@ export function workload(id: string, options: WorkloadOptions): readonly Fixture
 
 /** The Service is headless, so that the API server has no address to connect to. */
 export function service(id: string, selector: Strings): Fixture {
-  return object("v1 Service services", id, { spec: { spec: { clusterIP: "None", selector, ports: [{ port: 443, targetPort: 9443 }] } } });
+  return object("v1 Service services", id, {
+    spec: { spec: { clusterIP: "None", selector, ports: [{ port: 443, targetPort: 9443 }] } },
+  });
 }
 
 function serviceRef(id: string): object {
@@ -184,20 +216,51 @@ export function webhook(
     readonly selectors?: object;
   },
 ): Fixture {
-  const { service: id, trusts, entry, resource: full, failurePolicy = "Fail", selectors, ...metadata } = options;
+  const {
+    service: id,
+    trusts,
+    entry,
+    resource: full,
+    failurePolicy = "Fail",
+    selectors,
+    ...metadata
+  } = options;
   const [resource = "", ...group] = full.split(".");
-  const rule = { operations: ["CREATE", "UPDATE"], apiGroups: [resource === "*" ? "*" : group.join(".")], apiVersions: ["*"], resources: [resource] };
+  const rule = {
+    operations: ["CREATE", "UPDATE"],
+    apiGroups: [resource === "*" ? "*" : group.join(".")],
+    apiVersions: ["*"],
+    resources: [resource],
+  };
   const clientConfig = { service: serviceRef(id), ...(trusts && { caBundle: base64(crt(trusts)) }) };
-  const webhooks = [{ name: entry, clientConfig, rules: [rule], failurePolicy, sideEffects: "None", admissionReviewVersions: ["v1"], ...selectors }];
+  const webhooks = [
+    {
+      name: entry,
+      clientConfig,
+      rules: [rule],
+      failurePolicy,
+      sideEffects: "None",
+      admissionReviewVersions: ["v1"],
+      ...selectors,
+    },
+  ];
   const kind = `${type}WebhookConfiguration`;
-  return object(`admissionregistration.k8s.io/v1 ${kind} ${kind.toLowerCase()}s`, name, { ...metadata, spec: { webhooks } });
+  return object(`admissionregistration.k8s.io/v1 ${kind} ${kind.toLowerCase()}s`, name, {
+    ...metadata,
+    spec: { webhooks },
+  });
 }
 
 /** Builds a CustomResourceDefinition. With `conversion`, it has two versions. */
 export function crd(name: string, kind: string, conversion?: CallerOptions): Fixture {
   const [plural, ...group] = name.split(".");
   const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
-  const versions = (conversion ? ["v1beta1", "v1beta2"] : ["v1"]).map((version, index) => ({ name: version, served: true, storage: index === 0, schema }));
+  const versions = (conversion ? ["v1beta1", "v1beta2"] : ["v1"]).map((version, index) => ({
+    name: version,
+    served: true,
+    storage: index === 0,
+    schema,
+  }));
   const { service: id = "", trusts, ...metadata } = conversion ?? {};
   const clientConfig = { service: serviceRef(id), caBundle: trusts ? base64(crt(trusts)) : "" };
   const spec = {
@@ -205,9 +268,14 @@ export function crd(name: string, kind: string, conversion?: CallerOptions): Fix
     scope: "Namespaced",
     names: { plural, kind },
     versions,
-    ...(conversion && { conversion: { strategy: "Webhook", webhook: { clientConfig, conversionReviewVersions: ["v1"] } } }),
+    ...(conversion && {
+      conversion: { strategy: "Webhook", webhook: { clientConfig, conversionReviewVersions: ["v1"] } },
+    }),
   };
-  return object("apiextensions.k8s.io/v1 CustomResourceDefinition customresourcedefinitions", name, { ...metadata, spec: { spec } });
+  return object("apiextensions.k8s.io/v1 CustomResourceDefinition customresourcedefinitions", name, {
+    ...metadata,
+    spec: { spec },
+  });
 }
 
 /** Builds an APIService, which skips verification if it trusts no CA. */
@@ -225,12 +293,19 @@ export function apiService(name: string, { service: id, trusts, ...metadata }: C
 }
 
 /** Builds a cert-manager Certificate and the Secret that it issued. */
-export function issuedByCertManager(id: string, secretName: string, leaf: Pair, ca: Pair): readonly Fixture[] {
+export function issuedByCertManager(
+  id: string,
+  secretName: string,
+  leaf: Pair,
+  ca: Pair,
+): readonly Fixture[] {
   const [namespace, name = ""] = id.split("/");
   const { notBefore, notAfter } = leaf.certificate;
   const renewalTime = new Date(notAfter - (notAfter - notBefore) / 3).toISOString();
   return [
-    object("cert-manager.io/v1 Certificate certificates", id, { spec: { spec: { secretName }, status: { renewalTime } } }),
+    object("cert-manager.io/v1 Certificate certificates", id, {
+      spec: { spec: { secretName }, status: { renewalTime } },
+    }),
     secret(`${namespace}/${secretName}`, tls(leaf, ca), {
       type: "kubernetes.io/tls",
       manager: "cert-manager-certificates-issuing",

@@ -1,7 +1,23 @@
 // Reported failures of admission webhooks, conversion webhooks and aggregated APIs, with each product's names, keys and labels.
 import { makeCa, makeLeaf, type Pair } from "../support/in-cluster-facts.ts";
 import type { Case } from "./case.ts";
-import { apiService, controlledBy, crd, crt, type Fixture, helm, issuedByCertManager, issueOther, key, lasting, secret, service, tls, webhook, workload } from "./objects.ts";
+import {
+  apiService,
+  controlledBy,
+  crd,
+  crt,
+  type Fixture,
+  helm,
+  issuedByCertManager,
+  issueOther,
+  key,
+  lasting,
+  secret,
+  service,
+  tls,
+  webhook,
+  workload,
+} from "./objects.ts";
 
 const tlsType = { type: "kubernetes.io/tls" };
 
@@ -10,7 +26,11 @@ function serving(ca: Pair, id: string, period: ReturnType<typeof lasting>): Pair
   return makeLeaf(ca, { ...period, names: [`${id.split("/").toReversed().join(".")}.svc`] });
 }
 
-function backend(id: string, deployment: string, options: Parameters<typeof workload>[1]): readonly Fixture[] {
+function backend(
+  id: string,
+  deployment: string,
+  options: Parameters<typeof workload>[1],
+): readonly Fixture[] {
   return [...workload(`${id.split("/")[0]}/${deployment}`, options), service(id, options.labels)];
 }
 
@@ -53,7 +73,11 @@ const certgen: Case = {
     const leaf = serving(ca, id, lasting(36_100, 36_000));
     const labels = { "app.kubernetes.io/name": "ingress-nginx", "app.kubernetes.io/component": "controller" };
     return [
-      secret("ingress-nginx/ingress-nginx-admission", { ca: crt(ca), cert: crt(leaf), key: key(leaf) }, { manager: "kube-webhook-certgen" }),
+      secret(
+        "ingress-nginx/ingress-nginx-admission",
+        { ca: crt(ca), cert: crt(leaf), key: key(leaf) },
+        { manager: "kube-webhook-certgen" },
+      ),
       ...backend(id, "ingress-nginx-controller", { labels, secret: "ingress-nginx-admission", serves: leaf }),
       webhook("Validating", "ingress-nginx-admission", {
         ...helm("ingress-nginx", "ingress-nginx"),
@@ -77,7 +101,8 @@ const certgen: Case = {
 };
 
 const genCa: Case = {
-  title: "3: Helm rendered a new CA for the AWS load balancer controller, whose pod keeps the old certificate",
+  title:
+    "3: Helm rendered a new CA for the AWS load balancer controller, whose pod keeps the old certificate",
   objects(isBroken) {
     const id = "kube-system/aws-load-balancer-webhook-service";
     const name = "aws-load-balancer-controller";
@@ -86,11 +111,20 @@ const genCa: Case = {
     const serves = isBroken ? serving(oldCa, id, lasting(3000, 2900)) : leaf;
     const labels = { "app.kubernetes.io/name": name };
     const release = helm(name, "kube-system", labels);
-    const objectSelector = { matchExpressions: [{ key: "app.kubernetes.io/name", operator: "NotIn", values: [name] }] };
+    const objectSelector = {
+      matchExpressions: [{ key: "app.kubernetes.io/name", operator: "NotIn", values: [name] }],
+    };
     return [
       secret("kube-system/aws-load-balancer-tls", tls(leaf, ca), { ...release, ...tlsType }),
       ...backend(id, name, { labels, secret: "aws-load-balancer-tls", serves }),
-      webhook("Mutating", "aws-load-balancer-webhook", { ...release, service: id, trusts: ca, entry: "mservice.elbv2.k8s.aws", resource: "services", selectors: { objectSelector } }),
+      webhook("Mutating", "aws-load-balancer-webhook", {
+        ...release,
+        service: id,
+        trusts: ca,
+        entry: "mservice.elbv2.k8s.aws",
+        resource: "services",
+        selectors: { objectSelector },
+      }),
     ];
   },
   findings: [
@@ -113,8 +147,17 @@ const datashim: Case = {
     const leaf = serving(ca, id, isBroken ? lasting(30, -1) : lasting(365, 360));
     return [
       secret("dlf/webhook-server-tls", tls(leaf), { ...tlsType, manager: "kubectl-create" }),
-      ...backend(id, "dataset-operator", { labels: { name: "dataset-operator" }, secret: "webhook-server-tls", serves: leaf }),
-      webhook("Mutating", "dlf-mutating-webhook-cfg", { service: id, trusts: ca, entry: "webhook-server.dlf.svc", resource: "pods" }),
+      ...backend(id, "dataset-operator", {
+        labels: { name: "dataset-operator" },
+        secret: "webhook-server-tls",
+        serves: leaf,
+      }),
+      webhook("Mutating", "dlf-mutating-webhook-cfg", {
+        service: id,
+        trusts: ca,
+        entry: "webhook-server.dlf.svc",
+        resource: "pods",
+      }),
     ];
   },
   findings: [
@@ -167,9 +210,22 @@ const s2i: Case = {
     const ca = makeCa({ name: "webhook-ca" });
     const leaf = serving(ca, id, lasting(1000, isBroken ? -100 : 700));
     return [
-      secret(`${namespace}/s2i-webhook-server-cert`, { ...tls(leaf), caBundle: crt(ca) }, helm("devops", namespace)),
-      ...backend(id, "s2ioperator", { labels: { "control-plane": "s2i-controller-manager" }, secret: "s2i-webhook-server-cert", serves: leaf }),
-      webhook("Validating", "validating-webhook-configuration", { service: id, trusts: ca, entry: "vs2ibuilder.kb.io", resource: "s2ibuilders.devops.kubesphere.io" }),
+      secret(
+        `${namespace}/s2i-webhook-server-cert`,
+        { ...tls(leaf), caBundle: crt(ca) },
+        helm("devops", namespace),
+      ),
+      ...backend(id, "s2ioperator", {
+        labels: { "control-plane": "s2i-controller-manager" },
+        secret: "s2i-webhook-server-cert",
+        serves: leaf,
+      }),
+      webhook("Validating", "validating-webhook-configuration", {
+        service: id,
+        trusts: ca,
+        entry: "vs2ibuilder.kb.io",
+        resource: "s2ibuilders.devops.kubesphere.io",
+      }),
     ];
   },
   findings: [
@@ -188,15 +244,26 @@ const certManagerWebhook: Case = {
   objects(isBroken) {
     const id = "cert-manager/cert-manager-webhook";
     const ca = makeCa({ name: "cert-manager-webhook-ca", ...lasting(365, 200) });
-    const labels = (name: string) => ({ "app.kubernetes.io/name": name, "app.kubernetes.io/component": name });
+    const labels = (name: string) => ({
+      "app.kubernetes.io/name": name,
+      "app.kubernetes.io/component": name,
+    });
     const release = helm("cert-manager", "cert-manager");
     return [
-      secret("cert-manager/cert-manager-webhook-ca", tls(ca, ca), { annotations: { "cert-manager.io/allow-direct-injection": "true" } }),
+      secret("cert-manager/cert-manager-webhook-ca", tls(ca, ca), {
+        annotations: { "cert-manager.io/allow-direct-injection": "true" },
+      }),
       ...workload("cert-manager/cert-manager-cainjector", { labels: labels("cainjector") }),
-      ...backend(id, "cert-manager-webhook", { labels: labels("webhook"), serves: serving(ca, id, lasting(7, isBroken ? -1 : 4)) }),
+      ...backend(id, "cert-manager-webhook", {
+        labels: labels("webhook"),
+        serves: serving(ca, id, lasting(7, isBroken ? -1 : 4)),
+      }),
       webhook("Validating", "cert-manager-webhook", {
         ...release,
-        annotations: { ...release.annotations, "cert-manager.io/inject-ca-from-secret": "cert-manager/cert-manager-webhook-ca" },
+        annotations: {
+          ...release.annotations,
+          "cert-manager.io/inject-ca-from-secret": "cert-manager/cert-manager-webhook-ca",
+        },
         service: id,
         trusts: ca,
         entry: "webhook.cert-manager.io",
@@ -226,8 +293,16 @@ function conversionWebhook(storedDays: number, servedDays: number): readonly Fix
   const serves = servedDays === storedDays ? leaf : serving(ca, id, lasting(90, servedDays));
   return [
     ...issuedByCertManager("capi-system/capi-serving-cert", "capi-webhook-service-cert", leaf, ca),
-    ...backend(id, "capi-controller-manager", { labels: { "cluster.x-k8s.io/provider": "cluster-api" }, secret: "capi-webhook-service-cert", serves }),
-    crd("machines.cluster.x-k8s.io", "Machine", { annotations: { "cert-manager.io/inject-ca-from": "capi-system/capi-serving-cert" }, service: id, trusts: ca }),
+    ...backend(id, "capi-controller-manager", {
+      labels: { "cluster.x-k8s.io/provider": "cluster-api" },
+      secret: "capi-webhook-service-cert",
+      serves,
+    }),
+    crd("machines.cluster.x-k8s.io", "Machine", {
+      annotations: { "cert-manager.io/inject-ca-from": "capi-system/capi-serving-cert" },
+      service: id,
+      trusts: ca,
+    }),
   ];
 }
 
@@ -272,9 +347,24 @@ const gatekeeper: Case = {
     const system = { "gatekeeper.sh/system": "yes" };
     const release = helm("gatekeeper", "gatekeeper-system", system);
     return [
-      secret("gatekeeper-system/gatekeeper-webhook-server-cert", { ...tls(leaf, ca), "ca.key": key(ca) }, release),
-      ...backend(id, "gatekeeper-controller-manager", { labels: { ...system, "gatekeeper.sh/operation": "webhook" }, secret: "gatekeeper-webhook-server-cert", serves: leaf }),
-      webhook("Validating", "gatekeeper-validating-webhook-configuration", { ...release, service: id, trusts: ca, entry: "validation.gatekeeper.sh", resource: "*", failurePolicy: "Ignore" }),
+      secret(
+        "gatekeeper-system/gatekeeper-webhook-server-cert",
+        { ...tls(leaf, ca), "ca.key": key(ca) },
+        release,
+      ),
+      ...backend(id, "gatekeeper-controller-manager", {
+        labels: { ...system, "gatekeeper.sh/operation": "webhook" },
+        secret: "gatekeeper-webhook-server-cert",
+        serves: leaf,
+      }),
+      webhook("Validating", "gatekeeper-validating-webhook-configuration", {
+        ...release,
+        service: id,
+        trusts: ca,
+        entry: "validation.gatekeeper.sh",
+        resource: "*",
+        failurePolicy: "Ignore",
+      }),
     ];
   },
   findings: [
@@ -296,11 +386,16 @@ const kyverno: Case = {
     const ca = makeCa({ name: "*.kyverno.svc", ...lasting(365, isBroken ? -1 : 20) });
     const leaf = serving(ca, id, lasting(150, 20));
     const managed = { ...tlsType, labels: { "cert.kyverno.io/managed-by": "kyverno" } };
-    const namespaceSelector = { matchExpressions: [{ key: "kubernetes.io/metadata.name", operator: "NotIn", values: ["kyverno"] }] };
+    const namespaceSelector = {
+      matchExpressions: [{ key: "kubernetes.io/metadata.name", operator: "NotIn", values: ["kyverno"] }],
+    };
     return [
       secret("kyverno/kyverno-svc.kyverno.svc.kyverno-tls-ca", tls(ca), managed),
       secret("kyverno/kyverno-svc.kyverno.svc.kyverno-tls-pair", tls(leaf), managed),
-      ...backend(id, "kyverno-admission-controller", { labels: { "app.kubernetes.io/component": "admission-controller" }, serves: leaf }),
+      ...backend(id, "kyverno-admission-controller", {
+        labels: { "app.kubernetes.io/component": "admission-controller" },
+        serves: leaf,
+      }),
       webhook("Validating", "kyverno-resource-validating-webhook-cfg", {
         labels: { "webhook.kyverno.io/managed-by": "kyverno" },
         service: id,
@@ -383,11 +478,25 @@ const linkerdInjector: Case = {
   objects(isBroken) {
     const id = "linkerd/linkerd-proxy-injector";
     const pair = issueOther("linkerd-proxy-injector.linkerd.svc", lasting(365, isBroken ? -1 : 100));
-    const labels = { "linkerd.io/control-plane-component": "proxy-injector", "linkerd.io/control-plane-ns": "linkerd" };
+    const labels = {
+      "linkerd.io/control-plane-component": "proxy-injector",
+      "linkerd.io/control-plane-ns": "linkerd",
+    };
     return [
       secret(`${id}-k8s-tls`, tls(pair), { ...tlsType, labels }),
-      ...backend(id, "linkerd-proxy-injector", { labels, secret: "linkerd-proxy-injector-k8s-tls", serves: pair }),
-      webhook("Mutating", "linkerd-proxy-injector-webhook-config", { labels, service: id, trusts: pair, entry: "linkerd-proxy-injector.linkerd.io", resource: "pods", failurePolicy: "Ignore" }),
+      ...backend(id, "linkerd-proxy-injector", {
+        labels,
+        secret: "linkerd-proxy-injector-k8s-tls",
+        serves: pair,
+      }),
+      webhook("Mutating", "linkerd-proxy-injector-webhook-config", {
+        labels,
+        service: id,
+        trusts: pair,
+        entry: "linkerd-proxy-injector.linkerd.io",
+        resource: "pods",
+        failurePolicy: "Ignore",
+      }),
     ];
   },
   findings: [
@@ -401,4 +510,19 @@ const linkerdInjector: Case = {
   ],
 };
 
-export const webhookCases: readonly Case[] = [rancher, certgen, genCa, datashim, percona, s2i, certManagerWebhook, notReloaded, notRenewed, gatekeeper, kyverno, metricsServer, selfSignedKubelet, linkerdInjector];
+export const webhookCases: readonly Case[] = [
+  rancher,
+  certgen,
+  genCa,
+  datashim,
+  percona,
+  s2i,
+  certManagerWebhook,
+  notReloaded,
+  notRenewed,
+  gatekeeper,
+  kyverno,
+  metricsServer,
+  selfSignedKubelet,
+  linkerdInjector,
+];

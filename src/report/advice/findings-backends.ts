@@ -15,7 +15,7 @@ import { remoteTool, type Tool } from "../tool-command.ts";
 import { type Action, note, onControlPlane, run, when } from "./action.ts";
 import { clockCommand } from "./commands/clock.ts";
 import { kubectlCommand } from "./commands/kubectl-in-cluster.ts";
-import { ownerActions } from "./owner-procedures.ts";
+import { ownerActions, ownerOutageActions } from "./owner-procedures.ts";
 import { adviseRepairRefusal } from "./repair-refusals.ts";
 import type { FindingAdvisers } from "./subject.ts";
 
@@ -113,7 +113,7 @@ export const backendAdvisers: FindingAdvisers<keyof BackendFindingParams> = {
           note(params.target.kind === "crd" ? "backend-reinstall" : "backend-reinstall-or-remove"),
           showCaller(params, tool),
         ]
-      : [inspectBackend(params, "describe", tool)],
+      : [...ownerOutageActions(params, tool), inspectBackend(params, "describe", tool)],
   "webhook-suspended": ({ params, tool }) => [
     restorePolicy(params, tool),
     run("suspended-resume", tool("resume")),

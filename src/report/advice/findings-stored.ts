@@ -37,7 +37,7 @@ function adviseStored(params: StoredCertificate, tool: Tool): readonly Action[] 
   const certificate = { secret: object, workloads, address: null, isCa };
   const own = owner === null ? [] : ownerActions({ ...certificate, owner }, tool);
   if (owner?.role === "controller" || (use === "mesh" && own.length > 0)) return own;
-  if (use === "etcd-client") return [...etcdClientActions(certificate, tool), ...own];
+  if (use === "etcd-client") return [...own, ...etcdClientActions(certificate, tool)];
   const { resource, namespace, name } = object;
   const get = kubectlCommand(tool, namespace, ["get", `${resource}/${name}`, "-o", "yaml"]);
   return [

@@ -198,17 +198,14 @@ const procedures: Readonly<Record<OwnerId, Procedure>> = {
   "cluster-api-manual": forLeaf(({ owner }) => [
     note("reissue-kubeconfig", { ca: `${owner.instance ?? ""}-ca` }),
   ]),
-  calico: updateSource,
-  cilium: updateSource,
+  calico: issuedOnce,
+  cilium: issuedOnce,
   certgen: () => [note("certgen-keeps-secret")],
   datashim: issuedOnce,
   percona: issuedOnce,
   "kubesphere-s2i": issuedOnce,
   "metrics-server": (context) => [
     onControlPlane(run("check-front-proxy-client", remoteTool("check"))),
-    ...context.workloads.map(({ kind, name }) =>
-      run("check-kubelet-scrapes", context.kubectl("logs", `${kind}/${name}`, "--tail=20")),
-    ),
     ...restart("restart-owner", context),
   ],
   controller: (context) => [
@@ -232,4 +229,16 @@ export function ownerActions(certificate: OwnedCertificate, tool: Tool): readonl
   if (cause === "stale-pod") return restart("restart-to-load", context);
   const table: Readonly<Partial<Record<string, Procedure>>> = procedures;
   return (table[owner.id] ?? procedures.controller)(context);
+}
+
+/** Returns the advice for a backend without Ready pods, if its product has a common cause that involves a certificate. */
+export function ownerOutageActions(
+  { owner, workloads }: { readonly owner: CertificateOwner | null } & Pick<OwnedCertificate, "workloads">,
+  tool: Tool,
+): readonly Action[] {
+  // metrics-server is Ready only after it has scraped a kubelet.
+  if (owner?.id !== ("metrics-server" satisfies OwnerId)) return [];
+  return workloads.map(({ kind, namespace, name }) =>
+    run("check-kubelet-scrapes", kubectlCommand(tool, namespace, ["logs", `${kind}/${name}`, "--tail=20"])),
+  );
 }
