@@ -23,7 +23,10 @@ function problemsIn(facts: InClusterFacts): readonly AnyFinding[] {
 /** Returns the facts that a user without `pods/portforward` gets. */
 function withoutProbes(facts: InClusterFacts): InClusterFacts {
   const served = { state: "not-checked", reason: "forbidden" } as const;
-  const backends = facts.backends.map((one) => ({ ...one, pods: one.pods.map((pod) => ({ ...pod, served })) }));
+  const backends = facts.backends.map((one) => ({
+    ...one,
+    pods: one.pods.map((pod) => ({ ...pod, served })),
+  }));
   return { ...facts, backends };
 }
 

@@ -64,7 +64,8 @@ const etcdClients: Case = {
       owner: "calico",
       sentence: /in etcd-cert expired.*pod network.*used by daemonset\/kube-system\/calico-node/,
       advice: [
-        "issued-once", ...etcdAdvice("kube-system/calico-etcd-secrets"),
+        "issued-once",
+        ...etcdAdvice("kube-system/calico-etcd-secrets"),
         "kubectl -n kube-system rollout restart daemonset/calico-node",
       ],
     },

@@ -7,7 +7,9 @@ import { day, makeCa, makeFacts, makeLeaf, now, type Pair } from "../../../suppo
 const ca = makeCa({ name: "kubernetes" });
 
 function serving(period: { from?: number; to?: number }, issuer: Pair = ca): Pick<ConnectionFacts, "served"> {
-  return { served: { state: "served", chain: [makeLeaf(issuer, { ...period, names: ["api"] }).certificate] } };
+  return {
+    served: { state: "served", chain: [makeLeaf(issuer, { ...period, names: ["api"] }).certificate] },
+  };
 }
 
 function client(to: number): Pick<ConnectionFacts, "clientChain"> {
@@ -42,15 +44,33 @@ describe("a working connection", () => {
     ["the server's certificate is due", connected(serving({ to: 5 })), ["server"]],
     ["a platform rotates a 30-day certificate", connected(serving({ from: -14, to: 16 })), []],
     ["that rotation has stopped", connected(serving({ from: -25, to: 5 })), ["server"]],
-    ["the cluster CA is due, and the kubeconfig has the same", connected({ authorities: [dueCa] }, [dueCa]), ["cluster-ca"]],
-    ["the kubeconfig has the CA from before its renewal", connected({ authorities: [dueCa] }), ["kubeconfig-ca"]],
-    ["the bundles have the old and the new CA", connected({ authorities: [dueCa, ca.certificate] }, [dueCa, ca.certificate]), []],
-    ["a new CA is trusted but not yet used", connected({ authorities: [makeCa().certificate, dueCa] }), ["kubeconfig-ca"]],
+    [
+      "the cluster CA is due, and the kubeconfig has the same",
+      connected({ authorities: [dueCa] }, [dueCa]),
+      ["cluster-ca"],
+    ],
+    [
+      "the kubeconfig has the CA from before its renewal",
+      connected({ authorities: [dueCa] }),
+      ["kubeconfig-ca"],
+    ],
+    [
+      "the bundles have the old and the new CA",
+      connected({ authorities: [dueCa, ca.certificate] }, [dueCa, ca.certificate]),
+      [],
+    ],
+    [
+      "a new CA is trusted but not yet used",
+      connected({ authorities: [makeCa().certificate, dueCa] }),
+      ["kubeconfig-ca"],
+    ],
   ])("warns and alerts correctly if %s", (_, facts, roles) => {
     expect(findingsIn(facts)).toMatchObject(
       roles.map((role) => ({ code: "access-certificate-expiring", severity: "warning", params: { role } })),
     );
-    expect(accessRows(facts).filter(({ alarm, notAfter }) => alarm && notAfter < now + 30 * day)).toHaveLength(roles.length);
+    expect(
+      accessRows(facts).filter(({ alarm, notAfter }) => alarm && notAfter < now + 30 * day),
+    ).toHaveLength(roles.length);
   });
 
   it("reports an expired server certificate that the kubeconfig does not verify", () => {

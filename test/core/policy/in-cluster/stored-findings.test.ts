@@ -5,7 +5,17 @@ import { diagnoseBackends } from "../../../../src/core/policy/in-cluster/diagnos
 import type { InClusterFacts, StoredObject } from "../../../../src/core/policy/in-cluster/facts.ts";
 import { storedFindings, storedRows } from "../../../../src/core/policy/in-cluster/stored-findings.ts";
 import { issueOther, lasting } from "../../../in-cluster-cases/objects.ts";
-import { day, makeCa, makeFacts, makeLeaf, makeSecret, makeTlsSecret, makeWebhookFacts, now, type Pair } from "../../../support/in-cluster-facts.ts";
+import {
+  day,
+  makeCa,
+  makeFacts,
+  makeLeaf,
+  makeSecret,
+  makeTlsSecret,
+  makeWebhookFacts,
+  now,
+  type Pair,
+} from "../../../support/in-cluster-facts.ts";
 
 const ca = makeCa();
 const expiredLeaf = makeLeaf(ca, { to: -1 });
@@ -13,7 +23,9 @@ const name = "secrets/shop/policy-tls";
 const certManager = { annotations: { "cert-manager.io/certificate-name": "web" } };
 
 function used(stored: readonly StoredObject[], changes: Partial<InClusterFacts> = {}): InClusterFacts {
-  const users = stored.map(({ metadata: { ref } }) => [formatObjectName(ref), [`deployment/${ref.namespace}/web`]] as const);
+  const users = stored.map(
+    ({ metadata: { ref } }) => [formatObjectName(ref), [`deployment/${ref.namespace}/web`]] as const,
+  );
   return makeFacts({ stored, users: new Map(users), ...changes });
 }
 
@@ -43,19 +55,32 @@ describe("a Secret's use", () => {
     const facts = used([makeTlsSecret(expiredLeaf, ca, { managedBy: { tool: "flux", name: "apps" } })]);
     expect(verdict(facts)).toEqual(critical);
     expect(findingsIn(facts)).toMatchObject([
-      { name, params: { key: "tls.crt", users: ["deployment/shop/web"], owner: { id: "flux", instance: "apps" }, isOverdue: false } },
+      {
+        name,
+        params: {
+          key: "tls.crt",
+          users: ["deployment/shop/web"],
+          owner: { id: "flux", instance: "apps" },
+          isOverdue: false,
+        },
+      },
     ]);
   });
 
-  it.each([true, false])("is required for an alarm, and one note lists the others (use known: %s)", (isUseKnown) => {
-    const stored = ["a", "b"].map((namespace) => makeTlsSecret(expiredLeaf, ca, { namespace }));
-    const facts = makeFacts({ stored, users: isUseKnown ? new Map() : null });
-    expect(verdict(facts)).toEqual({ findings: ["info stored-certificates-unused"], alerts: 0 });
-    expect(findingsIn(facts)).toMatchObject([{ params: { count: 2, isUseKnown } }]);
-  });
+  it.each([true, false])(
+    "is required for an alarm, and one note lists the others (use known: %s)",
+    (isUseKnown) => {
+      const stored = ["a", "b"].map((namespace) => makeTlsSecret(expiredLeaf, ca, { namespace }));
+      const facts = makeFacts({ stored, users: isUseKnown ? new Map() : null });
+      expect(verdict(facts)).toEqual({ findings: ["info stored-certificates-unused"], alerts: 0 });
+      expect(findingsIn(facts)).toMatchObject([{ params: { count: 2, isUseKnown } }]);
+    },
+  );
 
   it("by a webhook is left to the webhook's findings", () => {
-    expect(verdict(makeWebhookFacts(ca, expiredLeaf, { users: new Map([[name, ["deployment/shop/policy"]]]) }))).toEqual(quiet);
+    expect(
+      verdict(makeWebhookFacts(ca, expiredLeaf, { users: new Map([[name, ["deployment/shop/policy"]]]) })),
+    ).toEqual(quiet);
   });
 
   it("is ignored outside the scope", () => {
@@ -75,17 +100,26 @@ describe("a bundle", () => {
 
   it("may keep an expired CA next to its successor", () => {
     expect(verdict(used([bundle(old, makeCa({ name: "renamed" }))]))).toEqual(quiet);
-    expect(verdict(used([makeSecret("roots", { "ca-old.crt": [old.certificate], "ca.crt": [ca.certificate] })]))).toEqual(quiet);
+    expect(
+      verdict(used([makeSecret("roots", { "ca-old.crt": [old.certificate], "ca.crt": [ca.certificate] })])),
+    ).toEqual(quiet);
   });
 
   it("with only expired CAs is a warning", () => {
-    expect(verdict(used([bundle(old)]))).toEqual({ findings: ["warning stored-certificate-expired"], alerts: 1 });
+    expect(verdict(used([bundle(old)]))).toEqual({
+      findings: ["warning stored-certificate-expired"],
+      alerts: 1,
+    });
   });
 
   it("needs its old CA while that CA's key has signed the leaf", () => {
     const secret = (issuer: Pair) => {
       const leaf = makeLeaf(issuer);
-      return makeSecret("web", { "tls.crt": [leaf.certificate], "tls.key": [leaf.key], "ca.crt": [old.certificate, ca.certificate] });
+      return makeSecret("web", {
+        "tls.crt": [leaf.certificate],
+        "tls.key": [leaf.key],
+        "ca.crt": [old.certificate, ca.certificate],
+      });
     };
     expect(verdict(used([secret(old)]))).toEqual(critical);
     expect(verdict(used([secret(ca)]))).toEqual(quiet);
@@ -157,6 +191,10 @@ it("ranks by effect, and limits the findings for 5,000 Secrets", () => {
   const findings = findingsIn(facts);
   expect(findings).toHaveLength(51);
   expect(findings[0]).toMatchObject({ name, params: { use: "etcd-client" } });
-  expect(findings.at(-1)).toMatchObject({ code: "stored-certificates-omitted", severity: "critical", params: { count: 4950 } });
+  expect(findings.at(-1)).toMatchObject({
+    code: "stored-certificates-omitted",
+    severity: "critical",
+    params: { count: 4950 },
+  });
   expect(verdict(facts).alerts).toBe(5000);
 });
