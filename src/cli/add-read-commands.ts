@@ -8,14 +8,15 @@ import type { DiagnoseOptions } from "./commands/diagnose.ts";
 import type { InitOptions } from "./commands/init.ts";
 import type { InspectOptions } from "./commands/inspect.ts";
 import type { VerifyOptions } from "./commands/verify.ts";
-import { addClusterOption, addLiveOptions, addNodeOptions, collect } from "./options.ts";
+import { addClusterOption, addLiveOptions, addNodeOptions, addScopeOptions, collect } from "./options.ts";
 
 export function addCheckAndInspect(program: Command, { io, messages: words, done }: CommandContext): void {
   const check = addNodeOptions(program.command("check").description(words.commands.check), words);
-  addClusterOption(check, words)
+  addScopeOptions(addClusterOption(check, words), words)
     .option("--facts <file>", words.options.facts)
     .option("--at <date>", words.options.at)
     .option("--within <duration>", words.options.within, "30d")
+    .option("--no-probe", words.options.noProbePods)
     .addOption(verboseAsWide(words))
     .addOption(output(words, "table", "wide", "json", "yaml", "prometheus"))
     .action(async (_: unknown, command: Command) => {
@@ -38,7 +39,7 @@ export function addCheckAndInspect(program: Command, { io, messages: words, done
 }
 
 export function addVerify(program: Command, { io, messages: words, done }: CommandContext): void {
-  addClusterOption(liveCommand(program, "verify", words), words)
+  addScopeOptions(addClusterOption(liveCommand(program, "verify", words), words), words)
     .option("--within <duration>", words.options.within, "30d")
     .option("--read-only", words.options.readOnly)
     .addOption(verboseAsWide(words))

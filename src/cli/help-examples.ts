@@ -16,6 +16,7 @@ function examplesByCommand(): Readonly<Record<string, Examples>> {
     check: {
       checkNode: "check",
       checkCluster: "check -f cluster.yaml",
+      checkKubeconfig: "check --kubeconfig ~/.kube/config",
       checkAhead: "check --within 90d -o json",
     },
     inspect: { inspectFile: "inspect /etc/kubernetes/admin.conf", inspectServer: "inspect 127.0.0.1:6443" },

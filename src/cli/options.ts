@@ -118,6 +118,13 @@ export function addClusterOption(command: Command, { options }: CliMessages): Co
     .option("-K, --ask-become-pass", options.askBecomePass);
 }
 
+/** Adds the options that narrow the check inside the cluster. */
+export function addScopeOptions(command: Command, { options }: CliMessages): Command {
+  return command
+    .option("-n, --namespace <name>", options.scopeNamespace, collect, [])
+    .option("-l, --selector <labels>", options.scopeSelector);
+}
+
 /** The options that {@link addPlanningOptions} adds for planning across the nodes of a cluster. */
 export interface PlanningOptions {
   readonly acceptOutage?: boolean;

@@ -34,7 +34,6 @@ export interface CheckJsonOptions {
 export function checkToJson(result: CheckResult, { version, exitCode, targetArgs }: CheckJsonOptions) {
   const { at, cluster, profile, nodes, root, worst } = result;
   const context = targetArgs ? { ...result, targetArgs } : result;
-  const inClusterFindings = new Set(result.inCluster?.findings);
   return {
     kind: "CertificateExpirationInfo",
     apiVersion: "output.kubeadm.k8s.io/v1alpha3",
@@ -76,7 +75,7 @@ export function checkToJson(result: CheckResult, { version, exitCode, targetArgs
         address: encodeAddress(address),
         params,
         ...restrictions,
-        ...(inClusterFindings.has(finding) && { inCluster: true }),
+        ...(finding.isInCluster && { inCluster: true }),
         message: sentence,
         next,
         actions: localizeActions(actions, "en"),

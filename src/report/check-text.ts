@@ -5,6 +5,8 @@ import { authorityTable, certificateTable, otherTable } from "./check-tables.ts"
 import { painter, severityStyles } from "./color.ts";
 import { safeData, safeText } from "./escape.ts";
 import { type FindingContext, type FindingGroup, renderFindingGroups } from "./finding-text.ts";
+import { coverageLines } from "./in-cluster-summary.ts";
+import { inClusterTables } from "./in-cluster-tables.ts";
 import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
 import { outageMessages } from "./messages/outage.ts";
@@ -12,6 +14,8 @@ import { nextStepLines } from "./next-step-text.ts";
 import { formatResidual } from "./time.ts";
 import { displayWidth } from "../core/model/display-width.ts";
 import { wrapText } from "./wrap.ts";
+
+const severities: readonly Severity[] = ["critical", "warning", "info"];
 
 export interface CheckTextOptions {
   readonly lang: Language;
@@ -38,15 +42,36 @@ export function renderCheck(result: CheckResult, options: CheckTextOptions): str
     certificateTable(context),
     result.authorities.length > 0 ? authorityTable(context) : "",
     otherTable(context),
+    ...inClusterParts(result, options),
     renderFindings(result, options),
-    `${wrapText(summaryLine(result, options), options.width ?? Number.POSITIVE_INFINITY)}\n${renderNextStep(result, options)}`,
+    `${renderCoverage(result, options)}${wrapText(summaryLine(result, options), options.width ?? Number.POSITIVE_INFINITY)}\n${renderNextStep(result, options)}`,
   ];
   return parts.filter((part) => part !== "").join("\n");
 }
 
-/** Renders the findings, most severe first, grouped by code. */
+/** Returns the tables for the inside of the cluster, if it was checked. */
+export function inClusterParts({ inCluster, at }: CheckResult, options: CheckTextOptions): readonly string[] {
+  return inCluster === undefined ? [] : inClusterTables(inCluster, { ...options, at });
+}
+
+/** Renders what the check inside the cluster covered. Each line ends with a newline. */
+export function renderCoverage(
+  result: CheckResult,
+  { lang, width = Number.POSITIVE_INFINITY }: CheckTextOptions,
+): string {
+  return coverageLines(result, lang)
+    .map((line) => `${wrapText(line, width)}\n`)
+    .join("");
+}
+
+/** Renders the findings, most severe first. Those of nodes are grouped by code, and those inside the cluster keep their rank. */
 export function renderFindings(result: CheckResult, options: CheckTextOptions): string {
-  const groups = renderFindingGroups(result.findings, contextOf(result, options), options.lang);
+  const ofNodes = result.findings.filter(({ isInCluster }) => isInCluster !== true);
+  const ranked = result.findings.filter(({ isInCluster }) => isInCluster);
+  const context = contextOf(result, options);
+  const groups = [ofNodes, ...ranked.map((one) => [one])]
+    .flatMap((findings) => renderFindingGroups(findings, context, options.lang))
+    .toSorted((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity));
   return groups.map((group) => `${groupLines(group, options).join("\n")}\n`).join("");
 }
 

@@ -7,7 +7,9 @@ import type { Language } from "./language.ts";
 
 /** Findings about runs, nodes and processes. They do not mean that a certificate is expired or unusable. */
 const noCertificate: ReadonlySet<AnyFinding["code"]> = new Set([
+  "api-inaccessible",
   "clock-ahead",
+  "in-cluster-not-checked",
   "run-unfinished",
   "run-locked",
   "runs-unreadable",

@@ -8,7 +8,9 @@ import { type DiagnoseMessages, diagnoseMessages } from "./diagnose-messages.ts"
 import { evidenceText } from "./diagnose-text.ts";
 import { safeData, safeText } from "./escape.ts";
 import { renderFindingGroups, toolForContext } from "./finding-text.ts";
+import { coverageLines } from "./in-cluster-summary.ts";
 import type { Language } from "./language.ts";
+import { inClusterCheckMessages } from "./messages/in-cluster-check.ts";
 import { outageMessages } from "./messages/outage.ts";
 import { formatProblemCounts } from "./overview-counts.ts";
 import { nextStepLines } from "./next-step-text.ts";
@@ -77,6 +79,10 @@ export function renderOverview(
     isCluster: tool.isCluster || result.runsWorkloads === true,
     controlPlaneSlots: options.controlPlaneSlots ?? new Set<string>(),
   };
+  const notVerified =
+    result.inCluster === undefined
+      ? notVerifiedLine(tool, options.lang)
+      : inClusterCheckMessages[options.lang].processesNotChecked(tool("verify"));
   const isClockOnlySuspect = clock.every(({ step }) => step.code === "compare-clock");
   return [
     messages.bare.head(
@@ -99,7 +105,8 @@ export function renderOverview(
     ...(options.hasPeers === true && situation.next.code === "none"
       ? [otherNodesLine(tool, "", options.lang)]
       : []),
-    ...(heads.length === 0 ? [notVerifiedLine(tool, options.lang)] : []),
+    ...coverageLines(result, options.lang).map((line) => wrapText(line, width, "  ")),
+    ...(heads.length === 0 ? [notVerified] : []),
     messages.bare.look(tool("check")),
     messages.nothingChanged,
     "",

@@ -77,17 +77,25 @@ export function quotedRootPrefix(tool: Tool): string {
 const clusterWords = ["-f", "-k", "-K"];
 const fileWords = [flags.root, flags.profile, "--set", flags.kubeconfig, flags.context, flags.stateDir];
 const liveWords = ["--probe", flags.noProbe, flags.runtime];
-const withValue: ReadonlySet<string> = new Set(["-f", ...fileWords, flags.runtime, flags.facts]);
+const scopeWords = ["-n", "-l"];
+const withValue: ReadonlySet<string> = new Set([
+  "-f",
+  ...fileWords,
+  ...scopeWords,
+  flags.runtime,
+  flags.facts,
+]);
 /** The options that each command accepts (see test/cli/hints.test.ts). Other commands accept `clusterWords` and `fileWords`. */
 const optionsByCommand: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(
-    ["verify", "plan", "renew", "apply", "resume", "rollback"].map((command) => [
+    ["plan", "renew", "apply", "resume", "rollback"].map((command) => [
       command,
       [...clusterWords, ...fileWords, ...liveWords],
     ]),
   ),
+  verify: [...clusterWords, ...fileWords, ...liveWords, ...scopeWords],
   // Only a few commands accept collected facts. All others are run on the node.
-  check: [...clusterWords, ...fileWords, flags.facts],
+  check: [...clusterWords, ...fileWords, ...scopeWords, flags.facts],
   diagnose: [...clusterWords, ...fileWords, flags.facts],
   init: [...fileWords, ...liveWords],
   collect: [flags.root],

@@ -5,7 +5,14 @@ import type { VerificationResult } from "../core/model/verification.ts";
 import type { Worded } from "./display-data.ts";
 import { checkToJson, type CheckJsonOptions } from "./check-json.ts";
 import { authorityTable, certificateTable, otherTable } from "./check-tables.ts";
-import { type CheckTextOptions, renderFindings, summaryLine, renderNextStep } from "./check-text.ts";
+import {
+  type CheckTextOptions,
+  inClusterParts,
+  renderCoverage,
+  renderFindings,
+  summaryLine,
+  renderNextStep,
+} from "./check-text.ts";
 import { painter } from "./color.ts";
 import { prepareForDisplay } from "./display-data.ts";
 import type { Language } from "./language.ts";
@@ -30,8 +37,9 @@ export function renderVerify({ check, proofs }: VerifyReport, options: CheckText
     check.authorities.length > 0 ? authorityTable(context) : "",
     otherTable(context),
     proofTable(proofs, options),
+    ...inClusterParts(check, options),
     renderFindings(check, options),
-    `${wrapText(proofLine(proofs, lang), width)}\n${wrapText(summaryLine(check, { ...options, hasWritten: hasWritten(proofs) }), width)}\n${renderNextStep(check, options)}`,
+    `${renderCoverage(check, options)}${wrapText(proofLine(proofs, lang), width)}\n${wrapText(summaryLine(check, { ...options, hasWritten: hasWritten(proofs) }), width)}\n${renderNextStep(check, options)}`,
   ];
   return parts.filter((part) => part !== "").join("\n");
 }

@@ -102,9 +102,7 @@ async function ofNode(session: Session, read: readonly NodeRunRecords[]): Promis
   const place: RunPlace = { node: name, state: stateOf(session) };
   // The lock is in the node's own state directory even if runs are stored elsewhere.
   const lock =
-    runs === null && node
-      ? await orError(heldLock(node.state(""), checkHolderLocally))
-      : (runs?.lock ?? null);
+    runs === null ? await orError(heldLock(node?.state("") ?? place.state, checkHolderLocally)) : runs.lock;
   return { places: [place], locks: [{ place, lock }], isBelowRoot: hasTree(session) };
 }
 

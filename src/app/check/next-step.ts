@@ -50,7 +50,7 @@ export async function decideNextStep(
 }
 
 function clusterScope(session: Session | null, findings: readonly AnyFinding[]): ClusterScope | null {
-  if (!session?.cluster) return null;
+  if (!session?.cluster || session.kubeconfigOnly !== undefined) return null;
   return {
     workers: session.cluster.nodes.flatMap(({ name, roles }) =>
       roles.every((role) => role === "worker") ? name : [],

@@ -7,7 +7,7 @@ import type { ApiPlace } from "../../core/model/stage.ts";
 import { findServers } from "../../core/plan/copies/stages.ts";
 import type { InClusterFacts } from "../../core/policy/in-cluster/facts.ts";
 import { readWithKubeconfig } from "../../drivers/in-cluster/read-connection.ts";
-import { readInCluster } from "../../drivers/in-cluster/read-in-cluster.ts";
+import { tryReadInCluster } from "../../drivers/in-cluster/read-in-cluster.ts";
 import type { ReadNodes } from "../plan/plan-stages.ts";
 import { selectedKubeconfig, type Session } from "../session/session.ts";
 
@@ -97,13 +97,14 @@ export async function readThroughNodes(
       const client = await openThroughNode(session, nodes.store, server);
       try {
         await client.text("/readyz", { signal: request.signal, deadlineMs: readyDeadlineMs });
-        const facts = await readInCluster(client, request);
+        const facts = await tryReadInCluster(client, request);
+        if (isAppError(facts)) throw facts;
         return { facts, place: { id: "cluster", servers }, server: client.server };
       } finally {
         client.close();
       }
     } catch (error) {
-      if (!isAppError(error)) throw error;
+      if (!isAppError(error) || isAppError(error, "value-invalid")) throw error;
       failure = error;
     }
   }

@@ -1,6 +1,8 @@
 // Implements `verify`: runs `check`, then verifies the running nodes, the etcd cluster and the API.
 import { AppError } from "../../core/model/errors.ts";
 import type { CheckResult } from "../../core/model/check.ts";
+import { type InClusterScope, wholeCluster } from "../../core/model/in-cluster.ts";
+import type { InClusterResult } from "../../core/model/in-cluster-result.ts";
 import type { LiveFacts } from "../../core/model/live.ts";
 import type { MemberReading } from "../../core/model/quorum.ts";
 import type {
@@ -21,6 +23,8 @@ import { openProbes, type ProbesOptions } from "../../drivers/health/probes.ts";
 import type { LiveNodePorts } from "../../engine/ports/live.ts";
 import { evaluateStored, withRunRecords } from "../check/check-places.ts";
 import { findLocalApiOutage } from "../check/find-api-outage.ts";
+import { checkThroughNodes, checkWithKubeconfig, withInCluster } from "../in-cluster/check-in-cluster.ts";
+import type { ReadNodes } from "../plan/plan-stages.ts";
 import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 import { storeOfNodes } from "../session/node-ports.ts";
 import { probeReadOnlyNode } from "./read-only-node.ts";
@@ -39,6 +43,8 @@ export interface VerifyRequest {
   readonly withinMs: number;
   /** True to skip the test write to the API. */
   readonly isReadOnly: boolean;
+  /** The part of the cluster whose webhooks, Secrets and other objects are checked. Default: all of it. */
+  readonly scope?: InClusterScope;
   readonly signal: AbortSignal;
 }
 
@@ -73,13 +79,11 @@ export async function verifyPlaces(session: Session, request: VerifyRequest): Pr
   );
   return withStores(places.read, async (stores) => {
     const read = await readMembers(places, facts, stores);
-    const [api, copies] = await Promise.all([
+    const readNodes = { facts, live: nodes.map(({ live }) => live), store: storeOfNodes(stores) };
+    const [api, copies, inCluster] = await Promise.all([
       runApiChecks(nodes, { facts, stores, request }),
-      verifyCopies(
-        session,
-        { facts, live: nodes.map(({ live }) => live), store: storeOfNodes(stores) },
-        request,
-      ),
+      verifyCopies(session, readNodes, request),
+      verifyInCluster(session, readNodes, request),
     ]);
     const states = nodes.map(stateOf(facts, read, api));
     // Without a cluster file only one member was queried, which is not enough to evaluate the etcd cluster.
@@ -113,8 +117,26 @@ export async function verifyPlaces(session: Session, request: VerifyRequest): Pr
     const worst = findWorstSeverity(findings);
     const outage =
       worst === "critical" ? await findLocalApiOutage(session, places, check.findings) : undefined;
-    return { check: await withNextStep({ ...check, findings, worst }, { ...input, outage }), proofs };
+    const ofNodes = await withNextStep({ ...check, findings, worst }, { ...input, outage });
+    return { check: inCluster === null ? ofNodes : withInCluster(ofNodes, inCluster), proofs };
   });
+}
+
+/** Checks whether the session is that of a hosted control plane, for which the inside of the cluster is not checked. */
+export function isHosted({ places }: Session): boolean {
+  return places.some(({ storesObjects }) => storesObjects === true);
+}
+
+async function verifyInCluster(
+  session: Session,
+  nodes: ReadNodes,
+  { at, withinMs, scope = wholeCluster, signal }: VerifyRequest,
+): Promise<InClusterResult | null> {
+  if (isHosted(session)) return null;
+  const request = { at, withinMs, scope, signal, probes: true };
+  return session.sameCluster === undefined
+    ? checkThroughNodes(session, nodes, request)
+    : checkWithKubeconfig(session, request);
 }
 
 /** Rejects nodes in files-only mode, because verification needs running processes. */

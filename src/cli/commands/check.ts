@@ -12,8 +12,10 @@ import { namedClusterFinding } from "../../core/policy/named-cluster.ts";
 import { withSharedAuthorities } from "../../core/policy/shared-authorities.ts";
 import { checkToJson } from "../../report/check-json.ts";
 import { renderCheck } from "../../report/check-text.ts";
+import { checkNodesAndApi, checkOnlyApi, loadKubeconfigText } from "../check-with-api.ts";
 import { parseDuration, parseTimestampOption } from "../durations.ts";
 import { exitCodeOfFindings } from "../exit-codes.ts";
+import { refuseScope, type ScopeOptions, withScopeArguments } from "../in-cluster-options.ts";
 import type { Io } from "../io.ts";
 import { compareWithFlags } from "../named-cluster.ts";
 import { type NodeOptions, nodeArguments } from "../options.ts";
@@ -29,7 +31,7 @@ import {
 import { whileReading } from "../status-line.ts";
 import { withNextStep } from "../../app/check/with-next-step.ts";
 
-export interface CheckOptions extends NodeOptions {
+export interface CheckOptions extends NodeOptions, ScopeOptions {
   readonly at?: string;
   readonly facts?: string;
   readonly within: string;
@@ -43,6 +45,7 @@ export async function runCheck(options: CheckOptions, io: Io): Promise<number> {
   const { facts: file, output } = options;
   // The API server's current health is irrelevant with `--at`, and metrics do not include a next step.
   const skipsProbe = options.at !== undefined || output === "prometheus";
+  if (file !== undefined) refuseScope(options, io);
   const found =
     file === undefined
       ? await checkSessions(options, { at, withinMs, skipsProbe }, io)
@@ -54,19 +57,28 @@ export async function runCheck(options: CheckOptions, io: Io): Promise<number> {
   if (output === "prometheus") return printMetrics(compared, at, io);
   const text = { lang: io.lang, wide: output === "wide", color: io.hasColor };
   const width = io.width === null ? {} : { width: io.width };
+  const kubeconfigText = await loadKubeconfigText(compared, (result) => result);
   const forms = {
     output,
     kind: "CertificateExpirationInfoList",
     at,
     data: (result: CheckResult, targetArgs: readonly string[], exitCode: number) =>
-      checkToJson(result, { version: toolVersion, exitCode, targetArgs }),
+      checkToJson(result, {
+        version: toolVersion,
+        exitCode,
+        targetArgs: withScopeArguments(targetArgs, options),
+      }),
     text: (result: CheckResult, targetArgs: readonly string[]) =>
-      renderCheck(result, { ...text, ...width, targetArgs }),
+      (kubeconfigText(result)?.renderKubeconfigCheck ?? renderCheck)(result, {
+        ...text,
+        ...width,
+        targetArgs: withScopeArguments(targetArgs, options),
+      }),
   };
   return printOutcomes(compared, forms, io);
 }
 
-/** Reads the nodes even if `--kubeconfig` or `--context` names another cluster, and reports which cluster it read. */
+/** With `-f` or `--root`, reads the nodes even if `--kubeconfig` or `--context` names another cluster, and reports which cluster it read. */
 function checkSessions(
   options: CheckOptions,
   request: CheckRequest,
@@ -77,7 +89,12 @@ function checkSessions(
     compared.set(session, await compareWithFlags(session, options, io));
   };
   return eachSession({ ...options, guard }, io, async (session) => {
-    const result = await whileReading(io, () => checkPlaces(session, request));
+    const withApi = { at: request.at, withinMs: request.withinMs, options, io };
+    const result = await whileReading(io, () =>
+      session.kubeconfigOnly === undefined
+        ? checkNodesAndApi(session, withApi, () => checkPlaces(session, request))
+        : checkOnlyApi(session, withApi),
+    );
     const named = compared.get(session);
     if (!named) return answered(result);
     // Put this finding first, because it states which cluster the other findings are about.

@@ -1,15 +1,17 @@
 // `perennial verify`.
-import { type VerifyResult, verifyPlaces } from "../../app/verify/verify.ts";
+import { isHosted, type VerifyResult, verifyPlaces } from "../../app/verify/verify.ts";
 import { toolVersion } from "../../app/version.ts";
 import { renderVerify, verifyToJson } from "../../report/verify-text.ts";
+import { checkOnlyApi, loadKubeconfigText } from "../check-with-api.ts";
 import { parseDuration } from "../durations.ts";
 import { exitCodeOfFindings } from "../exit-codes.ts";
+import { parseScope, refuseScope, type ScopeOptions, withScopeArguments } from "../in-cluster-options.ts";
 import type { Io } from "../io.ts";
 import type { NodeOptions } from "../options.ts";
 import { eachSession, printOutcomes } from "../sessions.ts";
 import { whileReading } from "../status-line.ts";
 
-export interface VerifyOptions extends NodeOptions {
+export interface VerifyOptions extends NodeOptions, ScopeOptions {
   readonly within: string;
   readonly readOnly?: boolean;
   readonly output: string;
@@ -28,19 +30,36 @@ export async function runVerify(options: VerifyOptions, io: Io): Promise<number>
     signal: io.signal,
   };
   const found = await eachSession(options, io, async (session) => {
-    const answer = await whileReading(io, () => verifyPlaces(session, request));
+    const answer = await whileReading(io, async (): Promise<VerifyResult> => {
+      if (session.kubeconfigOnly !== undefined)
+        return {
+          check: await checkOnlyApi(session, { at, withinMs: request.withinMs, options, io }),
+          proofs: [],
+        };
+      if (isHosted(session)) refuseScope({ ...options, probe: true }, io);
+      return verifyPlaces(session, { ...request, scope: parseScope(options, session).scope });
+    });
     return { answer, exitCode: exitCodeOfFindings(answer.check.worst) };
   });
   const text = { lang: io.lang, wide: options.output === "wide", color: io.hasColor };
   const width = io.width === null ? {} : { width: io.width };
+  const kubeconfigText = await loadKubeconfigText(found, ({ check }) => check);
   const forms = {
     output: options.output,
     kind: "CertificateExpirationInfoList",
     at,
     data: (result: VerifyResult, targetArgs: readonly string[], exitCode: number) =>
-      verifyToJson(result, { version: toolVersion, exitCode, targetArgs }),
-    text: (result: VerifyResult, targetArgs: readonly string[]) =>
-      renderVerify(result, { ...text, ...width, targetArgs }),
+      verifyToJson(result, {
+        version: toolVersion,
+        exitCode,
+        targetArgs: withScopeArguments(targetArgs, options),
+      }),
+    text: (result: VerifyResult, targetArgs: readonly string[]) => {
+      const own = { ...text, ...width, targetArgs: withScopeArguments(targetArgs, options) };
+      return (
+        kubeconfigText(result.check)?.renderKubeconfigCheck(result.check, own) ?? renderVerify(result, own)
+      );
+    },
   };
   return printOutcomes(found, forms, io);
 }

@@ -1,6 +1,7 @@
 // Builds the commands of the next step.
 import { clusterFileCommands } from "./commands/cluster-file.ts";
 import { assertNever } from "../../core/model/errors.ts";
+import type { AnyFinding } from "../../core/model/finding.ts";
 import type { NextStep, Renewal } from "../../core/model/next-step.ts";
 import { mergedRefusals } from "../../core/model/refusal.ts";
 import { flags } from "../flags.ts";
@@ -94,10 +95,20 @@ function adviseByCode(step: NextStep, scope: Scope): readonly Action[] {
         ...mergedRefusals(step.refusals).flatMap((refusal) => adviseRefusal(refusal, tool, step.refusals)),
       ]);
     case "resolve-finding":
-      return adviseFinding(step.finding, scope);
+      return withFinalCommand(adviseFinding(step.finding, scope), step.finding, scope);
     default:
       return assertNever(step);
   }
+}
+
+/** Ends the advice for a problem inside the cluster with a command, even if the repair itself is manual. */
+function withFinalCommand(
+  actions: readonly Action[],
+  finding: AnyFinding,
+  { nodes, tool }: Scope,
+): readonly Action[] {
+  if (finding.isInCluster !== true || actions.at(-1)?.command !== undefined) return actions;
+  return [...actions, run("check-again", tool(nodes.length === 0 ? "check" : "verify"))];
 }
 
 function requestCommand(tool: Tool): string {

@@ -93,7 +93,7 @@ export const cliHelpEn = {
     set: "Set a profile parameter, such as pkiDir=/data/pki",
     lang: "Set the language of messages",
     kubeconfig:
-      "Use this kubeconfig to reach the cluster that hosts the control plane (default: as in kubectl), or to confirm that the nodes belong to its cluster",
+      "Work on the cluster of this kubeconfig. With -f or --root, confirm that the nodes belong to it; with a hosted profile, reach the hosting cluster",
     context: "Use this kubeconfig context (default: the current context)",
     stateDir:
       "Store the lock, journals and backups in DIR (default: var/lib/perennial under the --root directory)",
@@ -168,7 +168,10 @@ export const cliHelpEn = {
       "Encrypt the backup for this age recipient (age1...), or for the recipients in a file, one per line",
     probe: "Check and restart running processes even if --root is set",
     probeOnly: "Check running processes even if --root is set",
-    noProbeOnly: "Read files only; do not connect to any process",
+    noProbeOnly: "Do not connect to any process or pod",
+    noProbePods: "Do not connect to the pods of webhooks and aggregated APIs",
+    scopeNamespace: "Inside the cluster, check only this namespace (repeatable; default: all)",
+    scopeSelector: "Inside the cluster, check only objects with these labels, such as team=payments",
     noProbe: "Work on files only; do not connect to or restart any process",
     runtime: "Find containers with cri, crictl, docker, nerdctl or ctr (default: detected)",
     process:
@@ -219,6 +222,7 @@ export const cliHelpEn = {
     overview: "Show an overview of this node",
     checkNode: "Check this node",
     checkCluster: "Check all nodes of a cluster",
+    checkKubeconfig: "Check the webhooks, aggregated APIs and Secrets of any cluster",
     checkAhead: "Find certificates that expire within 90 days, as JSON",
     verifyNode: "Verify this node",
     verifyCluster: "Verify all nodes without creating a test object",

@@ -1,0 +1,85 @@
+// The part of `check` and `verify` that covers the certificates inside the cluster.
+import type { CheckResult } from "../../core/model/check.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
+import { isAppError } from "../../core/model/errors.ts";
+import type { InClusterResult } from "../../core/model/in-cluster-result.ts";
+import { checkInCluster } from "../../core/plan/repair/check-in-cluster.ts";
+import { findWorstSeverity } from "../../core/policy/check.ts";
+import { withInCluster } from "../../core/policy/in-cluster/merge-results.ts";
+import { emptyFacts } from "../../drivers/in-cluster/read-in-cluster.ts";
+import { runFindings } from "../check/run-findings.ts";
+import { withNextStep } from "../check/with-next-step.ts";
+import type { ReadNodes } from "../plan/plan-stages.ts";
+import type { Session } from "../session/session.ts";
+import { type InClusterRequest, readInClusterFacts, readThroughNodes } from "./read-facts.ts";
+
+export { withInCluster };
+
+export interface InClusterCheckRequest extends InClusterRequest {
+  readonly withinMs: number;
+}
+
+/**
+ * Checks the cluster of a session that has only a kubeconfig. It also reports an unfinished repair.
+ * @throws AppError `value-invalid`, and the errors of the kubeconfig
+ */
+export async function checkWithoutNodes(
+  session: Session,
+  request: InClusterCheckRequest,
+): Promise<CheckResult> {
+  const [{ facts, server }, { findings }] = await Promise.all([
+    readInClusterFacts(session, request),
+    runFindings(session, []),
+  ]);
+  const runs: CheckResult = {
+    at: request.at,
+    cluster: session.cluster?.name ?? facts.connection?.context ?? server,
+    profile: "",
+    nodes: [],
+    root: "/",
+    certificates: [],
+    authorities: [],
+    findings,
+    worst: findWorstSeverity(findings),
+    skippedNodes: session.skippedNodes ?? { because: "not-a-node" },
+  };
+  const input = { session, facts: null, withinMs: request.withinMs };
+  return withInCluster(await withNextStep(runs, input), checkInCluster(facts, request));
+}
+
+/**
+ * Checks the inside of a node's cluster with the operator's kubeconfig. Unusable credentials are a finding, so that the node's own
+ * result is still printed.
+ * @throws AppError `value-invalid`
+ */
+export async function checkWithKubeconfig(
+  session: Session,
+  request: InClusterCheckRequest,
+): Promise<InClusterResult> {
+  try {
+    return checkInCluster((await readInClusterFacts(session, request)).facts, request);
+  } catch (error) {
+    if (!isAppError(error, "kubeconfig-unusable")) throw error;
+    const item = { what: error.params.path, reason: toFailureReason(error), isRequired: true } as const;
+    return checkInCluster({ ...emptyFacts(request), unchecked: [item] }, request);
+  }
+}
+
+/**
+ * Checks the inside of a cluster with a node's admin kubeconfig. Returns null if the API cannot be queried, which the other checks
+ * of `verify` report.
+ * @throws AppError `value-invalid`; the signal's reason
+ */
+export async function checkThroughNodes(
+  session: Session,
+  nodes: ReadNodes,
+  request: InClusterCheckRequest,
+): Promise<InClusterResult | null> {
+  try {
+    return checkInCluster((await readThroughNodes(session, nodes, request)).facts, request);
+  } catch (error) {
+    request.signal.throwIfAborted();
+    if (!isAppError(error) || isAppError(error, "value-invalid")) throw error;
+    return null;
+  }
+}

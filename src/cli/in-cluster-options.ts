@@ -1,0 +1,65 @@
+// The options of `check` and `verify` that narrow the check inside the cluster.
+import type { Session } from "../app/session/session.ts";
+import { AppError } from "../core/model/errors.ts";
+import type { InClusterScope } from "../core/model/in-cluster.ts";
+import { namespacePattern } from "../core/profile/config-values.ts";
+import { flags } from "../report/flags.ts";
+import { inClusterCheckMessages } from "../report/messages/in-cluster-check.ts";
+import type { Io } from "./io.ts";
+
+export interface ScopeOptions {
+  readonly namespace?: readonly string[];
+  readonly selector?: string;
+  /** False for `--no-probe`. */
+  readonly probe?: boolean;
+}
+
+/**
+ * Returns what to check inside the session's cluster. Each option replaces the corresponding key of a cluster file.
+ * @throws AppError `value-invalid`
+ */
+export function parseScope(
+  { namespace = [], selector, probe }: ScopeOptions,
+  { cluster }: Pick<Session, "cluster">,
+): { readonly scope: InClusterScope; readonly probes: boolean } {
+  const invalid = namespace.find((name) => !namespacePattern.test(name));
+  if (invalid !== undefined)
+    throw new AppError("value-invalid", { what: flags.namespace, value: invalid, expected: "kube-system" });
+  const labels = selector ?? cluster?.scope?.selector ?? "";
+  return {
+    scope: {
+      namespaces: namespace.length > 0 ? [...new Set(namespace)] : (cluster?.scope?.namespaces ?? []),
+      selector: labels === "" ? null : labels,
+    },
+    probes: probe !== false,
+  };
+}
+
+/**
+ * Rejects the options for a target whose API is not read.
+ * @throws AppError `usage`
+ */
+export function refuseScope({ namespace = [], selector, probe }: ScopeOptions, { lang }: Io): void {
+  const [flag] = [
+    ...(namespace.length > 0 ? [flags.namespace] : []),
+    ...(selector === undefined ? [] : [flags.selector]),
+    ...(probe === false ? [flags.noProbe] : []),
+  ];
+  if (flag !== undefined)
+    throw new AppError("usage", { reason: inClusterCheckMessages[lang].unusedFlag(flag) });
+}
+
+/**
+ * Returns the arguments that suggested commands repeat after a check inside the cluster. They include the scope, and never
+ * `--no-probe`, which has another meaning for `renew`.
+ */
+export function withScopeArguments(
+  targetArgs: readonly string[],
+  { namespace = [], selector }: ScopeOptions,
+): readonly string[] {
+  return [
+    ...targetArgs.filter((arg) => arg !== flags.noProbe),
+    ...namespace.flatMap((name) => ["-n", name]),
+    ...(selector === undefined ? [] : ["-l", selector]),
+  ];
+}

@@ -1,0 +1,18 @@
+// Renders the lines that state what a check inside the cluster covered.
+import type { CheckResult } from "../core/model/check.ts";
+import { safeData } from "./escape.ts";
+import type { Language } from "./language.ts";
+import { inClusterCheckMessages } from "./messages/in-cluster-check.ts";
+
+/** Returns no line if the API was not read, or if it was read through a node and has nothing to check. */
+export function coverageLines({ inCluster, skippedNodes }: CheckResult, lang: Language): readonly string[] {
+  if (inCluster === undefined) return [];
+  const words = inClusterCheckMessages[lang];
+  const { connection, callers, certificates, pendingCsrs, scope } = inCluster;
+  const counts = { callers: callers.length, certificates: certificates.length, pendingCsrs };
+  const hasRead = connection === null ? Object.values(counts).some(Boolean) : connection.failure === null;
+  return [
+    ...(hasRead ? [words.checked(counts, safeData(scope))] : []),
+    ...(skippedNodes === undefined ? [] : [words.skippedNodes(skippedNodes)]),
+  ];
+}
