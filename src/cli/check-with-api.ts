@@ -17,7 +17,7 @@ export async function checkOnlyApi(
   session: Session,
   { options, io, ...time }: Request,
 ): Promise<CheckResult> {
-  const request = { ...time, ...parseScope(options, session), signal: io.signal };
+  const request = { ...time, ...parseScope(options, session, io), signal: io.signal };
   return (await import("../app/in-cluster/check-in-cluster.ts")).checkWithoutNodes(session, request);
 }
 
@@ -34,7 +34,7 @@ export async function checkNodesAndApi(
     refuseScope(options, io);
     return checkNodes();
   }
-  const request = { at, withinMs, ...parseScope(options, session), signal: io.signal };
+  const request = { at, withinMs, ...parseScope(options, session, io), signal: io.signal };
   const { checkWithKubeconfig, withInCluster } = await import("../app/in-cluster/check-in-cluster.ts");
   return withInCluster(...(await Promise.all([checkNodes(), checkWithKubeconfig(session, request)])));
 }

@@ -3,6 +3,7 @@ import type { Session } from "../app/session/session.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { InClusterScope } from "../core/model/in-cluster.ts";
 import { namespacePattern } from "../core/profile/config-values.ts";
+import { safeText } from "../report/escape.ts";
 import { flags } from "../report/flags.ts";
 import { inClusterCheckMessages } from "../report/messages/in-cluster-check.ts";
 import type { Io } from "./io.ts";
@@ -16,15 +17,16 @@ export interface ScopeOptions {
 
 /**
  * Returns what to check inside the session's cluster. Each option replaces the corresponding key of a cluster file.
- * @throws AppError `value-invalid`
+ * @throws AppError `usage`
  */
 export function parseScope(
   { namespace = [], selector, probe }: ScopeOptions,
   { cluster }: Pick<Session, "cluster">,
+  { lang }: Io,
 ): { readonly scope: InClusterScope; readonly probes: boolean } {
   const invalid = namespace.find((name) => !namespacePattern.test(name));
   if (invalid !== undefined)
-    throw new AppError("value-invalid", { what: flags.namespace, value: invalid, expected: "kube-system" });
+    throw new AppError("usage", { reason: inClusterCheckMessages[lang].invalidNamespace(safeText(invalid)) });
   const labels = selector ?? cluster?.scope?.selector ?? "";
   return {
     scope: {

@@ -127,6 +127,12 @@ async function withSessionOf<T>(
   const { readClusterFile } = await import("../app/session/cluster-files.ts");
   const cluster = await readClusterFile(file);
   // Options on the command line override the cluster file.
+  if (cluster.scope !== undefined) {
+    const { openKubeconfigSession } = await import("../app/session/kubeconfig-session.ts");
+    const kubeconfig = options.kubeconfig ?? cluster.api?.kubeconfig ?? null;
+    const context = options.context ?? cluster.api?.context ?? null;
+    return action({ ...(await openKubeconfigSession({ kubeconfig, context }, common)), cluster });
+  }
   const wanted = {
     id: profileChoice.id ?? cluster.profile,
     params: { ...cluster.params, ...profileChoice.params },

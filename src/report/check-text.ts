@@ -15,8 +15,6 @@ import { formatResidual } from "./time.ts";
 import { displayWidth } from "../core/model/display-width.ts";
 import { wrapText } from "./wrap.ts";
 
-const severities: readonly Severity[] = ["critical", "warning", "info"];
-
 export interface CheckTextOptions {
   readonly lang: Language;
   readonly wide: boolean;
@@ -64,14 +62,9 @@ export function renderCoverage(
     .join("");
 }
 
-/** Renders the findings, most severe first. Those of nodes are grouped by code, and those inside the cluster keep their rank. */
+/** Renders the findings, most severe first, grouped by code. */
 export function renderFindings(result: CheckResult, options: CheckTextOptions): string {
-  const ofNodes = result.findings.filter(({ isInCluster }) => isInCluster !== true);
-  const ranked = result.findings.filter(({ isInCluster }) => isInCluster);
-  const context = contextOf(result, options);
-  const groups = [ofNodes, ...ranked.map((one) => [one])]
-    .flatMap((findings) => renderFindingGroups(findings, context, options.lang))
-    .toSorted((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity));
+  const groups = renderFindingGroups(result.findings, contextOf(result, options), options.lang);
   return groups.map((group) => `${groupLines(group, options).join("\n")}\n`).join("");
 }
 

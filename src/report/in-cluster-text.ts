@@ -55,10 +55,9 @@ export function renderKubeconfigOverview(result: CheckResult, options: CheckText
   const relevant = result.findings.filter(
     ({ severity, code }) => severity !== "info" || code === "in-cluster-not-checked",
   );
-  const sentences = relevant
-    .slice(0, maxOverviewFindings)
-    .flatMap((finding) => renderFindingGroups([finding], context, lang))
-    .map(({ sentence }) => wrapText(`  ${sentence}`, width, "    "));
+  const sentences = renderFindingGroups(relevant.slice(0, maxOverviewFindings), context, lang).map(
+    ({ sentence }) => wrapText(`  ${sentence}`, width, "    "),
+  );
   const omitted = relevant.length - maxOverviewFindings;
   return [
     bare.head([head], [safeText(result.cluster)]),

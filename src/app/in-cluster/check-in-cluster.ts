@@ -5,7 +5,7 @@ import { isAppError } from "../../core/model/errors.ts";
 import type { InClusterResult } from "../../core/model/in-cluster-result.ts";
 import { checkInCluster } from "../../core/plan/repair/check-in-cluster.ts";
 import { findWorstSeverity } from "../../core/policy/check.ts";
-import { withInCluster } from "../../core/policy/in-cluster/merge-results.ts";
+import { withInCluster } from "../../core/plan/with-in-cluster.ts";
 import { emptyFacts } from "../../drivers/in-cluster/read-in-cluster.ts";
 import { runFindings } from "../check/run-findings.ts";
 import { withNextStep } from "../check/with-next-step.ts";

@@ -37,7 +37,7 @@ export async function runVerify(options: VerifyOptions, io: Io): Promise<number>
           proofs: [],
         };
       if (isHosted(session)) refuseScope({ ...options, probe: true }, io);
-      return verifyPlaces(session, { ...request, scope: parseScope(options, session).scope });
+      return verifyPlaces(session, { ...request, scope: parseScope(options, session, io).scope });
     });
     return { answer, exitCode: exitCodeOfFindings(answer.check.worst) };
   });

@@ -59,6 +59,7 @@ const en = {
     ].join(", "),
   listAll: (command: string) => `To list all certificates: ${command}`,
   processesNotChecked: (command: string) => `Running processes were not checked. To check them: ${command}`,
+  invalidNamespace: (name: string) => `"${name}" is not a valid namespace name: repeat -n for each namespace`,
   unusedFlag: (flag: string) =>
     `${flag} applies only to the webhooks, Secrets and other objects inside a cluster, which this command does not check: omit it, or select the cluster with only --kubeconfig or --context`,
 };
@@ -110,6 +111,7 @@ const zh: typeof en = {
     ].join("，"),
   listAll: (command) => `列出所有证书：${command}`,
   processesNotChecked: (command) => `未检查运行中的进程。如需检查：${command}`,
+  invalidNamespace: (name) => `“${name}”不是有效的命名空间名称：请为每个命名空间各指定一次 -n`,
   unusedFlag: (flag) =>
     `${flag} 只作用于集群内的 Webhook、Secret 等对象，而本命令不检查这些对象：请去掉该选项，或只用 --kubeconfig 或 --context 指定集群`,
 };

@@ -1,10 +1,11 @@
 // Adds the result of a check inside the cluster to the result of its nodes. Pure.
-import { formatObjectName, type ObjectName } from "../../model/api-object.ts";
-import type { CheckResult } from "../../model/check.ts";
-import type { AnyFinding } from "../../model/finding.ts";
-import type { InClusterResult } from "../../model/in-cluster-result.ts";
-import type { NextStep } from "../../model/next-step.ts";
-import { findWorstSeverity, worstFirst } from "../check.ts";
+import { formatObjectName, type ObjectName } from "../model/api-object.ts";
+import type { CheckResult } from "../model/check.ts";
+import type { AnyFinding } from "../model/finding.ts";
+import type { InClusterResult } from "../model/in-cluster-result.ts";
+import type { NextStep } from "../model/next-step.ts";
+import { findWorstSeverity, worstFirst } from "../policy/check.ts";
+import { inClusterStep } from "./in-cluster-step.ts";
 
 /** Returns `check` with the findings of `found` that it does not already report, and with the next step for both. */
 export function withInCluster(check: CheckResult, found: InClusterResult): CheckResult {
@@ -63,12 +64,12 @@ function isCopyFinding(
 /** The control plane comes first, because a repair needs its API. A renewal that is only due can wait for a failing webhook. */
 function chooseNextStep({ next, worst, outage }: CheckResult, own: readonly AnyFinding[]): NextStep {
   const step = next ?? { code: "none" };
-  const finding = own.find(({ severity }) => severity !== "info");
-  if (finding === undefined || outage !== undefined) return step;
+  const urgent = own.filter(({ severity }) => severity !== "info");
+  if (urgent.length === 0 || outage !== undefined) return step;
   const isIdle = step.code === "none" || (step.code === "use-control-plane" && !step.isDue);
   const canWait =
     (step.code === "renew" || step.code === "update-copies") &&
     worst !== "critical" &&
-    finding.severity === "critical";
-  return isIdle || canWait ? { code: "resolve-finding", finding } : step;
+    findWorstSeverity(urgent) === "critical";
+  return isIdle || canWait ? inClusterStep(urgent) : step;
 }
