@@ -160,6 +160,7 @@ const chineseBesideUs = {
 
 /** The English messages that `check` does not normally print, by file. src/report reads them through getters, on first use. */
 const lateNames = {
+  "en/in-cluster-check": "inClusterCheck",
   "en/inspect": "inspect",
   "en/live": "live",
   "en/plan": "plan",
@@ -192,14 +193,15 @@ const lateBesideUs = {
 };
 
 /**
- * Stubs out cluster files, remote hosts, process access and every command except `name`. The loader uses such a bundle only for that command.
+ * Stubs out cluster files, remote hosts, process access, the check inside the cluster, and every command except `name`. The loader
+ * uses such a bundle only for that command.
  */
 function onlyCommand(name) {
   return {
     name: "only-command",
     setup(builder) {
       const filter =
-        /\/(?:commands\/[a-z-]+|ssh-place|api-place|live|cluster-files|hosted-cluster-file)\.ts$/;
+        /\/(?:commands\/[a-z-]+|ssh-place|api-place|live|cluster-files|hosted-cluster-file|kubeconfig-session|check-in-cluster|in-cluster-text)\.ts$/;
       builder.onResolve({ filter }, ({ kind, path }) =>
         kind === "dynamic-import" && !path.endsWith(`/${name}.ts`)
           ? { path, namespace: "elsewhere" }

@@ -17,6 +17,8 @@ export function addCheckAndInspect(program: Command, { io, messages: words, done
     .option("--at <date>", words.options.at)
     .option("--within <duration>", words.options.within, "30d")
     .option("--no-probe", words.options.noProbePods)
+    // commander defaults a negated option to true, which would mean `--probe`.
+    .setOptionValue("probe", undefined)
     .addOption(verboseAsWide(words))
     .addOption(output(words, "table", "wide", "json", "yaml", "prometheus"))
     .action(async (_: unknown, command: Command) => {

@@ -5,7 +5,7 @@ import type { InClusterScope } from "../core/model/in-cluster.ts";
 import { namespacePattern } from "../core/profile/config-values.ts";
 import { safeText } from "../report/escape.ts";
 import { flags } from "../report/flags.ts";
-import { inClusterCheckMessages } from "../report/messages/in-cluster-check.ts";
+import { messagesFor } from "../report/messages.ts";
 import type { Io } from "./io.ts";
 
 export interface ScopeOptions {
@@ -26,7 +26,9 @@ export function parseScope(
 ): { readonly scope: InClusterScope; readonly probes: boolean } {
   const invalid = namespace.find((name) => !namespacePattern.test(name));
   if (invalid !== undefined)
-    throw new AppError("usage", { reason: inClusterCheckMessages[lang].invalidNamespace(safeText(invalid)) });
+    throw new AppError("usage", {
+      reason: messagesFor(lang).inClusterCheck.invalidNamespace(safeText(invalid)),
+    });
   const labels = selector ?? cluster?.scope?.selector ?? "";
   return {
     scope: {
@@ -48,7 +50,7 @@ export function refuseScope({ namespace = [], selector, probe }: ScopeOptions, {
     ...(probe === false ? [flags.noProbe] : []),
   ];
   if (flag !== undefined)
-    throw new AppError("usage", { reason: inClusterCheckMessages[lang].unusedFlag(flag) });
+    throw new AppError("usage", { reason: messagesFor(lang).inClusterCheck.unusedFlag(flag) });
 }
 
 /**

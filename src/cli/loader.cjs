@@ -45,11 +45,15 @@ function readCache(file) {
   }
 }
 
-/** Chooses the bundle. The small ones support only `check` or `version` as the first argument, without `-f` or `--profile`. */
+/**
+ * Chooses the bundle. The small ones support only `check` or `version` as the first argument, without `-f`, `--profile` or a
+ * kubeconfig, which `kubectl perennial` implies.
+ */
 function bundleFor([word, ...others]) {
-  if (others.some((other) => /^(?:-f|--file|--profile)/.test(other))) return "perennial";
+  if (others.some((other) => /^(?:-f|--file|--profile|--kubeconfig|--context)/.test(other))) return "perennial";
   if (word === "version" || (others.length === 0 && ["--version", "-V"].includes(word))) return "version";
-  return word === "check" ? "check" : "perennial";
+  const isPlugin = process.env.PERENNIAL_CALLED?.endsWith("kubectl-perennial") === true;
+  return word === "check" && !isPlugin ? "check" : "perennial";
 }
 
 if (require.main === module) {

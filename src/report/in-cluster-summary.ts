@@ -2,12 +2,12 @@
 import type { CheckResult } from "../core/model/check.ts";
 import { safeData } from "./escape.ts";
 import type { Language } from "./language.ts";
-import { inClusterCheckMessages } from "./messages/in-cluster-check.ts";
+import { messagesFor } from "./messages.ts";
 
 /** Returns no line if the API was not read, or if it was read through a node and has nothing to check. */
 export function coverageLines({ inCluster, skippedNodes }: CheckResult, lang: Language): readonly string[] {
   if (inCluster === undefined) return [];
-  const words = inClusterCheckMessages[lang];
+  const words = messagesFor(lang).inClusterCheck;
   const { connection, callers, certificates, pendingCsrs, scope } = inCluster;
   const counts = { callers: callers.length, certificates: certificates.length, pendingCsrs };
   const hasRead = connection === null ? Object.values(counts).some(Boolean) : connection.failure === null;

@@ -12,7 +12,6 @@ import type { CheckTextOptions } from "./check-text.ts";
 import { painter } from "./color.ts";
 import { safeText } from "./escape.ts";
 import { messagesFor } from "./messages.ts";
-import { inClusterCheckMessages } from "./messages/in-cluster-check.ts";
 import { dropColumnsToFit, formatTable } from "./table.ts";
 import { formatResidual } from "./time.ts";
 
@@ -48,7 +47,7 @@ function accessTable(rows: readonly InClusterCertificateRow[], options: TableOpt
 
 function allCertificatesTable(rows: readonly InClusterCertificateRow[], options: TableOptions): string {
   const { headings } = messagesFor(options.lang).check;
-  const { headings: own, unused } = inClusterCheckMessages[options.lang];
+  const { headings: own, unused } = messagesFor(options.lang).inClusterCheck;
   const cells = rows.map(({ location, notAfter, subject, owner, users }) => [
     formatLocation(location, options),
     ...expiryCells(notAfter, options),
@@ -63,7 +62,7 @@ function allCertificatesTable(rows: readonly InClusterCertificateRow[], options:
 /** Lists the callers by the name that `renew` accepts, the failing ones first. Only `-o wide` lists each entry of a configuration. */
 function callerTable(callers: readonly CallerRow[], options: TableOptions): string {
   const { headings } = messagesFor(options.lang).check;
-  const { headings: own, statuses, moreCallers } = inClusterCheckMessages[options.lang];
+  const { headings: own, statuses, moreCallers } = messagesFor(options.lang).inClusterCheck;
   const sorted = callers.toSorted(
     (a, b) => statusOrder.indexOf(a.status) - statusOrder.indexOf(b.status) || byUrgency(a, b),
   );
@@ -104,7 +103,7 @@ function byUrgency(a: Expiring, b: Expiring): number {
 }
 
 function formatLocation(location: CertificateLocation, { lang }: TableOptions): string {
-  const { locations } = inClusterCheckMessages[lang];
+  const { locations } = messagesFor(lang).inClusterCheck;
   switch (location.kind) {
     case "kubeconfig":
       return locations[location.role];

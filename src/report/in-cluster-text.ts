@@ -8,7 +8,6 @@ import { safeText } from "./escape.ts";
 import { renderFindingGroups, toolForContext } from "./finding-text.ts";
 import { coverageLines } from "./in-cluster-summary.ts";
 import { messagesFor } from "./messages.ts";
-import { inClusterCheckMessages } from "./messages/in-cluster-check.ts";
 import { wrapText } from "./wrap.ts";
 
 const maxOverviewFindings = 8;
@@ -16,7 +15,7 @@ const maxOverviewFindings = 8;
 /** Renders the complete output of `check` and `verify`, with a trailing newline. */
 export function renderKubeconfigCheck(result: CheckResult, options: CheckTextOptions): string {
   const { lang, wide, targetArgs = [] } = options;
-  const words = inClusterCheckMessages[lang];
+  const words = messagesFor(lang).inClusterCheck;
   const { check } = messagesFor(lang);
   const { context = null, server = "" } = result.inCluster?.connection ?? {};
   const cluster = safeText(result.cluster);
@@ -41,7 +40,7 @@ export function renderKubeconfigCheck(result: CheckResult, options: CheckTextOpt
 /** Renders the overview: the findings with the greatest effect, what was not checked, and the next command. */
 export function renderKubeconfigOverview(result: CheckResult, options: CheckTextOptions): string {
   const { lang, color, targetArgs = [], width = Number.POSITIVE_INFINITY } = options;
-  const words = inClusterCheckMessages[lang];
+  const words = messagesFor(lang).inClusterCheck;
   const { bare, nothingChanged } = cliMessages(lang);
   const context = { ...result, targetArgs };
   const { critical, warning } = countFindings(result);

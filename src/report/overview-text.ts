@@ -10,7 +10,7 @@ import { safeData, safeText } from "./escape.ts";
 import { renderFindingGroups, toolForContext } from "./finding-text.ts";
 import { coverageLines } from "./in-cluster-summary.ts";
 import type { Language } from "./language.ts";
-import { inClusterCheckMessages } from "./messages/in-cluster-check.ts";
+import { messagesFor } from "./messages.ts";
 import { outageMessages } from "./messages/outage.ts";
 import { formatProblemCounts } from "./overview-counts.ts";
 import { nextStepLines } from "./next-step-text.ts";
@@ -82,7 +82,7 @@ export function renderOverview(
   const notVerified =
     result.inCluster === undefined
       ? notVerifiedLine(tool, options.lang)
-      : inClusterCheckMessages[options.lang].processesNotChecked(tool("verify"));
+      : messagesFor(options.lang).inClusterCheck.processesNotChecked(tool("verify"));
   const isClockOnlySuspect = clock.every(({ step }) => step.code === "compare-clock");
   return [
     messages.bare.head(

@@ -4,6 +4,7 @@ import { copies } from "./en/copies.ts";
 import { errors } from "./en/errors.ts";
 import { findings } from "./en/findings.ts";
 import { findingsMany } from "./en/findings-many.ts";
+import { inClusterCheck } from "./en/in-cluster-check.ts";
 import { inspect } from "./en/inspect.ts";
 import { live } from "./en/live.ts";
 import { actions, nextStep, places } from "./en/actions.ts";
@@ -28,6 +29,9 @@ export const en = {
   reasons: reasonWords,
   get copies() {
     return copies;
+  },
+  get inClusterCheck() {
+    return inClusterCheck;
   },
   get inspect() {
     return inspect;

@@ -5,6 +5,7 @@ import { errors } from "./zh/errors.ts";
 import { findings } from "./zh/findings.ts";
 import { findingsMany } from "./zh/findings-many.ts";
 import { copies } from "./zh/copies.ts";
+import { inClusterCheck } from "./zh/in-cluster-check.ts";
 import { inspect } from "./zh/inspect.ts";
 import { live } from "./zh/live.ts";
 import { actions, nextStep, places } from "./zh/actions.ts";
@@ -27,6 +28,7 @@ export const zh: typeof en = {
   places,
   reasons: reasonWords,
   copies,
+  inClusterCheck,
   inspect,
   live,
   plan,

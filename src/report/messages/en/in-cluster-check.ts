@@ -1,0 +1,64 @@
+// English: the tables and summary lines of a check inside the cluster. Callers escape the values.
+import type { InClusterScope } from "../../../core/model/in-cluster.ts";
+import type { SkippedNodes } from "../../../core/model/named-cluster.ts";
+import { counted } from "./runs.ts";
+
+interface Counts {
+  readonly callers: number;
+  readonly certificates: number;
+  readonly pendingCsrs: number;
+}
+
+export const inClusterCheck = {
+  headings: {
+    caller: "WEBHOOK OR API",
+    status: "STATUS",
+    owner: "OWNER",
+    backend: "BACKEND",
+    secret: "SECRET",
+    pods: "PODS CHECKED",
+    stored: "CERTIFICATE IN CLUSTER",
+    subject: "SUBJECT",
+    users: "USED BY",
+  },
+  statuses: { healthy: "healthy", failing: "failing", unknown: "unknown" },
+  locations: {
+    client: "kubeconfig (client)",
+    authority: "kubeconfig (CA)",
+    "api-server": "API server",
+    "cluster-ca": "cluster CA",
+  },
+  unused: "(unused)",
+  moreCallers: (count: number) => `... and ${count} more; -o wide lists all`,
+  cluster: (context: string | null, server: string) =>
+    `Cluster: ${context === null ? server : `context ${context} (${server})`}`,
+  checked: ({ callers, certificates, pendingCsrs }: Counts, { namespaces, selector }: InClusterScope) =>
+    [
+      `Checked ${counted(callers, "webhook or aggregated API", "webhooks and aggregated APIs")}, `,
+      `${counted(certificates, "certificate")} and ${counted(pendingCsrs, "pending kubelet CSR")} in `,
+      namespaces.length === 0 ? "all namespaces" : namespaces.join(", "),
+      selector === null ? "." : `, with the labels ${selector}.`,
+    ].join(""),
+  skippedNodes: (skipped: SkippedNodes): string => {
+    const start = "Only the cluster's API was checked, and not the certificate files on its nodes.";
+    if (skipped.because !== "other-cluster")
+      return skipped.because === "unreadable"
+        ? `${start} This user cannot read the files of this node: run as root to include them.`
+        : start;
+    return skipped.named.match === "different"
+      ? `${start} This machine is a node of another cluster (different CA key), and was not checked.`
+      : `${start} This machine was not checked: no CA certificate confirms that it is a node of this cluster.`;
+  },
+  healthy: "No problems found",
+  noProblems: (cluster: string, date: string) => `no problems found in ${cluster} as of ${date}`,
+  problems: (critical: number, warnings: number) =>
+    [
+      ...(critical > 0 ? [counted(critical, "critical problem")] : []),
+      ...(warnings > 0 ? [counted(warnings, "warning")] : []),
+    ].join(", "),
+  listAll: (command: string) => `To list all certificates: ${command}`,
+  processesNotChecked: (command: string) => `Running processes were not checked. To check them: ${command}`,
+  invalidNamespace: (name: string) => `"${name}" is not a valid namespace name: repeat -n for each namespace`,
+  unusedFlag: (flag: string) =>
+    `${flag} applies only to the webhooks, Secrets and other objects inside a cluster, which this command does not check: omit it, or select the cluster with only --kubeconfig or --context`,
+};
