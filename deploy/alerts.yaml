@@ -3,26 +3,68 @@ groups:
   - name: perennial
     rules:
       - alert: CertificateRenewal
-        expr: x509_cert_not_after - time() < 28 * 86400 >= 14 * 86400
+        expr: x509_cert_not_after{found_in=""} - time() < 28 * 86400 >= 14 * 86400
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: "Certificate {{ $labels.subject_CN }} on {{ $labels.node }} in cluster {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}"
           description: "Location: {{ $labels.filepath }}{{ $labels.secret_name }} {{ $labels.embedded_key }}{{ $labels.secret_key }}\nTo list the certificates and see how to renew them, run:\nperennial check"
       - alert: CertificateExpiration
-        expr: x509_cert_not_after - time() < 14 * 86400
+        expr: x509_cert_not_after{found_in=""} - time() < 14 * 86400
         for: 15m
         labels: { severity: critical }
         annotations:
           summary: "Certificate {{ $labels.subject_CN }} on {{ $labels.node }} in cluster {{ $labels.cluster }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}"
           description: "Location: {{ $labels.filepath }}{{ $labels.secret_name }} {{ $labels.embedded_key }}{{ $labels.secret_key }}\nTo list the certificates and see how to renew them, run:\nperennial check"
       - alert: MspiderHostedKubeAPICertExpiration
-        expr: x509_cert_not_after{secret_name=~".+-(kube-certs|etcd-certs|apiserver-admin-kubeconfig)"} - time() < 14 * 86400
+        expr: x509_cert_not_after{secret_name=~".+-(kube-certs|etcd-certs|apiserver-admin-kubeconfig)",found_in=""} - time() < 14 * 86400
         for: 15m
         labels: { severity: critical }
         annotations:
           summary: "A certificate in Secret {{ $labels.secret_name }} of hosted mesh {{ $labels.node }} has expired or expires in less than 14 days"
           description: "The mesh stops working when the certificate expires. To renew it, run:\nperennial renew --profile hosted-mesh --set mesh={{ $labels.node }}"
+      - alert: PerennialBackendFailing
+        expr: max by (cluster, instance, backend) (perennial_caller_failing{effect!~"none|policy-skipped"}) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Requests fail in cluster {{ $labels.cluster }}, because the API server cannot call the webhook or aggregated API at {{ $labels.backend }}"
+          description: "For details and next steps, run:\nperennial verify"
+      - alert: PerennialWebhookSkipped
+        expr: max by (cluster, instance, backend) (perennial_caller_failing{effect="policy-skipped"}) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The API server of cluster {{ $labels.cluster }} cannot call the webhook at {{ $labels.backend }}, and admits requests without it"
+          description: "For details and next steps, run:\nperennial verify"
+      - alert: PerennialBackendRenewal
+        expr: min by (cluster, instance, backend) (perennial_caller_not_after_timestamp_seconds) - time() < 28 * 86400 >= 14 * 86400
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "A certificate of the webhook or aggregated API at {{ $labels.backend }} in cluster {{ $labels.cluster }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}"
+          description: "For details and next steps, run:\nperennial verify"
+      - alert: PerennialBackendExpiration
+        expr: min by (cluster, instance, backend) (perennial_caller_not_after_timestamp_seconds) - time() < 14 * 86400
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: "A certificate of the webhook or aggregated API at {{ $labels.backend }} in cluster {{ $labels.cluster }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}"
+          description: "For details and next steps, run:\nperennial verify"
+      - alert: PerennialInClusterCertificateRenewal
+        expr: x509_cert_not_after{found_in!~"|ca-bundle"} - time() < 28 * 86400 >= 14 * 86400
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Certificate {{ $labels.subject_CN }} in cluster {{ $labels.cluster }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}"
+          description: "Location: {{ if $labels.secret_name }}secret/{{ $labels.secret_namespace }}/{{ $labels.secret_name }}{{ else if $labels.configmap_name }}configmap/{{ $labels.configmap_namespace }}/{{ $labels.configmap_name }}{{ else }}{{ or $labels.filepath $labels.found_in }}{{ end }}\nFor details and next steps, run:\nperennial verify"
+      - alert: PerennialInClusterCertificateExpiration
+        expr: x509_cert_not_after{found_in!~"|ca-bundle"} - time() < 14 * 86400
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: "Certificate {{ $labels.subject_CN }} in cluster {{ $labels.cluster }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}"
+          description: "Location: {{ if $labels.secret_name }}secret/{{ $labels.secret_namespace }}/{{ $labels.secret_name }}{{ else if $labels.configmap_name }}configmap/{{ $labels.configmap_namespace }}/{{ $labels.configmap_name }}{{ else }}{{ or $labels.filepath $labels.found_in }}{{ end }}\nFor details and next steps, run:\nperennial verify"
       - alert: PerennialFinding
         expr: perennial_findings{severity="critical"} > 0
         for: 15m

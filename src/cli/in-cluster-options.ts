@@ -21,7 +21,7 @@ export interface ScopeOptions {
  */
 export function parseScope(
   { namespace = [], selector, probe }: ScopeOptions,
-  { cluster }: Pick<Session, "cluster">,
+  { kubeconfigFile: file }: Pick<Session, "kubeconfigFile">,
   { lang }: Io,
 ): { readonly scope: InClusterScope; readonly probes: boolean } {
   const invalid = namespace.find((name) => !namespacePattern.test(name));
@@ -29,10 +29,10 @@ export function parseScope(
     throw new AppError("usage", {
       reason: messagesFor(lang).inClusterCheck.invalidNamespace(safeText(invalid)),
     });
-  const labels = selector ?? cluster?.scope?.selector ?? "";
+  const labels = selector ?? file?.scope?.selector ?? "";
   return {
     scope: {
-      namespaces: namespace.length > 0 ? [...new Set(namespace)] : (cluster?.scope?.namespaces ?? []),
+      namespaces: namespace.length > 0 ? [...new Set(namespace)] : (file?.scope?.namespaces ?? []),
       selector: labels === "" ? null : labels,
     },
     probes: probe !== false,

@@ -124,8 +124,13 @@ async function withSessionOf<T>(
       action,
     );
   }
-  const { readClusterFile } = await import("../app/session/cluster-files.ts");
+  const { clusterFileOptions, readClusterFile } = await import("../app/session/cluster-files.ts");
   const cluster = await readClusterFile(file);
+  if (cluster.api !== undefined && cluster.scope !== undefined) {
+    refuseOverriddenFlags(options, { ...clusterFileOptions(cluster), path: file }, io);
+    const { openKubeconfigSession } = await import("../app/session/kubeconfig-session.ts");
+    return guarded({ ...(await openKubeconfigSession(cluster.api, common)), kubeconfigFile: cluster });
+  }
   // Options on the command line override the cluster file.
   if (cluster.scope !== undefined) {
     const { openKubeconfigSession } = await import("../app/session/kubeconfig-session.ts");

@@ -70,7 +70,7 @@ async function readIfChanged(name: FileName, cached: CachedFile | undefined): Pr
 async function parseFile({ id, path }: FileName): Promise<ClusterFile | null> {
   if (await isProfileFile(path)) return null;
   const cluster = await readClusterFile(path);
-  const { name, profile, params, nodes, api, labels = {}, upkeep: policy } = cluster;
+  const { name, profile, params, nodes, api, scope, labels = {}, upkeep: policy } = cluster;
   const target = createHash("sha256")
     .update(
       JSON.stringify([
@@ -82,6 +82,8 @@ async function parseFile({ id, path }: FileName): Promise<ClusterFile | null> {
         cluster.copies,
         cluster.globalCluster,
         cluster.validitySeconds,
+        // Appended only if it is set, so that the hash of other files, and with it their approvals, stays the same.
+        ...(scope === undefined ? [] : [scope]),
       ]),
     )
     .digest("hex");
@@ -94,6 +96,7 @@ async function parseFile({ id, path }: FileName): Promise<ClusterFile | null> {
     policy,
     target,
     isLive,
+    ...(scope && { isScanOnly: true }),
     error: null,
   };
 }

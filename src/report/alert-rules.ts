@@ -8,6 +8,7 @@ import {
   unreadClusterRule,
 } from "./alerts/check-rules.ts";
 import { clusterTarget, daemonRules } from "./alerts/daemon-rules.ts";
+import { listInClusterRules } from "./alerts/in-cluster-rules.ts";
 import type { Language } from "./language.ts";
 
 /**
@@ -42,6 +43,7 @@ function listRules(form: RulesForm): readonly AlertRule[] {
     form === "check" ? { by: "cluster, instance", target: "" } : { by: "cluster", target: clusterTarget };
   return [
     ...listExpiryRules(scope),
+    ...listInClusterRules(scope),
     ...listFindingRules(scope),
     ...listFreshnessRules(scope),
     ...(form === "check" ? [unreadClusterRule] : daemonRules),

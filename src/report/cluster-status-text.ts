@@ -19,6 +19,8 @@ export type ClusterStatusReason =
   | { readonly code: "copies-differ"; readonly count: number }
   /** Objects in the API or running pods hold an outdated certificate. */
   | { readonly code: "api-outdated" }
+  /** The control plane is healthy, but webhooks, aggregated APIs or other certificates inside the cluster need attention. */
+  | { readonly code: "in-cluster"; readonly count: number }
   | { readonly code: "broken"; readonly count: number; readonly name: string }
   | { readonly code: "ends"; readonly count: number; readonly at: number; readonly hasLater?: true }
   | { readonly code: "authority-ends"; readonly name: string; readonly at: number }

@@ -18,6 +18,7 @@ export interface ClusterSpec extends Partial<RenewalPolicy> {
   readonly days: number;
   readonly labels?: ClusterFile["labels"];
   readonly runError?: string;
+  readonly inCluster?: ScanResult["inCluster"];
 }
 
 export interface FakeCluster {
@@ -28,6 +29,9 @@ export interface FakeCluster {
   unreachable: "none" | "m3" | "all";
   /** The error code with which runs fail, or null if they succeed. */
   runError: string | null;
+  inCluster: ScanResult["inCluster"];
+  /** Further findings about the control plane. */
+  findings: readonly AnyFinding[];
   /** The run that is in progress. */
   run: RunOrder | null;
   /** True if the last successful scan found an expired certificate on every node. */
@@ -89,13 +93,15 @@ export async function listNotifications({
   return rows.map((row) => jsonColumn<Notification>(row, "body"));
 }
 
-function createCluster({ id, days, labels = {}, runError, ...policy }: ClusterSpec): FakeCluster {
+function createCluster({ id, days, labels = {}, runError, inCluster, ...policy }: ClusterSpec): FakeCluster {
   return {
     file: createFile({ id, labels, policy: { ...defaultRenewalPolicy, ...policy } }),
     fileState: "valid",
     expiries: nodes.map(() => start + days * dayMs),
     unreachable: "none",
     runError: runError ?? null,
+    inCluster,
+    findings: [],
     run: null,
     wasSeenDown: false,
   };
@@ -109,7 +115,7 @@ function readFile({ file, fileState }: FakeCluster): readonly ClusterFile[] {
 function scan(cluster: FakeCluster, at: number): ScanResult {
   const read = cluster.expiries.slice(0, cluster.unreachable === "m3" ? 2 : 3);
   const certificates = read.map((notAfter, index) => createCertificate(nodes[index]!, notAfter));
-  const findings = certificates.flatMap((one) => listExpiryFindings(one, at));
+  const findings = [...cluster.findings, ...certificates.flatMap((one) => listExpiryFindings(one, at))];
   if (cluster.unreachable === "m3")
     findings.push({
       code: "node-unreachable",
@@ -137,6 +143,7 @@ function scan(cluster: FakeCluster, at: number): ScanResult {
     served: [],
     loaded: [],
     findings,
+    ...(cluster.inCluster && { inCluster: cluster.inCluster }),
     probes,
   };
 }

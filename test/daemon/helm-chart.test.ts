@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
+import { parseCluster } from "../../src/app/session/cluster-files.ts";
 import { runCli } from "../support/cli.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { needs, programPath } from "../support/prerequisites.ts";
@@ -19,19 +20,24 @@ interface Container {
 
 interface Manifest {
   readonly kind: string;
+  readonly data?: Readonly<Record<string, string>>;
   readonly spec: { readonly template: { readonly spec: { readonly containers: readonly [Container] } } };
 }
 
-/** Returns the specs of the rendered objects by kind. Throws with helm's message if the values are refused. */
-function render(values: object): Readonly<Record<string, Manifest["spec"] | undefined>> {
+/** Throws with helm's message if the values are refused. */
+function renderObjects(values: object): readonly Manifest[] {
   const args = ["template", "perennial", chart, "--values", "-"];
   const text = execFileSync(programPath("helm"), args, {
     input: JSON.stringify(values),
     encoding: "utf8",
     stdio: "pipe",
   });
-  const objects = parseAllDocuments(text).map((document) => document.toJS() as Manifest);
-  return Object.fromEntries(objects.map(({ kind, spec }) => [kind, spec]));
+  return parseAllDocuments(text).map((document) => document.toJS() as Manifest);
+}
+
+/** Returns the specs of the rendered objects by kind. */
+function render(values: object): Readonly<Record<string, Manifest["spec"] | undefined>> {
+  return Object.fromEntries(renderObjects(values).map(({ kind, spec }) => [kind, spec]));
 }
 
 function renderContainer(values: object): Container {
@@ -103,7 +109,36 @@ describe("the Helm chart", needs("helm"), () => {
     expect(execFileSync("promtool", ["check", "rules", path], { encoding: "utf8" })).toContain("SUCCESS");
   });
 
+  it("scans its own cluster with a service account that is bound to shipped ClusterRoles", () => {
+    const objects = renderObjects({ ownCluster: { enabled: true }, clusters: { secretNames: [] } });
+    const find = (kind: string) => objects.find((one) => one.kind === kind);
+    const role = parse(readFileSync(join(root, "deploy/rbac/reader.yaml"), "utf8")) as {
+      metadata: { name: string };
+    };
+    expect(find("ClusterRoleBinding")).toMatchObject({
+      roleRef: { name: role.metadata.name },
+      subjects: [{ name: "perennial" }],
+    });
+    expect(find("StatefulSet")?.spec.template.spec).toMatchObject({
+      automountServiceAccountToken: true,
+      serviceAccountName: "perennial",
+      volumes: expect.arrayContaining([
+        {
+          name: "clusters",
+          projected: { defaultMode: 288, sources: [{ configMap: { name: "perennial-own-cluster" } }] },
+        },
+      ]),
+    });
+    const files = find("ConfigMap")?.data ?? {};
+    expect(Object.keys(files)).toEqual(["local.yaml", "own-cluster.kubeconfig"]);
+    expect(parseCluster(files["local.yaml"]!, "/clusters/local.yaml")).toMatchObject({
+      api: { kubeconfig: "/clusters/own-cluster.kubeconfig" },
+      scope: { namespaces: [] },
+    });
+  });
+
   it.each([
+    [{ clusters: { secretNames: [] } }, "set clusters.secretNames or ownCluster.enabled"],
     [{ replicaCount: 2 }, "set database.secretName"],
     [{ web: { tls: false } }, "set web.trustedProxies"],
     [{ ingress: { enabled: true } }, "requires ingress.host"],

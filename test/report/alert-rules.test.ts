@@ -99,6 +99,33 @@ const cases: readonly (readonly [series: Series, ...alerts: string[]])[] = [
     onNodes('perennial_findings{code="replica-differs",severity="warning"} 2'),
     ...times(6, "PerennialCopiesDiffer"),
   ],
+  [
+    [
+      'perennial_caller_failing{cluster="a",name="x",backend="b:443",effect="conversion-fails"} 1',
+      'perennial_caller_failing{cluster="a",name="y",backend="b:443",effect="requests-rejected"} 1',
+      'perennial_caller_failing{cluster="a",name="z",backend="c:443",effect="policy-skipped"} 1',
+      'perennial_caller_failing{cluster="a",name="idle",backend="d:443",effect="none"} 1',
+      'perennial_caller_failing{cluster="a",name="fine",backend="e:443",effect="requests-rejected"} 0',
+    ],
+    "PerennialBackendFailing",
+    "PerennialWebhookSkipped",
+  ],
+  [
+    [10, 20, 30].map(
+      (left) => `perennial_caller_not_after_timestamp_seconds{cluster="a",backend="${left}"} ${left * day}`,
+    ),
+    "PerennialBackendRenewal",
+    "PerennialBackendExpiration",
+  ],
+  [
+    [
+      'x509_cert_not_after{cluster="a",found_in="object",secret_name="mesh-kube-certs"} 0',
+      `x509_cert_not_after{cluster="a",found_in="kubeconfig"} ${20 * day}`,
+      'x509_cert_not_after{cluster="a",found_in="ca-bundle"} 0',
+    ],
+    ...times(2, "PerennialInClusterCertificateExpiration"),
+    ...times(2, "PerennialInClusterCertificateRenewal"),
+  ],
   [['perennial_check_timestamp_seconds{cluster="a"} -200000'], "PerennialCheckStale"],
   [['x509_source_up{source_kind="cluster",source_name="a"} 0'], "PerennialClusterSilent"],
   [

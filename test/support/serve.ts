@@ -1,8 +1,9 @@
-// Runs `perennial serve` in this process. Its scans, plans and runs are real child processes.
+// Runs `perennial serve`, in this process or in its own. Its scans, plans and runs are real child processes.
+import { spawn } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import { builtCli, runCli } from "./cli.ts";
+import { builtCli, finished, runCli } from "./cli.ts";
 import { freshFolder } from "./fixtures.ts";
 
 export interface RunningServe {
@@ -55,4 +56,32 @@ export async function startServe(
   onTestFinished(stop);
   await expect.poll(() => output).toContain("http://");
   return { address: `127.0.0.1:${/:(\d+)/.exec(output)?.[1]}`, stop };
+}
+
+/** Starts the daemon as a process that keeps all its files in `home`. `stop` returns its log. */
+export async function spawnServe(
+  directory: string,
+  home: string,
+): Promise<{ readonly url: string; readonly stop: () => Promise<string> }> {
+  mkdirSync(join(home, "web"));
+  writeFileSync(join(home, "web/index.html"), "<!doctype html>");
+  writeFileSync(join(home, "start.cjs"), `require(${JSON.stringify(builtCli())});`);
+  const args = ["serve", directory, "--state-dir", join(home, "serve"), "--listen", "127.0.0.1:0"];
+  const child = spawn(process.execPath, [join(home, "start.cjs"), ...args], {
+    env: { PATH: process.env["PATH"], LANG: "C", HOME: home },
+    stdio: ["ignore", "pipe", "pipe"],
+  });
+  onTestFinished(() => void child.kill("SIGKILL"));
+  const ended = finished(child);
+  const greeting = await new Promise<string>((resolve, reject) => {
+    child.stdout.once("data", (chunk) => resolve(String(chunk)));
+    void ended.then(({ err }) => reject(new Error(`serve exited: ${err}`)));
+  });
+  return {
+    url: `http://127.0.0.1:${/:(\d+)/.exec(greeting)?.[1]}`,
+    stop: async () => {
+      child.kill("SIGTERM");
+      return (await ended).err;
+    },
+  };
 }

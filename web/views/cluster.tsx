@@ -13,6 +13,7 @@ import { Sentence } from "../parts/sentence.tsx";
 import { Title } from "../parts/title.tsx";
 import { ButtonWithCommand } from "../parts/button-with-command.tsx";
 import { hasOutdatedScan } from "../status.ts";
+import { Backends } from "./backends.tsx";
 import { CertificateGraph } from "./certificate-graph.tsx";
 
 export function Cluster({ id }: { readonly id: string }): JSX.Element {
@@ -20,7 +21,7 @@ export function Cluster({ id }: { readonly id: string }): JSX.Element {
   const { words } = page;
   const { value: cluster, problem } = useDocument<ClusterView>(`clusters/${encodeURIComponent(id)}`);
   if (cluster === null) return <DocumentPlaceholder title={id} problem={problem} />;
-  const { row, nodes, policy, look, findings, authorities } = cluster;
+  const { row, nodes, policy, look, findings, authorities, inCluster } = cluster;
   const { status } = row;
   const [shape, tone] = shapes[status];
   return (
@@ -59,8 +60,9 @@ export function Cluster({ id }: { readonly id: string }): JSX.Element {
           </ButtonWithCommand>
         </div>
       </div>
-      <Findings findings={findings} shown={row.command} />
+      <Findings findings={findings} shown={row.action?.kind === "look" ? look : row.command} />
       <CertificateGraph authorities={authorities} nodes={nodes} isOld={hasOutdatedScan(status)} />
+      {inCluster === undefined ? null : <Backends inCluster={inCluster} />}
     </>
   );
 }

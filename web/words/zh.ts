@@ -94,6 +94,11 @@ export const zh: Words = {
   legend: {
     ends: "到期，续期需要审批",
     renews: "竖线处自动续期，圆环处为原到期日",
+    backend: "Webhook 或聚合 API",
+    callers: "调用方",
+    firstExpiry: "最早到期日",
+    backendStatuses: { healthy: "健康", failing: "调用失败", unknown: "未检查" },
+    omitted: "此处只显示最紧急的检查结果和 Webhook。完整列表请执行上方的 verify 命令。",
     authority: "CA",
     old: "上次扫描的结果",
   },

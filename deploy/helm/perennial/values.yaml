@@ -16,6 +16,16 @@ clusters:
   # Serve only the clusters with these labels, such as site=berlin.
   selector: ""
 
+# Scan the cluster that the daemon runs in, with a service account. The daemon changes nothing in it.
+ownCluster:
+  enabled: false
+  # The name and labels of the generated cluster file.
+  name: local
+  labels: {}
+  # Existing ClusterRoles to bind to the service account. Create them from deploy/rbac.
+  # Add perennial-port-forward to check the certificates that pods serve, or use perennial-reader-without-secrets.
+  clusterRoles: [perennial-reader]
+
 ssh:
   # A Secret with id_ed25519, known_hosts and optionally config, mounted as ~/.ssh. Empty if no cluster needs SSH.
   secretName: perennial-ssh

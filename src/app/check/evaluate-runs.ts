@@ -206,19 +206,17 @@ async function describeRunOwner(
   { own, cluster, isBelowRoot }: RunGroup,
 ): Promise<RunOwnership> {
   const { actor, startedAt } = open.view;
+  // An unreadable plan is left for `resume` and `rollback` to report.
+  const details = await orError(readRunDetails(open.from.state, open.run));
+  const plan = isAppError(details) ? null : details.plan;
   return {
     ...(own === undefined ? {} : { own }),
     ...(cluster === undefined
       ? {}
       : { cluster: { name: cluster, user: formatUser(actor), host: actor.host, startedAt } }),
-    ...(isBelowRoot === true && (await isOfLiveNode(open)) ? { needsProbe: true as const } : {}),
+    ...(isBelowRoot === true && plan !== null && hasLiveSteps(plan) ? { needsProbe: true as const } : {}),
+    ...(plan?.repair && { isRepair: true as const }),
   };
-}
-
-/** Checks whether a run has steps on running processes. An unreadable plan is left for `resume` and `rollback` to report. */
-async function isOfLiveNode({ from, run }: FoundRun): Promise<boolean> {
-  const details = await orError(readRunDetails(from.state, run));
-  return !isAppError(details) && hasLiveSteps(details.plan);
 }
 
 function openFinding(

@@ -33,7 +33,7 @@ export async function checkWithoutNodes(
   ]);
   const runs: CheckResult = {
     at: request.at,
-    cluster: session.cluster?.name ?? facts.connection?.context ?? server,
+    cluster: session.kubeconfigFile?.name ?? facts.connection?.context ?? server,
     profile: "",
     nodes: [],
     root: "/",

@@ -41,7 +41,7 @@ export async function planRepairFor(session: Session, repairRequest: RepairReque
   const { guards, backends, skippedCsrs, steps } = planned;
   return toRepairPlan({
     toolVersion,
-    cluster: session.cluster?.name ?? facts.connection?.context ?? server,
+    cluster: (session.cluster ?? session.kubeconfigFile)?.name ?? facts.connection?.context ?? server,
     root: session.cluster === null ? (session.places[0]?.root ?? "/") : "/",
     profile: noProfile,
     request: { ...request, names: [] },

@@ -33,6 +33,8 @@ export interface Session {
   readonly isMachineClock: boolean;
   /** Set if the session has no nodes, and reaches its cluster only with this kubeconfig. */
   readonly kubeconfigOnly?: KubeconfigSelection;
+  /** With `kubeconfigOnly`, the cluster file that names the kubeconfig. `cluster` is null, because the file has no nodes. */
+  readonly kubeconfigFile?: Pick<Cluster, "name" | "scope">;
   /** With `kubeconfigOnly`, why the local machine is not part of the session. */
   readonly skippedNodes?: SkippedNodes;
   /** Set if the operator selected a kubeconfig, and the local machine is a node of its cluster. */

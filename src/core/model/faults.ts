@@ -115,6 +115,8 @@ export type RequestConflict =
   | "nothing-open"
   /** No failed run of the cluster pauses the automatic renewals. */
   | "nothing-paused"
+  /** The cluster file has only a kubeconfig, so the daemon creates no plans for it. */
+  | "scan-only"
   /** No replica created the requested plan in time. */
   | "plan-pending"
   /** Another run of the cluster is in progress. */

@@ -425,6 +425,8 @@ export interface FindingParams extends StoredFindingParams, BackendFindingParams
     readonly needsProbe?: true;
     /** The run was interrupted before it changed anything. The next renewal closes it. */
     readonly isUntouched?: true;
+    /** The run repairs a webhook or an aggregated API, or approves CSRs. */
+    readonly isRepair?: true;
     /** Set if workers failed, and failed again when the run was resumed. */
     readonly hasStuckWorkers?: true;
   };

@@ -91,8 +91,12 @@ export function realCommands({ tool, stateDirectory }: RealCommandsOptions): Com
 
 function toScanOutcome(result: ProcessResult, { targetArgs, path }: ClusterFile): ScanOutcome {
   if (!scanExitCodes.has(result.code)) return { failure: describeScanFailure(result, path) };
-  const scan = parseScanDocument(JSON.parse(result.out) as ScanDocument);
-  const unreachable = scan.findings.find(({ code }) => code === "node-unreachable");
+  const document = JSON.parse(result.out) as ScanDocument;
+  const scan = parseScanDocument(document);
+  // A failed scan keeps the last known certificates, so that their alerts do not resolve.
+  const unreachable = document.inCluster?.connection?.failure
+    ? scan.inCluster?.findings[0]
+    : scan.findings.find(({ code }) => code === "node-unreachable");
   if (scan.certificates.length > 0 || unreachable === undefined) return { scan };
   return {
     failure: localize(

@@ -6,9 +6,12 @@ import { decodeReasons } from "../../core/model/decode-reason.ts";
 import type { AnyFinding, Finding, Severity } from "../../core/model/finding.ts";
 import type { Management } from "../../core/model/inventory.ts";
 import type { VerificationResult } from "../../core/model/verification.ts";
+import type { LocalizedAction } from "../../report/action-text.ts";
+import type { InClusterJson } from "../../report/in-cluster-json.ts";
 import type { NextStepJson } from "../../report/next-step-text.ts";
 import { isEmbedded } from "../../report/prometheus.ts";
 import { internScan, type ScanResult } from "../model/scan-result.ts";
+import { toInClusterScan } from "./in-cluster-scan.ts";
 
 /** The parts of `verify -o json` that are read; docs/reference/json.md describes them. */
 export interface ScanDocument {
@@ -20,10 +23,17 @@ export interface ScanDocument {
     readonly worst: Severity | null;
   };
   readonly details: readonly DocumentDetail[];
-  readonly findings: readonly (Omit<Finding, "address"> & { readonly address: StoredAddress })[];
+  readonly findings: readonly DocumentFinding[];
+  readonly inCluster?: InClusterJson;
   readonly nextStep?: NextStepJson;
   /** Absent in the output of `check`. */
   readonly proofs?: readonly DocumentProof[];
+}
+
+interface DocumentFinding extends Omit<Finding, "address"> {
+  readonly address: StoredAddress;
+  readonly inCluster?: true;
+  readonly actions?: readonly LocalizedAction[];
 }
 
 interface DocumentDetail {
@@ -70,11 +80,33 @@ function parseTimestamp(text: string | null): number | null {
   return Number.isNaN(at) ? null : at;
 }
 
+/** Checks whether the next step is the advice of a finding inside the cluster. It must not replace the control plane's renewal. */
+function resolvesInCluster({ code, actions }: NextStepJson, findings: readonly DocumentFinding[]): boolean {
+  const first = JSON.stringify(actions[0]);
+  return (
+    code === "resolve-finding" &&
+    findings.some((one) => one.inCluster === true && JSON.stringify(one.actions?.[0]) === first)
+  );
+}
+
 export function parseScanDocument(document: ScanDocument): ScanResult {
-  const { perennial, details, findings, proofs = [] } = document;
+  const { perennial, details, findings, inCluster, nextStep, proofs = [] } = document;
   const capabilities = decodeCapabilities(perennial);
   const count = (outcome: VerificationResult["outcome"]): number =>
     proofs.filter((proof) => proof.outcome === outcome).length;
+  // The messages are left out, and rendered again in the language of each reader.
+  const toFinding = ({ code, severity, node, slot, name, address, params, unwritten }: DocumentFinding) =>
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- Copying the fields loses the link between code and parameters.
+    ({
+      code,
+      severity,
+      node,
+      slot,
+      name,
+      address: resolveAddress(address, capabilities),
+      params: decodeReasons(params),
+      ...(unwritten === undefined ? {} : { unwritten }),
+    }) as AnyFinding;
   return internScan({
     at: parseTimestamp(perennial.at) ?? 0,
     cluster: perennial.cluster,
@@ -82,7 +114,7 @@ export function parseScanDocument(document: ScanDocument): ScanResult {
     ...capabilities,
     nodes: perennial.nodes,
     worst: perennial.worst,
-    ...(document.nextStep && { nextStep: document.nextStep }),
+    ...(nextStep && !resolvesInCluster(nextStep, findings) && { nextStep }),
     certificates: details.map((one) => ({
       slot: one.slot,
       kind: one.kind === "authority" ? ("authority" as const) : ("leaf" as const),
@@ -121,21 +153,10 @@ export function parseScanDocument(document: ScanDocument): ScanResult {
     loaded: proofs.flatMap(({ node = "", subject, evidence: { code, reads = [], old = [] } }) =>
       code === "runs" && reads.length > 0 ? [{ node: node, consumer: subject, slots: reads, old: old }] : [],
     ),
-    // The messages are left out, and rendered again in the language of each reader.
-    findings: findings.map(
-      ({ code, severity, node, slot, name, address, params, unwritten }) =>
-        // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- Copying the fields loses the link between code and parameters.
-        ({
-          code,
-          severity,
-          node: node,
-          slot,
-          name: name,
-          address: resolveAddress(address, capabilities),
-          params: decodeReasons(params),
-          ...(unwritten === undefined ? {} : { unwritten }),
-        }) as AnyFinding,
-    ),
+    findings: findings.filter((one) => !one.inCluster).map(toFinding),
+    ...(inCluster && {
+      inCluster: toInClusterScan(inCluster, findings.filter((one) => one.inCluster).map(toFinding)),
+    }),
     probes: { proved: count("proved"), failed: count("failed"), skipped: count("skipped") },
   });
 }

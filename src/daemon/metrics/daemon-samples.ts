@@ -1,6 +1,6 @@
 // The metrics of the daemon's own state: statuses, plans, runs, the backlog of scans, and the process.
 import { toolVersion } from "../../app/version.ts";
-import { inSeconds, type Sample } from "../../report/prometheus.ts";
+import { inSeconds, type Sample, type Samples } from "../../report/metric-text.ts";
 import { shellQuote } from "../../report/shell.ts";
 import { getPlanId } from "../model/plan-id.ts";
 import { type ClusterRecord, findOpenPlan } from "../model/records.ts";
@@ -9,7 +9,7 @@ import type { Reconciled } from "../policy/reconcile.ts";
 import { scanDueAt } from "../policy/scans.ts";
 import { listBlockingRuns } from "../policy/waves.ts";
 import { findLatestStart } from "../views/plan.ts";
-import { type Samples, toSourceLabels } from "./scan-samples.ts";
+import { toSourceLabels } from "./scan-samples.ts";
 
 export function listClusterSamples({ record, assessment }: Reconciled, now: number): Samples {
   const {

@@ -1,5 +1,5 @@
 // Produces `/metrics`. The text of each scan is rendered and compressed once, so that a scrape only joins the parts.
-import { metricHead, metricLines, type MetricName, type Sample } from "../../report/prometheus.ts";
+import { metricHead, metricLines, type MetricName, type Sample } from "../../report/metric-text.ts";
 import type { Clock } from "../clock.ts";
 import type { ScanResult } from "../model/scan-result.ts";
 import type { Service } from "../service.ts";

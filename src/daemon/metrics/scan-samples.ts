@@ -1,19 +1,17 @@
 // The metrics of a scan, with the names and labels of `check -o prometheus`. The label `cluster` is the id of the cluster file.
+import { listAlertedCertificates, listInClusterSamples } from "../../report/in-cluster-metrics.ts";
 import {
-  certificateLabels,
-  findingSamples,
   inSeconds,
-  isUnread,
   type Labels,
   labelText,
   metricLines,
   type MetricName,
   type Sample,
-} from "../../report/prometheus.ts";
+  type Samples,
+} from "../../report/metric-text.ts";
+import { certificateLabels, findingSamples, isUnread } from "../../report/prometheus.ts";
 import type { ScanResult } from "../model/scan-result.ts";
 import { listFindings } from "../policy/findings.ts";
-
-export type Samples = readonly (readonly [MetricName, readonly Sample[]])[];
 
 export function toSourceLabels(cluster: string): Labels {
   return { source_kind: "cluster", source_name: cluster };
@@ -27,6 +25,7 @@ export function renderScanMetrics(
   const { at, certificates, served } = scan;
   const files = new Set(certificates.map(({ node, path }) => `${node}:${path}`)).size;
   const samples: Samples = [
+    ...(scan.inCluster ? listInClusterSamples(cluster, scan.inCluster) : []),
     ["x509_source_bundles", [[toSourceLabels(cluster), files]]],
     ["perennial_check_timestamp_seconds", [[{ cluster }, inSeconds(at)]]],
     [
@@ -77,15 +76,24 @@ export function renderScanMetrics(
 
 /** Returns the number of findings. `scan` has been advanced to the current time, as for the cluster's status. */
 export function listFindingSamples(cluster: string, scan: ScanResult): Samples {
-  return [["perennial_findings", findingSamples({ ...scan, cluster })]];
+  const inCluster = (scan.inCluster?.findingCounts ?? []).map(({ count, ...labels }): Sample => [
+    { cluster, ...labels },
+    count,
+  ]);
+  return [["perennial_findings", [...findingSamples({ ...scan, cluster }), ...inCluster]]];
 }
 
 function renderCertificates(scan: ScanResult): readonly (readonly [MetricName, string])[] {
   const lines = { x509_cert_not_after: "", x509_cert_not_before: "", x509_cert_error: "" };
   const seen = new Set<string>();
-  for (const certificate of scan.certificates) {
+  const inCluster = scan.inCluster ? listAlertedCertificates(scan.cluster, scan.inCluster) : [];
+  const certificates = [
+    ...scan.certificates.map((one) => ({ ...one, labels: certificateLabels(one, scan) })),
+    ...inCluster.map((one) => ({ ...one, state: "ok" as const })),
+  ];
+  for (const certificate of certificates) {
     const { notAfter, notBefore, state } = certificate;
-    const labels = labelText(withoutEmpty(certificateLabels(certificate, scan)));
+    const labels = labelText(withoutEmpty(certificate.labels));
     if (seen.has(labels)) continue;
     seen.add(labels);
     if (notAfter !== null)

@@ -15,6 +15,8 @@ export interface ClusterFile {
   readonly target: string | null;
   /** False if the nodes are only directories, without running processes. */
   readonly isLive: boolean;
+  /** Set if the file has only a kubeconfig. Such a cluster is scanned, and never renewed. */
+  readonly isScanOnly?: true;
   /** Why the file cannot be used; null if it is valid. */
   readonly error: LocalizedText | null;
 }

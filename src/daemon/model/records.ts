@@ -22,8 +22,11 @@ export interface ClusterRecord {
   readonly plan: PlanRecord | null;
   /** The latest runs, newest first. */
   readonly runs: readonly RunRecord[];
-  /** The status when the record was written, and the time at which it began. */
-  readonly status: { readonly value: ClusterStatus; readonly since: number };
+  /**
+   * The status when the record was written, and the time at which it began. `isInCluster` is set if the control plane is
+   * healthy, and only certificates inside the cluster need attention.
+   */
+  readonly status: { readonly value: ClusterStatus; readonly since: number; readonly isInCluster?: true };
   /** The status of the last notification. */
   readonly notified: NotifiedStatus;
   /** The next time at which the record may have to change without an event; null if there is none. */

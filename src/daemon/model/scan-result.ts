@@ -4,6 +4,7 @@ import type { StoredState } from "../../core/model/check.ts";
 import type { AnyFinding, Severity } from "../../core/model/finding.ts";
 import type { Management } from "../../core/model/inventory.ts";
 import type { FindingContext } from "../../report/finding-text.ts";
+import type { InClusterSummary } from "../../report/in-cluster-metrics.ts";
 import type { NextStepJson } from "../../report/next-step-text.ts";
 
 /** A certificate at one location. Its dates are null if it could not be read. */
@@ -57,6 +58,16 @@ export interface LoadedCertificates {
   readonly old: readonly string[];
 }
 
+/** The webhooks, aggregated APIs and other certificates inside a cluster. Its size does not grow with the cluster. */
+export interface InClusterScan extends InClusterSummary {
+  /** The most urgent findings, ranked by effect. */
+  readonly findings: readonly AnyFinding[];
+  /** Counts all findings, including those that `findings` omits. */
+  readonly findingCounts: readonly (Pick<AnyFinding, "node" | "code" | "severity"> & {
+    readonly count: number;
+  })[];
+}
+
 export interface ScanResult extends Capabilities {
   readonly at: number;
   /** The `name` in the cluster file. */
@@ -67,7 +78,10 @@ export interface ScanResult extends Capabilities {
   readonly certificates: readonly ScannedCertificate[];
   readonly served: readonly ServedCertificate[];
   readonly loaded: readonly LoadedCertificates[];
+  /** The findings about the control plane. Plans, approvals and waves depend only on these. */
   readonly findings: readonly AnyFinding[];
+  /** The daemon reports these problems, and leaves their repair to the operator. */
+  readonly inCluster?: InClusterScan;
   /** The next step that the check advised. Simulated clusters have none. */
   readonly nextStep?: NextStepJson;
   /** The number of probes of running processes, by outcome. */

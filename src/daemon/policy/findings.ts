@@ -116,10 +116,14 @@ export function findUnfinishedRun(scan: ScanResult) {
   );
 }
 
-/** Returns the id of the unfinished run if `resume -f` can resume it. A run for a single node is resumed on that node. */
+/**
+ * Returns the id of the unfinished run if the daemon may resume it. A run for a single node is resumed on that node. A repair
+ * is resumed only from the command line, because it may suspend a webhook or approve a CSR.
+ */
 export function findResumableRun(scan: ScanResult): string | null {
   const open = findUnfinishedRun(scan);
-  return open === null || open.own !== undefined || open.cluster !== undefined ? null : open.run;
+  if (open === null || open.isRepair) return null;
+  return open.own !== undefined || open.cluster !== undefined ? null : open.run;
 }
 
 /** Returns the next step that `check` advised, if the daemon cannot perform it. */

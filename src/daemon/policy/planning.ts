@@ -20,7 +20,7 @@ export function needsPlan(record: ClusterRecord, { action }: Assessment, now: nu
 /** Returns when to create the next plan: immediately if the scan has changed, and otherwise an hour after the last attempt. */
 export function planningDueAt(record: ClusterRecord, assessment: Assessment, now: number): number | null {
   const { scan, scanning, planning, file } = record;
-  if (scan === null || record.isRemoved || findActiveRun(record) !== null) return null;
+  if (scan === null || record.isRemoved || file.isScanOnly || findActiveRun(record) !== null) return null;
   const immediately = Math.min(planning.dueAt ?? now, now);
   if (planning.isRequested) return immediately;
   const isScanUsable = file.error === null && scanning.failure === null && scanning.outdatedBy === null;
@@ -120,7 +120,12 @@ export function findNameConflict(
 ): AppError<"name-shared"> | null {
   if (scan === null) return null;
   for (const other of clusters)
-    if (other.scan?.cluster === scan.cluster && other.site === site && other.file.id < file.id)
+    if (
+      other.scan?.cluster === scan.cluster &&
+      other.site === site &&
+      other.file.id < file.id &&
+      !other.file.isScanOnly
+    )
       return new AppError("name-shared", { path: file.path, other: other.file.path, name: scan.cluster });
   return null;
 }

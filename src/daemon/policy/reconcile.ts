@@ -22,8 +22,7 @@ export function reconcile(changed: ClusterRecord, context: TransitionContext): R
   const plan = reviewPlan(current, before, now);
   const record = { ...current, plan };
   const assessment = plan === current.plan ? before : assess(record, context);
-  const status =
-    assessment.status === record.status.value ? record.status : { value: assessment.status, since: now };
+  const status = updateStatus(record, assessment, now);
   // After a pause of the daemon every scan is stale. Notify only if the next scan does not arrive either.
   const notifyAt = status.value === "stale" ? status.since + settings.scanIntervalMs : now;
   const decision = findOpenPlan(record)?.decision;
@@ -45,6 +44,16 @@ export function reconcile(changed: ClusterRecord, context: TransitionContext): R
       reviewAt: record.isRemoved ? null : earliest(times.filter((at) => at !== null && at > now)),
     },
   };
+}
+
+function updateStatus(
+  { status }: ClusterRecord,
+  { status: value, reason }: Assessment,
+  now: number,
+): ClusterRecord["status"] {
+  const isInCluster = reason.code === "in-cluster";
+  if (value === status.value && isInCluster === (status.isInCluster ?? false)) return status;
+  return { value, since: value === status.value ? status.since : now, ...(isInCluster && { isInCluster }) };
 }
 
 function chooseNotified(

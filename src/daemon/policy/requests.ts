@@ -22,12 +22,17 @@ function assertIdle(record: ClusterRecord): void {
   if (findActiveRun(record) !== null) throw conflict("busy", record.file.id);
 }
 
+function assertRenewable({ file: { id, path, isScanOnly } }: ClusterRecord): void {
+  if (isScanOnly) throw new AppError("not-now", { why: "scan-only", detail: id, path });
+}
+
 function getPlan({ plan }: ClusterRecord, id: string, states: readonly PlanState[]): PlanRecord {
   if (plan === null || getPlanId(plan) !== id || !states.includes(plan.state)) throw conflict("answered", id);
   return plan;
 }
 
 export function requestPlan(record: ClusterRecord): ClusterRecord {
+  assertRenewable(record);
   assertIdle(record);
   return { ...record, planning: { ...record.planning, isRequested: true } };
 }
@@ -79,6 +84,7 @@ export function rollBackRun(record: ClusterRecord, runId: string, context: Reque
 
 /** Resumes the cluster's interrupted run, which may have been started from the command line. */
 export function resumeRun(record: ClusterRecord, context: RequestContext): ClusterRecord {
+  assertRenewable(record);
   assertIdle(record);
   const journalId =
     findInterruptedRun(record)?.progress.journalId ?? (record.scan && findResumableRun(record.scan));

@@ -13,6 +13,7 @@ import { createRunId } from "../model/run.ts";
 import type { ScanResult } from "../model/scan-result.ts";
 import type { TransitionContext } from "../model/settings.ts";
 import { earliest, keepUnreachableNodes, listUnreachableNodes } from "./findings.ts";
+import { findFirstInClusterExpiry } from "./in-cluster.ts";
 import { withdrawUnneededPlan } from "./planning.ts";
 import { findOutage } from "./problems.ts";
 import { assess } from "./status.ts";
@@ -100,7 +101,8 @@ function scheduleNextScan(record: ClusterRecord, random: number, context: Transi
   const periodic = now + Math.min(settings.scanIntervalMs, isUrgent ? urgentMs : Infinity) * jitter;
   // Scan soon after an expiry, to verify its effect.
   const expiries = record.scan?.certificates.map(({ notAfter }) => notAfter) ?? [];
-  const expiry = earliest(expiries.filter((at) => at !== null && at > now)) ?? Infinity;
+  const inCluster = record.scan && findFirstInClusterExpiry(record.scan, now);
+  const expiry = earliest([...expiries.filter((at) => at !== null && at > now), inCluster]) ?? Infinity;
   return Math.min(periodic, Math.max(expiry + minuteMs * random, now + urgentMs));
 }
 

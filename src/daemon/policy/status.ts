@@ -25,6 +25,7 @@ import {
   listUnreachableNodes,
   sortByExpiry,
 } from "./findings.ts";
+import { countInClusterProblems, findFirstInClusterExpiry } from "./in-cluster.ts";
 import { findExpired, findExpiring, findOtherProblem, findOutage, type Problem } from "./problems.ts";
 import {
   buildPlanRequest,
@@ -65,7 +66,11 @@ export function staleAt({ at }: Pick<ScanResult, "at">, { scanIntervalMs }: Daem
 
 export function assess(record: ClusterRecord, context: TransitionContext): Assessment {
   const scan = record.scan && advanceScan(record.scan, context.now);
-  return { ...decide(record, scan, context), scan, changesAt: findNextChange(record, context) };
+  const verdict = decide(record, scan, context);
+  // The control plane decides the status and the action, but must not hide a webhook that rejects requests.
+  const isRaised = verdict.severity !== null && countInClusterProblems(scan, ["critical"]) > 0;
+  const severity = isRaised ? "critical" : verdict.severity;
+  return { ...verdict, severity, scan, changesAt: findNextChange(record, context) };
 }
 
 function decide(record: ClusterRecord, scan: ScanResult | null, context: TransitionContext): Verdict {
@@ -100,6 +105,7 @@ function decide(record: ClusterRecord, scan: ScanResult | null, context: Transit
     (context.now < staleAt(scan, context.settings) ? describeForeignRun(record, scan) : null) ??
     describeProblem(record, scan, context.now) ??
     describeIncompleteScan(record, scan, context) ??
+    describeInCluster(record, scan) ??
     describeHealthy(record, scan, context.now)
   );
 }
@@ -221,6 +227,7 @@ function chooseNextStep(
   const interrupted = findInterruptedRun(record);
   if (interrupted !== null || findResumableRun(scan) !== null)
     return { command: "resume", action: { kind: "resume", run: interrupted?.order.key ?? null } };
+  if (findUnfinishedRun(scan)?.isRepair) return { ...scanAgain, command: "resume" };
   // The finding explains on which node the run has to be finished.
   if (findUnfinishedRun(scan) !== null) return scanAgain;
   // Without a command, the row shows the command of the manual step.
@@ -245,6 +252,20 @@ function describeIncompleteScan(
   return { ...base, status: "stale", reason: { code: "scan-outdated", at: scan.at } };
 }
 
+/** Describes problems inside the cluster. The action is never a plan: the row shows the command that the operator can run. */
+function describeInCluster(record: ClusterRecord, scan: ScanResult): Verdict | null {
+  const count = countInClusterProblems(scan, ["critical", "warning"]);
+  if (count === 0) return null;
+  const hold = findOpenPlan(record)?.hold;
+  return {
+    status: "due",
+    severity: "warning",
+    reason: { code: "in-cluster", count },
+    detail: hold ? { code: "held", hold } : null,
+    ...scanAgain,
+  };
+}
+
 function describeHealthy(record: ClusterRecord, scan: ScanResult, now: number): Verdict {
   const { policy } = record.file;
   const warnings = scan.findings.filter(({ severity }) => severity === "warning").length;
@@ -258,10 +279,8 @@ function describeHealthy(record: ClusterRecord, scan: ScanResult, now: number): 
   const leaves = scan.certificates.filter(isRenewable);
   if (leaves.length === 0) {
     const first = sortByExpiry(scan.certificates).find(({ notAfter }) => notAfter > now);
-    return {
-      ...base,
-      reason: first ? { code: "valid-until", at: first.notAfter } : { code: "no-certificates" },
-    };
+    const at = first?.notAfter ?? findFirstInClusterExpiry(scan, now);
+    return { ...base, reason: at === null ? { code: "no-certificates" } : { code: "valid-until", at } };
   }
   const [first] = sortByExpiry([...leaves, ...scan.certificates.filter(isReadableAuthority)]);
   if (first === undefined) return { ...base, reason: { code: "no-certificates" } };

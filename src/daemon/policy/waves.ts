@@ -22,8 +22,9 @@ export function findWave({ file }: ClusterRecord, { waves }: DaemonSettings): nu
 
 /** Returns the automatic runs that pause the automatic renewals of all other clusters: they failed, or no scan confirms them. */
 export function listBlockingRuns(record: ClusterRecord): readonly RunRecord[] {
-  // A healthy cluster has been repaired in another way.
-  if (record.isRemoved || record.status.value === "healthy" || record.runs.length === 0) return [];
+  // A healthy control plane has been repaired in another way.
+  const isHealthy = record.status.value === "healthy" || record.status.isInCluster === true;
+  if (record.isRemoved || isHealthy || record.runs.length === 0) return [];
   const unverified = record.runs
     .slice(0, 1)
     .filter(

@@ -14,6 +14,7 @@ import {
 } from "../model/scan-result.ts";
 import { groupBy } from "../group-by.ts";
 import type { Reconciled } from "../policy/reconcile.ts";
+import { toInClusterView } from "./in-cluster.ts";
 import { toClusterRow } from "./overview.ts";
 import type {
   ClusterView,
@@ -26,15 +27,16 @@ import type {
 import { localizeActions } from "../../report/action-text.ts";
 
 export function toClusterView(source: Reconciled, now: number, lang: Language): ClusterView {
-  const { policy, targetArgs, path } = source.record.file;
+  const { policy, targetArgs, path, isScanOnly } = source.record.file;
   const { scan } = source.assessment;
   return {
     row: toClusterRow(source, now, lang),
     nodes: scan?.nodes ?? [],
-    policy: policyText(policy, lang),
-    look: toolCommand(["-f", path])(isLive(scan) ? "verify" : "check"),
+    policy: isScanOnly ? serveMessages(lang).policy.scanOnly : policyText(policy, lang),
+    look: toolCommand(["-f", path])(isScanOnly || isLive(scan) ? "verify" : "check"),
     findings: scan === null ? [] : groupFindings(scan, targetArgs, lang),
     authorities: scan === null ? [] : groupByAuthority(scan, { now, lang }),
+    ...(scan?.inCluster && { inCluster: toInClusterView(scan.inCluster) }),
   };
 }
 
@@ -58,8 +60,7 @@ function groupFindings(
   lang: Language,
 ): readonly ShownFinding[] {
   const context = toFindingContext(scan, targetArgs);
-  const byCode = groupBy(scan.findings, ({ code }) => code);
-  const shown = [...byCode].flatMap(([code, findings]: readonly [string, readonly AnyFinding[]]) =>
+  const render = (code: string, findings: readonly AnyFinding[]): readonly ShownFinding[] =>
     inLocalTime(() =>
       renderFindingGroups(findings, context, lang).map(
         ({ severity, sentence, summary, names, next, actions }) => ({
@@ -72,13 +73,20 @@ function groupFindings(
           actions: localizeActions(actions, lang),
         }),
       ),
-    ),
-  );
+    );
+  const shown = [...groupBy(scan.findings, ({ code }) => code)].flatMap(([code, all]) => render(code, all));
+  // These are not merged, because they are ranked by effect.
+  const inCluster = (scan.inCluster?.findings ?? []).flatMap((one) => render(one.code, [one]));
   const order = ["critical", "warning", "info"];
   // An unfinished run blocks every other action. An expiry is usually the cause of the other findings.
   const rank = ({ severity, code }: ShownFinding): number =>
-    code === "run-unfinished" ? -1 : order.indexOf(severity) * 2 + (code.endsWith("-expired") ? 0 : 1);
-  return shown.toSorted((a, b) => rank(a) - rank(b));
+    code === "run-unfinished" ? -1 : order.indexOf(severity) * 3 + (code.endsWith("-expired") ? 0 : 1);
+  return [
+    ...shown.map((one) => ({ one, rank: rank(one) })),
+    ...inCluster.map((one) => ({ one, rank: order.indexOf(one.severity) * 3 + 2 })),
+  ]
+    .toSorted((a, b) => a.rank - b.rank)
+    .map(({ one }) => one);
 }
 
 interface ViewContext {

@@ -125,8 +125,8 @@ function describeReplaced(before: ScanResult, after: ScanResult): readonly Histo
 
 /** Returns one sentence for each finding code that is a warning or critical in `scan`, but not in `other`. */
 function describeFindingsOnlyIn(scan: ScanResult, other: ScanResult): readonly LocalizedText[] {
-  const problems = ({ findings }: ScanResult): readonly AnyFinding[] =>
-    findings.filter(({ severity }) => severity !== "info");
+  const problems = ({ findings, inCluster }: ScanResult): readonly AnyFinding[] =>
+    [...findings, ...(inCluster?.findings ?? [])].filter(({ severity }) => severity !== "info");
   const codes = new Set(problems(other).map(({ code }) => code));
   const groups = groupBy(
     problems(scan).filter(({ code }) => !codes.has(code)),

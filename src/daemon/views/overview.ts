@@ -13,6 +13,7 @@ import { findManualStep } from "../policy/findings.ts";
 import type { Reconciled } from "../policy/reconcile.ts";
 import { listBlockingRuns } from "../policy/waves.ts";
 import type { ClusterRow, ClusterStatus, ExpiryMark, Overview } from "./documents.ts";
+import { describeWorstInCluster } from "./in-cluster.ts";
 import { listExpiryMarks } from "./timeline.ts";
 
 /** All statuses, in the order of the overview. */
@@ -41,7 +42,14 @@ export function toClusterRow({ record, assessment }: Reconciled, now: number, la
   const manualAction =
     command === null ? manualStep?.actions.find((one) => one.command !== undefined) : undefined;
   const place = manualAction === undefined ? "" : placeText(manualAction.runOn, messagesFor(lang));
-  const details = [statusDetailText(detail, now, lang), place && serveMessages(lang).runCommand(place)];
+  const inCluster = describeWorstInCluster({ record, assessment }, lang);
+  const details = [
+    statusDetailText(detail, now, lang),
+    place && serveMessages(lang).runCommand(place),
+    inCluster.text,
+  ];
+  const ownCommand =
+    command === null ? (manualAction?.command ?? null) : toolCommand(["-f", file.path])(command);
   const profile = scan?.profile ?? "";
   const failures = countFailures(record);
   return {
@@ -52,7 +60,7 @@ export function toClusterRow({ record, assessment }: Reconciled, now: number, la
     status,
     headline: statusHeadline(reason, now, lang),
     detail: details.filter((text) => text !== "").join(" "),
-    command: command === null ? (manualAction?.command ?? null) : toolCommand(["-f", file.path])(command),
+    command: inCluster.command ?? ownCommand,
     action,
     marks,
     readAt: scan?.at ?? null,

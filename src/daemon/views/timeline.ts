@@ -1,6 +1,8 @@
 // Groups a cluster's expiry dates by day, for the timeline of the overview.
 import type { RenewalPolicy } from "../../core/model/renewal-policy.ts";
+import { groupBy } from "../group-by.ts";
 import type { ScanResult } from "../model/scan-result.ts";
+import { listInClusterExpiries } from "../policy/in-cluster.ts";
 import { isRenewedAutomatically, renewalAt } from "../policy/renewal.ts";
 import type { ExpiryMark } from "./documents.ts";
 
@@ -32,7 +34,9 @@ export function listExpiryMarks(
       renewsAt,
     });
   }
-  return [...days.values(), ...listServedMarks(scan)].toSorted((a, b) => a.at - b.at);
+  return [...days.values(), ...listServedMarks(scan), ...listInClusterMarks(scan)].toSorted(
+    (a, b) => a.at - b.at,
+  );
 }
 
 /** A certificate that a process still presents expires for its clients, even if the file was renewed. */
@@ -42,4 +46,16 @@ function listServedMarks({ served }: ScanResult): readonly ExpiryMark[] {
     outdated.map(({ node, serialHex, notAfter }) => [`${node} ${serialHex}`, notAfter]),
   );
   return [...expiries.values()].map((at) => ({ at, kind: "leaf", count: 1, renewsAt: null }));
+}
+
+/** The timeline of a cluster with nodes shows only the control plane, whose renewals the daemon schedules. */
+function listInClusterMarks(scan: ScanResult): readonly ExpiryMark[] {
+  if (scan.certificates.length > 0) return [];
+  const days = groupBy([...new Set(listInClusterExpiries(scan))], (at) => Math.floor(at / dayMs));
+  return [...days.values()].map((dates) => ({
+    at: Math.min(...dates),
+    kind: "leaf",
+    count: dates.length,
+    renewsAt: null,
+  }));
 }

@@ -38,6 +38,7 @@ const stateAdvisers: Readonly<Record<RequestConflict, (path: string) => Action>>
   "run-over": () => note("open-run-page"),
   "nothing-open": () => note("reload-last-run"),
   "nothing-paused": () => note("reload-last-run"),
+  "scan-only": (path) => run("verify-all", toolCommand(["-f", path])("verify")),
   "plan-pending": () => note("check-replicas"),
   busy: () => note("await-run"),
 };

@@ -17,3 +17,6 @@ export const daySeconds = 86_400;
 
 /** The expiry of a certificate is a warning within this number of days. */
 export const warningDays = 28;
+
+/** The expiry of a certificate is critical within this number of days. */
+export const criticalDays = 14;

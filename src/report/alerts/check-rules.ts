@@ -1,5 +1,5 @@
 // The alerting rules for the metrics of `check -o prometheus`, most of which the daemon exports too.
-import { type AlertRule, daySeconds, warningDays } from "./alert-rule.ts";
+import { type AlertRule, criticalDays, daySeconds, warningDays } from "./alert-rule.ts";
 
 export interface RuleScope {
   /** The labels that identify a cluster. The rules about a whole cluster aggregate all others. */
@@ -8,12 +8,13 @@ export interface RuleScope {
   readonly target: string;
 }
 
-const criticalDays = 14;
-const meshSecrets = '{secret_name=~".+-(kube-certs|etcd-certs|apiserver-admin-kubeconfig)"}';
-const timeToExpiry = "x509_cert_not_after - time()";
+/** Only certificates inside the cluster have the label `found_in`. They have separate rules. */
+const ofControlPlane = 'found_in=""';
+const meshSecrets = `{secret_name=~".+-(kube-certs|etcd-certs|apiserver-admin-kubeconfig)",${ofControlPlane}}`;
+const timeToExpiry = `x509_cert_not_after{${ofControlPlane}} - time()`;
 const location =
   "{{ $labels.filepath }}{{ $labels.secret_name }} {{ $labels.embedded_key }}{{ $labels.secret_key }}";
-const details = { en: "For details and next steps, run:", zh: "查看详情和后续步骤：" };
+export const showDetails = { en: "For details and next steps, run:", zh: "查看详情和后续步骤：" };
 export const showCause = { en: "To see the cause, run:", zh: "查看原因：" };
 
 /** These rules do not aggregate: Alertmanager routes and templates use the labels of the certificate. */
@@ -78,7 +79,7 @@ export function listFindingRules({ target }: RuleScope): readonly AlertRule[] {
         en: "Critical finding {{ $labels.code }}{{ with $labels.node }} on {{ . }}{{ end }} in cluster {{ $labels.cluster }}",
         zh: "集群 {{ $labels.cluster }}{{ with $labels.node }} 的 {{ . }}{{ end }} 存在严重问题 {{ $labels.code }}",
       },
-      description: [details, `perennial check${target}`],
+      description: [showDetails, `perennial check${target}`],
     },
     {
       alert: "PerennialCopiesDiffer",
@@ -95,7 +96,7 @@ export function listFindingRules({ target }: RuleScope): readonly AlertRule[] {
           en: "A copy is out of date, or a certificate expires after its CA.",
           zh: "有副本未更新，或证书的过期时间晚于其 CA。",
         },
-        details,
+        showDetails,
         `perennial check${target}`,
       ],
     },

@@ -201,8 +201,11 @@ const runRules: readonly AlertRule[] = [
       zh: `运行 ${run} 已持续两个多小时`,
     },
     description: [
-      { en: "To see the current step, open the dashboard or run:", zh: "当前步骤见仪表板，也可执行：" },
-      tool("runs show last"),
+      {
+        en: "The dashboard shows the current step. To list the runs, run:",
+        zh: "当前步骤见仪表板。列出运行：",
+      },
+      tool("runs list"),
     ],
   },
   {
@@ -233,10 +236,10 @@ const runRules: readonly AlertRule[] = [
     },
     description: [
       {
-        en: "Repair the cluster, or acknowledge the failure on the dashboard. To see the run, use:",
-        zh: "请修复该集群，或在仪表板上确认该失败。查看该运行：",
+        en: "Repair the cluster, or acknowledge the failure on the dashboard. To list the runs, run:",
+        zh: "请修复该集群，或在仪表板上确认该失败。列出运行：",
       },
-      tool("runs show last"),
+      tool("runs list"),
     ],
   },
 ];

@@ -28,6 +28,8 @@ const reasons = (now: number): MessagesOf<ClusterStatusReason> => {
         ? "1 copy of a certificate is out of date."
         : `${count} copies of certificates are out of date.`,
     "api-outdated": () => "Kubernetes API objects or running pods hold outdated certificates.",
+    "in-cluster": ({ count }) =>
+      `${count === 1 ? "1 problem" : `${count} problems`} with certificates inside the cluster.`,
     broken: ({ count, name }) =>
       count === 1
         ? `The certificate ${name} has a problem.`
@@ -91,6 +93,8 @@ const details = (now: number): MessagesOf<ClusterStatusDetail> => ({
 export const serveEn = {
   listening: (url: string) =>
     `The dashboard is at ${url}; press Ctrl-C to stop the daemon. Runs in progress will continue.`,
+  asSentence: (text: string) => (text.endsWith(".") ? text : `${text}.`),
+  alsoInCluster: (sentence: string) => `Also inside the cluster: ${sentence}`,
   runCommand: (place: string) => `Run the command ${place}.`,
   reasons,
   details,
@@ -234,6 +238,7 @@ export const serveEn = {
   policy: {
     days: (ms: number) => `${Math.round(ms / 86_400_000)} days`,
     share: (share: number) => `${Math.round(share * 100)}% of their lifetime`,
+    scanOnly: "scanned only, never renewed by the daemon",
     ask: (span: string) => `requests approval ${span} before certificates expire`,
     alone: (span: string) => `renews automatically ${span} before certificates expire`,
   },

@@ -21,6 +21,7 @@ export const serveZh: typeof serveEn = {
       "not-restarted": ({ names }) => `${names.join("、")} 仍在使用旧证书。`,
       "copies-differ": ({ count }) => `${count} 份证书副本不是最新的。`,
       "api-outdated": () => "API 中的对象或运行中的 Pod 持有过时的证书。",
+      "in-cluster": ({ count }) => `集群内的证书有 ${count} 个问题。`,
       broken: ({ count, name }) =>
         count === 1 ? `证书 ${name} 有问题。` : `${count} 张证书有问题，包括 ${name}。`,
       ends: ({ count, at, hasLater }) =>
@@ -72,6 +73,8 @@ export const serveZh: typeof serveEn = {
     "run-first": ({ run }) => `运行 ${run} 已中断。请先继续或回滚该运行。`,
     "resume-or-undo": () => "请先继续或回滚中断的运行。",
   }),
+  asSentence: (text) => (text.endsWith("。") ? text : `${text}。`),
+  alsoInCluster: (sentence) => `集群内另有问题：${sentence}`,
   runCommand: (place) => `请${place}执行该命令。`,
   plan: {
     renew: (count, authorities) => `续期 ${renewed(count, authorities)}`,
@@ -191,6 +194,7 @@ export const serveZh: typeof serveEn = {
   policy: {
     days: (ms) => `${Math.round(ms / 86_400_000)} 天`,
     share: (share) => `有效期的 ${Math.round(share * 100)}%`,
+    scanOnly: "仅扫描，守护进程不会续期",
     ask: (span) => `证书到期前 ${span}请求审批`,
     alone: (span) => `证书到期前 ${span}自动续期`,
   },

@@ -3,26 +3,68 @@ groups:
   - name: perennial
     rules:
       - alert: CertificateRenewal
-        expr: x509_cert_not_after - time() < 28 * 86400 >= 14 * 86400
+        expr: x509_cert_not_after{found_in=""} - time() < 28 * 86400 >= 14 * 86400
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: "集群 {{ $labels.cluster }} 中 {{ $labels.node }} 上的证书 {{ $labels.subject_CN }} 将在 {{ $value | humanizeDuration }} 后过期"
           description: "位置：{{ $labels.filepath }}{{ $labels.secret_name }} {{ $labels.embedded_key }}{{ $labels.secret_key }}\n列出证书并查看续期方法：\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: CertificateExpiration
-        expr: x509_cert_not_after - time() < 14 * 86400
+        expr: x509_cert_not_after{found_in=""} - time() < 14 * 86400
         for: 15m
         labels: { severity: critical }
         annotations:
           summary: "集群 {{ $labels.cluster }} 中 {{ $labels.node }} 上的证书 {{ $labels.subject_CN }} {{ if gt $value 0.0 }}将在 {{ $value | humanizeDuration }} 后过期{{ else }}已过期{{ end }}"
           description: "位置：{{ $labels.filepath }}{{ $labels.secret_name }} {{ $labels.embedded_key }}{{ $labels.secret_key }}\n列出证书并查看续期方法：\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: MspiderHostedKubeAPICertExpiration
-        expr: x509_cert_not_after{secret_name=~".+-(kube-certs|etcd-certs|apiserver-admin-kubeconfig)"} - time() < 14 * 86400
+        expr: x509_cert_not_after{secret_name=~".+-(kube-certs|etcd-certs|apiserver-admin-kubeconfig)",found_in=""} - time() < 14 * 86400
         for: 15m
         labels: { severity: critical }
         annotations:
           summary: "托管网格 {{ $labels.node }} 的 Secret {{ $labels.secret_name }} 中有证书已过期或将在 14 天内过期"
           description: "证书过期后网格将停止工作。请续期：\nperennial renew --profile hosted-mesh --set mesh={{ $labels.node }}{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+      - alert: PerennialBackendFailing
+        expr: max by (cluster, backend) (perennial_caller_failing{effect!~"none|policy-skipped"}) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "集群 {{ $labels.cluster }} 的 API 服务器无法调用 {{ $labels.backend }} 上的 Webhook 或聚合 API，相关请求失败"
+          description: "查看详情和后续步骤：\nperennial verify{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+      - alert: PerennialWebhookSkipped
+        expr: max by (cluster, backend) (perennial_caller_failing{effect="policy-skipped"}) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "集群 {{ $labels.cluster }} 的 API 服务器无法调用 {{ $labels.backend }} 上的 Webhook，请求未经其处理即被放行"
+          description: "查看详情和后续步骤：\nperennial verify{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+      - alert: PerennialBackendRenewal
+        expr: min by (cluster, backend) (perennial_caller_not_after_timestamp_seconds) - time() < 28 * 86400 >= 14 * 86400
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "集群 {{ $labels.cluster }} 中 {{ $labels.backend }} 上的 Webhook 或聚合 API 的证书{{ if gt $value 0.0 }}将在 {{ $value | humanizeDuration }} 后过期{{ else }}已过期{{ end }}"
+          description: "查看详情和后续步骤：\nperennial verify{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+      - alert: PerennialBackendExpiration
+        expr: min by (cluster, backend) (perennial_caller_not_after_timestamp_seconds) - time() < 14 * 86400
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: "集群 {{ $labels.cluster }} 中 {{ $labels.backend }} 上的 Webhook 或聚合 API 的证书{{ if gt $value 0.0 }}将在 {{ $value | humanizeDuration }} 后过期{{ else }}已过期{{ end }}"
+          description: "查看详情和后续步骤：\nperennial verify{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+      - alert: PerennialInClusterCertificateRenewal
+        expr: x509_cert_not_after{found_in!~"|ca-bundle"} - time() < 28 * 86400 >= 14 * 86400
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "集群 {{ $labels.cluster }} 中的证书 {{ $labels.subject_CN }} {{ if gt $value 0.0 }}将在 {{ $value | humanizeDuration }} 后过期{{ else }}已过期{{ end }}"
+          description: "位置：{{ if $labels.secret_name }}secret/{{ $labels.secret_namespace }}/{{ $labels.secret_name }}{{ else if $labels.configmap_name }}configmap/{{ $labels.configmap_namespace }}/{{ $labels.configmap_name }}{{ else }}{{ or $labels.filepath $labels.found_in }}{{ end }}\n查看详情和后续步骤：\nperennial verify{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+      - alert: PerennialInClusterCertificateExpiration
+        expr: x509_cert_not_after{found_in!~"|ca-bundle"} - time() < 14 * 86400
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: "集群 {{ $labels.cluster }} 中的证书 {{ $labels.subject_CN }} {{ if gt $value 0.0 }}将在 {{ $value | humanizeDuration }} 后过期{{ else }}已过期{{ end }}"
+          description: "位置：{{ if $labels.secret_name }}secret/{{ $labels.secret_namespace }}/{{ $labels.secret_name }}{{ else if $labels.configmap_name }}configmap/{{ $labels.configmap_namespace }}/{{ $labels.configmap_name }}{{ else }}{{ or $labels.filepath $labels.found_in }}{{ end }}\n查看详情和后续步骤：\nperennial verify{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialFinding
         expr: perennial_findings{severity="critical"} > 0
         for: 15m
@@ -141,7 +183,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "运行 {{ $labels.run }} ({{ $labels.cluster }}) 已持续两个多小时"
-          description: "当前步骤见仪表板，也可执行：\nperennial runs show last{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+          description: "当前步骤见仪表板。列出运行：\nperennial runs list{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialLockHeld
         expr: time() - min by (cluster, run, holder) (perennial_lock_timestamp_seconds) > 6 * 3600
         for: 15m
@@ -155,4 +197,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.cluster }} 的运行失败，所有集群的自动续期已暂停"
-          description: "请修复该集群，或在仪表板上确认该失败。查看该运行：\nperennial runs show last{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+          description: "请修复该集群，或在仪表板上确认该失败。列出运行：\nperennial runs list{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"

@@ -4,6 +4,9 @@
 {{- if not (or .Values.web.tls .Values.web.trustedProxies) }}
 {{- fail "web.tls=false requires a reverse proxy that terminates TLS: set web.trustedProxies" }}
 {{- end }}
+{{- if not (or .Values.clusters.secretNames .Values.ownCluster.enabled) }}
+{{- fail "there are no clusters: set clusters.secretNames or ownCluster.enabled" }}
+{{- end }}
 {{- $secrets := dict "ssh" .Values.ssh.secretName "web" .Values.web.secretName "notify" .Values.notify.secretName "database" .Values.database.secretName -}}
 # In a StatefulSet, a new pod starts only after the old one has stopped, and has the same host name and volume.
 # It can therefore tell that the old pod's runs have ended, and take over their locks.
@@ -24,7 +27,10 @@ spec:
       labels: {{- merge (include "perennial.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
       annotations: {{- toYaml .Values.podAnnotations | nindent 8 }}
     spec:
-      automountServiceAccountToken: false
+      automountServiceAccountToken: {{ .Values.ownCluster.enabled }}
+      {{- if .Values.ownCluster.enabled }}
+      serviceAccountName: {{ include "perennial.name" . }}
+      {{- end }}
       enableServiceLinks: false
       # Makes the sandbox process PID 1. It reaps the ssh processes that outlive their parents.
       shareProcessNamespace: true
@@ -78,6 +84,9 @@ spec:
             sources:
               {{- range .Values.clusters.secretNames }}
               - secret: { name: {{ quote . }} }
+              {{- end }}
+              {{- if .Values.ownCluster.enabled }}
+              - configMap: { name: {{ include "perennial.name" . }}-own-cluster }
               {{- end }}
         {{- range $name, $secret := $secrets }}
         {{- if $secret }}

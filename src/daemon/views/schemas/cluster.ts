@@ -1,6 +1,7 @@
 // The schemas of a cluster's details and of search results.
 import * as v from "valibot";
 import {
+  count,
   describe,
   optionalText,
   optionalTimestamp,
@@ -70,6 +71,27 @@ export const shownAuthoritySchema = describe(
   "A CA and the certificates that it signed.",
 );
 
+export const inClusterViewSchema = describe(
+  v.object({
+    backends: describe(
+      v.array(
+        v.object({
+          address: text("The host and port that the API server calls."),
+          callers: texts(
+            "The objects that call it, such as `webhook/NAME`, `crd/NAME` or `apiservice/NAME`.",
+          ),
+          status: describe(v.picklist(["healthy", "failing", "unknown"]), "Whether the calls succeed."),
+          notAfter: optionalTimestamp("The first expiry among its certificates; null if unknown."),
+        }),
+      ),
+      "The servers of webhooks and aggregated APIs, most urgent first.",
+    ),
+    omittedCallers: count("The number of less urgent callers that the daemon did not store."),
+    omittedFindings: count("The number of less urgent findings that the daemon did not store."),
+  }),
+  "The webhooks and aggregated APIs of a cluster. Absent if the scan did not read the cluster's API.",
+);
+
 export const clusterViewSchema = describe(
   v.object({
     row: clusterRowSchema,
@@ -78,6 +100,7 @@ export const clusterViewSchema = describe(
     look: text("The command that scans the cluster."),
     findings: describe(v.array(shownFindingSchema), "The findings of the last scan, most urgent first."),
     authorities: v.array(shownAuthoritySchema),
+    inCluster: v.exactOptional(inClusterViewSchema),
   }),
   "The details of a cluster.",
 );

@@ -33,6 +33,8 @@ const notNow: Readonly<Record<RequestConflict, (detail: string) => string>> = {
   "run-over": (detail) => `run ${detail} has already finished`,
   "nothing-open": (detail) => `${detail} has no interrupted run`,
   "nothing-paused": (detail) => `no failed run of cluster ${detail} is pausing automatic renewals`,
+  "scan-only": (detail) =>
+    `the daemon only scans cluster ${detail}, because its cluster file has only a kubeconfig`,
   "plan-pending": (detail) => `the plan for cluster ${detail} has not been created yet`,
   busy: (detail) => `another run on cluster ${detail} is in progress`,
 };

@@ -30,6 +30,7 @@ const notNow: Readonly<Record<RequestConflict, (detail: string) => string>> = {
   "run-over": (detail) => `运行 ${detail} 已结束`,
   "nothing-open": (detail) => `${detail} 没有中断的运行`,
   "nothing-paused": (detail) => `集群 ${detail} 没有导致自动续期暂停的失败运行`,
+  "scan-only": (detail) => `集群 ${detail} 的集群文件只有 kubeconfig，守护进程只扫描该集群`,
   "plan-pending": (detail) => `集群 ${detail} 的计划尚未生成`,
   busy: (detail) => `集群 ${detail} 的另一次运行正在执行`,
 };

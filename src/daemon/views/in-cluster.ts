@@ -1,0 +1,56 @@
+// Renders the problems, webhooks and aggregated APIs inside a cluster.
+import { distinct } from "../../core/model/distinct.ts";
+import { formatBackend, formatRepairTarget, repairTargetFor } from "../../core/model/in-cluster.ts";
+import type { Action } from "../../report/advice/action.ts";
+import { serveMessages } from "../../report/cluster-status-text.ts";
+import { renderFindingGroups } from "../../report/finding-text.ts";
+import type { Language } from "../../report/language.ts";
+import { inLocalTime } from "../../report/time.ts";
+import { groupBy } from "../group-by.ts";
+import { type InClusterScan, toFindingContext } from "../model/scan-result.ts";
+import { earliest } from "../policy/findings.ts";
+import { findWorstInCluster } from "../policy/in-cluster.ts";
+import type { Reconciled } from "../policy/reconcile.ts";
+import type { InClusterView } from "./documents.ts";
+
+/** These commands show a plan first. Other advice, such as deleting a Secret, is shown only with its explanation. */
+const repairCodes: ReadonlySet<Action["code"]> = new Set([
+  "backend-repair",
+  "backend-repair-suspending",
+  "csrs-approve",
+]);
+
+/**
+ * Describes the problem with the greatest effect; the text is empty if there is none. The command is null if a problem of the
+ * control plane comes first, or if Perennial cannot repair this one.
+ */
+export function describeWorstInCluster(
+  { record: { scan, file }, assessment: { reason, severity } }: Reconciled,
+  lang: Language,
+): { readonly text: string; readonly command: string | null } {
+  const finding = scan === null || severity === null ? null : findWorstInCluster(scan);
+  if (scan === null || finding === null) return { text: "", command: null };
+  const [shown] = inLocalTime(() =>
+    renderFindingGroups([finding], toFindingContext(scan, file.targetArgs), lang),
+  );
+  const { asSentence, alsoInCluster } = serveMessages(lang);
+  const text = asSentence(shown?.sentence ?? "");
+  if (reason.code !== "in-cluster") return { text: alsoInCluster(text), command: null };
+  return { text, command: shown?.actions.find(({ code }) => repairCodes.has(code))?.command ?? null };
+}
+
+export function toInClusterView({ callers, findings, findingCounts, omitted }: InClusterScan): InClusterView {
+  const backends = groupBy(callers, ({ backend }) => formatBackend(backend));
+  return {
+    backends: [...backends].map(([address, rows]) => ({
+      address,
+      callers: distinct(rows.map(({ caller }) => formatRepairTarget(repairTargetFor(caller)))),
+      status:
+        (["failing", "unknown"] as const).find((one) => rows.some(({ status }) => status === one)) ??
+        "healthy",
+      notAfter: earliest(rows.map(({ notAfter }) => notAfter)),
+    })),
+    omittedCallers: omitted.callers,
+    omittedFindings: findingCounts.reduce((sum, { count }) => sum + count, 0) - findings.length,
+  };
+}
