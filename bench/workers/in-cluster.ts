@@ -21,8 +21,8 @@ export interface InClusterResult {
   readonly baselineMs: readonly number[];
 }
 
-/** The certificates of the test server itself expire within days, which is a finding. */
-const exitCodes = [0, 1, 2];
+/** The certificates of the test server itself expire within days, which is a warning. */
+const exitCodes = [0, 3];
 
 /** Throws unless the check reports every TLS Secret, because an incomplete check would be faster. */
 function assertComplete(check: readonly string[]): void {

@@ -52,7 +52,8 @@ export function formatResource({ group, resource }: Resource): string {
 
 /** Returns `RESOURCE[.GROUP]/[NAMESPACE/]NAME`. */
 export function formatObjectName(object: ObjectName): string {
-  return [formatResource(object), object.namespace ?? [], object.name].flat().join("/");
+  const { namespace, name } = object;
+  return `${formatResource(object)}/${namespace === null ? "" : `${namespace}/`}${name}`;
 }
 
 export function isSameObject(a: ObjectName, b: ObjectName): boolean {

@@ -1,6 +1,7 @@
 // Converts the JSON of a Secret or ConfigMap to facts, which never include a private key.
 import { pemMarks } from "../../core/codec/object-field.ts";
 import { type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
+import { isAuthority } from "../../core/pki/extensions.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type { StoredField, StoredObject } from "../../core/policy/in-cluster/facts.ts";
 import { isPublished } from "../shared/kubernetes/object-fields.ts";
@@ -10,13 +11,20 @@ import { decodeText, type PemValue, parsePemValue } from "./parse-pem-value.ts";
 
 export const helmReleaseType = "helm.sh/release.v1";
 
+const marks = [...pemMarks, "client-certificate-data"];
+
+/** Parsed CA bundles. A bundle is often copied to every namespace or Secret, and is then parsed only once. */
+export type BundleCache = Map<
+  string,
+  { readonly value: string; readonly isBase64: boolean; readonly parsed: PemValue }
+>;
+
 export interface StoredOptions {
   readonly resource: "secrets" | "configmaps";
   /** True for an object in the namespace of a backend. Its hashes and public keys are computed too. */
   readonly isDetailed: boolean;
   readonly isInScope: boolean;
-  /** The parsed values that have no private key. Trust bundles are copied to every namespace, and are parsed only once. */
-  readonly cache?: Map<string, PemValue>;
+  readonly cache?: BundleCache;
 }
 
 /**
@@ -41,19 +49,29 @@ function parseFields(data: unknown, isBase64: boolean, options: StoredOptions): 
   const fields: StoredField[] = [];
   for (const [key, value] of Object.entries(objectOrEmpty(data))) {
     if (typeof value !== "string") continue;
-    const parsed = parseValue(isBase64 ? decodeText(value) : value, options);
-    if (parsed !== null)
-      fields.push({ key, sha256: options.isDetailed ? sha256Hex(Buffer.from(value)) : "", ...parsed });
+    const parsed = parseValue(value, isBase64, options);
+    if (parsed === null) continue;
+    const { form, certificates, hasPrivateKey, publicKeys } = parsed;
+    const sha256 = options.isDetailed ? sha256Hex(Buffer.from(value)) : "";
+    fields.push({ key, form, sha256, certificates, hasPrivateKey, publicKeys });
   }
   return fields;
 }
 
-function parseValue(text: string, { resource, isDetailed, cache }: StoredOptions): PemValue | null {
-  if (!text.includes(pemMarks[0]) && !text.includes(pemMarks[1]) && !text.includes("client-certificate-data"))
-    return null;
-  const known = cache?.get(text);
-  if (known !== undefined) return known;
+function parseValue(
+  value: string,
+  isBase64: boolean,
+  { resource, isDetailed, cache }: StoredOptions,
+): PemValue | null {
+  // The end of a value includes part of a signature. Hashing whole values would cost as much as decoding them.
+  const tail = value.slice(-128);
+  const known = cache?.get(tail);
+  if (known?.value === value && known.isBase64 === isBase64) return known.parsed;
+  const text = isBase64 ? decodeText(value) : value;
+  if (!marks.some((mark) => text.includes(mark))) return null;
   const parsed = parsePemValue(text, isDetailed && resource === "secrets");
-  if (parsed?.hasPrivateKey === false) cache?.set(text, parsed);
+  const first = parsed?.certificates[0];
+  if (parsed?.hasPrivateKey === false && first !== undefined && isAuthority(first))
+    cache?.set(tail, { value, isBase64, parsed });
   return parsed;
 }

@@ -6,8 +6,8 @@ import type { StoredObject } from "../../core/policy/in-cluster/facts.ts";
 import { parseTime, rootCa } from "../shared/kubernetes/pod-inputs.ts";
 import { listInScope, type ScopedReader } from "./list-in-scope.ts";
 import { parseName, valueAt } from "./parse-metadata.ts";
-import { parseBundle, type PemValue } from "./parse-pem-value.ts";
-import { helmReleaseType, parseStoredObject, type StoredOptions } from "./parse-stored.ts";
+import { parseBundle } from "./parse-pem-value.ts";
+import { type BundleCache, helmReleaseType, parseStoredObject, type StoredOptions } from "./parse-stored.ts";
 
 /** The API server leaves these objects out. Helm releases are often most of the bytes in a cluster's Secrets. */
 const fieldSelectors = {
@@ -21,7 +21,7 @@ export async function readStored(
   backendNamespaces: ReadonlySet<string>,
 ): Promise<readonly StoredObject[]> {
   const { selector, namespaces } = reader.scope;
-  const cache = new Map<string, PemValue>();
+  const cache: BundleCache = new Map();
   const parse = (resource: StoredOptions["resource"], isInScope: boolean) => (item: Json) =>
     parseStoredObject(item, {
       resource,

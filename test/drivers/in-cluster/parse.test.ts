@@ -69,6 +69,13 @@ describe("a value of a Secret", () => {
     expect(field?.certificates.map(({ der }) => der)).toEqual([Uint8Array.from(ca.certificateDer)]);
   });
 
+  it("is not confused with a cached bundle that has the same end", () => {
+    const options = { resource: "configmaps", isDetailed: false, isInScope: true, cache: new Map() } as const;
+    const { fields } = parseStoredObject({ data: { a: caPem, b: caPem, c: leafPem + caPem } }, options)!;
+    expect(fields[1]?.certificates).toBe(fields[0]?.certificates);
+    expect(fields[2]?.certificates).toHaveLength(2);
+  });
+
   it("never throws, whatever is damaged", () => {
     const values = fc.constantFrom(leafPem + key, Buffer.from(keyPem(ca)).toString(), yamlKubeconfig);
     fc.assert(

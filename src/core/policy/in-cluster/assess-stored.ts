@@ -42,8 +42,7 @@ export function assessStored(
       ? fields.flatMap(({ certificates }) => certificates.slice(0, 1))
       : [],
   );
-  return objects.map((described) => {
-    const { object, owner, use, name } = described;
+  return objects.map(({ object, name, owner, users, use, isInUse }) => {
     const elsewhere =
       use === "webhook"
         ? [...facts.clusterCa, ...judgedWithBackend(owner, diagnoses, object)]
@@ -61,7 +60,7 @@ export function assessStored(
           renewalTime !== undefined && isIssued(certificate, object) ? renewalTime : undefined;
         return { certificate, renewal: judgeRenewal({ owner, certificate, scheduled }, facts.at) };
       });
-    return { ...described, needed };
+    return { object, name, owner, users, use, isInUse, needed };
   });
 }
 

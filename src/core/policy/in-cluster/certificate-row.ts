@@ -7,10 +7,13 @@ import { formatName, parseName } from "../../pki/names.ts";
 
 export function certificateRow(
   certificate: Certificate,
-  context: Pick<InClusterCertificateRow, "location" | "owner" | "users" | "alarm">,
+  { location, owner, users, alarm }: Pick<InClusterCertificateRow, "location" | "owner" | "users" | "alarm">,
 ): InClusterCertificateRow {
   return {
-    ...context,
+    location,
+    owner,
+    users,
+    alarm,
     subject: formatName(parseName(certificate.subjectDer)),
     issuer: formatName(parseName(certificate.issuerDer)),
     serialHex: certificate.serialHex,

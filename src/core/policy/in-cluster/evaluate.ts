@@ -2,6 +2,7 @@
 import type { AnyFinding, Severity } from "../../model/finding.ts";
 import type { InClusterResult } from "../../model/in-cluster-result.ts";
 import { accessFindings, accessRows } from "./access-findings.ts";
+import { assessStored } from "./assess-stored.ts";
 import { backendFindings } from "./backend-findings.ts";
 import { backendCertificateRows, callerRows } from "./backend-rows.ts";
 import { countServingCsrs, csrFindings } from "./csr-findings.ts";
@@ -25,11 +26,12 @@ export function evaluateInCluster(
 ): InClusterResult {
   const { connection, scope, csrs, unchecked, at } = facts;
   const access = accessFindings(facts, options);
+  const stored = assessStored(facts, diagnoses);
   const findings = [
     ...access.filter(({ code }) => code !== "in-cluster-not-checked"),
     ...suspendedFindings(facts.callers),
     ...backendFindings(diagnoses, facts, options).toSorted((a, b) => rankByEffect(a) - rankByEffect(b)),
-    ...storedFindings(facts, diagnoses, options),
+    ...storedFindings(facts, stored, options),
     ...csrFindings(csrs, at),
     ...access.filter(({ code }) => code === "in-cluster-not-checked"),
   ];
@@ -44,11 +46,7 @@ export function evaluateInCluster(
     findings: findings
       .toSorted((a, b) => worstFirst.indexOf(a.severity) - worstFirst.indexOf(b.severity))
       .map((finding) => Object.assign({}, finding, { isInCluster: true } as const)),
-    certificates: [
-      ...accessRows(facts),
-      ...backendCertificateRows(diagnoses, facts),
-      ...storedRows(facts, diagnoses),
-    ],
+    certificates: [...accessRows(facts), ...backendCertificateRows(diagnoses, facts), ...storedRows(stored)],
     callers: diagnoses.flatMap((diagnosis) => callerRows(diagnosis, facts)),
     pendingCsrs: countServingCsrs(csrs),
     unchecked,

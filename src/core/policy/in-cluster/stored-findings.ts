@@ -8,9 +8,8 @@ import type { Certificate } from "../../pki/certificate.ts";
 import { formatName, parseName } from "../../pki/names.ts";
 import { isAuthority } from "../../pki/verify.ts";
 import { createFindingFactory } from "../finding-factory.ts";
-import { alarmingCertificates, assessStored, groupCopies, type StoredAssessment } from "./assess-stored.ts";
+import { alarmingCertificates, groupCopies, type StoredAssessment } from "./assess-stored.ts";
 import { certificateRow } from "./certificate-row.ts";
-import type { BackendDiagnosis } from "./diagnosis.ts";
 import type { InClusterFacts } from "./facts.ts";
 
 /** The number of findings is limited, because any tenant can create Secrets. */
@@ -35,10 +34,9 @@ interface Due {
 /** Returns the findings, the most urgent first. */
 export function storedFindings(
   facts: InClusterFacts,
-  diagnoses: readonly BackendDiagnosis[],
+  assessments: readonly StoredAssessment[],
   { withinMs }: { readonly withinMs: number },
 ): readonly AnyFinding[] {
-  const assessments = assessStored(facts, diagnoses);
   const due = groupCopies(assessments)
     .flatMap((group) => findDue(group, facts.at, withinMs) ?? [])
     .toSorted(
@@ -71,11 +69,7 @@ export function storedFindings(
 }
 
 /** Returns a row for each certificate in the scope's Secrets and ConfigMaps, except for the Secrets of backends. */
-export function storedRows(
-  facts: InClusterFacts,
-  diagnoses: readonly BackendDiagnosis[],
-): readonly InClusterCertificateRow[] {
-  const assessments = assessStored(facts, diagnoses);
+export function storedRows(assessments: readonly StoredAssessment[]): readonly InClusterCertificateRow[] {
   const originals = new Set(groupCopies(assessments).map(([original]) => original));
   const described = new Map<Certificate, InClusterCertificateRow>();
   return assessments.flatMap((assessment) => {
@@ -90,9 +84,11 @@ export function storedRows(
           users,
           alarm: alarming.some((one) => one.certificate === certificate),
         };
-        const row = described.get(certificate) ?? certificateRow(certificate, context);
+        const known = described.get(certificate);
+        if (known !== undefined) return { ...known, ...context };
+        const row = certificateRow(certificate, context);
         described.set(certificate, row);
-        return { ...row, ...context };
+        return row;
       }),
     );
   });

@@ -1,6 +1,7 @@
 // A certificate in a Secret or ConfigMap raises an alarm only if something depends on it and it is not being renewed on time.
 import { describe, expect, it } from "vitest";
 import { formatObjectName } from "../../../../src/core/model/api-object.ts";
+import { assessStored } from "../../../../src/core/policy/in-cluster/assess-stored.ts";
 import { diagnoseBackends } from "../../../../src/core/policy/in-cluster/diagnose-backends.ts";
 import type { InClusterFacts, StoredObject } from "../../../../src/core/policy/in-cluster/facts.ts";
 import { storedFindings, storedRows } from "../../../../src/core/policy/in-cluster/stored-findings.ts";
@@ -30,12 +31,12 @@ function used(stored: readonly StoredObject[], changes: Partial<InClusterFacts> 
 }
 
 function findingsIn(facts: InClusterFacts) {
-  return storedFindings(facts, diagnoseBackends(facts), { withinMs: 30 * day });
+  return storedFindings(facts, assessStored(facts, diagnoseBackends(facts)), { withinMs: 30 * day });
 }
 
 /** Returns the findings, and the number of rows for which an alert would fire. */
 function verdict(facts: InClusterFacts) {
-  const rows = storedRows(facts, diagnoseBackends(facts));
+  const rows = storedRows(assessStored(facts, diagnoseBackends(facts)));
   return {
     findings: findingsIn(facts).map(({ severity, code }) => `${severity} ${code}`),
     alerts: rows.filter(({ alarm, notAfter }) => alarm && notAfter < now + 30 * day).length,
