@@ -1,5 +1,7 @@
 // Renders the lines that state what a check inside the cluster covered.
 import type { CheckResult } from "../core/model/check.ts";
+import { distinctBy } from "../core/model/distinct.ts";
+import { formatBackend } from "../core/model/in-cluster.ts";
 import { safeData } from "./escape.ts";
 import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
@@ -11,8 +13,11 @@ export function coverageLines({ inCluster, skippedNodes }: CheckResult, lang: La
   const { connection, callers, certificates, pendingCsrs, scope } = inCluster;
   const counts = { callers: callers.length, certificates: certificates.length, pendingCsrs };
   const hasRead = connection === null ? Object.values(counts).some(Boolean) : connection.failure === null;
+  const backends = distinctBy(callers, ({ backend }) => formatBackend(backend));
+  const unprobed = backends.reduce((sum, { pods, podsChecked }) => sum + pods - podsChecked, 0);
   return [
     ...(hasRead ? [words.checked(counts, safeData(scope))] : []),
+    ...(unprobed > 0 ? [words.podsNotProbed(unprobed)] : []),
     ...(skippedNodes === undefined ? [] : [words.skippedNodes(skippedNodes)]),
   ];
 }

@@ -36,9 +36,13 @@ export const inClusterCheck = {
     [
       `Checked ${counted(callers, "webhook or aggregated API", "webhooks and aggregated APIs")}, `,
       `${counted(certificates, "certificate")} and ${counted(pendingCsrs, "pending kubelet CSR")} in `,
-      namespaces.length === 0 ? "all namespaces" : namespaces.join(", "),
+      namespaces.length === 0
+        ? "all namespaces"
+        : `the namespace${namespaces.length === 1 ? "" : "s"} ${namespaces.join(", ")}`,
       selector === null ? "." : `, with the labels ${selector}.`,
     ].join(""),
+  podsNotProbed: (count: number) =>
+    `The certificate served by ${counted(count, "pod")} was not read, so a pod that has not loaded its Secret may go unnoticed.`,
   skippedNodes: (skipped: SkippedNodes): string => {
     const start = "Only the cluster's API was checked, and not the certificate files on its nodes.";
     if (skipped.because !== "other-cluster")

@@ -29,6 +29,7 @@ export const inClusterCheck: typeof en = {
       selector === null ? "" : `匹配标签 ${selector} `,
       `的 ${callers} 个 Webhook 和聚合 API、${certificates} 个证书，以及 ${pendingCsrs} 个待审批的 kubelet CSR。`,
     ].join(""),
+  podsNotProbed: (count) => `未读取 ${count} 个 Pod 实际提供的证书，因此可能无法发现尚未加载 Secret 的 Pod。`,
   skippedNodes: (skipped) => {
     const start = "仅检查了集群的 API，未检查节点上的证书文件。";
     if (skipped.because !== "other-cluster")
