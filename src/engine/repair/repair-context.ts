@@ -1,8 +1,9 @@
 // Helpers that the steps of a repair share.
+import { isSameObject } from "../../core/model/api-object.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Reason } from "../../core/model/reason.ts";
 import type { RepairProgress } from "../../core/model/repair-event.ts";
-import type { EditObjectStep, RepairStep } from "../../core/model/repair.ts";
+import type { EditObjectStep, ReloadBackendStep, RepairStep } from "../../core/model/repair.ts";
 import { listRepairSteps } from "../../core/plan/repair/to-plan.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { StepRecord } from "../derive-run.ts";
@@ -46,6 +47,11 @@ export function listEdits(
   return listRepairSteps(plan).flatMap((step) =>
     step.kind === "edit-object" && purposes.includes(step.purpose) ? [step] : [],
   );
+}
+
+/** Returns the steps that write the Secret of a `reload-backend` step. There are none if the pods had only not loaded it. */
+export function listSecretWrites(plan: Plan, { certificate }: ReloadBackendStep): readonly EditObjectStep[] {
+  return listEdits(plan, "write-secret").filter(({ object }) => isSameObject(object, certificate.secret));
 }
 
 /** The limit on write conflicts. Each conflict means that another client changed an unrelated field of the object. */

@@ -12,7 +12,7 @@ import { editObject } from "./edit-object.ts";
 import { issueServing } from "./issue-serving.ts";
 import { removeIssuedKeys } from "./issued-files.ts";
 import { reloadBackend } from "./reload-backend.ts";
-import { isBegun, isDone, listEdits, pause, propagationMs } from "./repair-context.ts";
+import { isBegun, isDone, listEdits, listSecretWrites, pause, propagationMs } from "./repair-context.ts";
 import { isEnded, suspend, unsuspend } from "./suspend.ts";
 import { unverifiable, verifyBackend } from "./verify-backend.ts";
 
@@ -88,9 +88,16 @@ export function findCurrentStep(context: RunContext): string {
   return listRepairSteps(context.plan).find((step) => !isDone(context, step))?.id ?? "";
 }
 
-/** Returns true if a failure is no sign that the edits are wrong, so that the run is not rolled back automatically. */
+/**
+ * Returns true if the run must not be rolled back automatically: the failure is no sign that the edits are wrong, or pods were
+ * restarted whose old certificate was only in their memory, so that the old `caBundle` might reject them.
+ */
 export function keepsEdits(context: RunContext, error: AppError): boolean {
   if (isAppError(error, "step-failed") && error.params.reason === unverifiable) return true;
   const current = findCurrentStep(context);
-  return listRepairSteps(context.plan).some(({ id, kind }) => id === current && kind === "approve-csr");
+  return listRepairSteps(context.plan).some((step) =>
+    step.kind === "reload-backend"
+      ? isBegun(context, step) && listSecretWrites(context.plan, step).length === 0
+      : step.kind === "approve-csr" && step.id === current,
+  );
 }

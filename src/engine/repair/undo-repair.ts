@@ -1,8 +1,8 @@
 // Rolls back a repair. The steps are undone in reverse order, except that pods are reloaded only after their Secret is restored.
 // Every `caBundle` then trusts what the pods serve at each moment, as it does in the repair.
-import { isSameObject } from "../../core/model/api-object.ts";
 import { AppError } from "../../core/model/errors.ts";
-import type { EditObjectStep, ReloadBackendStep, RepairStep } from "../../core/model/repair.ts";
+import type { Plan } from "../../core/model/plan.ts";
+import type { RepairStep } from "../../core/model/repair.ts";
 import { listRepairSteps } from "../../core/plan/repair/to-plan.ts";
 import { isOpen } from "../derive-run.ts";
 import { findLaterRuns } from "../later-runs.ts";
@@ -13,7 +13,16 @@ import { updateCopies } from "../update-copies.ts";
 import { forecastRestores, restoreObject } from "./edit-object.ts";
 import { removeIssuedKeys } from "./issued-files.ts";
 import { reloadRestored } from "./reload-backend.ts";
-import { findRecord, isBegun, isDone, listEdits, pause, propagationMs, report } from "./repair-context.ts";
+import {
+  findRecord,
+  isBegun,
+  isDone,
+  listEdits,
+  listSecretWrites,
+  pause,
+  propagationMs,
+  report,
+} from "./repair-context.ts";
 import { endsConfigurationChange } from "./run-repair.ts";
 import { liftSuspension, liftSuspensions, listEndedBy, suspend } from "./suspend.ts";
 
@@ -47,7 +56,7 @@ export async function undoRepair(context: RunContext, cause: UndoCause): Promise
   emit({ type: "rollback-started", run, cause });
   try {
     await removeIssuedKeys(context);
-    const steps = orderUndo(listRepairSteps(context.plan)).filter((step) => needsUndo(context, step));
+    const steps = orderUndo(context.plan).filter((step) => needsUndo(context, step));
     for (const [index, step] of steps.entries()) {
       checkSignal(context);
       await undoStep(context, step);
@@ -64,15 +73,12 @@ export async function undoRepair(context: RunContext, cause: UndoCause): Promise
   return { restored, leftAlone: [], restarted: [] };
 }
 
-function writesSecretOf({ certificate }: ReloadBackendStep, step: RepairStep): step is EditObjectStep {
-  return step.kind === "edit-object" && isSameObject(step.object, certificate.secret);
-}
-
 /** Reverses the steps, and moves each reload behind the restoration of its Secret. */
-function orderUndo(steps: readonly RepairStep[]): readonly RepairStep[] {
+function orderUndo(plan: Plan): readonly RepairStep[] {
+  const steps = listRepairSteps(plan);
   const position = (step: RepairStep): number => {
-    const write = step.kind === "reload-backend" ? steps.findIndex((one) => writesSecretOf(step, one)) : -1;
-    return write === -1 ? steps.indexOf(step) : write - 0.5;
+    const [write] = step.kind === "reload-backend" ? listSecretWrites(plan, step) : [];
+    return write === undefined ? steps.indexOf(step) : steps.indexOf(write) - 0.5;
   };
   return steps.toSorted((a, b) => position(b) - position(a));
 }
@@ -80,7 +86,7 @@ function orderUndo(steps: readonly RepairStep[]): readonly RepairStep[] {
 function needsUndo(context: RunContext, step: RepairStep): boolean {
   if (step.kind === "reload-backend") {
     // Pods can load a written Secret on their own, before the reload step begins.
-    const writes = listRepairSteps(context.plan).filter((one) => writesSecretOf(step, one));
+    const writes = listSecretWrites(context.plan, step);
     const mayHaveLoaded = [step, ...writes].some((one) => findRecord(context, one)?.intent === true);
     return mayHaveLoaded && findRecord(context, step)?.undone !== true;
   }

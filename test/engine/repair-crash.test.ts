@@ -1,0 +1,143 @@
+// Kills a repair and its rollback at every failpoint, and then resumes or rolls back the run.
+import { describe, expect, it } from "vitest";
+import { isAppError } from "../../src/core/model/errors.ts";
+import type { Plan } from "../../src/core/model/plan.ts";
+import { repairFailpoints } from "../../src/engine/failpoints.ts";
+import { resumeRun } from "../../src/engine/resume-run.ts";
+import { rollbackRun } from "../../src/engine/rollback-run.ts";
+import { runPlan } from "../../src/engine/run-plan.ts";
+import { listRuns } from "../../src/engine/runs.ts";
+import { configuration, MemoryRepair, policyPointer, type WebhookSetup } from "../support/memory-repair.ts";
+import { Crash, type MemoryProcess } from "../support/memory-world.ts";
+
+interface Scenario extends WebhookSetup {
+  readonly name: string;
+  readonly reloadsItself?: true;
+}
+
+const scenarios: readonly Scenario[] = [
+  { name: "a new CA before the expiry" },
+  { name: "pods that reload", reloadsItself: true },
+  { name: "a webhook that blocks its Secret", leafDays: -1, resource: "secrets" },
+  {
+    name: "a webhook that blocks its pods, with an expired CA",
+    leafDays: -1,
+    caDays: -1,
+    hasCaKey: true,
+    resource: "pods",
+  },
+];
+
+const rollBack = ({ ports }: MemoryProcess) => rollbackRun(ports, "last", { acceptExpired: true });
+
+/** Runs `action` in a process that dies at its nth failpoint. Returns false if it has fewer. */
+async function dies(
+  cluster: MemoryRepair,
+  dieAt: number,
+  action: (process: MemoryProcess) => Promise<unknown>,
+): Promise<boolean> {
+  const process = cluster.spawn({ dieAt });
+  await action(process).catch((error: unknown) => {
+    if (!(error instanceof Crash) && !(process.isDead && isAppError(error))) throw error;
+  });
+  cluster.world.reboot(true);
+  return process.isDead;
+}
+
+async function stateOf(cluster: MemoryRepair): Promise<string> {
+  return (await listRuns(cluster.spawn().ports.state)).at(0)?.view?.state ?? "none";
+}
+
+async function finish(cluster: MemoryRepair, plan: Plan): Promise<void> {
+  const state = await stateOf(cluster);
+  if (state === "succeeded") return;
+  const { ports } = cluster.spawn();
+  const { error } = await (state === "none" ? runPlan(ports, plan) : resumeRun(ports, undefined));
+  expect(error).toBeNull();
+}
+
+function expectClean(cluster: MemoryRepair, { leafDays = 10 }: Scenario, label: string): void {
+  const found = {
+    policy: cluster.value(configuration, policyPointer),
+    isMarked: JSON.stringify(cluster.get(configuration)).includes("perennial/"),
+    keys: [...cluster.world.state.keys()].filter((name) => name.endsWith("tls.key")),
+    outages: leafDays > 0 ? cluster.outages : 0,
+  };
+  expect(found, label).toEqual({ policy: "Fail", isMarked: false, keys: [], outages: 0 });
+}
+
+describe.each(scenarios)("a crash in the repair of $name", (scenario) => {
+  const create = (): MemoryRepair =>
+    Object.assign(new MemoryRepair(scenario), { reloadsItself: scenario.reloadsItself === true });
+
+  it("is resumed", async () => {
+    for (let dieAt = 0; ; dieAt++) {
+      const cluster = create();
+      const plan = cluster.plan();
+      if (!(await dies(cluster, dieAt, ({ ports }) => runPlan(ports, plan))))
+        return expect(dieAt).toBeGreaterThan(40);
+      await finish(cluster, plan);
+      expect([await stateOf(cluster), cluster.isTrusted(), cluster.bundle().length], `at ${dieAt}`).toEqual([
+        "succeeded",
+        true,
+        1,
+      ]);
+      expect(cluster.pods.map(({ leaf }) => leaf.serialHex)).not.toContain(
+        cluster.leaf.certificate.serialHex,
+      );
+      expectClean(cluster, scenario, `at ${dieAt}`);
+    }
+  });
+
+  it("is rolled back", async () => {
+    for (let dieAt = 0; ; dieAt++) {
+      const cluster = create();
+      const [plan, before] = [cluster.plan(), cluster.snapshot()];
+      if (!(await dies(cluster, dieAt, ({ ports }) => runPlan(ports, plan))))
+        return expect(dieAt).toBeGreaterThan(40);
+      if ((await stateOf(cluster)) !== "none") expect((await rollBack(cluster.spawn())).error).toBeNull();
+      expect(cluster.snapshot(), `at ${dieAt}`).toEqual(before);
+      expectClean(cluster, scenario, `at ${dieAt}`);
+    }
+  });
+
+  it("leaves a rollback that can be finished", async () => {
+    for (let dieAt = 0; ; dieAt++) {
+      const cluster = create();
+      const before = cluster.snapshot();
+      await finish(cluster, cluster.plan());
+      if (!(await dies(cluster, dieAt, rollBack))) return expect(dieAt).toBeGreaterThan(20);
+      const state = await stateOf(cluster);
+      if (state === "succeeded") await rollBack(cluster.spawn());
+      if (state === "rolling-back") await resumeRun(cluster.spawn().ports, undefined);
+      expect([await stateOf(cluster), cluster.snapshot()], `at ${dieAt}`).toEqual(["rolled-back", before]);
+      expectClean(cluster, scenario, `at ${dieAt}`);
+    }
+  });
+});
+
+describe("a crash in the approval of CSRs", () => {
+  it("is resumed", async () => {
+    for (let dieAt = 0; ; dieAt++) {
+      const cluster = new MemoryRepair();
+      const refs = ["w1", "w2"].map((node) => cluster.requestCertificate(node));
+      const plan = cluster.plan([{ kind: "kubelet-csrs" }]);
+      if (!(await dies(cluster, dieAt, ({ ports }) => runPlan(ports, plan))))
+        return expect(dieAt).toBeGreaterThan(20);
+      await finish(cluster, plan);
+      expect(refs.map((ref) => cluster.value(ref, "/status/conditions/0/type"))).toEqual([
+        "Approved",
+        "Approved",
+      ]);
+    }
+  });
+});
+
+it("reaches every failpoint of a repair", async () => {
+  const cluster = new MemoryRepair({ leafDays: -1, resource: "secrets" });
+  cluster.requestCertificate("w1");
+  const process = cluster.spawn();
+  await runPlan(process.ports, cluster.plan([{ kind: "webhook", name: "policy" }, { kind: "kubelet-csrs" }]));
+  await rollBack(process);
+  expect(repairFailpoints.filter((point) => !process.hits.includes(point))).toEqual([]);
+});

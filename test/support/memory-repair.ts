@@ -1,0 +1,364 @@
+// A cluster in memory with one webhook, whose pods load their Secret when they start. It implements the port of a repair.
+import { formatObjectName, type ObjectRef } from "../../src/core/model/api-object.ts";
+import { AppError } from "../../src/core/model/errors.ts";
+import type { RepairTarget } from "../../src/core/model/in-cluster.ts";
+import type { Plan } from "../../src/core/model/plan.ts";
+import type { ReasonOrText } from "../../src/core/model/reason.ts";
+import type { Json } from "../../src/core/model/untrusted-json.ts";
+import type { Certificate } from "../../src/core/pki/certificate.ts";
+import { createRequest } from "../../src/core/pki/csr.ts";
+import { encodeSubjectAltNames } from "../../src/core/pki/extensions.ts";
+import { encodePrivateKey, type KeyFormat } from "../../src/core/pki/keys.ts";
+import { encodeName } from "../../src/core/pki/names.ts";
+import { encodePem } from "../../src/core/pki/pem.ts";
+import {
+  decodeBase64Value,
+  hashValue,
+  readPointer,
+  readSecretKey,
+} from "../../src/core/plan/repair/object-values.ts";
+import { planRepair } from "../../src/core/plan/repair/plan-repair.ts";
+import { toRepairPlan } from "../../src/core/plan/repair/to-plan.ts";
+import { toPem } from "../../src/core/plan/repair/values.ts";
+import type { CsrFacts, StoredObject } from "../../src/core/policy/in-cluster/facts.ts";
+import { verifyServing } from "../../src/core/policy/in-cluster/tls-fault.ts";
+import { certificatesIn } from "../../src/core/policy/observe.ts";
+import { callerResources, parseCallers } from "../../src/drivers/in-cluster/parse-callers.ts";
+import { parsePendingCsr } from "../../src/drivers/in-cluster/read-csrs.ts";
+import type { RepairApi } from "../../src/engine/ports/repair-api.ts";
+import {
+  makeBackend,
+  makeCa,
+  makeFacts,
+  makeLeaf,
+  makePod,
+  makeSecret,
+  makeTlsSecret,
+  now,
+  type Pair,
+} from "./in-cluster-facts.ts";
+import { Crash, type MemoryProcess, MemoryWorld, type ProcessOptions, toolVersion } from "./memory-world.ts";
+import { renewRequest } from "./renew-request.ts";
+
+export const configuration: ObjectRef = { ...callerResources.validating, namespace: null, name: "policy" };
+export const secret: ObjectRef = {
+  group: "",
+  version: "v1",
+  resource: "secrets",
+  namespace: "shop",
+  name: "policy-tls",
+};
+export const bundlePointer = "/webhooks/0/clientConfig/caBundle";
+export const policyPointer = "/webhooks/0/failurePolicy";
+
+export const base64 = (value: string | Uint8Array): string => Buffer.from(value).toString("base64");
+
+export interface WebhookSetup {
+  /** When the serving certificate and its CA expire, in days from now. */
+  readonly leafDays?: number;
+  readonly caDays?: number;
+  readonly hasCaKey?: boolean;
+  /** The resource whose writes the webhook intercepts. */
+  readonly resource?: string;
+  readonly keyFormat?: KeyFormat;
+}
+
+interface Pod {
+  readonly id: string;
+  leaf: Certificate;
+}
+
+export class MemoryRepair {
+  readonly world = new MemoryWorld();
+  readonly ca: Pair;
+  readonly leaf: Pair;
+  pods: Pod[];
+  /** The number of changes after which the `caBundle` rejected a pod. */
+  outages = 0;
+  restarts = 0;
+  reloadsItself = false;
+  canProbe = true;
+  canCall = true;
+  signs = true;
+  /** Why the next restarts fail, one entry for each. */
+  restartFailures: ReasonOrText[] = [];
+  forbiddenResource = "";
+  readonly nodes = [
+    { name: "w1", addresses: [{ type: "Hostname", address: "w1" }] },
+    { name: "w2", addresses: [{ type: "Hostname", address: "w2" }] },
+  ];
+  private readonly objects = new Map<string, Json>();
+  private readonly stored: StoredObject[];
+  private version = 1;
+
+  constructor({
+    leafDays = 10,
+    caDays = 3000,
+    hasCaKey = false,
+    resource = "configmaps",
+    keyFormat = "sec1",
+  }: WebhookSetup = {}) {
+    this.world.now = now;
+    this.ca = makeCa({ to: caDays });
+    this.leaf = makeLeaf(this.ca, { to: leafDays });
+    this.pods = ["a", "b"].map((id) => ({ id, leaf: this.leaf.certificate }));
+    const [caPem, leafPem] = [base64(toPem([this.ca.certificate])), base64(toPem([this.leaf.certificate]))];
+    const keyOf = ({ key }: Pair): string => base64(encodePrivateKey(key.keyObject, keyFormat));
+    this.put(secret, { data: { "tls.crt": leafPem, "tls.key": keyOf(this.leaf), "ca.crt": caPem } });
+    this.stored = [makeTlsSecret(this.leaf, this.ca)];
+    if (hasCaKey) {
+      this.put({ ...secret, name: "policy-ca" }, { data: { "tls.crt": caPem, "tls.key": keyOf(this.ca) } });
+      this.stored.push(
+        makeSecret("policy-ca", { "tls.crt": [this.ca.certificate], "tls.key": [this.ca.key] }),
+      );
+    }
+    const webhook = {
+      name: "policy.example.com",
+      failurePolicy: "Fail",
+      clientConfig: { service: { namespace: "shop", name: "policy" }, caBundle: caPem },
+      rules: [{ operations: ["*"], apiGroups: [""], resources: [resource] }],
+    };
+    this.put(configuration, { webhooks: [webhook] });
+  }
+
+  put(ref: ObjectRef, content: Json): void {
+    const metadata = {
+      name: ref.name,
+      uid: `uid-${ref.resource}-${ref.name}`,
+      resourceVersion: String(this.version++),
+    };
+    this.objects.set(formatObjectName(ref), { metadata, ...content });
+  }
+
+  get(ref: ObjectRef): Json | null {
+    return structuredClone(this.objects.get(formatObjectName(ref)) ?? null);
+  }
+
+  value(ref: ObjectRef, pointer: string): string | null {
+    return readPointer(this.get(ref) ?? {}, pointer);
+  }
+
+  /** Applies a JSON patch as the API server does. */
+  patch(ref: ObjectRef, patch: readonly Json[]): void {
+    const object = this.get(ref)!;
+    for (const { op, path, value } of [
+      ...patch,
+      { op: "add", path: "/metadata/resourceVersion", value: String(this.version++) },
+    ]) {
+      const names = String(path)
+        .split("/")
+        .slice(1)
+        .map((name) => name.replaceAll("~1", "/"));
+      const last = names.pop()!;
+      const parent = names.reduce(
+        (found, name) => found[name] as Record<string, unknown>,
+        object as Record<string, unknown>,
+      );
+      if ((op === "test" && parent[last] !== value) || (op === "remove" && !(last in parent)))
+        throw new Error(`invalid patch at ${String(path)}`);
+      if (op === "remove") delete parent[last];
+      else parent[last] = structuredClone(value);
+    }
+    this.objects.set(formatObjectName(ref), object);
+    if (this.reloadsItself) for (const pod of this.pods) pod.leaf = this.storedLeaf();
+    if (!this.isTrusted()) this.outages++;
+  }
+
+  /** Returns everything that a rollback has to restore. */
+  snapshot(): unknown {
+    const objects = [...this.objects].map(([name, { metadata, ...content }]) => [
+      name,
+      content,
+      (metadata as Json)["annotations"] ?? {},
+    ]);
+    return { objects, served: this.pods.map(({ leaf }) => leaf.serialHex) };
+  }
+
+  storedLeaf(): Certificate {
+    return certificatesIn(readSecretKey(this.get(secret), "tls.crt"))[0]!;
+  }
+
+  bundle(): readonly Certificate[] {
+    return certificatesIn(decodeBase64Value(this.value(configuration, bundlePointer)));
+  }
+
+  isTrusted(): boolean {
+    const check = {
+      intermediates: [],
+      anchors: this.bundle(),
+      serverName: "policy.shop.svc",
+      at: this.world.now,
+    };
+    return this.pods.every(({ leaf }) => verifyServing({ ...check, leaf }).fault === null);
+  }
+
+  /** Submits the serving CSR of a node's kubelet, and returns its reference. */
+  requestCertificate(node: string): ObjectRef {
+    const username = `system:node:${node}`;
+    const der = createRequest({
+      subjectDer: encodeName([
+        { type: "O", value: "system:nodes" },
+        { type: "CN", value: username },
+      ]),
+      extensionsDer: [encodeSubjectAltNames([{ kind: "dns", value: node }])],
+      key: this.leaf.key,
+    });
+    const ref = csrOf(node);
+    const request = base64(encodePem("CERTIFICATE REQUEST", der));
+    const usages = ["digital signature", "server auth"];
+    this.put(ref, {
+      spec: {
+        request,
+        username,
+        groups: ["system:nodes"],
+        usages,
+        signerName: "kubernetes.io/kubelet-serving",
+      },
+    });
+    return ref;
+  }
+
+  plan(targets: readonly RepairTarget[] = [{ kind: "webhook", name: "policy" }]): Plan {
+    const facts = makeFacts({
+      callers: parseCallers("validating", this.get(configuration)!).map(({ caller }) => caller),
+      backends: [
+        makeBackend(
+          this.pods.map(({ id, leaf }) => makePod({ ...this.leaf, certificate: leaf }, { name: id })),
+        ),
+      ],
+      stored: this.stored.map((object) => ({
+        ...object,
+        fields: object.fields.map((field) => ({
+          ...field,
+          sha256: hashValue(this.value(object.metadata.ref, `/data/${field.key}`))!,
+        })),
+      })),
+      csrs: this.csrFacts(),
+    });
+    const planned = planRepair(facts, { targets, validitySeconds: null, suspendsWebhooks: true });
+    if ("refusals" in planned) throw new Error(JSON.stringify(planned.refusals));
+    const { steps, ...parts } = planned;
+    const repair = {
+      ...parts,
+      targets,
+      server: "https://api",
+      place: { id: "global", kubeconfig: null, context: null },
+    } as const;
+    const profile = { id: "in-cluster", digest: "" };
+    return toRepairPlan({
+      toolVersion,
+      cluster: "shop",
+      root: "/",
+      profile,
+      request: renewRequest,
+      repair,
+      steps,
+      at: now,
+    });
+  }
+
+  spawn(options: ProcessOptions = {}): MemoryProcess {
+    const process = this.world.spawn(options);
+    const alive = new Proxy(this.api(), {
+      get(api, name: keyof RepairApi) {
+        if (process.isDead) throw new Crash("the process is dead");
+        return api[name];
+      },
+    });
+    return Object.assign(process, { ports: { ...process.ports, repairApi: alive } });
+  }
+
+  private csrFacts(): CsrFacts {
+    const pending = this.nodes.flatMap(({ name }) => parsePendingCsr(this.get(csrOf(name)) ?? {}) ?? []);
+    return { pending, nodes: this.nodes, services: [], endpointHosts: [], apiServerAddresses: [] };
+  }
+
+  private admit(resource: string): void {
+    const isBlocking = this.value(configuration, policyPointer) === "Fail" && !this.isTrusted();
+    if (isBlocking && this.value(configuration, "/webhooks/0/rules/0/resources/0") === resource)
+      throw refusal(500, "failed calling webhook");
+  }
+
+  private api(): RepairApi {
+    const { world } = this;
+    return {
+      timer: { elapsedMs: () => world.now, sleep: async (ms) => void (world.now += ms) },
+      requireAccess: async (actions) => {
+        if (actions.some(({ resource }) => resource === this.forbiddenResource)) throw refusal(403, "");
+      },
+      read: async (ref) => this.get(ref),
+      write: async (ref, current, patch) => {
+        if (
+          this.value(ref, "/metadata/resourceVersion") !== readPointer(current, "/metadata/resourceVersion")
+        )
+          return false;
+        this.admit(ref.resource);
+        this.patch(ref, patch);
+        return true;
+      },
+      probePods: async () =>
+        this.pods.map(({ id, leaf }) => ({
+          id,
+          name: id,
+          isReady: true,
+          served: this.canProbe
+            ? { state: "served", chain: [leaf] }
+            : { state: "not-checked", reason: "forbidden" },
+        })),
+      refreshVolumes: async () => {},
+      restart: async ({ pods, onStart }) => {
+        if (pods.length === 0) return null;
+        onStart();
+        const failure = this.restartFailures.shift();
+        if (failure !== undefined) return failure;
+        this.admit("pods");
+        this.restarts++;
+        this.pods = this.pods.map((pod) =>
+          pods.includes(pod.id) ? { id: `${pod.id}+`, leaf: this.storedLeaf() } : pod,
+        );
+        if (!this.isTrusted()) this.outages++;
+        return null;
+      },
+      call: async () =>
+        !this.canCall
+          ? { state: "not-sent" }
+          : this.isTrusted()
+            ? { state: "succeeded" }
+            : { state: "failed", message: "x509" },
+      readCsrs: async () => this.csrFacts(),
+      approveCsr: async (csr) => {
+        const status = {
+          conditions: [{ type: "Approved" }],
+          ...(this.signs && { certificate: base64("signed") }),
+        };
+        this.patch({ ...csrOf(""), name: readPointer(csr, "/metadata/name")! }, [
+          { op: "add", path: "/status", value: status },
+        ]);
+        return true;
+      },
+    };
+  }
+}
+
+function csrOf(node: string): ObjectRef {
+  return {
+    group: "certificates.k8s.io",
+    version: "v1",
+    resource: "certificatesigningrequests",
+    namespace: null,
+    name: `csr-${node}`,
+  };
+}
+
+function refusal(status: number, message: string): AppError {
+  return new AppError("api-refused", {
+    server: "https://api",
+    verb: "patch",
+    path: "/",
+    status,
+    reason: "",
+    message,
+    kubectl: [],
+    credentials: null,
+  });
+}
