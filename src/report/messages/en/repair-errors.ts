@@ -39,9 +39,10 @@ const refusals: MessagesOf<RepairRefusal> = {
     `the certificate is not valid before ${formatDate(notBefore)}, which indicates a wrong clock`,
   "bare-pod": ({ workload }) =>
     `${formatWorkload(workload)} has to be restarted, but no Deployment, DaemonSet or StatefulSet would recreate it`,
-  "blocks-itself": (p) => `the failing ${webhooks(p.webhooks)} would reject the requests that repair it`,
+  "blocks-itself": (p) =>
+    `the failing webhook would reject the requests of its own repair (${webhooks(p.webhooks)})`,
   "blocked-by-other": (p) =>
-    `the ${webhooks(p.webhooks)} also fails, and would reject the requests of this repair`,
+    `another failing webhook would reject the requests of this repair (${webhooks(p.webhooks)})`,
   "csr-rejected": ({ objection }) => `the CSR is not approved, because ${terms.objection(objection)}`,
 };
 

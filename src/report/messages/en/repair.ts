@@ -103,7 +103,7 @@ export const repair = {
   },
   result: {
     repaired: (run: string, backends: string) =>
-      `Done: run ${run} repaired ${backends}, and verified that every caBundle accepts the serving certificate.`,
+      `Done: run ${run} repaired ${backends}, and verified its serving certificate.`,
     approved: (run: string, count: number) => `Done: run ${run} approved ${counted(count, "CSR")}.`,
     undo: (command: string, isBroken: boolean) =>
       `To roll back${isBroken ? " (calls then fail again)" : ""}: ${command}`,

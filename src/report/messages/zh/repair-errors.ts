@@ -38,8 +38,8 @@ const refusals: MessagesOf<RepairRefusal> = {
   "clock-behind": ({ notBefore }) => `证书要到 ${formatDateIso(notBefore)} 才生效，说明时钟有误`,
   "bare-pod": ({ workload }) =>
     `需要重启 ${formatWorkload(workload)}，但没有 Deployment、DaemonSet 或 StatefulSet 会重建它`,
-  "blocks-itself": (p) => `出现故障的${webhooks(p.webhooks)} 会拒绝修复它自身所需的请求`,
-  "blocked-by-other": (p) => `${webhooks(p.webhooks)} 也有故障，会拒绝本次修复所需的请求`,
+  "blocks-itself": (p) => `出现故障的 Webhook 会拒绝修复它自身所需的请求（${webhooks(p.webhooks)}）`,
+  "blocked-by-other": (p) => `另一个出现故障的 Webhook 会拒绝本次修复所需的请求（${webhooks(p.webhooks)}）`,
   "csr-rejected": ({ objection }) => `不批准此 CSR：${terms.objection(objection)}`,
 };
 

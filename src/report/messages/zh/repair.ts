@@ -79,8 +79,7 @@ export const repair: typeof english = {
     approvalKept: (csr, node) => `节点 ${node} 的 ${csr} 保持已批准状态`,
   },
   result: {
-    repaired: (run, backends) =>
-      `完成：运行 ${run} 已修复 ${backends}，并已验证每个 caBundle 都信任其服务端证书。`,
+    repaired: (run, backends) => `完成：运行 ${run} 已修复 ${backends}，并已验证其服务端证书。`,
     approved: (run, count) => `完成：运行 ${run} 已批准 ${count} 个 CSR。`,
     undo: (command, isBroken) => `如需回滚${isBroken ? "（调用将再次失败）" : ""}：${command}`,
     verify: (command) => `再次检查集群：${command}`,
