@@ -151,6 +151,27 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       expect(report.requests).toBeGreaterThan(20);
     });
 
+    it.for([
+      ["resume", "handover.after-release", ["bundles", "certificate", "pods"]],
+      ["resume", "handover.after-mark", ["bundles", "certificate", "pods"]],
+      ["rollback", "handover.after-mark", ["pods"]],
+    ] as const)("fails no request if %s follows SIGKILL at %s", async ([command, failpoint, changes]) => {
+      const cluster = await getCluster();
+      const scenario = await deployScenario(cluster, "expiring");
+      const cli = openCli(cluster);
+      const before = await readObjects(cluster, scenario);
+
+      const report = await scenario.underLoad(async () => {
+        expect((await cli.run(`renew ${scenario.target} --yes`, { failpoint })).code).toBe(-1);
+        await cli.succeed(`${command} --yes`);
+      });
+
+      expect(report.failed, `${report.requests} requests\n${report.errors}`).toBe(0);
+      const after = await readObjects(cluster, scenario);
+      expect(listChanges(before, after)).toEqual(changes);
+      expect(after.pods).toHaveLength(1);
+    });
+
     it("is rolled back without a failed request", async () => {
       const cluster = await getCluster();
       const scenario = await deployScenario(cluster, "expiring");
@@ -167,7 +188,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
   });
 
   describe("a webhook that blocks its own repair", () => {
-    const crashes = ["object.after-write:2", "workload.after-restart"];
+    const crashes = ["repair.after-policy:2", "handover.after-drain", "repair.after-restart"];
 
     async function crashWhileSuspended(failpoint: string) {
       const cluster = await getCluster();
@@ -229,15 +250,15 @@ describe("certificates inside a cluster", needs("cluster"), () => {
 
   describe("the shipped ClusterRoles", () => {
     it.for([
-      [["perennial-reader", "perennial-pod-prober"], [], "pod"],
+      [["perennial-reader", "perennial-port-forward"], [], "pod"],
       [["perennial-reader"], ["pods/portforward"], "secret"],
-      [["perennial-reader-no-secrets", "perennial-pod-prober"], ["secrets"], "pod"],
+      [["perennial-reader-without-secrets", "perennial-port-forward"], ["secrets"], "pod"],
     ] as const)(
       "find an expired webhook, and list what they cannot read: %j",
       async ([roles, unread, seenIn]) => {
         const cluster = await getCluster();
         const scenario = await deployScenario(cluster, "expired");
-        await cluster.kubectl(["apply", "-f", join(import.meta.dirname, "../../deploy/cluster-roles.yaml")]);
+        await cluster.kubectl(["apply", "-f", join(import.meta.dirname, "../../deploy/rbac")]);
         const cli = openCli(cluster, "with a kubeconfig", await createReader(cluster, scenario.name, roles));
         const before = await readObjects(cluster, scenario);
 
