@@ -250,12 +250,12 @@ describe("certificates inside a cluster", needs("cluster"), () => {
 
   describe("the shipped ClusterRoles", () => {
     it.for([
-      [["perennial-reader", "perennial-port-forward"], [], "pod"],
-      [["perennial-reader"], ["pods/portforward"], "secret"],
-      [["perennial-reader-without-secrets", "perennial-port-forward"], ["secrets"], "pod"],
+      [["perennial-reader", "perennial-port-forward"], [], 1],
+      [["perennial-reader"], ["pods/portforward"], 0],
+      [["perennial-reader-without-secrets", "perennial-port-forward"], ["secrets"], 1],
     ] as const)(
       "find an expired webhook, and list what they cannot read: %j",
-      async ([roles, unread, seenIn]) => {
+      async ([roles, unread, podsChecked]) => {
         const cluster = await getCluster();
         const scenario = await deployScenario(cluster, "expired");
         await cluster.kubectl(["apply", "-f", join(import.meta.dirname, "../../deploy/rbac")]);
@@ -264,7 +264,11 @@ describe("certificates inside a cluster", needs("cluster"), () => {
 
         const { alarms, inCluster } = await cli.report(`verify -n ${scenario.name}`);
 
-        expect(alarms).toMatchObject([{ code: "backend-certificate-expired", params: { seenIn } }]);
+        expect(alarms).toMatchObject([{ code: "backend-certificate-expired" }]);
+        expect(inCluster.callers).toMatchObject([
+          { status: "failing", podsChecked },
+          { status: "failing", podsChecked },
+        ]);
         expect(inCluster.unchecked.map(({ what }) => what.replace(`/${scenario.name}`, ""))).toEqual(unread);
         expect((await cli.run(`renew ${scenario.target} --yes`)).code).not.toBe(0);
         expect(await readObjects(cluster, scenario)).toEqual(before);
