@@ -2,6 +2,15 @@
 import type { Advice } from "./type-advice.ts";
 
 export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
+  "It needs webhook pods or a kubelet; test/e2e/in-cluster.test.ts runs such repairs on a real cluster": [
+    "finding backend-bundle-mismatch: perennial renew",
+    "finding backend-certificate-expired: perennial renew",
+    "finding backend-certificate-expiring: perennial renew",
+    "finding backend-certificate-invalid: perennial renew",
+    "finding backend-pod-stale: perennial renew",
+    "finding kubelet-csr-pending: perennial renew",
+    "finding webhook-suspended: perennial resume",
+  ],
   "It is another distribution's; test/cli/other-distributions.test.ts holds its source": [
     "error not-kubeadm: systemctl",
     "finding renewed-elsewhere: systemctl",

@@ -1,0 +1,142 @@
+// Runs the advice for findings about webhooks, aggregated APIs and CSRs against a real API server without kubelets.
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { suspensionAnnotation } from "../../src/core/model/repair.ts";
+import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
+import { openKubeClient } from "../../src/drivers/shared/kubernetes/open-kube-client.ts";
+import { type RealApiServer, startApiServer } from "../support/api-server.ts";
+import { type CliResult, runCli } from "../support/cli.ts";
+import { freshFolder } from "../support/fixtures.ts";
+import { makeCsr } from "../support/kubelet-csrs.ts";
+import { day, now, valid } from "../support/machine-time.ts";
+import { needs } from "../support/prerequisites.ts";
+import {
+  base64,
+  createKubeletCsr,
+  createNode,
+  createWebhook,
+  podSpec,
+  signingRequests,
+  webhookConfigurations,
+} from "../support/repair-objects.ts";
+import { localShell, type Shell, typeAdvice } from "../support/type-advice.ts";
+
+const made = {} as {
+  server: RealApiServer;
+  kube: KubeClient;
+  shell: Shell;
+  environment: Record<string, string>;
+};
+
+function report(...args: readonly string[]): Promise<CliResult> {
+  return runCli([...args, "--kubeconfig", made.server.kubeconfig, "-o", "json"], made);
+}
+
+function findingsOf({ out }: CliResult) {
+  return (
+    JSON.parse(out) as { findings: readonly { code: string; actions: readonly { command?: string }[] }[] }
+  ).findings;
+}
+
+describe("the advice about the inside of a cluster", needs("api-server", "kubectl"), () => {
+  beforeAll(async () => {
+    made.server = await startApiServer();
+    made.kube = await openKubeClient({ environment: {}, context: null, kubeconfig: made.server.kubeconfig });
+    made.environment = { XDG_STATE_HOME: freshFolder(), KUBECONFIG: made.server.kubeconfig };
+    made.shell = localShell({ environment: made.environment });
+  });
+  afterAll(async () => {
+    made.kube.close();
+    await made.server.stop();
+  });
+
+  it("names a repair that renew accepts, with --suspend-webhooks where it is needed", async () => {
+    await createWebhook(made.kube, "policy");
+    await createWebhook(made.kube, "guard", { resource: "secrets" });
+    const commands = findingsOf(await report("check", "-n", "policy", "-n", "guard"))
+      .filter(({ code }) => code === "backend-certificate-expired")
+      .map(({ actions }) => actions.at(-1)?.command ?? "");
+    const options = `--kubeconfig ${made.server.kubeconfig}`;
+    expect(commands).toEqual([
+      `perennial renew webhook/guard ${options} --suspend-webhooks`,
+      `perennial renew webhook/policy ${options}`,
+    ]);
+    for (const command of commands)
+      expect(await made.shell(`${command} --dry-run`)).toMatchObject({ code: 0, err: "" });
+  });
+
+  it("shows the workload without Ready pods, the configuration without a Service, and the clock", async () => {
+    await createWebhook(made.kube, "early", { validity: { notBefore: now + day, notAfter: now + 99 * day } });
+    await createWebhook(made.kube, "gone", { validity: valid, without: ["service"] });
+    const result = await report("check", "-n", "early", "-n", "gone");
+    const shown = await typeAdvice("finding backend-unavailable: kubectl", result, made);
+    expect(shown).toMatch(/^Name: +early$/m);
+    expect(shown).toContain("name: gone.example.com");
+    await typeAdvice("finding backend-certificate-not-yet-valid: date", result, made);
+  });
+
+  it("restores the failure policy of a suspended webhook", async () => {
+    await createWebhook(made.kube, "open", { validity: valid });
+    const path = `${webhookConfigurations}/open`;
+    const { webhooks } = (await made.kube.get(path)) as { webhooks: readonly object[] };
+    // The mark of a configuration with many entries is longer than the other annotations that are read.
+    const mark = JSON.stringify({ run: "r1", webhooks: ["open.example.com", "x".repeat(400)] });
+    await made.kube.patch(path, {
+      metadata: { annotations: { [suspensionAnnotation]: mark } },
+      webhooks: [{ ...webhooks[0], failurePolicy: "Ignore" }],
+    });
+    await typeAdvice("finding webhook-suspended: kubectl", await report("check", "-n", "open"), made);
+    const restored = await made.kube.get(path);
+    expect(restored).toMatchObject({ webhooks: [{ failurePolicy: "Fail" }] });
+    expect(restored).not.toHaveProperty(["metadata", "annotations", suspensionAnnotation]);
+  });
+
+  it("denies an impersonating CSR, and shows a stuck client CSR", async () => {
+    await made.shell(
+      "kubectl create clusterrolebinding csrs --clusterrole system:node-bootstrapper --group system:nodes",
+    );
+    await createNode(made.kube, "n1");
+    await createKubeletCsr(made.shell, "evil", { node: "n1", names: ["n1", "kubernetes.default.svc"] });
+    await made.kube.create(signingRequests, {
+      metadata: { name: "client" },
+      spec: {
+        request: base64(makeCsr("n1", []).request),
+        signerName: "kubernetes.io/kube-apiserver-client-kubelet",
+        usages: ["digital signature", "client auth"],
+      },
+    });
+    expect(findingsOf(await report("check")).filter(({ code }) => code.startsWith("kubelet-"))).toEqual([]);
+
+    const later = await report("check", "--at", new Date(Date.now() + 3_600_000).toISOString());
+    await typeAdvice("finding kubelet-csr-rejected: kubectl", later, made);
+    expect(await made.kube.get(`${signingRequests}/evil`)).toMatchObject({
+      status: { conditions: [{ type: "Denied" }] },
+    });
+    expect(await typeAdvice("finding kubelet-client-csr-pending: kubectl", later, made)).toContain("Pending");
+  });
+
+  // An unavailable APIService breaks kubectl's discovery, so this test comes last.
+  it("reads the log of an aggregated API whose requests fail", async () => {
+    await createWebhook(made.kube, "api", { validity: valid });
+    const pods = "/api/v1/namespaces/api/pods";
+    await made.kube.create(pods, { metadata: { name: "api", labels: { app: "api" } }, spec: podSpec("api") });
+    await made.kube.patch(`${pods}/api/status`, {
+      status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
+    });
+    const services = "/apis/apiregistration.k8s.io/v1/apiservices";
+    await made.kube.create(services, {
+      metadata: { name: "v1.example.com" },
+      spec: {
+        group: "example.com",
+        version: "v1",
+        groupPriorityMinimum: 1,
+        versionPriority: 1,
+        insecureSkipTLSVerify: true,
+        service: { namespace: "api", name: "api" },
+      },
+    });
+    await expect
+      .poll(async () => JSON.stringify(await made.kube.get(`${services}/v1.example.com`)))
+      .toContain('"Available"');
+    await typeAdvice("finding backend-call-failed: kubectl", await report("verify", "-n", "api"), made);
+  });
+});
