@@ -71,7 +71,9 @@ describe("the advice about the inside of a cluster", needs("api-server", "kubect
     const shown = await typeAdvice("finding backend-unavailable: kubectl", result, made);
     expect(shown).toMatch(/^Name: +early$/m);
     expect(shown).toContain("name: gone.example.com");
-    await typeAdvice("finding backend-certificate-not-yet-valid: date", result, made);
+    expect(await typeAdvice("finding backend-certificate-not-yet-valid: kubectl", result, made)).toMatch(
+      /^NODE +CLOCK$/m,
+    );
   });
 
   it("restores the failure policy of a suspended webhook", async () => {

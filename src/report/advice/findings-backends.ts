@@ -13,7 +13,6 @@ import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import { remoteTool, type Tool } from "../tool-command.ts";
 import { type Action, note, onControlPlane, run, when } from "./action.ts";
-import { clockCommand } from "./commands/clock.ts";
 import { kubectlCommand } from "./commands/kubectl-in-cluster.ts";
 import { ownerActions, ownerOutageActions } from "./owner-procedures.ts";
 import { adviseRepairRefusal } from "./repair-refusals.ts";
@@ -80,6 +79,12 @@ function inspectBackend(params: AffectedBackend, verb: "logs" | "describe", tool
   );
 }
 
+/** Each kubelet renews its Lease every 10 seconds, with the time of its own clock. */
+function showClocks(tool: Tool): Action {
+  const args = ["get", "leases", "-o", "custom-columns=NODE:.metadata.name,CLOCK:.spec.renewTime"];
+  return run("backend-compare-clocks", kubectlCommand(tool, "kube-node-lease", args));
+}
+
 function restorePolicy({ object, webhooks }: BackendFindingParams["webhook-suspended"], tool: Tool): Action {
   const patch = [
     ...webhooks.flatMap(({ name, index }) => [
@@ -96,7 +101,7 @@ export const backendAdvisers: FindingAdvisers<keyof BackendFindingParams> = {
   "backend-certificate-expired": adviseRejected,
   "backend-certificate-invalid": adviseRejected,
   "backend-bundle-mismatch": adviseRejected,
-  "backend-certificate-not-yet-valid": () => [run("backend-compare-clocks", clockCommand)],
+  "backend-certificate-not-yet-valid": ({ tool }) => [showClocks(tool)],
   "backend-certificate-expiring": ({ params, tool }) => adviseRepair(params, params.isCa, tool),
   "backend-pod-stale": ({ params, tool }) => adviseRepair(params, false, tool),
   "backend-call-failed": ({ params, tool }) => [

@@ -111,7 +111,7 @@ export const backendActions = {
     "the server does not run in a pod that a Service selects; replace its certificate on that server, and update the caBundle if the CA changes",
   "backend-show-caller": "show the configuration",
   "backend-compare-clocks":
-    "do not renew the certificate; compare the clocks of this machine, the control plane and the issuer's node",
+    "do not renew the certificate; compare this machine's clock with those of the nodes",
   "backend-front-proxy":
     "check the front-proxy-client certificate, with which the API server authenticates to the backend",
   "backend-allow-probes":

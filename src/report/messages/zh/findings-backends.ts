@@ -99,7 +99,7 @@ export const backendActions: typeof english = {
   "backend-external":
     "该服务器不在 Service 选中的 Pod 中运行；请在该服务器上替换证书，CA 变更时还需更新 caBundle",
   "backend-show-caller": "查看配置",
-  "backend-compare-clocks": "不要续期证书；请比较本机、控制平面和签发方所在节点的时钟",
+  "backend-compare-clocks": "不要续期证书；请比较本机与各节点的时钟",
   "backend-front-proxy": "检查 front-proxy-client 证书，API 服务器用它向后端认证身份",
   "backend-allow-probes": "要检查 Pod 实际提供的证书，请使用 verify，并授予 pods/portforward 的 create 权限",
   "backend-read-log": "查看后端日志",
