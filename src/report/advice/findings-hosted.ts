@@ -125,5 +125,8 @@ export function adviseHosted<C extends FindingCode>(
   const object = target && objectCommands(target, tool);
   if (adviser !== undefined && object !== null) return adviser(subject, object);
   if (stageCodes.has(code)) return [note("update-without-stage")];
-  return usual.filter((action) => !needsNode(action) && !nodeNotes.has(action.code));
+  return usual.filter(
+    (action) =>
+      !needsNode(action) && action.runOn.place !== "control-plane-node" && !nodeNotes.has(action.code),
+  );
 }
