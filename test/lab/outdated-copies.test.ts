@@ -257,6 +257,18 @@ describe.sequential(
       });
     });
 
+    it("are recognized by their issuer with only a kubeconfig, and updated by the advised command", async () => {
+      await createSecret("unmounted", made.old);
+      const kubeconfig = join(root, "etc/kubernetes/admin.conf");
+      const check = await runCli(["check", "--kubeconfig", kubeconfig, "--within", "400d", "-o", "json"]);
+      await typeAdvice("finding stored-certificate-expiring: perennial renew", check, {
+        only: /unmounted/,
+        shell: (command) => localShell()(`${command} ${onNode.join(" ")}`),
+      });
+      expect(await dataOf("unmounted")).toEqual(storedPair(root, client));
+      await made.kube.remove(`${core}/secrets/unmounted`);
+    });
+
     it("have a bounded number of findings, and the advised command lists the rest", async () => {
       const names = Array.from({ length: 24 }, (_, index) => `tenant-${index}`);
       for (const name of names) await createSecret(name, { "tls.crt": made.old["tls.crt"] });
