@@ -28,7 +28,11 @@ describe("the advice", needs("kubernetes", "kubectl", "etcd"), () => {
   let shell: Shell;
   beforeAll(async () => {
     cluster = await startFixtureCluster();
-    shell = localShell({ environment: { PATH: `${dirname(programPath("kubectl"))}:${process.env["PATH"]}` } });
+    // `localShell` sets the PATH for pipes into Perennial, so kubectl is added to it.
+    const local = localShell();
+    const directory = dirname(programPath("kubectl"));
+    shell = (command) =>
+      local(command.startsWith("kubectl ") ? `PATH="$PATH:${directory}"; ${command}` : command);
   });
   afterAll(() => cluster.stop());
 
@@ -41,12 +45,12 @@ describe("the advice", needs("kubernetes", "kubectl", "etcd"), () => {
       ...workload("shop/api", { labels: { app: "api" }, secret: "expiring" }),
     ]);
     const result = await check(cluster.kubeconfig);
-    const PATH = process.env["PATH"] ?? "";
-    const piped: Shell = (command) => localShell()(`PATH="$PATH:${dirname(programPath("kubectl"))}:${PATH}"; ${command}`);
-    const output = await typeAdvice("finding stored-certificate-expired: kubectl", result, { shell: piped });
+    const output = await typeAdvice("finding stored-certificate-expired: kubectl", result, { shell });
     expect(output).toMatch(/web\.example.*deployment\.apps\/web restarted/s);
     expect(output).not.toContain("PRIVATE KEY");
-    expect(await typeAdvice("finding stored-certificate-expiring: kubectl", result, { shell: piped })).toContain("deployment.apps/api restarted");
+    expect(await typeAdvice("finding stored-certificate-expiring: kubectl", result, { shell })).toContain(
+      "deployment.apps/api restarted",
+    );
   });
 
   it("for more Secrets than are reported lists them all", async () => {
@@ -57,12 +61,17 @@ describe("the advice", needs("kubernetes", "kubectl", "etcd"), () => {
       ...names.map((name) => secret(`shop/${name}`, data)),
       object("networking.k8s.io/v1 Ingress ingresses", "shop/sites", { spec: { spec } }),
     ]);
-    const listed = await typeAdvice("finding stored-certificates-omitted: perennial verify", await check(cluster.kubeconfig));
+    const listed = await typeAdvice(
+      "finding stored-certificates-omitted: perennial verify",
+      await check(cluster.kubeconfig),
+    );
     expect(names.filter((name) => !listed.includes(`"${name}"`))).toEqual([]);
   });
 
   it("for the cluster CA and the kubeconfig checks a control-plane node", async () => {
-    await cluster.install([configMap("default/kube-root-ca.crt", { "ca.crt": crt(makeCa({ to: today - 2 })) })]);
+    await cluster.install([
+      configMap("default/kube-root-ca.crt", { "ca.crt": crt(makeCa({ to: today - 2 })) }),
+    ]);
     const root = await controlPlane();
     const onNode: Shell = (command) => shell(`${command} --root ${root}`);
     const result = await check(cluster.kubeconfig, "--within", "40000d");
@@ -72,18 +81,29 @@ describe("the advice", needs("kubernetes", "kubectl", "etcd"), () => {
 
   it("for a user without permissions lists them", async () => {
     await cluster.install([]);
-    const result = await check(cluster.strangerKubeconfig);
-    expect(await typeAdvice("finding in-cluster-not-checked: kubectl", result, { shell })).toContain("selfsubjectaccessreviews");
+    const result = await check(cluster.strangerKubeconfig, "--within", "1h");
+    expect(findingsIn(result)).toMatchObject([
+      { severity: "info", params: { items: expect.arrayContaining(["secrets", "pods"]) } },
+    ]);
+    expect(await typeAdvice("finding in-cluster-not-checked: kubectl", result, { shell })).toContain(
+      "selfsubjectaccessreviews",
+    );
   });
 
   it.each([
-    ["untrusted", /"certificate-authority-data":"[^"]*"/, `"certificate-authority-data":"${base64(crt(ca))}"`],
-    ["rejected", /"client-certificate-data".*"client-key-data":"[^"]*"/, '"token":"revoked"'],
+    [
+      "untrusted",
+      /"certificate-authority-data":"[^"]*"/,
+      `"certificate-authority-data":"${base64(crt(ca))}"`,
+    ],
+    ["unauthorized", /"client-certificate-data".*"client-key-data":"[^"]*"/, '"token":"revoked"'],
   ])("for an API that cannot be queried (%s) shows the kubeconfig", async (code, field, value) => {
     const path = join(freshFolder(), "config");
     writeFileSync(path, readFileSync(cluster.kubeconfig, "utf8").replace(field, value));
-    const result = await check(path);
+    const result = await check(path, "--within", "1h");
     expect(findingsIn(result)).toMatchObject([{ severity: "critical", params: { failure: { code } } }]);
-    expect(await typeAdvice("finding api-inaccessible: kubectl", result, { shell })).toContain("server: https://127.0.0.1");
+    expect(await typeAdvice("finding api-inaccessible: kubectl", result, { shell })).toContain(
+      "server: https://127.0.0.1",
+    );
   });
 });

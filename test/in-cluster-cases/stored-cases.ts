@@ -255,7 +255,7 @@ function tenantCa(name: string, owner: string): ExpectedFinding {
     ...expiring,
     name,
     owner,
-    sentence: /does not renew it automatically/,
+    sentence: /is not expected to renew it/,
     advice: ["renew-tenant-ca"],
   };
 }

@@ -20,7 +20,7 @@ export function storedFindingSamples(text: string, at: number): StoredFindingPar
     "access-certificate-expired": { role: "cluster-ca", subject: text, notAfter: at },
     "access-certificate-expiring": { role: "client", subject: text, notAfter: at },
     "api-inaccessible": { server: text, failure: { code: "untrusted", issuer: text }, reason: text },
-    "in-cluster-not-checked": { items: [text], count: 1, reason: text },
+    "in-cluster-not-checked": { items: [text], count: 1, reason: text, isForbidden: true },
     "stored-certificate-expired": stored,
     "stored-certificate-expiring": { ...stored, use: "etcd-client", owner: null },
     "stored-certificates-omitted": { objects: [text], count: 6 },

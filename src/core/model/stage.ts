@@ -162,6 +162,8 @@ export interface UncheckedItem {
   readonly isRequired?: true;
   /** Set if the operator specified the item and it does not exist. */
   readonly isMissing?: true;
+  /** Set by a check inside the cluster if the user lacks the permission. */
+  readonly isForbidden?: true;
 }
 
 /** The result of one search of a Kubernetes API for objects and workloads that hold outdated certificates. */

@@ -21,8 +21,10 @@ export type AccessFailure =
   | { readonly code: "wrong-name"; readonly expected: string }
   /** No TLS handshake was completed. */
   | { readonly code: "unreachable" }
-  /** The server is reachable and no certificate explains the failure, as with a rejected token. */
-  | { readonly code: "rejected" };
+  /** The server rejects the credentials, although no client certificate has expired. */
+  | { readonly code: "unauthorized" }
+  /** The server is reachable, and neither a certificate nor the credentials explain the failure. */
+  | { readonly code: "request-failed" };
 
 /** What depends on a certificate, whether or not a pod mounts it. */
 export type ImplicitUse = "etcd-client" | "mesh" | "webhook" | "managed-cluster" | "cert-manager";
@@ -60,11 +62,12 @@ export interface StoredFindingParams {
     readonly failure: AccessFailure;
     readonly reason: ReasonOrText;
   };
-  /** `items` are the first of `count` resources or servers that could not be read for the same reason. */
+  /** `items` are the first of `count` resources or servers that could not be read, all for lack of permission or all for the same `reason`. */
   "in-cluster-not-checked": {
     readonly items: readonly string[];
     readonly count: number;
     readonly reason: ReasonOrText;
+    readonly isForbidden: boolean;
   };
   "stored-certificate-expired": StoredCertificate;
   "stored-certificate-expiring": StoredCertificate;

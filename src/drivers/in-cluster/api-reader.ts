@@ -86,9 +86,15 @@ function createApiReader(client: KubeClient, signal: AbortSignal): ApiReader {
     signal.throwIfAborted();
     if (!isAppError(error)) throw error;
     const what = [formatResource(query), query.namespace ?? []].flat().join("/");
-    const isRequired = query.isRequired === true && refusalStatus(error) !== 403;
+    const isForbidden = refusalStatus(error) === 403;
+    const isRequired = query.isRequired === true && !isForbidden;
     if (query.isQuiet !== true)
-      record({ what, reason: toFailureReason(error), ...(isRequired && { isRequired }) });
+      record({
+        what,
+        reason: toFailureReason(error),
+        ...(isRequired && { isRequired }),
+        ...(isForbidden && { isForbidden }),
+      });
     return error;
   };
   return {

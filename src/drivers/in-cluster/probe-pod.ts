@@ -3,6 +3,7 @@ import { toFailureReason } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { Served } from "../../core/policy/in-cluster/facts.ts";
 import type { KubeClient } from "../shared/kubernetes/client.ts";
+import { refusalStatus } from "./api-reader.ts";
 import { handshake, toHandshakeError } from "./handshake.ts";
 
 export interface ProbeTarget {
@@ -36,6 +37,7 @@ export async function probePod(
         error.params.reason === "refused" &&
         error.params.endpoint.startsWith("pod "));
     const reason = toFailureReason(toHandshakeError(error, { host: name, port }));
-    return { state: isFromPod ? "failed" : "not-checked", reason };
+    const isForbidden = refusalStatus(error) === 403;
+    return { state: isFromPod ? "failed" : "not-checked", reason, ...(isForbidden && { isForbidden }) };
   }
 }

@@ -50,7 +50,11 @@ function createProbe(reader: ApiReader): Probe {
           ? await probePod(reader.client, target, reader.signal)
           : { state: "not-checked", reason: "no answer in time" };
       if (served.state === "not-checked")
-        reader.record({ what: `pods/portforward/${target.namespace}`, reason: served.reason });
+        reader.record({
+          what: `pods/portforward/${target.namespace}`,
+          reason: served.reason,
+          ...(served.isForbidden && { isForbidden: true }),
+        });
       return served;
     });
 }

@@ -13,6 +13,7 @@ import {
 } from "../shared/kubernetes/open-kube-client.ts";
 import { dialThroughProxy, proxyFor } from "../shared/kubernetes/proxy.ts";
 import { timeoutSignal } from "../shared/timeout-signal.ts";
+import { refusalStatus } from "./api-reader.ts";
 import { handshake, handshakeMs, toHandshakeError } from "./handshake.ts";
 import { parseBundle } from "./parse-pem-value.ts";
 import { emptyFacts, type ReadOptions, tryReadInCluster } from "./read-in-cluster.ts";
@@ -45,6 +46,7 @@ export async function readWithKubeconfig(
       ...certificates,
       served,
       failure: isAppError(facts) ? toFailureReason(facts) : null,
+      ...(refusalStatus(facts) === 401 && { isUnauthorized: true as const }),
     };
     return { ...(isAppError(facts) ? emptyFacts(options) : facts), connection };
   } finally {

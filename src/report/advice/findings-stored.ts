@@ -23,9 +23,10 @@ function adviseFailure(failure: AccessFailure, tool: Tool): readonly Action[] {
       return [run("compare-clock-with-cluster", "date -u")];
     case "untrusted":
     case "wrong-name":
-    case "rejected":
+    case "unauthorized":
       return [note("get-new-kubeconfig"), showConfig];
     case "unreachable":
+    case "request-failed":
       return [showConfig, ...adviseAccess("server")];
     default:
       return assertNever(failure);
@@ -53,8 +54,10 @@ export const storedAdvisers = {
   "access-certificate-expired": ({ params }) => adviseAccess(params.role),
   "access-certificate-expiring": ({ params }) => adviseAccess(params.role),
   "api-inaccessible": ({ params, tool }) => adviseFailure(params.failure, tool),
-  "in-cluster-not-checked": ({ tool }) => [
-    run("list-permissions", kubectlCommand(tool, null, ["auth", "can-i", "--list"])),
+  "in-cluster-not-checked": ({ params, tool }) => [
+    params.isForbidden
+      ? run("list-permissions", kubectlCommand(tool, null, ["auth", "can-i", "--list"]))
+      : note("resolve-unchecked"),
   ],
   "stored-certificate-expired": ({ params, tool }) => adviseStored(params, tool),
   "stored-certificate-expiring": ({ params, tool }) => adviseStored(params, tool),

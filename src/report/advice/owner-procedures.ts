@@ -3,6 +3,7 @@ import type { ObjectName } from "../../core/model/api-object.ts";
 import type { Workload } from "../../core/model/ca-copies.ts";
 import type { BackendAddress, CallerRef, CertificateOwner } from "../../core/model/in-cluster.ts";
 import type { OwnerId } from "../../core/policy/in-cluster/owner-table.ts";
+import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import { remoteTool, type Tool } from "../tool-command.ts";
 import { type Action, note, onControlPlane, run, when } from "./action.ts";
@@ -143,7 +144,7 @@ export function etcdClientActions(
 ): readonly Action[] {
   const object = shellQuote(`secret/${secret?.namespace ?? ""}/${secret?.name ?? ""}`);
   return [
-    onControlPlane(run("update-etcd-copy", remoteTool(`renew --copy ${object}`))),
+    onControlPlane(run("update-etcd-copy", remoteTool(`renew ${flags.copy} ${object}`))),
     note("reissue-etcd-client"),
     ...restartWorkloadCommands(workloads, tool).map((command) => run("restart-to-load", command)),
   ];
@@ -190,7 +191,21 @@ const procedures: Readonly<Record<OwnerId, Procedure>> = {
   ]),
   vcluster: forLeaf((context) => {
     const [namespace, name] = splitInstance(context);
-    return [run("rotate-vcluster", `vcluster certs rotate ${shellQuote(name)} -n ${shellQuote(namespace)}`)];
+    // vcluster has --context, but takes the kubeconfig only from the environment.
+    const { kubectlOptions: options } = context.tool;
+    const valueOf = (flag: string) => options.find((_, index) => options[index - 1] === flag);
+    const [kubeconfig, kubeContext] = [valueOf(flags.kubeconfig), valueOf(flags.context)];
+    const words = [
+      "vcluster",
+      "certs",
+      "rotate",
+      name,
+      "-n",
+      namespace,
+      ...(kubeContext === undefined ? [] : [flags.context, kubeContext]),
+    ];
+    const environment = kubeconfig === undefined ? "" : `KUBECONFIG=${shellQuote(kubeconfig)} `;
+    return [run("rotate-vcluster", environment + words.map(shellQuote).join(" "))];
   }),
   "cluster-api": forLeaf(({ kubectl, secret }) => [
     run("delete-owned-kubeconfig", kubectl("delete", `secret/${secret?.name ?? ""}`)),

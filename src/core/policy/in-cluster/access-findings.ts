@@ -15,7 +15,7 @@ import type { ConnectionFacts, InClusterFacts } from "./facts.ts";
 import { findIssuer } from "./needed-certificates.ts";
 import { hasServerName } from "./tls-fault.ts";
 
-const maxItems = 5;
+const maxItems = 20;
 /** Platforms that issue the API server's certificate for up to 90 days also rotate it. */
 const shortLifetimeMs = 91 * 86_400_000;
 
@@ -128,6 +128,14 @@ function isRotatedOnTime({ notBefore, notAfter }: Certificate, at: number): bool
 function explainFailure(connection: ConnectionFacts, needed: readonly Needed[], at: number): AccessFailure {
   const { authorities: anchors, serverName } = connection;
   const [leaf, ...intermediates] = servedChain(connection);
+  // A response shows that the server was reached and trusted, so only the client certificate can be the cause.
+  if (connection.isUnauthorized === true)
+    return (
+      findInvalid(
+        needed.filter(({ role }) => role === "client"),
+        at,
+      ) ?? { code: "unauthorized" }
+    );
   if (leaf === undefined) return { code: "unreachable" };
   const isVerified = anchors.length > 0;
   if (isVerified) {
@@ -135,30 +143,34 @@ function explainFailure(connection: ConnectionFacts, needed: readonly Needed[], 
     if (!chain.ok && chain.reason === "no-path")
       return { code: "untrusted", issuer: formatName(parseName(leaf.issuerDer)) };
   }
-  const expired = needed.find(({ certificate }) => isExpired(certificate, at));
-  if (expired !== undefined) return { code: "expired", ...describe(expired) };
-  const early = [...needed, { role: "server", certificate: leaf } as const].find(({ certificate }) =>
-    isNotYetValid(certificate, at),
-  );
-  if (early !== undefined)
-    return { code: "not-yet-valid", role: early.role, notBefore: early.certificate.notBefore };
+  const invalid = findInvalid([...needed, { role: "server", certificate: leaf }], at);
+  if (invalid !== null) return invalid;
   return isVerified && !hasServerName(leaf, serverName)
     ? { code: "wrong-name", expected: serverName }
-    : { code: "rejected" };
+    : { code: "request-failed" };
 }
 
-/** Returns one finding for each reason. A missing permission is a note, and any other failure to read is a warning. */
+function findInvalid(needed: readonly Needed[], at: number): AccessFailure | null {
+  const expired = needed.find(({ certificate }) => isExpired(certificate, at));
+  if (expired !== undefined) return { code: "expired", ...describe(expired) };
+  const early = needed.find(({ certificate }) => isNotYetValid(certificate, at));
+  return early === undefined
+    ? null
+    : { code: "not-yet-valid", role: early.role, notBefore: early.certificate.notBefore };
+}
+
+/** Returns one finding for each reason. It is a warning only if the check is incomplete without the item. */
 function uncheckedFindings(unchecked: readonly UncheckedItem[]): readonly AnyFinding[] {
   const groups = new Map<string, readonly [UncheckedItem, ...UncheckedItem[]]>();
   for (const item of unchecked) {
-    const key = `${item.isRequired === true} ${String(item.reason)}`;
+    const key = item.isForbidden === true ? "" : `${item.isRequired === true} ${String(item.reason)}`;
     const group = groups.get(key);
     groups.set(key, group === undefined ? [item] : [...group, item]);
   }
   return [...groups.values()].map((group) => {
-    const [{ reason, isRequired }] = group;
+    const [{ reason, isRequired, isForbidden = false }] = group;
     const items = [...new Set(group.map(({ what }) => what))];
-    const params = { items: items.slice(0, maxItems), count: items.length, reason };
+    const params = { items: items.slice(0, maxItems), count: items.length, reason, isForbidden };
     return reporter("cluster")("in-cluster-not-checked", isRequired === true ? "warning" : "info", params);
   });
 }

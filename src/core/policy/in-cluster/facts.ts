@@ -106,7 +106,7 @@ export interface Caller {
 export type Served =
   | { readonly state: "served"; readonly chain: readonly Certificate[] }
   /** `failed`: the server did not complete a handshake. `not-checked`: probing is not permitted or was not requested. */
-  | { readonly state: "failed" | "not-checked"; readonly reason: ReasonOrText };
+  | { readonly state: "failed" | "not-checked"; readonly reason: ReasonOrText; readonly isForbidden?: true };
 
 /** A pod that a backend's Service selects. Terminating and completed pods are excluded. */
 export interface BackendPod {
@@ -154,6 +154,8 @@ export interface ConnectionFacts {
   readonly served: Served;
   /** Why the API could not be queried. If set, all other facts are empty. */
   readonly failure: ReasonOrText | null;
+  /** Set if the API server rejected the credentials. */
+  readonly isUnauthorized?: true;
 }
 
 /** A pending CertificateSigningRequest for one of the two kubelet signers. */

@@ -19,10 +19,11 @@ export interface OwnerEvidence {
 
 /** Returns the product or tool that issues a certificate, or null if the objects name none. */
 export function findCertificateOwner({ secret, callers }: OwnerEvidence): CertificateOwner | null {
+  const stored = secret === null ? [] : [secret];
   for (const [id, entry] of entries) {
     const eligible = entry.isUnverified === true ? callers.filter((one) => one.skipsVerification) : callers;
     const match =
-      findMatch(secret === null ? [] : [secret], entry.stored) ??
+      findMatch(stored, entry.stored) ??
       (entry.isInMemory === true && secret !== null ? null : findMatch(eligible, entry.callers));
     if (match === null) continue;
     const { product, role, renews } = entry;
@@ -35,6 +36,7 @@ function findMatch(
   objects: readonly MatchedObject[],
   patterns: readonly OwnerPattern[] = [],
 ): { readonly instance: string | null } | null {
+  if (objects.length === 0) return null;
   for (const pattern of patterns) {
     const object = objects.find((one) => matchesPattern(one, pattern));
     if (object !== undefined) return { instance: readInstance(object.metadata, pattern.instance) };

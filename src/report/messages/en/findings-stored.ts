@@ -42,7 +42,8 @@ const failures: MessagesOf<AccessFailure> = {
   untrusted: (p) => `its certificate is signed by ${p.issuer}, which the kubeconfig does not trust`,
   "wrong-name": (p) => `its certificate is not valid for ${p.expected}`,
   unreachable: () => "it is unreachable",
-  rejected: () => "it is reachable, but the request failed",
+  unauthorized: () => "it does not accept the kubeconfig's credentials",
+  "request-failed": () => "it is reachable, but the request failed",
 };
 
 function expiry(notAfter: number, at: number): string {
@@ -68,7 +69,7 @@ function ownership({ owner, isOverdue }: StoredCertificate): string {
   const name = `${owner.product}${owner.instance === null ? "" : ` (${owner.instance})`}`;
   return isOverdue
     ? `its owner, ${name}, has not renewed it on time`
-    : `its owner, ${name}, does not renew it automatically`;
+    : `its owner, ${name}, is not expected to renew it`;
 }
 
 function stored({ params: p, at }: { readonly params: StoredCertificate; readonly at: number }): string {
@@ -86,7 +87,10 @@ export const findingsStored = {
   "access-certificate-expiring": access,
   "api-inaccessible": ({ params: { server, failure, reason } }) =>
     `failed to query the API server ${server}, so nothing inside the cluster was checked: ${messageForCode(failure, failures)} (${reason})`,
-  "in-cluster-not-checked": ({ params: p }) => `not checked: ${list(p.items, p.count)} (${p.reason})`,
+  "in-cluster-not-checked": ({ params: p }) =>
+    p.isForbidden
+      ? `not checked, because this user lacks permission: ${list(p.items, p.count)}`
+      : `not checked: ${list(p.items, p.count)} (${p.reason})`,
   "stored-certificate-expired": stored,
   "stored-certificate-expiring": stored,
   "stored-certificates-omitted": ({ params: p }) =>
@@ -98,10 +102,11 @@ export const findingsStored = {
 export const storedActions = {
   "get-new-kubeconfig": "get a current kubeconfig from the cluster's administrator or provider",
   "contact-provider": "if the cluster is managed, contact its provider",
-  "check-control-plane": "if you run the control plane, check it (or use -f with a cluster file)",
+  "check-control-plane": "check its certificates (or add -f with a cluster file to check the nodes over SSH)",
   "show-kubeconfig": "check the server and the user in the kubeconfig",
   "compare-clock-with-cluster": "compare this machine's clock with the clocks of the control plane",
   "list-permissions": "list the permissions of this user",
+  "resolve-unchecked": "problems there would go unnoticed, so resolve the cause and repeat the check",
   "inspect-stored": "show the certificate and its issuer",
   "replace-stored": "get a new certificate from that issuer, and write it to the object",
   "replace-stored-copies": "update the copies in the other namespaces too",

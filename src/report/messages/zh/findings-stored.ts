@@ -42,7 +42,8 @@ const failures: MessagesOf<AccessFailure> = {
   untrusted: (p) => `其证书由 ${p.issuer} 签发，而 kubeconfig 不信任该 CA`,
   "wrong-name": (p) => `其证书不包含名称 ${p.expected}`,
   unreachable: () => "无法连接",
-  rejected: () => "可以连接，但请求失败",
+  unauthorized: () => "kubeconfig 中的凭据未通过身份认证",
+  "request-failed": () => "可以连接，但请求失败",
 };
 
 function expiry(notAfter: number, at: number): string {
@@ -62,7 +63,7 @@ function access({ params: p, at }: { readonly params: AccessCertificate; readonl
 function ownership({ owner, isOverdue }: StoredCertificate): string {
   if (owner === null) return "未发现为它续期的工具";
   const name = `${owner.product}${owner.instance === null ? " " : `（${owner.instance}）`}`;
-  return `其管理者 ${name}${isOverdue ? "未按时续期" : "不会自动续期"}`;
+  return `其管理者 ${name}${isOverdue ? "未按时续期" : "预计不会自动续期"}`;
 }
 
 function stored({ params: p, at }: { readonly params: StoredCertificate; readonly at: number }): string {
@@ -80,7 +81,10 @@ export const findingsStored = {
   "access-certificate-expiring": access,
   "api-inaccessible": ({ params: { server, failure, reason } }) =>
     `无法查询 API 服务器 ${server}，因此未检查集群内的任何对象：${messageForCode(failure, failures)}（${reason}）`,
-  "in-cluster-not-checked": ({ params: p }) => `未检查：${list(p.items, p.count)}（${p.reason}）`,
+  "in-cluster-not-checked": ({ params: p }) =>
+    p.isForbidden
+      ? `该用户缺少权限，未检查：${list(p.items, p.count)}`
+      : `未检查：${list(p.items, p.count)}（${p.reason}）`,
   "stored-certificate-expired": stored,
   "stored-certificate-expiring": stored,
   "stored-certificates-omitted": ({ params: p }) =>
@@ -92,10 +96,11 @@ export const findingsStored = {
 export const storedActions: typeof english = {
   "get-new-kubeconfig": "向集群管理员或服务商获取最新的 kubeconfig",
   "contact-provider": "如果是托管集群，请联系服务商",
-  "check-control-plane": "如果控制平面由你运维，请检查它（也可以用 -f 指定集群文件）",
+  "check-control-plane": "检查节点的证书（也可以用 -f 指定集群文件，通过 SSH 检查各节点）",
   "show-kubeconfig": "检查 kubeconfig 中的服务器和用户",
   "compare-clock-with-cluster": "比较本机与控制平面的时钟",
   "list-permissions": "列出该用户的权限",
+  "resolve-unchecked": "这部分的问题无法被发现，请排除原因后重新检查",
   "inspect-stored": "查看证书及其签发者",
   "replace-stored": "向该签发者申请新证书，并写入该对象",
   "replace-stored-copies": "同时更新其他命名空间中的副本",

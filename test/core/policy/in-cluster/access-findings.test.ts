@@ -87,7 +87,12 @@ it.each<[Partial<ConnectionFacts>, object]>([
   [serving({ from: 1, to: 60 }), { code: "not-yet-valid", role: "server" }],
   [serving({}, makeCa({ name: "other" })), { code: "untrusted", issuer: "CN=other" }],
   [{ serverName: "lb" }, { code: "wrong-name", expected: "lb" }],
-  [{ clientChain: [] }, { code: "rejected" }],
+  [{ isUnauthorized: true }, { code: "unauthorized" }],
+  [
+    { ...client(-1), isUnauthorized: true },
+    { code: "expired", role: "client" },
+  ],
+  [{}, { code: "request-failed" }],
 ])("explains a failed query in one finding (%#)", (changes, failure) => {
   expect(findingsIn(connected({ ...changes, failure: "failed" }, []))).toMatchObject([
     { code: "api-inaccessible", severity: "critical", params: { failure } },
@@ -96,8 +101,8 @@ it.each<[Partial<ConnectionFacts>, object]>([
 
 it("notes missing permissions, and warns about other failures to read", () => {
   const unchecked = [
-    { what: "secrets", reason: "forbidden" },
-    { what: "pods/portforward/shop", reason: "forbidden" },
+    { what: "secrets", reason: "cannot list", isForbidden: true },
+    { what: "pods/portforward/shop", reason: "cannot create", isForbidden: true },
     { what: "configmaps", reason: "no answer in time", isRequired: true },
   ] as const;
   expect(findingsIn(makeFacts({ unchecked }))).toMatchObject([

@@ -73,3 +73,20 @@ it.each(Object.entries(ownerTable))(
     expect(deletions.join("\n")).not.toMatch(/crd|customresourcedefinition/);
   },
 );
+
+it.each([
+  ["vcluster", "KUBECONFIG='/my config' vcluster certs rotate dev -n team --context prod"],
+  ["cert-manager", "cmctl renew --kubeconfig '/my config' --context prod -n team dev"],
+])("the command of %s selects the cluster that was checked", (id, command) => {
+  const owner = {
+    id,
+    product: id,
+    role: "controller",
+    instance: "team/dev",
+    renewsAutomatically: true,
+  } as const;
+  const tool = toolCommand(["--kubeconfig", "/my config", "--context", "prod"]);
+  expect(ownerActions({ owner, secret: null, workloads: [], address: null }, tool).at(-1)).toMatchObject({
+    command,
+  });
+});
