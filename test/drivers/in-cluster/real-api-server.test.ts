@@ -314,7 +314,9 @@ describe("the facts of a real API server", needs("api-server"), () => {
     const facts = await read(
       await grant("no-secrets", { "reader-without-secrets": null, "port-forward": null }),
     );
-    expect(facts.unchecked).toEqual([{ what: "secrets", reason: expect.anything() as unknown }]);
+    expect(facts.unchecked).toEqual([
+      { what: "secrets", isForbidden: true, reason: expect.anything() as unknown },
+    ]);
     expect(stored(facts)).toEqual({ "configmaps/shop/trust": true });
     expect(facts).toMatchObject({ backends: made.facts.backends, users: made.facts.users });
   });
