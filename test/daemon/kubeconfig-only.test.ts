@@ -78,7 +78,8 @@ function writeFiles(): string {
 
 /** Returns parts of the private keys, as PEM and in the base64 of a Secret or a kubeconfig. */
 function listKeyParts(): readonly string[] {
-  const [, clientKey = ""] = /"client-key-data":"([^"]+)"/.exec(readFileSync(server.kubeconfig, "utf8")) ?? [];
+  const [, clientKey = ""] =
+    /"client-key-data":"([^"]+)"/.exec(readFileSync(server.kubeconfig, "utf8")) ?? [];
   const keys = [Buffer.from(servingKey), Buffer.from(clientKey, "base64")];
   return keys.flatMap((key) => [key.toString().split("\n")[1]!, base64(key).slice(60, 120)]);
 }
