@@ -16,7 +16,7 @@ const roles: Readonly<Record<AccessRole, string>> = {
   client: "kubeconfig 的客户端证书",
   "kubeconfig-ca": "kubeconfig 中的 CA 证书",
   server: "API 服务器的证书",
-  "server-ca": "API 服务器出示的 CA 证书",
+  "server-ca": "API 服务器提供的 CA 证书",
   "cluster-ca": "集群 CA 证书",
 };
 
