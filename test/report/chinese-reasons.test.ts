@@ -30,6 +30,7 @@ const notations: ReadonlySet<string> = new Set([
   "secret/NAMESPACE/NAME, apiservice/NAME, RESOURCE.GROUP/[NAMESPACE/]NAME",
   "deployment/NAMESPACE/NAME, daemonset/NAMESPACE/NAME, statefulset/NAMESPACE/NAME, pod/NAMESPACE/NAME",
   "PKCS#8",
+  "KEY=VALUE, KEY!=VALUE, KEY in (A,B), KEY, !KEY",
 ]);
 
 /** Terms and field names that a Chinese sentence keeps. */
