@@ -23,7 +23,8 @@ export function summarizeRun({ view, plan, entries }: RunDetails): RunSummary {
     objects: [
       ...[...view.images.values()].map(({ object, sha256 }) => ({
         object,
-        before: sha256,
+        // The backup of a repair is a patch, so its hash is not that of the old values.
+        before: (plan.repair && view.staged.get(object)?.expect) ?? sha256,
         after: view.staged.get(object)?.sha256 ?? null,
       })),
       ...stages

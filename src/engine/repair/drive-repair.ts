@@ -48,10 +48,19 @@ async function settle(context: RunContext, error: AppError): Promise<RunResult> 
   context.emit({ type: "step-failed", step, code: error.code });
   if (!hasBegunChanges(context)) return abandon(context, error);
   try {
-    const isRolledBack = await rollBackIfSafe(context, error, step).finally(() => liftSuspensions(context));
+    const isRolledBack = await endFailed(context, error, step);
     return toResult(context, isRolledBack ? "rolled-back" : "interrupted", { error });
   } catch (second) {
     return toResult(context, "interrupted", describeFailedRollback(error, second));
+  }
+}
+
+/** Returns true if the run was rolled back. */
+async function endFailed(context: RunContext, error: AppError, step: string): Promise<boolean> {
+  try {
+    return await rollBackIfSafe(context, error, step);
+  } finally {
+    await liftSuspensions(context);
   }
 }
 

@@ -25,9 +25,9 @@ import { certificatePem, type LabPair, makeAuthority } from "../../../src/lab/la
 import { type RealApiServer, startApiServer } from "../../support/api-server.ts";
 import { errorOf } from "../../support/errors.ts";
 import { freshFolder } from "../../support/fixtures.ts";
-import { base64 } from "../../support/kubeconfig-text.ts";
 import { now, valid, years } from "../../support/machine-time.ts";
 import { needs } from "../../support/prerequisites.ts";
+import { base64 } from "../../support/repair-objects.ts";
 import { closeServers, https, servingPair } from "../../support/tls-server.ts";
 
 const made = {} as { server: RealApiServer; kube: KubeClient; ca: LabPair; port: number };
@@ -37,7 +37,9 @@ const sockets = new Set<Socket>();
 /** Denies everything on the path `/deny`, and quotes the object as some policy engines do. */
 async function admit(request: IncomingMessage, response: ServerResponse): Promise<void> {
   sockets.add(request.socket);
-  const { request: review, ...type } = JSON.parse(await text(request)) as { request: { uid: string; object: Json } };
+  const { request: review, ...type } = JSON.parse(await text(request)) as {
+    request: { uid: string; object: Json };
+  };
   const allowed = request.url?.startsWith("/deny") !== true;
   const status = { message: `not allowed: ${JSON.stringify(review.object["data"])}` };
   response.setHeader("content-type", "application/json");
@@ -67,7 +69,10 @@ function open({ client = made.kube, onSleep, onHit }: Simulation = {}): RepairAp
 }
 
 /** Creates a namespace, and a webhook for its ConfigMaps. */
-async function createWebhook(name: string, { path = "/allow", ca = made.ca, ...fields }: Json & { path?: string; ca?: LabPair } = {}): Promise<CallerRef> {
+async function createWebhook(
+  name: string,
+  { path = "/allow", ca = made.ca, ...fields }: Json & { path?: string; ca?: LabPair } = {},
+): Promise<CallerRef> {
   const object = { ...callerResources.validating, namespace: null, name };
   await made.kube.create("/api/v1/namespaces", { metadata: { name } });
   const webhook = {
@@ -95,13 +100,26 @@ async function createSecret(namespace: string): Promise<ObjectRef> {
 
 /** Waits until the API server uses a webhook that rejects a Secret's updates. */
 async function untilRejected(ref: ObjectRef): Promise<void> {
-  await expect.poll(() => made.kube.patch(objectPath(ref), {}, { dryRun: true }).then(() => false, () => true)).toBe(true);
+  await expect
+    .poll(() =>
+      made.kube.patch(objectPath(ref), {}, { dryRun: true }).then(
+        () => false,
+        () => true,
+      ),
+    )
+    .toBe(true);
 }
 
 /** Waits until the API server has called the test's server for a caller. */
 async function untilCalled(caller: CallerRef): Promise<void> {
   sockets.clear();
-  await expect.poll(() => open().call(caller).then(() => sockets.size)).toBeGreaterThan(0);
+  await expect
+    .poll(() =>
+      open()
+        .call(caller)
+        .then(() => sockets.size),
+    )
+    .toBeGreaterThan(0);
 }
 
 const setKey = (value: string): readonly Json[] => [{ op: "add", path: "/data/key", value: base64(value) }];
@@ -111,7 +129,9 @@ describe("the port of a repair", needs("api-server"), () => {
     made.server = await startApiServer();
     made.kube = await openKubeClient({ environment: {}, context: null, kubeconfig: made.server.kubeconfig });
     made.ca = await makeAuthority("webhook-ca", "ECDSA-P256", years);
-    made.port = (await https(await servingPair(made.ca, valid), (request, response) => void admit(request, response))).port;
+    made.port = (
+      await https(await servingPair(made.ca, valid), (request, response) => void admit(request, response))
+    ).port;
   });
 
   afterAll(async () => {
@@ -126,7 +146,9 @@ describe("the port of a repair", needs("api-server"), () => {
       const first = (await api.read(ref))!;
       expect(await api.write(ref, first, setKey("new"))).toBe(true);
       expect(await api.write(ref, first, setKey("late"))).toBe(false);
-      expect(await api.write(ref, first, [{ op: "test", path: "/data/key", value: base64("old") }])).toBe(false);
+      expect(await api.write(ref, first, [{ op: "test", path: "/data/key", value: base64("old") }])).toBe(
+        false,
+      );
       expect(readPointer((await api.read(ref))!, "/data/key")).toBe(base64("new"));
     });
 
@@ -145,18 +167,29 @@ describe("the port of a repair", needs("api-server"), () => {
       const { object } = await createWebhook("blocks", { ca, rules: rulesFor("secrets", "UPDATE") });
       const ref = await createSecret("blocks");
       await untilRejected(ref);
-      const onSleep = () => made.kube.patch(objectPath(object), [{ op: "add", path: "/webhooks/0/failurePolicy", value: "Ignore" }]);
+      const onSleep = () =>
+        made.kube.patch(objectPath(object), [
+          { op: "add", path: "/webhooks/0/failurePolicy", value: "Ignore" },
+        ]);
       const api = open({ onSleep });
       expect(await api.write(ref, (await api.read(ref))!, setKey("new"))).toBe(true);
     });
 
     it("only after it has checked the user's permissions", async () => {
-      const client = await openKubeClient({ environment: {}, context: null, kubeconfig: made.server.strangerKubeconfig });
+      const client = await openKubeClient({
+        environment: {},
+        context: null,
+        kubeconfig: made.server.strangerKubeconfig,
+      });
       const action = { verb: "patch", group: "", resource: "secrets", namespace: "default", name: "tls" };
       await open().requireAccess([action]);
       const { params } = await errorOf(open({ client }).requireAccess([action]));
       client.close();
-      expect(params).toMatchObject({ status: 403, verb: "patch", path: "/api/v1/namespaces/default/secrets/tls" });
+      expect(params).toMatchObject({
+        status: 403,
+        verb: "patch",
+        path: "/api/v1/namespaces/default/secrets/tls",
+      });
     });
   });
 
@@ -166,7 +199,14 @@ describe("the port of a repair", needs("api-server"), () => {
       ["denied", { path: "/deny", failurePolicy: "Ignore" }, "succeeded"],
       ["ignorable", { failurePolicy: "Ignore" }, "not-sent"],
       ["conditional", { matchConditions: [{ name: "all", expression: "true" }] }, "not-sent"],
-      ["labelled", { rules: rulesFor("pods"), objectSelector: { matchExpressions: [{ key: "inject", operator: "In", values: ["yes"] }] } }, "succeeded"],
+      [
+        "labelled",
+        {
+          rules: rulesFor("pods"),
+          objectSelector: { matchExpressions: [{ key: "inject", operator: "In", values: ["yes"] }] },
+        },
+        "succeeded",
+      ],
       ["wildcard", { rules: rulesFor("*", "*", "*") }, "succeeded"],
       ["updated", { rules: rulesFor("namespaces", "UPDATE") }, "succeeded"],
     ])("reaches the webhook %s, and stores nothing", async (name, fields, state) => {
@@ -178,23 +218,34 @@ describe("the port of a repair", needs("api-server"), () => {
     });
 
     it("fails if the caBundle is wrong", async () => {
-      const caller = await createWebhook("untrusted", { ca: await makeAuthority("other", "ECDSA-P256", years) });
-      await expect.poll(() => open().call(caller)).toEqual({ state: "failed", message: expect.stringContaining("x509") });
+      const caller = await createWebhook("untrusted", {
+        ca: await makeAuthority("other", "ECDSA-P256", years),
+      });
+      await expect
+        .poll(() => open().call(caller))
+        .toEqual({ state: "failed", message: expect.stringContaining("x509") });
     });
 
     it("proves nothing if no safe request matches", async () => {
-      expect(await open().call(await createWebhook("deletes", { rules: rulesFor("pods", "DELETE") }))).toEqual({ state: "not-sent" });
+      expect(
+        await open().call(await createWebhook("deletes", { rules: rulesFor("pods", "DELETE") })),
+      ).toEqual({ state: "not-sent" });
     });
   });
 
   it("makes the API server reconnect with a mark that reads do not show", async () => {
     const caller = await createWebhook("marked");
-    const countSockets = (): Promise<number> => open().call(caller).then(() => sockets.size);
+    const countSockets = (): Promise<number> =>
+      open()
+        .call(caller)
+        .then(() => sockets.size);
     await untilCalled(caller);
     expect([await countSockets(), await countSockets()]).toEqual([1, 1]);
     await changeBundles(made.kube, [caller], (bundle) => withReconnectMark(bundle, now));
     await expect.poll(countSockets).toBe(2);
-    expect(readPointer((await open().read(caller.object))!, bundlePointer)).toBe(base64(certificatePem(made.ca)));
+    expect(readPointer((await open().read(caller.object))!, bundlePointer)).toBe(
+      base64(certificatePem(made.ca)),
+    );
   });
 
   describe("hands over", () => {
@@ -210,10 +261,16 @@ describe("the port of a repair", needs("api-server"), () => {
       const pods = `/api/v1/namespaces/${namespace}/pods`;
       const metadata = { name: "hook" };
       const selector = { app: "hook" };
-      await kube.create(`/api/v1/namespaces/${namespace}/services`, { metadata, spec: { selector, ports: [{ port: 443 }] } });
+      await kube.create(`/api/v1/namespaces/${namespace}/services`, {
+        metadata,
+        spec: { selector, ports: [{ port: 443 }] },
+      });
       const template = { metadata: { labels: selector }, spec };
       const deployments = `/apis/apps/v1/namespaces/${namespace}/deployments`;
-      await kube.create(deployments, { metadata, spec: { selector: { matchLabels: selector }, template, ...deployment } });
+      await kube.create(deployments, {
+        metadata,
+        spec: { selector: { matchLabels: selector }, template, ...deployment },
+      });
       const createPod = async (name: string, status: string): Promise<Json> => {
         await kube.create(pods, { metadata: { name, labels }, spec });
         return kube.patch(`${pods}/${name}/status`, { status: { conditions: [{ type: "Ready", status }] } });
@@ -230,15 +287,19 @@ describe("the port of a repair", needs("api-server"), () => {
         request,
         /** Creates a pod if the ReplicaSet has none. */
         reconcile: async (ready = "True"): Promise<void> => {
-          if ((await kube.list(pods, { labelSelector: "pod-template-hash=1" })).items.length === 0) await createPod("new", ready);
+          if ((await kube.list(pods, { labelSelector: "pod-template-hash=1" })).items.length === 0)
+            await createPod("new", ready);
         },
-        isRolledOut: async () => JSON.stringify(await kube.get(`${deployments}/hook`)).includes("restartedAt"),
+        isRolledOut: async () =>
+          JSON.stringify(await kube.get(`${deployments}/hook`)).includes("restartedAt"),
         /** Describes each pod by its labels, and whether the bundle is marked. */
         observe: async (): Promise<readonly string[]> => {
           const bundle = readPointer((await kube.get(objectPath(caller.object)))!, bundlePointer);
           const { items } = await kube.list(pods);
           return [
-            ...items.map((pod) => [podName(pod), ...(isReady(pod) ? [] : ["unready"]), ...Object.keys(readLabels(pod))].join(" ")),
+            ...items.map((pod) =>
+              [podName(pod), ...(isReady(pod) ? [] : ["unready"]), ...Object.keys(readLabels(pod))].join(" "),
+            ),
             ...(bundle === base64(certificatePem(made.ca)) ? [] : ["marked"]),
           ];
         },
@@ -250,7 +311,11 @@ describe("the port of a repair", needs("api-server"), () => {
     it("in an order that always leaves a pod for the API server", async () => {
       const { request, reconcile, observe, isRolledOut } = await createBackend("ordered");
       const seen: (readonly string[])[] = [];
-      expect(await open({ onSleep: reconcile, onHit: async () => void seen.push(await observe()) }).restart(request)).toBeNull();
+      expect(
+        await open({ onSleep: reconcile, onHit: async () => void seen.push(await observe()) }).restart(
+          request,
+        ),
+      ).toBeNull();
       expect([...seen, await observe()]).toEqual([
         [`old app ${retiringLabel}`],
         [managed("new"), `old ${retiringLabel}`],
@@ -265,7 +330,8 @@ describe("the port of a repair", needs("api-server"), () => {
       const { request, reconcile, observe } = await createBackend(point.replace(".", "-"));
       // A process that never continues runs no cleanup, like one that was killed.
       await new Promise<void>((crashed, failed) => {
-        const onHit = (hit: Failpoint): Promise<void> => (hit === point ? new Promise(() => crashed()) : Promise.resolve());
+        const onHit = (hit: Failpoint): Promise<void> =>
+          hit === point ? new Promise(() => crashed()) : Promise.resolve();
         open({ onSleep: reconcile, onHit }).restart(request).catch(failed);
       });
       expect(await open({ onSleep: reconcile }).restart({ ...request, pods: [] })).toBeNull();
@@ -274,14 +340,19 @@ describe("the port of a repair", needs("api-server"), () => {
 
     it("only to Ready pods, and otherwise gives the old pod back", async () => {
       const { request, reconcile, observe } = await createBackend("unready");
-      expect(String(await open({ onSleep: () => reconcile("False") }).restart(request))).toBe("0 of 1 pods are Ready");
+      expect(String(await open({ onSleep: () => reconcile("False") }).restart(request))).toBe(
+        "0 of 1 pods are Ready",
+      );
       expect(await observe()).toEqual([managed("new unready"), managed("old")]);
     });
 
     it("not after a signal, which gives the old pod back", async () => {
       const { request, observe } = await createBackend("signalled");
       const controller = new AbortController();
-      const restart = open({ onSleep: async () => controller.abort("SIGINT") }).restart({ ...request, signal: controller.signal });
+      const restart = open({ onSleep: async () => controller.abort("SIGINT") }).restart({
+        ...request,
+        signal: controller.signal,
+      });
       await expect(restart).rejects.toBe("SIGINT");
       expect(await observe()).toEqual([managed("old")]);
     });
@@ -299,15 +370,24 @@ describe("the port of a repair", needs("api-server"), () => {
       const { request, observe, isRolledOut } = await createBackend("limited");
       const rbac = "/apis/rbac.authorization.k8s.io/v1";
       const metadata = { name: "limited" };
-      await made.kube.create(`${rbac}/clusterroles`, { metadata, rules: [{ apiGroups: ["*"], resources: ["*"], verbs: ["get", "list", "patch"] }] });
-      await made.kube.create(`${rbac}/clusterrolebindings`, { metadata, roleRef: { kind: "ClusterRole", ...metadata }, subjects: [{ kind: "User", ...metadata }] });
+      await made.kube.create(`${rbac}/clusterroles`, {
+        metadata,
+        rules: [{ apiGroups: ["*"], resources: ["*"], verbs: ["get", "list", "patch"] }],
+      });
+      await made.kube.create(`${rbac}/clusterrolebindings`, {
+        metadata,
+        roleRef: { kind: "ClusterRole", ...metadata },
+        subjects: [{ kind: "User", ...metadata }],
+      });
       const config = JSON.parse(readFileSync(made.server.kubeconfig, "utf8")) as { users: [{ user: Json }] };
       Object.assign(config.users[0].user, { as: "limited" });
       const kubeconfig = join(freshFolder(), "config");
       writeFileSync(kubeconfig, JSON.stringify(config));
       const client = await openKubeClient({ environment: {}, context: null, kubeconfig });
       clients.push(client);
-      await expect.poll(() => client.isAllowed({ verb: "patch", group: "", resource: "pods", namespace: "limited" })).toBe(true);
+      await expect
+        .poll(() => client.isAllowed({ verb: "patch", group: "", resource: "pods", namespace: "limited" }))
+        .toBe(true);
       const hits: Failpoint[] = [];
       await open({ client, onHit: async (point) => void hits.push(point) }).restart(request);
       expect([hits, await observe(), await isRolledOut()]).toEqual([[], [managed("old")], true]);

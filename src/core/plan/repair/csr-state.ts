@@ -22,11 +22,11 @@ export function readCsrState(
   csr: Json | null,
 ): "pending" | "approved" | "issued" | "closed" {
   if (!isPlannedObject(csr, step)) return "closed";
-  const types = arrayOrEmpty(objectOrEmpty(csr["status"])["conditions"]).map(
-    (one) => objectOrEmpty(one)["type"],
+  const types = new Set(
+    arrayOrEmpty(objectOrEmpty(csr["status"])["conditions"]).map((one) => objectOrEmpty(one)["type"]),
   );
-  if (types.includes("Denied") || types.includes("Failed")) return "closed";
-  if (!types.includes("Approved")) return "pending";
+  if (types.has("Denied") || types.has("Failed")) return "closed";
+  if (!types.has("Approved")) return "pending";
   return (readPointer(csr, "/status/certificate") ?? "") === "" ? "approved" : "issued";
 }
 

@@ -205,7 +205,7 @@ export function findUnsuspend(
 ): EditObjectStep | undefined {
   const webhooks = ({ edits }: EditObjectStep): string =>
     edits
-      .map(({ webhook }) => webhook)
+      .map(({ webhook }) => webhook ?? "")
       .toSorted()
       .join();
   return steps.find(
