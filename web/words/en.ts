@@ -101,12 +101,6 @@ export const en = {
   legend: {
     ends: "expires; renewal needs approval",
     renews: "automatic renewal (bar) and expiry (ring)",
-    backend: "Webhook or aggregated API",
-    callers: "Called for",
-    firstExpiry: "First expiry",
-    backendStatuses: { healthy: "healthy", failing: "failing", unknown: "not checked" },
-    omitted:
-      "Only the most urgent findings and webhooks are shown. The verify command above lists all of them.",
     authority: "CA",
     old: "from the last scan",
   },
@@ -143,6 +137,12 @@ export const en = {
   findings: "Findings",
   whichOnes: "Show list",
   moreFindings: (count: number) => `Show ${count} more`,
+  backend: "Webhook or aggregated API",
+  callers: "Called for",
+  firstExpiry: "First expiry",
+  backendStatuses: { healthy: "healthy", failing: "failing", unknown: "not checked" },
+  omitted:
+    "Only the most urgent findings and webhooks are shown. The verify command above lists all of them.",
   authority: "CA",
   certificateAndEnd: "Certificate and expiry date",
   storedAt: "Stored at",
