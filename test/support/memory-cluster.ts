@@ -48,6 +48,7 @@ export function memoryCluster(): MemoryCluster {
     client: {
       server: "memory",
       context: "memory",
+      presented: () => null,
       namespace: "default",
       get: async (path) => {
         begin("GET", path);

@@ -7,6 +7,7 @@ import {
   objectOrEmpty,
   stringOrEmpty,
 } from "../../core/model/untrusted-json.ts";
+import { withoutReconnectMark } from "../../core/plan/repair/caller-bundle.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type { AdmissionSettings, Caller, LabelSelector } from "../../core/policy/in-cluster/facts.ts";
 import { collectionPath } from "../shared/kubernetes/objects.ts";
@@ -64,7 +65,7 @@ export function parseCallers(kind: CallerRef["kind"], item: Json): readonly Pars
       address,
       bundle: {
         pointer: `${pointer}/caBundle`,
-        sha256: typeof caBundle === "string" ? sha256Hex(Buffer.from(caBundle)) : null,
+        sha256: typeof caBundle === "string" ? sha256Hex(Buffer.from(withoutReconnectMark(caBundle))) : null,
         certificates: parseBundle(Buffer.from(stringOrEmpty(caBundle), "base64")),
       },
       skipsVerification: false,

@@ -1,6 +1,8 @@
 // Reads the pending CertificateSigningRequests of kubelets, and the names and addresses that they are compared with.
 import { readControlPlaneEndpoint } from "../../core/kubeconfig/kubeadm-config.ts";
 import { type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
+import { parseCertificate } from "../../core/pki/certificate.ts";
+import { subjectAltNames } from "../../core/pki/extensions.ts";
 import type { CsrFacts, NodeAddresses, PendingCsr } from "../../core/policy/in-cluster/facts.ts";
 import type { KubeClient } from "../shared/kubernetes/client.ts";
 import { parseTime } from "../shared/kubernetes/pod-inputs.ts";
@@ -61,16 +63,20 @@ async function addAddresses(reader: ApiReader, pending: readonly PendingCsr[]): 
       (lease) => stringOrEmpty(valueAt(lease, "metadata", "labels", "kubernetes.io/hostname")) || null,
     ),
   ]);
+  const presented = reader.client.presented();
   const servers = [
     reader.client.server,
     ...parseServers(stringOrEmpty(valueAt(clusterInfo, "data", "kubeconfig"))),
     readControlPlaneEndpoint(stringOrEmpty(valueAt(kubeadm, "data", "ClusterConfiguration"))),
+    // A virtual IP behind a DNS name appears only here.
+    ...(presented === null ? [] : subjectAltNames(parseCertificate(presented)).map(({ value }) => value)),
   ];
+  // The API is itself a Service, so the comparison with Services is incomplete without all of its names and addresses.
+  const isApiKnown = presented !== null && ![endpoints, clusterInfo, kubeadm].includes(undefined);
   return {
     pending,
     nodes: nodes.state === "listed" ? nodes.items : null,
-    // Without the addresses behind the Service `kubernetes`, the comparison with Services is incomplete.
-    services: services.state === "listed" && endpoints !== undefined ? services.items : null,
+    services: services.state === "listed" && isApiKnown ? services.items : null,
     endpointHosts: [...new Set(servers.map(parseHost))].filter((host) => host !== ""),
     apiServerHostnames: hostnames.items,
     apiServerAddresses: objectsOf(endpoints?.["subsets"])

@@ -163,6 +163,11 @@ const updateSource: Procedure = ({ owner: { product, instance } }) => [
   note("update-installer-source", { product, instance }),
 ];
 
+const throughController: Procedure = (context) => [
+  note("renew-through-controller", { instance: context.owner.instance }),
+  ...restart("restart-to-load", context),
+];
+
 const procedures: Readonly<Record<OwnerId, Procedure>> = {
   "cert-manager-webhook": certManagerWebhook,
   "cert-manager": certManager,
@@ -223,10 +228,14 @@ const procedures: Readonly<Record<OwnerId, Procedure>> = {
     onControlPlane(run("check-front-proxy-client", remoteTool("check"))),
     ...restart("restart-owner", context),
   ],
-  controller: (context) => [
-    note("renew-through-controller", { instance: context.owner.instance }),
-    ...restart("restart-to-load", context),
-  ],
+  "openshift-service-ca": throughController,
+  olm: throughController,
+  keda: throughController,
+  metallb: throughController,
+  "external-secrets": throughController,
+  knative: throughController,
+  "addon-manager": throughController,
+  controller: throughController,
   "argo-cd": updateSource,
   flux: updateSource,
   helm: updateSource,

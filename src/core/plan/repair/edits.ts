@@ -4,9 +4,9 @@ import type { EditObjectStep, FieldEdit, ValuePart } from "../../model/repair.ts
 import { isExpired } from "../../model/validity.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
-import { isSignedBy, verifyChain } from "../../pki/verify.ts";
+import { isAuthority, isSignedBy, keyMatches, verifyChain } from "../../pki/verify.ts";
 import type { Caller, ObjectMetadata, StoredField, StoredObject } from "../../policy/in-cluster/facts.ts";
-import { isSameCertificate, servedLeaf } from "../../policy/in-cluster/serving-secret.ts";
+import { isCaField, isSameCertificate, servedLeaf } from "../../policy/in-cluster/serving-secret.ts";
 import { type BackendGroup, type Method, verifyingCallers } from "./choose-method.ts";
 import { dataPointer, toParts } from "./values.ts";
 
@@ -59,19 +59,21 @@ export function planBundleEdits(repair: GroupRepair, at: number): readonly Plann
 /** Returns the edits that store the new certificate and key, and the new CA certificate wherever the Secrets have the old one. */
 export function planSecretEdits({ method, secret, issueStep: step }: GroupRepair): readonly PlannedEdit[] {
   if (!("issuer" in method)) return [];
-  const { object, certificateField, keyField, leaf, intermediates } = secret;
+  const { object, certificateField, leaf, intermediates } = secret;
   const key = { step, output: "key" } as const;
   const ca = { step, output: "ca" } as const;
   const chain = method.name === "reissue" ? toParts(intermediates) : intermediates.length > 0 ? [ca] : [];
-  const isCombined = keyField === certificateField;
-  const pair = [
-    editField(object, certificateField, [
-      { step, output: "certificate" },
-      ...chain,
-      ...(isCombined ? [key] : []),
-    ]),
-    ...(keyField === null || isCombined ? [] : [editField(object, keyField, [key])]),
-  ];
+  // Some Secrets store the pair twice, for example as `tls.crt` and `cert`. A server may load either.
+  const pair = object.fields.flatMap((field) => {
+    const [first] = field.certificates;
+    const hasLeaf =
+      field === certificateField ||
+      (first !== undefined && isSameCertificate(first, leaf) && !isCaField(field));
+    const hasKey = field.publicKeys.some((one) => keyMatches(leaf, one));
+    if (field.form !== "pem" || (!hasLeaf && !hasKey)) return [];
+    const certificates = hasLeaf ? [{ step, output: "certificate" } as const, ...chain] : [];
+    return [editField(object, field, [...certificates, ...(hasKey ? [key] : [])])];
+  });
   if (method.name === "reissue") return pair;
 
   const isOldCa = (one: Certificate): boolean =>
@@ -80,10 +82,12 @@ export function planSecretEdits({ method, secret, issueStep: step }: GroupRepair
   const cas = distinctBy(holders, ({ metadata }) => metadata.uid).flatMap((holder) =>
     holder.fields.flatMap((field) => {
       const { form, hasPrivateKey, certificates } = field;
-      if (field === certificateField || form !== "pem" || hasPrivateKey) return [];
+      const isPaired = holder === object && pair.some(({ pointer }) => pointer === dataPointer(field.key));
+      if (isPaired || form !== "pem" || hasPrivateKey) return [];
       // The Secret's CA field may be what an installer copies into `caBundle`, so it is replaced even if it was wrong.
-      const isCaField = holder === object && /^ca(?:\.crt|\.pem)?$/.test(field.key);
-      if (!isCaField && !certificates.some(isOldCa)) return [];
+      const isOwnCa = holder === object && isCaField(field);
+      // Any other field must hold nothing but CAs, because it may be the chain of another certificate.
+      if (!isOwnCa && !(certificates.some(isOldCa) && certificates.every(isAuthority))) return [];
       return [editField(holder, field, [ca, ...toParts(certificates.filter((one) => !isOldCa(one)))])];
     }),
   );

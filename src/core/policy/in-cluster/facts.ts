@@ -185,7 +185,7 @@ export interface CsrFacts {
   readonly services:
     | readonly { readonly namespace: string; readonly name: string; readonly addresses: readonly string[] }[]
     | null;
-  /** The hosts by which clients reach the API: from the kubeconfig, `cluster-info` and kubeadm's `controlPlaneEndpoint`. */
+  /** The hosts by which clients reach the API: from the kubeconfig, `cluster-info`, kubeadm's settings and the server's certificate. */
   readonly endpointHosts: readonly string[];
   /** The addresses of the API servers themselves, from the endpoints of the Service `kubernetes`. */
   readonly apiServerAddresses: readonly string[];

@@ -34,6 +34,7 @@ export interface OwnerEntry {
 }
 
 const lastThird = { share: 1 / 3 };
+const rotator = { role: "controller", renews: { days: 90 } } as const;
 const certificateName = "cert-manager.io/certificate-name";
 const injectFromCertificate = "cert-manager.io/inject-ca-from";
 const injectFromSecret = "cert-manager.io/inject-ca-from-secret";
@@ -211,6 +212,45 @@ export const ownerTable = {
       { name: /^v1beta1\.metrics\.k8s\.io$/, label: "k8s-app=metrics-server" },
       { name: /^v1beta1\.metrics\.k8s\.io$/, label: "app.kubernetes.io/name=metrics-server" },
     ],
+  },
+  "openshift-service-ca": {
+    product: "OpenShift service CA",
+    role: "controller",
+    renews: { days: 30 },
+    stored: [
+      { annotation: ["service.beta.openshift.io/originating-service-name"] },
+      { annotation: ["service.alpha.openshift.io/originating-service-name"] },
+    ],
+    callers: [{ annotation: ["service.beta.openshift.io/inject-cabundle", /^true$/] }],
+  },
+  olm: {
+    product: "Operator Lifecycle Manager",
+    role: "controller",
+    renews: { days: 1 },
+    stored: [{ annotation: ["olmcahash"] }],
+    callers: [{ label: "olm.owner" }],
+  },
+  // These three use the rotator of open-policy-agent/cert-controller, or one that works like it.
+  keda: { product: "KEDA", ...rotator, stored: [{ name: /^kedaorg-certs$/ }] },
+  metallb: { product: "MetalLB", ...rotator, callers: [{ name: /^metallb-webhook-configuration$/ }] },
+  "external-secrets": {
+    product: "External Secrets Operator",
+    ...rotator,
+    stored: [{ label: "external-secrets.io/component=webhook" }],
+    callers: [{ label: "external-secrets.io/component=webhook" }],
+  },
+  knative: {
+    product: "Knative webhook",
+    role: "controller",
+    renews: { days: 1 },
+    stored: [{ name: /webhook-certs$/, key: "server-cert.pem" }],
+  },
+  // Managed clusters reconcile these objects.
+  "addon-manager": {
+    product: "addon manager",
+    role: "controller",
+    renews: { days: 30 },
+    callers: [{ label: "addonmanager.kubernetes.io/mode=Reconcile" }],
   },
   controller: {
     product: "controller",

@@ -4,11 +4,16 @@ import type { Certificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { keyMatches, verifyChain } from "../../pki/verify.ts";
 import type { ServingSecret } from "./diagnosis.ts";
-import type { Backend, BackendPod, StoredObject } from "./facts.ts";
+import type { Backend, BackendPod, StoredField, StoredObject } from "./facts.ts";
 import { hasServerName } from "./tls-fault.ts";
 
 export function servedLeaf({ served }: BackendPod): Certificate | undefined {
   return served.state === "served" ? served.chain[0] : undefined;
+}
+
+/** Checks whether a field is named like the CA for clients. For a self-signed certificate, only the name tells the two apart. */
+export function isCaField({ key }: StoredField): boolean {
+  return /^ca(?:[._-]?(?:crt|cert|pem|bundle))*$/i.test(key);
 }
 
 export function isSameCertificate(a: Certificate, b: Certificate): boolean {
@@ -37,7 +42,13 @@ export function findServingSecret(
     const isTrusted = verifyChain({ leaf, intermediates, anchors, atMs: 0, ignoreTime: true }).ok;
     if (!isServed && !isMounted && !(isTrusted && served.length === 0)) return [];
     // A mounted Secret outranks a copy of the previous one, which a stale pod still serves.
-    const evidence = [isMounted, keyField !== null, isServed, isTrusted];
+    const evidence = [
+      isMounted,
+      keyField !== null,
+      isServed,
+      isTrusted,
+      !isCaField(candidate.certificateField),
+    ];
     return [{ candidate, score: evidence.reduce((score, holds) => score * 2 + Number(holds), 0) }];
   });
   return ranked.toSorted((a, b) => b.score - a.score)[0]?.candidate ?? null;

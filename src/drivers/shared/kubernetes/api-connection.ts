@@ -22,7 +22,7 @@ export interface ApiResponse {
  * A connection to an API server. All requests can reject with `endpoint-unreachable`, `kubeconfig-unusable` or the signal's
  * reason.
  */
-export interface ApiConnection {
+export interface ApiConnection extends Pick<ApiTransport, "presented"> {
   readonly server: string;
   /** Sends a request and returns the whole response, whatever its status. @throws `api-answer-too-large` */
   request(request: ApiRequest, options?: ApiCallOptions): Promise<ApiResponse>;
@@ -62,6 +62,7 @@ export function connectApi(transport: ApiTransport, clientDetails: ApiClientDeta
   };
   return {
     server,
+    presented: () => transport.presented(),
     refusal,
     request: (request, { limitBytes = defaultLimitBytes, ...requestOptions } = {}) =>
       withTimeout(transport, requestOptions, async (attempt) => {

@@ -54,6 +54,8 @@ export interface KubeClient {
   readonly context: string | null;
   /** The namespace of the context or the pod. */
   readonly namespace: string;
+  /** Returns the DER of the certificate that the server presented; null before its first response. */
+  presented(): Uint8Array | null;
   /** Returns an object, or null if it does not exist. */
   get(path: string, options?: KubeRequestOptions): Promise<Json | null>;
   /** Returns a plain-text response, such as a log. */

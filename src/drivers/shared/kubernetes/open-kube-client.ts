@@ -67,6 +67,7 @@ function clientOver(api: ApiConnection, { context, namespace }: ClientContext): 
     server: api.server,
     context,
     namespace,
+    presented: () => api.presented(),
     list,
     pages: (path, options = {}) =>
       listPages((request, requestOptions) => json(api, request, requestOptions), path, options),

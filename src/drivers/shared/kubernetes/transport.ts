@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import { Agent, type RequestOptions } from "node:https";
 import { isIP } from "node:net";
-import { checkServerIdentity, type ConnectionOptions } from "node:tls";
+import { checkServerIdentity, type ConnectionOptions, TLSSocket } from "node:tls";
 import {
   type ClusterAccess,
   type Impersonation,
@@ -49,6 +49,8 @@ export interface ApiTransport {
     credentials: TlsAndCredentials,
     signal: AbortSignal,
   ): Promise<IncomingMessage | Upgraded>;
+  /** Returns the DER of the certificate that the server presented; null before its first response. */
+  presented(): Uint8Array | null;
   close(): void;
 }
 
@@ -67,6 +69,7 @@ export function openApiTransport({ access, environment, dial }: ApiTransportSett
   const agent = agentOver(proxy ? dialThroughProxy(proxy) : dial);
   const credentials = openCredentials(access, environment);
   const prefix = url.pathname.replace(/\/$/, "");
+  let presented: Uint8Array | null = null;
 
   async function loadCredentials(): Promise<TlsAndCredentials> {
     const [tls, identity] = await Promise.all([tlsOf(access), credentials.current()]);
@@ -95,8 +98,10 @@ export function openApiTransport({ access, environment, dial }: ApiTransportSett
     server: url.href.replace(/\/$/, ""),
     target,
     loadTlsAndCredentials: loadCredentials,
+    presented: () => presented,
     async send(request, shown, signal) {
       const first = await sendOnce(request, shown, signal);
+      if (first.socket instanceof TLSSocket) presented ??= first.socket.getPeerCertificate()?.raw ?? null;
       // Retry once with fresh credentials if the server rejects the cached ones from a plugin.
       if (isUpgraded(first) || first.statusCode !== 401 || !credentials.refuse()) return first;
       first.resume();

@@ -134,6 +134,30 @@ describe("a repair", () => {
     });
   });
 
+  it("writes the new CA to ca.crt and the certificate to tls.crt if both had the same self-signed certificate", () => {
+    const own = makeCa({ name: "policy.shop.svc", to: -1 });
+    const data = { "ca.crt": [own.certificate], "tls.crt": [own.certificate], "tls.key": [own.key] };
+    const repair = plan(makeWebhookFacts(own, own, { stored: [makeSecret("policy-tls", data)] }));
+    expect(written(repair, "write-secret")).toEqual({
+      "policy-tls/data/tls.crt": [issued("certificate")],
+      "policy-tls/data/tls.key": [issued("key")],
+      "policy-tls/data/ca.crt": [issued("ca")],
+    });
+  });
+
+  it("replaces every copy of the pair in the Secret, and leaves the chain of another certificate alone", () => {
+    const pair = { "tls.crt": [expired.certificate], "tls.key": [expired.key] };
+    const client = [makeLeaf(ca, { names: ["client"] }).certificate, ca.certificate];
+    const data = { ...pair, cert: pair["tls.crt"], key: pair["tls.key"], "client.crt": client };
+    const repair = plan(makeWebhookFacts(ca, expired, { stored: [makeSecret("policy-tls", data)] }));
+    expect(written(repair, "write-secret")).toEqual({
+      "policy-tls/data/tls.crt": [issued("certificate")],
+      "policy-tls/data/tls.key": [issued("key")],
+      "policy-tls/data/cert": [issued("certificate")],
+      "policy-tls/data/key": [issued("key")],
+    });
+  });
+
   it("does not shorten the lifetime of a certificate that nothing renews", () => {
     const facts = makeWebhookFacts(ca, makeLeaf(ca, { from: -1, to: 1999 }));
     expect(plan(facts).steps[0]).toMatchObject({ validitySeconds: 2000 * 86_400 });
@@ -163,6 +187,20 @@ describe("a repair", () => {
         stored: [makeTlsSecret(makeLeaf(ca, { to: 5 }), ca, owned)],
       });
       expect(order(plan(facts))).toEqual(["reload-backend", "verify-backend"]);
+    });
+
+    it.each([
+      [
+        "openshift-service-ca",
+        { annotations: { "service.beta.openshift.io/originating-service-name": "policy" } },
+      ],
+      ["olm", { annotations: { olmcahash: "0a" } }],
+      ["external-secrets", { labels: { "external-secrets.io/component": "webhook" } }],
+    ])("recognizes %s although Helm installed the Secret", (id, metadata) => {
+      const secret = makeTlsSecret(expired, ca, { ...metadata, managedBy: { tool: "helm", name: "policy" } });
+      expect(attempt(makeWebhookFacts(ca, expired, { stored: [secret] }))).toMatchObject({
+        refusals: [{ code: "owned", owner: { id } }],
+      });
     });
 
     it("never writes the Secret", () => {
