@@ -198,6 +198,7 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
       );
       expect((await cli(["runs", "report"])).out).toContain("validatingwebhookconfigurations");
       expect((await cli(["renew", "webhook/policy", "--yes"])).code).toBe(6);
+      expect((await cli(["check"])).out).toContain("a webhook may still be suspended");
       const preview = await cli(["rollback"], { answer: "no" });
       expect(preview.code).toBe(4);
       expect(preview.out).toContain(

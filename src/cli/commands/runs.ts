@@ -149,8 +149,11 @@ async function confirmRepairRollback(
   const isYes = options.yes === true;
   const lines = previewRepairRollback(record, impact, io.lang);
   const text = lines.map((line) => `${line}\n`).join("");
-  if (options.output !== "json" && (isYes || io.isInteractive)) io.out(text);
-  else if (!isYes && io.isInteractive) io.err(text);
+  if (isYes || io.isInteractive) {
+    if (options.output !== "json") io.out(text);
+    else if (!isYes) io.err(text);
+    else if (rollbackRestoresExpired(impact)) io.out(`${JSON.stringify({ type: "outlook", ...impact })}\n`);
+  }
   const warning = lines.map((line) => line.trim());
   const confirmOptions = { isYes, command: "rollback", look: `runs show ${run}`, warning, io };
   await (rollbackRestoresExpired(impact)

@@ -20,11 +20,17 @@ function holderOf({ what, holder, host, pid, sinceAt }: FindingParams["run-locke
   return `${what} by ${holder} on ${host} (pid ${pid}) since ${formatDate(sinceAt)}`;
 }
 
+function halfDone({ isRepair }: { readonly isRepair?: true }): string {
+  return isRepair
+    ? "its repair is incomplete, and a webhook may still be suspended"
+    : "only some of the files may have been replaced";
+}
+
 export const findingsRuns = {
   "run-unfinished": ({ params, node }) =>
     params.hasStuckWorkers
       ? `${named(params, node)} is not finished: renewal failed on worker nodes, and failed again when the run was resumed`
-      : `${named(params, node)} was interrupted${params.isUntouched ? " before it changed anything" : ": only some of the files may have been replaced"}`,
+      : `${named(params, node)} was interrupted${params.isUntouched ? " before it changed anything" : `: ${halfDone(params)}`}`,
   "run-locked": ({ params, node }) =>
     ({
       alive: `${named(params, node)} is in progress: ${holderOf(params)}`,

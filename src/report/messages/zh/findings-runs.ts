@@ -23,11 +23,15 @@ function holderOf({ what, holder, host, pid, sinceAt }: FindingParams["run-locke
   return `${holder} 在 ${host} 上执行 ${what}（pid ${pid}），始于 ${date(sinceAt)}`;
 }
 
+function halfDone({ isRepair }: { readonly isRepair?: true }): string {
+  return isRepair ? "修复尚未完成，可能仍有 Webhook 处于暂停状态" : "可能只替换了部分文件";
+}
+
 export const findingsRuns: typeof english = {
   "run-unfinished": ({ params, node }) =>
     params.hasStuckWorkers
       ? `${named(params, node)}尚未结束：工作节点续期失败，继续运行后仍然失败`
-      : `${named(params, node)}已中断${params.isUntouched ? "，尚未改动任何文件" : "：可能只替换了部分文件"}`,
+      : `${named(params, node)}已中断${params.isUntouched ? "，尚未改动任何文件" : `：${halfDone(params)}`}`,
   "run-locked": ({ params, node }) =>
     ({
       alive: `${named(params, node)}正在进行：${holderOf(params)}`,
