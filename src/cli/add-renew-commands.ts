@@ -18,7 +18,8 @@ export function addRenewCommands(program: Command, { io, messages: words, done }
     .option("--suspend-webhooks", words.options.suspendWebhooks)
     .addOption(output(words, "table", "json", "yaml"))
     .action(async (names: string[], _: unknown, command: Command) => {
-      await done((await load()).runPlanCommand(names, withGivenFlags<PlanOptions>(command), io));
+      const options = withGivenFlags(command.optsWithGlobals<PlanOptions>(), command);
+      await done((await load()).runPlanCommand(names, options, io));
     });
   addRunOptions(addPlanningOptions(renewCommand(program, "renew", words), words), words)
     .argument("[name...]", words.args.names)
@@ -29,7 +30,7 @@ export function addRenewCommands(program: Command, { io, messages: words, done }
     .option("--suspend-webhooks", words.options.suspendWebhooks)
     .addOption(output(words, "table", "json"))
     .action(async (names: string[], _: unknown, command: Command) => {
-      const options = withGivenFlags<RenewCommandOptions>(command);
+      const options = withGivenFlags(command.optsWithGlobals<RenewCommandOptions>(), command);
       const { runPlanCommand, runRenew } = await load();
       await done(isDryRun(options) ? runPlanCommand(names, options, io) : runRenew(names, options, io));
     });
@@ -42,18 +43,19 @@ export function addRenewCommands(program: Command, { io, messages: words, done }
     .option("--suspend-webhooks", words.options.suspendWebhooks)
     .addOption(output(words, "table", "json"))
     .action(async (path: string, _: unknown, command: Command) => {
-      await done((await load()).runApply(path, withGivenFlags<ApplyOptions>(command), io));
+      const options = withGivenFlags(command.optsWithGlobals<ApplyOptions>(), command);
+      await done((await load()).runApply(path, options, io));
     });
 }
 
-/** Returns the options of a command, and the names of those on the command line, whose values may equal their defaults. */
+/** Adds the names of the options on the command line, because their values may equal their defaults. */
 function withGivenFlags<T extends OptionValues>(
+  values: T,
   command: Command,
 ): T & { readonly givenFlags: readonly string[] } {
   const given = command.options.filter(
     (option) => command.getOptionValueSourceWithGlobals(option.attributeName()) === "cli",
   );
-  const values = command.optsWithGlobals<T>();
   // `--probe` and `--no-probe` share one value.
   const typed = given.filter((option) => option.negate === (values[option.attributeName()] === false));
   return { ...values, givenFlags: typed.flatMap(({ long }) => long ?? []) };

@@ -78,7 +78,7 @@ export const errorActions = {
   "work-on-context":
     "to work on the cluster that the kubeconfig context points to, run this command on one of that cluster's control-plane nodes, or pass its cluster file with -f FILE",
   "work-on-nodes":
-    "to work on the local node or the nodes in the cluster file instead, run perennial directly, without --kubeconfig and --context",
+    "to work on the local node or the nodes in the cluster file instead, run Perennial directly, without --kubeconfig and --context",
   "work-as-root": "to work on this node, run the command again with sudo",
   "check-with-kubeconfig": "to check a cluster's webhooks, APIServices and Secrets with only a kubeconfig",
   "renew-nodes-first": "pass a working kubeconfig with --kubeconfig FILE, or check the nodes first",
