@@ -59,7 +59,7 @@ export const errorActions: typeof english = {
   "work-on-context":
     "若要操作 kubeconfig 上下文指向的集群，请在该集群的控制平面节点上执行本命令，或用 -f FILE 指定其集群文件",
   "work-on-nodes":
-    "若要操作本节点或集群文件中的节点，请直接运行 perennial，且不要指定 --kubeconfig 和 --context",
+    "若要操作本节点或集群文件中的节点，请去掉 --kubeconfig 和 --context，且不要以插件方式调用 Perennial",
   "work-as-root": "若要操作本节点，请用 sudo 重新执行该命令",
   "check-with-kubeconfig": "只用 kubeconfig 检查集群中的 Webhook、APIService 和 Secret",
   "renew-nodes-first": "请用 --kubeconfig FILE 指定可用的 kubeconfig，或先检查节点",
