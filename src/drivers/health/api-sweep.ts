@@ -263,12 +263,19 @@ async function withRetries(
 }
 
 /**
+ * A failed call to a webhook or an aggregated API in the cluster. Those are probed directly, and the line would remain after a
+ * repair.
+ */
+const backendCallPattern = /webhook.*https:\/\/[\w.-]+\.svc[:/]|failed to retrieve openAPI spec/;
+
+/**
  * Returns true if a log line shows that the logging process failed as a client: it got a 401 (client-go) or did not trust a server
  * (crypto/x509). A healthy server logs the same x509 errors when it rejects a client's certificate. A URL in the line shows that
  * the process's own request failed, such as the TokenReview of an aggregated API server.
  */
 function isOwnFailure(line: string): boolean {
   if (/\bUnauthorized\b/.test(line)) return true;
+  if (backendCallPattern.test(line)) return false;
   if (serverLinePattern.test(line) && !line.includes("https://")) return false;
   return /x509: certificate (?:has expired|signed by unknown authority)/.test(line);
 }

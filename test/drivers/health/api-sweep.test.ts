@@ -44,6 +44,14 @@ describe("a log line", () => {
   });
 
   it.each([
+    'failed calling webhook "a.example": failed to call webhook: Post "https://hook.shop.svc:443/mutate?timeout=10s": tls: failed to verify certificate: x509: certificate has expired or is not yet valid',
+    "failed to download v1.a.example: failed to retrieve openAPI spec, http error: ResponseCode: 503, Body: error trying to reach service: tls: failed to verify certificate: x509: certificate signed by unknown authority",
+  ])("is left to the check of the backend if a call to it failed: %s", async (line) => {
+    expect((await sweepLogs((response) => response.end(line))).logs).toEqual({ state: "seen", value: [] });
+  });
+
+  it.each([
+    'failed calling webhook "a.example": Post "https://hooks.example.com/mutate": x509: certificate has expired or is not yet valid',
     'reflector.go:205] "Failed to watch" err="failed to list *v1.Node: Get \\"https://192.0.2.10:6443/api/v1/nodes\\": tls: failed to verify certificate: x509: certificate has expired or is not yet valid"',
     "error retrieving resource lock kube-system/kube-scheduler: Unauthorized",
     '"Unable to authenticate the request" err="Post \\"https://192.0.2.1/apis/authentication.k8s.io/v1/tokenreviews\\": x509: certificate has expired or is not yet valid"',
