@@ -35,7 +35,7 @@ const notations: ReadonlySet<string> = new Set([
 
 /** Terms and field names that a Chinese sentence keeps. */
 const terms =
-  /\b(?:jdbc:\w+|allowPublicKeyRetrieval|as(?:-uid|-groups|-user-extra)?|ff|true|false|kind|Config|kubeconfig|name|port|command|image|data|metadata|spec|containers|KubeletConfiguration|Pod|Kubernetes|perennial\/plan\/v1|id|uid|punycode|lb\.example|front-proxy-ca(?:=new)?|etcd-server|keep-key|copies all|copy|restart(?:-workloads)?|admin\.conf|known、all 或 none|verify|check|DIR|backup-to|backup-recipient|root|signed|cluster\.yaml|yaml|hosts|like|iproute2|sshd|process|no-probe|probe|root|openssl pkcs7|print_certs|inform|in|out|pem|UTCTime|GeneralizedTime|db8|base64|DEK-Info|cri|crictl|docker|nerdctl|ctr|openssl|AllowTcpForwarding|sh|requiretty|etcd|ssh|systemd|ExecStart|immutable)\b/g;
+  /\b(?:jdbc:\w+|allowPublicKeyRetrieval|as(?:-uid|-groups|-user-extra)?|ff|true|false|kind|Config|kubeconfig|name|port|command|image|data|metadata|spec|containers|KubeletConfiguration|Pod|Secret|kube-controller-manager|pods\/portforward|Kubernetes|perennial\/plan\/v1|id|uid|punycode|lb\.example|front-proxy-ca(?:=new)?|etcd-server|keep-key|copies all|copy|restart(?:-workloads)?|admin\.conf|known、all 或 none|verify|check|DIR|backup-to|backup-recipient|root|signed|cluster\.yaml|yaml|hosts|like|iproute2|sshd|process|no-probe|probe|root|openssl pkcs7|print_certs|inform|in|out|pem|UTCTime|GeneralizedTime|db8|base64|DEK-Info|cri|crictl|docker|nerdctl|ctr|openssl|AllowTcpForwarding|sh|requiretty|etcd|ssh|systemd|ExecStart|immutable)\b/g;
 
 describe("a reason in Chinese", () => {
   it.each(reasonTemplates.filter((template) => !notations.has(template)))("%s", (template) => {

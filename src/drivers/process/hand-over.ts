@@ -99,6 +99,13 @@ async function retire(handover: Handover): Promise<Reason | null> {
   await failpoints.hit("handover.after-mark");
   await timer.sleep(reconnectMs);
 
+  // The new pods have had their first requests. If none is still Ready, the old ones are the quickest way back.
+  const pods = await listWorkloadPods(client, state.path);
+  if (old.some(isReady) && !pods.some((pod) => isActive(pod) && isReady(pod) && !isRetiring(pod))) {
+    await reinstateRetiring(handover);
+    return makeReason("{} of {} pods are Ready", 0, old.length);
+  }
+
   for (const pod of old) await client.remove(podPath(state.path, pod));
   await failpoints.hit("handover.after-delete");
   // Removing the mark brings back the API servers' previous client, whose connections must be closed by then.

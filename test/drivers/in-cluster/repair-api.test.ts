@@ -346,6 +346,19 @@ describe("the port of a repair", needs("api-server"), () => {
       expect(await observe()).toEqual([managed("new unready"), managed("old")]);
     });
 
+    it("back to the old pod if the new one fails under its first requests", async () => {
+      const { request, reconcile, observe } = await createBackend("fails-later");
+      const status = { conditions: [{ type: "Ready", status: "False" }] };
+      const onHit = async (point: Failpoint): Promise<void> => {
+        if (point === "handover.after-mark")
+          await made.kube.patch("/api/v1/namespaces/fails-later/pods/new/status", { status });
+      };
+      expect(String(await open({ onSleep: reconcile, onHit }).restart(request))).toBe(
+        "0 of 1 pods are Ready",
+      );
+      expect(await observe()).toEqual([managed("new unready"), managed("old")]);
+    });
+
     it("not after a signal, which gives the old pod back", async () => {
       const { request, observe } = await createBackend("signalled");
       const controller = new AbortController();

@@ -13,7 +13,7 @@ export const repairReasons: Readonly<Record<(typeof templates)[number], string>>
   "{} rejects pod {}: {}": "{1} 不接受 Pod {2}：{3}",
   "a test request to {} failed: {}": "发往 {1} 的测试请求失败：{2}",
   "nothing could be verified: the pods cannot be probed (this needs the permission to create pods/portforward), and no test request reaches them":
-    "无法进行任何验证：不能探测 Pod（需要 pods/portforward 的 create 权限），也没有测试请求能到达这些 Pod",
+    "无法进行任何验证：不能探测 Pod（需要创建 pods/portforward 的权限），也没有测试请求能到达这些 Pod",
   "CSR {} was not approved, because it no longer passes the review": "CSR {} 已不能通过审核，因此未批准",
   "CSR {} is approved, but kube-controller-manager has not signed it":
     "CSR {} 已批准，但 kube-controller-manager 尚未签发证书",
