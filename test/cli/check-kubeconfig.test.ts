@@ -1,6 +1,6 @@
 // `check`, `verify` and the overview with only a kubeconfig, against a real API server: on a workstation and on nodes.
 import { spawn } from "node:child_process";
-import { chmodSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { openKubeconfigSession } from "../../src/app/session/kubeconfig-session.ts";
@@ -14,6 +14,7 @@ import { freshFolder } from "../support/fixtures.ts";
 import { makeCa, makeLeaf, now } from "../support/in-cluster-facts.ts";
 import { wholeTree } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
+import { localShell, typeAdvice } from "../support/type-advice.ts";
 
 const words = en.inClusterCheck;
 const ca = makeCa();
@@ -190,6 +191,14 @@ describe("a cluster with an expired webhook", needs("api-server"), () => {
     expect(err).toContain(en.errors["needs-nodes"]({ isUnreadable: false }));
   });
 
+  it("is checked by the command that a refused renewal advises", async () => {
+    const shell = localShell({ now, environment });
+    const output = await typeAdvice("error needs-nodes: perennial check", () => withKubeconfig("plan"), {
+      shell,
+    });
+    expect(output).toContain("renew webhook/policy");
+  });
+
   it("has a state directory that no other server or CA shares", async () => {
     const copies = [
       editKubeconfig(() => ({})),
@@ -270,6 +279,17 @@ describe("a cluster with an expired webhook", needs("api-server"), () => {
         err: expect.stringContaining("points to another cluster"),
       });
       expect(wholeTree(root)).toEqual(before);
+    });
+
+    it("cannot be repaired from a node without an admin kubeconfig, whose check names that file", async () => {
+      const root = await controlPlane();
+      for (const name of ["admin.conf", "super-admin.conf"])
+        rmSync(join(root, "etc/kubernetes", name), { force: true });
+      const args = ["renew", "webhook/policy", "--yes", "--root", root, "--probe", "-o", "json"];
+      const result = await runIsolated("true", args, { wrapper: "unshare --net" });
+      expect(await typeAdvice("error no-admin-kubeconfig: perennial check", result)).toContain(
+        "!MISSING! admin.conf",
+      );
     });
 
     it("is not needed by the kubectl plugin on a node without a kubeconfig", async () => {
