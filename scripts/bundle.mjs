@@ -48,21 +48,28 @@ const profileFilesBesideUs = {
   },
 };
 
-/** The parser of cluster files and the schema library are loaded only to parse a cluster file. */
-const clusterFileBesideUs = {
-  name: "cluster-file-beside-us",
-  setup(builder) {
-    builder.onResolve({ filter: /\/profile\/cluster-file\.ts$/ }, () => ({
-      path: "parser",
-      namespace: "cluster-file",
-    }));
-    builder.onResolve({ filter: /^\.\/cluster-file\.cjs$/ }, ({ path }) => ({ path, external: true }));
-    builder.onLoad({ filter: /.*/, namespace: "cluster-file" }, () => ({
-      contents:
-        'export const parseClusterFile = (...args) => require("./cluster-file.cjs").parseClusterFile(...args);',
-    }));
-  },
-};
+/** Replaces the source file `NAME.ts`, which exports one function, with a call that loads the bundle `NAME.cjs` on first use. */
+function functionBesideUs(name, filter, exported) {
+  return {
+    name: `${name}-beside-us`,
+    setup(builder) {
+      builder.onResolve({ filter }, () => ({ path: exported, namespace: name }));
+      builder.onResolve({ filter: new RegExp(`^\\./${name}\\.cjs$`) }, ({ path }) => ({
+        path,
+        external: true,
+      }));
+      builder.onLoad({ filter: /.*/, namespace: name }, () => ({
+        contents: `export const ${exported} = (...args) => require("./${name}.cjs").${exported}(...args);`,
+      }));
+    },
+  };
+}
+
+/** The schema library is loaded only to parse a cluster file or to validate a repair. */
+const schemasBesideUs = [
+  functionBesideUs("cluster-file", /\/profile\/cluster-file\.ts$/, "parseClusterFile"),
+  functionBesideUs("repair-schema", /^\.\/repair-schema\.ts$/, "findInvalidField"),
+];
 
 /** Keeps the age library in a separate bundle, which is loaded only to encrypt or decrypt. */
 const ageBesideUs = {
@@ -253,14 +260,14 @@ export async function bundle(dist) {
     resolveDir: join(root, "src/report/messages"),
   };
   const metafiles = [
-    await make("perennial", { entryPoints, plugins: [...plugins, clusterFileBesideUs, serveBesideUs] }),
+    await make("perennial", { entryPoints, plugins: [...plugins, ...schemasBesideUs, serveBesideUs] }),
     await make("check", {
       entryPoints,
-      plugins: [...plugins, clusterFileBesideUs, onlyCommand("check"), lateBesideUs],
+      plugins: [...plugins, ...schemasBesideUs, onlyCommand("check"), lateBesideUs],
     }),
     await make("version", {
       entryPoints,
-      plugins: [...plugins, clusterFileBesideUs, onlyCommand("version"), lateBesideUs],
+      plugins: [...plugins, ...schemasBesideUs, onlyCommand("version"), lateBesideUs],
     }),
     await make("serve", {
       entryPoints: [join(root, "src/cli/commands/serve.ts")],
@@ -289,6 +296,7 @@ export async function bundle(dist) {
       entryPoints: [join(root, "src/core/profile/cluster-file.ts")],
       plugins: [yamlBesideUs],
     }),
+    await make("repair-schema", { entryPoints: [join(root, "src/core/plan/repair/repair-schema.ts")] }),
     await make("age", { stdin: age }),
     await make("ws", {
       stdin: { contents: 'export { Receiver, Sender } from "ws";', resolveDir: root },
