@@ -162,7 +162,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       const before = await readObjects(cluster, scenario);
 
       const report = await scenario.underLoad(async () => {
-        expect((await cli.run(`renew ${scenario.target} --yes`, { failpoint })).code).toBe(-1);
+        expect((await cli.run(`renew ${scenario.target} --yes`, { failpoint })).code).toBe(137);
         await cli.succeed(`${command} --yes`);
       });
 

@@ -47,6 +47,7 @@ spec:
           image: $REGISTRY/tool:1
           command: [/ha-tool, webhook, /tls${RELOAD:+, -reload}]
           ports: [{name: https, containerPort: 8443}]
+          resources: {requests: {cpu: 50m}} # a best-effort pod gets almost no CPU time on a busy machine
           readinessProbe: {httpGet: {scheme: HTTPS, port: https, path: /healthz}, periodSeconds: 5, timeoutSeconds: 5}
           volumeMounts: [{name: tls, mountPath: /tls, readOnly: true}]
       volumes: [{name: tls, secret: {secretName: webhook-tls}}]
