@@ -7,7 +7,7 @@ import { needs } from "../support/prerequisites.ts";
 import { type Cluster, startCluster } from "./cluster/cluster.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { deployScenario, type Scenario } from "./cluster/webhooks.ts";
-import { type Cli, createReader, openCli } from "./in-cluster-cli.ts";
+import { type Cli, createReader, type Finding, openCli } from "./in-cluster-cli.ts";
 
 const configurations = "validatingwebhookconfigurations,mutatingwebhookconfigurations";
 const podsRejected = { code: "requests-rejected", resources: ["pods"] };
@@ -286,6 +286,12 @@ describe("certificates inside a cluster", needs("cluster"), () => {
         "jsonpath={..conditions[*].type}",
       ]);
 
+    /** A CSR is reported only after an automatic approver has had five minutes. */
+    async function listCsrAlarms(cli: Cli): Promise<readonly Finding[]> {
+      const { alarms } = await cli.report(`check --at ${new Date(Date.now() + 600_000).toISOString()}`);
+      return alarms.filter(({ code }) => code.includes("csr"));
+    }
+
     const deleteCsrs = (cluster: Cluster): Promise<string> =>
       cluster.kubectl(["delete", "csr", "--field-selector=spec.signerName=kubernetes.io/kubelet-serving"]);
 
@@ -307,9 +313,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       const readLogs = (): Promise<string> => cluster.kubectl(["-n", "shop", "logs", "deployment/business"]);
 
       await expect
-        .poll(async () => (await cli.report("check")).alarms.filter(({ code }) => code.includes("csr")), {
-          timeout: 90_000,
-        })
+        .poll(() => listCsrAlarms(cli))
         .toMatchObject([{ code: "kubelet-csr-pending", params: { nodes: ["m1"] } }]);
       expect(await isServed()).toBe(false);
       await expect(readLogs()).rejects.toThrow("tls: internal error");
@@ -338,8 +342,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       expect(await listRefusals(cli, "plan csr/forged")).toMatchObject([
         { code: "csr-rejected", objection: { code: "name-of-api", name: "10.96.0.1" } },
       ]);
-      const { alarms } = await cli.report("check");
-      expect(alarms.filter(({ code }) => code.includes("csr"))).toMatchObject([
+      expect(await listCsrAlarms(cli)).toMatchObject([
         { code: "kubelet-csr-rejected", params: { csr: "forged" } },
       ]);
     });
@@ -364,8 +367,9 @@ describe("certificates inside a cluster", needs("cluster"), () => {
 const forgeCsr = `
 systemctl stop kubelet
 export KUBECONFIG=/etc/kubernetes/kubelet.conf
-kubectl patch node m1 --subresource=status --type=json \\
-  -p '[{"op": "add", "path": "/status/addresses/-", "value": {"type": "ExternalIP", "address": "10.96.0.1"}}]'
+curl -fsS -o /dev/null --cacert /etc/kubernetes/pki/ca.crt --cert /var/lib/kubelet/pki/kubelet-client-current.pem \\
+  -X PATCH -H 'Content-Type: application/json-patch+json' https://m1:6443/api/v1/nodes/m1/status \\
+  -d '[{"op": "add", "path": "/status/addresses/-", "value": {"type": "ExternalIP", "address": "10.96.0.1"}}]'
 request=$(openssl req -new -newkey rsa:2048 -nodes -keyout /tmp/forged.key -subj /O=system:nodes/CN=system:node:m1 \\
   -addext subjectAltName=DNS:m1,IP:10.96.0.1 | base64 -w0)
 kubectl create --validate=false -f - <<YAML
