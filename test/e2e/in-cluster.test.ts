@@ -339,7 +339,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       });
       await cluster.exec("m1", "bash -e", { input: forgeCsr });
 
-      expect(await listRefusals(cli, "plan csr/forged")).toMatchObject([
+      expect(await listRefusals(cli, "renew csr/forged")).toMatchObject([
         { code: "csr-rejected", objection: { code: "name-of-api", name: "10.96.0.1" } },
       ]);
       expect(await listCsrAlarms(cli)).toMatchObject([
