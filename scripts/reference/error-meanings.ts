@@ -154,6 +154,10 @@ export const errorMeanings: Descriptions<ErrorCode> = {
     en: "A repair needs a kubeconfig, or a running control-plane node with `admin.conf`.",
     zh: "修复需要 kubeconfig，或带有 `admin.conf` 且正在运行的控制平面节点。",
   },
+  "repair-other-cluster": {
+    en: "The cluster has none of the objects of the repair. It is another cluster, or they were deleted or recreated.",
+    zh: "集群中没有该修复涉及的任何对象：这是另一个集群，或者这些对象已被删除或重建。",
+  },
   "approval-needed": {
     en: "Kubelet CSRs are approved only at the prompt or with `apply --approved DIGEST`, never with `--yes`.",
     zh: "kubelet CSR 只能在确认提示中或通过 `apply --approved DIGEST` 批准，不能用 `--yes` 批准。",

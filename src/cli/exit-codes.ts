@@ -33,6 +33,7 @@ const special: Partial<Record<ErrorCode, number>> = {
   "clock-stepped": exitCodes.refused,
   refused: exitCodes.refused,
   "repair-refused": exitCodes.refused,
+  "repair-other-cluster": exitCodes.refused,
   "repair-needs-api": exitCodes.refused,
   "approval-needed": exitCodes.refused,
   "not-kubeadm": exitCodes.refused,

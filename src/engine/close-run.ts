@@ -14,7 +14,7 @@ import { withLock } from "./with-lock.ts";
 
 /**
  * Marks an unfinished run as closed without resuming it or rolling it back. Removes its staged files and keeps its backups.
- * Returns the `nodes` whose staged files were removed.
+ * With access to the API, it first ends the suspensions and handovers of a repair. Returns the `nodes` whose staged files were removed.
  * @throws AppError `locked`, `run-not-open`, `run-unknown`, `journal-damaged`
  */
 export function closeRun(
@@ -42,6 +42,8 @@ export function closeRun(
         }
       }
       const context = createContext(ports, options, { ...opened, lock });
+      if (opened.plan.repair && ports.repairApi)
+        await (await import("./repair/stopped-repair.ts")).releaseRepair(context);
       await removeIssuedKeys(context);
       await opened.journal.append({ type: "run-ended", outcome: "closed" });
       await updateCopies(context);

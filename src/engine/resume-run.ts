@@ -35,7 +35,7 @@ import { withLock } from "./with-lock.ts";
  * Resumes a run under the lock.
  * @param run the run's id; undefined for the unfinished run
  * @throws AppError `locked`, `run-unknown` (also if no run is unfinished), `run-not-open`, `journal-damaged`, `plan-invalid`;
- * `probe-needed` or `outside-window` before any change, unless a rollback is being finished
+ * `probe-needed` or `outside-window` before any change, unless a rollback is being finished; `repair-other-cluster`
  */
 export async function resumeRun(
   ports: EnginePorts,
@@ -75,13 +75,21 @@ async function resumeOpenedRun(
 ): Promise<RunResult> {
   const { view, journal, run } = opened;
   const window = windowOf(opened, options);
+  const context = createContext(ports, { ...options, ...(window ? { window } : {}) }, { ...opened, lock });
+  const repair = opened.plan.repair && ports.repairApi ? await import("./repair/stopped-repair.ts") : null;
   // Only finishing a rollback is allowed outside the change window. Resuming a renewal replaces files in use or restarts
   // processes.
-  if (window && view.state !== "rolling-back") checkWindow(window, ports.clock.now(), run);
+  try {
+    if (window && view.state !== "rolling-back") checkWindow(window, ports.clock.now(), run);
+  } catch (error) {
+    // A crashed repair must not keep a webhook suspended until the next window.
+    await repair?.releaseRepair(context);
+    throw error;
+  }
   // A rollback can restore files without access to the processes. A renewal would fail at its first restart, with a misleading
   // error.
   if (view.state !== "rolling-back" && needsProbe(ports, opened)) throw new AppError("probe-needed", { run });
-  const context = createContext(ports, { ...options, ...(window ? { window } : {}) }, { ...opened, lock });
+  await repair?.requireSameCluster(context);
   await journal.append({ type: "resumed", actor: ports.processes.self(), ...journalledOptions(options) });
   context.emit({ type: "run-resumed", run });
   if (view.state === "rolling-back") return finishRollback(context);

@@ -32,7 +32,8 @@ export interface RollbackOptions extends RunOptions {
  * @param run a run id, or `last` for the newest run that was not abandoned
  * @throws AppError, before any live change: `rollback-refused` with the objects that others have changed, `rollback-expired` with
  * the certificates that would be expired, `run-not-open` if there is nothing to roll back, `run-unknown`, `run-unfinished`
- * (another run), `run-unfinished-elsewhere`, `locked`, `journal-damaged`, `plan-invalid`, `store-mismatch` for a damaged backup
+ * (another run), `run-unfinished-elsewhere`, `locked`, `journal-damaged`, `plan-invalid`, `store-mismatch` for a damaged backup,
+ * `repair-other-cluster`
  */
 export async function rollbackRun(
   ports: EnginePorts,
@@ -53,6 +54,7 @@ export async function rollbackRun(
       await refuseIfOtherOpen(ports, id);
       await checkNoForeignOpenRun(ports);
       const context = createContext(ports, options, { ...opened, lock });
+      if (opened.plan.repair) await (await import("./repair/stopped-repair.ts")).requireSameCluster(context);
       if (!options.acceptExpired && opened.view.state !== "rolling-back") await refuseExpired(context);
       return undo(context, lock, opened.view);
     },

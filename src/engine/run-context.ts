@@ -90,6 +90,8 @@ export interface RunMemory {
   readonly staged: Map<string, StagedFile>;
   /** True once this process is about to change, or has changed, a file or other object that is in use. */
   liveTouched: boolean;
+  /** The webhooks that this process has suspended and not restored yet, by the UID of their configuration. */
+  readonly suspended: Map<string, readonly string[]>;
   /** The workers that failed in this process. */
   readonly failedWorkers: ErrorParams["workers-failed"]["failures"][number][];
   /**
@@ -136,6 +138,7 @@ export function createContext(
     composed: new Map(),
     staged: new Map(),
     liveTouched: false,
+    suspended: new Map(),
     failedWorkers: [],
     beforeKubelet: new Map(),
     firstHeartbeats: new Map(),

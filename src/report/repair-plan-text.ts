@@ -155,6 +155,9 @@ function listWarnings(
     .filter(({ hasEmptyDir }) => hasEmptyDir);
   const warnings = [
     ...backends.flatMap(({ suspended }) => suspended.map((caller) => words.suspended(terms.caller(caller)))),
+    ...backends.flatMap(({ address, isInterrupted }) =>
+      isInterrupted ? words.interrupted(formatBackend(address)) : [],
+    ),
     ...withEmptyDir.map((workload) => words.emptyDir(formatWorkload(workload))),
     ...backends.flatMap(({ owner, method }) =>
       owner?.role === "installer" && method !== "restart" ? words.installer(owner) : [],

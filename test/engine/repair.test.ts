@@ -366,6 +366,112 @@ describe("a suspended webhook", () => {
   });
 });
 
+describe("a policy that an operator has set to Ignore", () => {
+  it.each([
+    ["succeeds", ["quota"], "succeeded"],
+    ["fails again", ["quota", "quota"], "interrupted"],
+  ])("is kept by a resume that %s", async (_, restartFailures, outcome) => {
+    const cluster = Object.assign(new MemoryRepair({ leafDays: -1, resource: "pods" }), { restartFailures });
+    await repair(cluster);
+    cluster.patch(configuration, [{ op: "add", path: policyPointer, value: "Ignore" }]);
+    expect([(await resume(cluster)).outcome, suspension(cluster)]).toEqual([outcome, ["Ignore", undefined]]);
+  });
+
+  it("is not confused with a suspension whose annotation was removed", async () => {
+    const cluster = new MemoryRepair(blocksItself);
+    const strip = () =>
+      cluster.patch(configuration, [{ op: "add", path: "/metadata/annotations", value: {} }]);
+    await repair(cluster, spawnWith(cluster, "repair.after-policy", 1, strip));
+    expect(suspension(cluster)).toEqual(["Fail", undefined]);
+  });
+});
+
+describe("a working backend", () => {
+  it("is not rolled back to a Secret that its caBundle rejects", async () => {
+    const cluster = Object.assign(new MemoryRepair({ isLatent: true }), { restartFailures: ["quota"] });
+    expect([(await repair(cluster)).outcome, cluster.outages]).toEqual(["interrupted", 0]);
+    expect([(await resume(cluster)).outcome, cluster.outages]).toEqual(["succeeded", 0]);
+  });
+
+  it.each([
+    ["the Secret before the reload", secret, "data", "edited write-secret", false],
+    ["the Secret before the old CA is removed", secret, "data", "restarted", false],
+    ["the Secret before the verification", secret, "data", "restarted", true],
+    ["the caBundle before the Secret is written", configuration, "webhooks", "edited add-ca", false],
+    ["the caBundle before the reload", configuration, "webhooks", "edited write-secret", false],
+  ])("is rolled back if an installer reverts %s", async (_, ref, field, after, hasCaKey) => {
+    const cluster = new MemoryRepair({ hasCaKey });
+    const [before, value] = [cluster.snapshot(), cluster.get(ref)![field]];
+    const { outcome, error } = await runPlan(cluster.spawn().ports, cluster.plan(), {
+      onEvent: (event) => {
+        if (
+          event.type === "repair" &&
+          after === ("purpose" in event ? `${event.what} ${event.purpose}` : event.what)
+        )
+          cluster.patch(ref, [{ op: "add", path: `/${field}`, value }]);
+      },
+    });
+    expect([outcome, error?.message]).toEqual([
+      "rolled-back",
+      expect.stringContaining("another client changed"),
+    ]);
+    expect([cluster.snapshot(), cluster.outages]).toEqual([before, 0]);
+  });
+
+  it.each([
+    ["another pod completes one", ["a", "b"], ["a+"], "pod a+ is Ready, but does not complete"],
+    ["a pod completed one before the run", [], ["a+", "b+"], "pod a+ is Ready, but does not complete"],
+    ["nothing else verifies it", ["a", "b"], ["a+", "b+"], "pod a+ cannot be probed (reset)"],
+  ])("fails with a failed handshake if %s", async (_, before, after, reason) => {
+    const cluster = Object.assign(new MemoryRepair(), { silentPods: [...before, ...after], canCall: false });
+    expect((await repair(cluster)).error?.message).toContain(reason);
+  });
+});
+
+describe("a crashed repair", () => {
+  /** Kills a repair while its webhook is suspended. */
+  async function crash(): Promise<{ readonly cluster: MemoryRepair; readonly run: string }> {
+    const cluster = new MemoryRepair(blocksItself);
+    const process: MemoryProcess = spawnWith(cluster, "repair.before-restart", 1, () =>
+      cluster.world.kill(process),
+    );
+    await repair(cluster, process).catch(() => null);
+    const [policy, mark] = suspension(cluster);
+    expect(policy).toBe("Ignore");
+    return { cluster, run: (JSON.parse(String(mark)) as { run: string }).run };
+  }
+
+  it("releases its webhook and pods when it is closed", async () => {
+    const { cluster, run } = await crash();
+    await closeRun(cluster.spawn().ports, run, { nodes: [] });
+    expect([suspension(cluster), cluster.reinstatements]).toEqual([["Fail", undefined], 1]);
+  });
+
+  it("releases them when it is resumed outside its window", async () => {
+    const { cluster, run } = await crash();
+    const { code } = await errorOf(resumeRun(cluster.spawn().ports, run, { window: { fromAt: 0, toAt: 1 } }));
+    expect([code, suspension(cluster), cluster.reinstatements]).toEqual([
+      "outside-window",
+      ["Fail", undefined],
+      1,
+    ]);
+  });
+
+  it("is neither resumed nor rolled back in another cluster", async () => {
+    const { cluster } = await crash();
+    for (const ref of [secret, configuration])
+      cluster.patch(ref, [{ op: "add", path: "/metadata/uid", value: "other" }]);
+    const journals = () =>
+      [...cluster.world.state]
+        .filter(([name]) => name.endsWith("journal.jsonl"))
+        .map(([, bytes]) => bytes.length);
+    const before = [cluster.snapshot(), journals()];
+    expect((await errorOf(resume(cluster))).code).toBe("repair-other-cluster");
+    expect((await errorOf(rollBack(cluster, true))).code).toBe("repair-other-cluster");
+    expect([cluster.snapshot(), journals()]).toEqual(before);
+  });
+});
+
 describe("the approval of CSRs", () => {
   const kubeletCsrs = [{ kind: "kubelet-csrs" }] as const;
   const conditions = (cluster: MemoryRepair, refs: readonly (typeof secret)[]) =>

@@ -239,6 +239,7 @@ export function errorSamples(text: string) {
   const reason: Reason = makeReason("there is no user {}", text);
   return {
     "repair-refused": { refusals: repairRefusalSamples(text) },
+    "repair-other-cluster": { run: text, server: text, objects: [text] },
     "repair-needs-api": { targets: [text] },
     "approval-needed": { isYes: true, typed: "renew kubelet-csrs", planArguments: "kubelet-csrs" },
     "der-malformed": { reason: reason, offset: 4 },

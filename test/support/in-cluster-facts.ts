@@ -227,7 +227,10 @@ export function makePod(leaf: Pair | null, changes: Partial<BackendPod> = {}): B
 
 export function makeBackend(pods: readonly BackendPod[], address: BackendAddress = policyAddress): Backend {
   const { workload = policyWorkload, secrets = ["policy-tls"], labels = { app: "policy" } } = pods[0] ?? {};
-  const workloads = workload.kind === "pod" ? [] : [{ workload, labels: {}, podLabels: labels, secrets }];
+  const workloads =
+    workload.kind === "pod"
+      ? []
+      : [{ workload, labels: {}, podLabels: labels, hasRestartGap: false, secrets }];
   return { address, state: "found", pods, workloads };
 }
 

@@ -61,6 +61,8 @@ export interface WebhookSetup {
   /** The resource whose writes the webhook intercepts. */
   readonly resource?: string;
   readonly keyFormat?: KeyFormat;
+  /** If true, the Secret has a certificate of another CA, which the pods have not loaded. */
+  readonly isLatent?: boolean;
 }
 
 interface Pod {
@@ -76,6 +78,9 @@ export class MemoryRepair {
   /** The number of changes after which the `caBundle` rejected a pod. */
   outages = 0;
   restarts = 0;
+  reinstatements = 0;
+  /** The IDs of the pods whose handshake fails. */
+  silentPods: string[] = [];
   reloadsItself = false;
   canProbe = true;
   canCall = true;
@@ -97,15 +102,17 @@ export class MemoryRepair {
     hasCaKey = false,
     resource = "configmaps",
     keyFormat = "sec1",
+    isLatent = false,
   }: WebhookSetup = {}) {
     this.world.now = now;
     this.ca = makeCa({ to: caDays });
     this.leaf = makeLeaf(this.ca, { to: leafDays });
     this.pods = ["a", "b"].map((id) => ({ id, leaf: this.leaf.certificate }));
-    const [caPem, leafPem] = [base64(toPem([this.ca.certificate])), base64(toPem([this.leaf.certificate]))];
+    const stored = isLatent ? makeLeaf(makeCa()) : this.leaf;
+    const [caPem, leafPem] = [base64(toPem([this.ca.certificate])), base64(toPem([stored.certificate]))];
     const keyOf = ({ key }: Pair): string => base64(encodePrivateKey(key.keyObject, keyFormat));
-    this.put(secret, { data: { "tls.crt": leafPem, "tls.key": keyOf(this.leaf), "ca.crt": caPem } });
-    this.stored = [makeTlsSecret(this.leaf, this.ca)];
+    this.put(secret, { data: { "tls.crt": leafPem, "tls.key": keyOf(stored), "ca.crt": caPem } });
+    this.stored = [makeTlsSecret(stored, this.ca)];
     if (hasCaKey) {
       this.put({ ...secret, name: "policy-ca" }, { data: { "tls.crt": caPem, "tls.key": keyOf(this.ca) } });
       this.stored.push(
@@ -223,7 +230,15 @@ export class MemoryRepair {
       callers: parseCallers("validating", this.get(configuration)!).map(({ caller }) => caller),
       backends: [
         makeBackend(
-          this.pods.map(({ id, leaf }) => makePod({ ...this.leaf, certificate: leaf }, { name: id })),
+          this.pods.map(({ id, leaf }) =>
+            makePod(
+              { ...this.leaf, certificate: leaf },
+              {
+                name: id,
+                ...(this.silentPods.includes(id) && { served: { state: "failed", reason: "reset" } }),
+              },
+            ),
+          ),
         ),
       ],
       stored: this.stored.map((object) => ({
@@ -301,9 +316,11 @@ export class MemoryRepair {
           id,
           name: id,
           isReady: true,
-          served: this.canProbe
-            ? { state: "served", chain: [leaf] }
-            : { state: "not-checked", reason: "forbidden" },
+          served: this.silentPods.includes(id)
+            ? { state: "failed", reason: "reset" }
+            : this.canProbe
+              ? { state: "served", chain: [leaf] }
+              : { state: "not-checked", reason: "forbidden", isForbidden: true },
         })),
       refreshVolumes: async () => {},
       restart: async ({ pods, onStart }) => {
@@ -319,6 +336,7 @@ export class MemoryRepair {
         if (!this.isTrusted()) this.outages++;
         return null;
       },
+      reinstate: async () => void this.reinstatements++,
       call: async () =>
         !this.canCall
           ? { state: "not-sent" }

@@ -129,17 +129,29 @@ export async function rollback(
   return withPlan(session, plan, (ports) => rollbackRun(ports, id, options));
 }
 
+export interface ClosedRun {
+  /** The nodes that were skipped because they are unreachable or no longer in the cluster file. */
+  readonly skippedNodes: readonly string[];
+  /** True if the run is a repair whose suspensions and handovers could not be ended. */
+  readonly isUnreleased: boolean;
+}
+
 /**
  * Marks an unfinished run as closed and keeps its changes.
- * Returns the names of the nodes that were skipped because they are unreachable or no longer in the cluster file.
  * @throws AppError `run-not-open`, `locked`
  */
-export async function closeOpenRun(
-  session: Session,
-  run: RunId,
-  options: RunOptions,
-): Promise<readonly string[]> {
-  const { plan } = await showRunOf(session, run);
+export async function closeOpenRun(session: Session, run: RunId, options: RunOptions): Promise<ClosedRun> {
+  const { plan, view } = await showRunOf(session, run);
+  const needsRelease = view.allStaged && (plan.repair?.backends.length ?? 0) > 0;
+  if (needsRelease) {
+    try {
+      await withPlan(session, plan, (ports) => closeRun(ports, run, { ...options, nodes: [] }));
+      return { skippedNodes: [], isUnreleased: false };
+    } catch (error) {
+      // The run must be closable without its API, because an open run blocks the renewal that may bring the API back.
+      if (!isAppError(error) || isAppError(error, "interrupted")) throw error;
+    }
+  }
   const names = [...new Set(listAffectedNodes(plan))].toSorted();
   const results = await inParallel(names, maxConcurrentNodes, async (name) => {
     try {
@@ -158,7 +170,7 @@ export async function closeOpenRun(
       nodes: nodes.map(({ name }) => name),
     }),
   );
-  return names.filter((name) => !swept.includes(name));
+  return { skippedNodes: names.filter((name) => !swept.includes(name)), isUnreleased: needsRelease };
 }
 
 /**

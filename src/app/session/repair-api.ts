@@ -3,7 +3,7 @@ import { parseAddress } from "../../core/model/address.ts";
 import type { ApiPlace } from "../../core/model/stage.ts";
 import { openRepairObjects } from "../../drivers/in-cluster/repair-objects.ts";
 import { sendTestCall } from "../../drivers/in-cluster/test-call.ts";
-import { restartBackend } from "../../drivers/process/restart-backend.ts";
+import { reinstateBackend, restartBackend } from "../../drivers/process/restart-backend.ts";
 import type { KubeClient } from "../../drivers/shared/kubernetes/client.ts";
 import { openKubeClient } from "../../drivers/shared/kubernetes/open-kube-client.ts";
 import { withAdmissionRetry } from "../../drivers/shared/kubernetes/retry-admission.ts";
@@ -52,6 +52,7 @@ export function toRepairApi(
     ...openRepairObjects({ ...options, client }),
     timer,
     restart: (request) => restartBackend({ ...options, client }, request),
+    reinstate: (request) => reinstateBackend(client, request),
     call: (caller) => sendTestCall(plainClient, caller),
   };
 }

@@ -26,6 +26,7 @@ import {
   renderRollbackPreview,
   wordForExpired,
 } from "../../report/rollback-preview-text.ts";
+import { messagesFor } from "../../report/messages.ts";
 import { outlookMessages } from "../../report/messages/outlook.ts";
 import { previewRepairRollback, repairRolledBackLines } from "../../report/repair-run-text.ts";
 import { renderRunReport } from "../../report/run-report.ts";
@@ -268,11 +269,12 @@ export function runRunsClose(run: string, options: ResumeOptions, io: Io): Promi
       look: `runs show ${id}`,
       io,
     });
-    const skippedNodes = await runWithProgress({ options, io, session }, (runOptions) =>
+    const { skippedNodes, isUnreleased } = await runWithProgress({ options, io, session }, (runOptions) =>
       closeOpenRun(session, id, runOptions),
     );
     if (skippedNodes.length > 0)
       io.out(`${messages.closedWithout(skippedNodes.map(safeText), tool("resume"))}\n`);
+    if (isUnreleased) io.out(`${messagesFor(io.lang).repair.result.notReleased(tool("verify"))}\n`);
     io.out(`${messages.closed(id, tool("renew"))}\n`);
     return exitCodes.ok;
   });

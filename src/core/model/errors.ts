@@ -429,6 +429,7 @@ export interface ErrorParams {
 
   // --- repairs inside the cluster
   "repair-refused": RepairRefusalErrors["repair-refused"];
+  "repair-other-cluster": RepairRefusalErrors["repair-other-cluster"];
   "repair-needs-api": RepairRefusalErrors["repair-needs-api"];
   "approval-needed": RepairRefusalErrors["approval-needed"];
 

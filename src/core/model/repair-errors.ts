@@ -6,6 +6,12 @@ export interface RepairRefusalErrors {
   "repair-refused": { readonly refusals: readonly RepairRefusal[]; readonly typed?: string };
   /** Neither a kubeconfig nor a control-plane node gives access to the API that has these targets. */
   "repair-needs-api": { readonly targets: readonly string[] };
+  /** No object of a run has the UID that its plan records. `server` is the URL of the API when the plan was made. */
+  "repair-other-cluster": {
+    readonly run: string;
+    readonly server: string;
+    readonly objects: readonly string[];
+  };
   /** A plan approves CSRs, and no person has confirmed it. `typed` has the quoted arguments of the command, without `--yes`. */
   "approval-needed": {
     readonly isYes: boolean;

@@ -58,6 +58,8 @@ export interface BackendRepair {
   readonly owner: CertificateOwner | null;
   /** The webhooks whose failure policy is `Ignore` during the repair. */
   readonly suspended: readonly CallerRef[];
+  /** Set if calls that succeed now will fail during the restart, because it leaves the backend without a Ready pod. */
+  readonly isInterrupted?: true;
 }
 
 /** A key of a Secret. */
@@ -124,6 +126,8 @@ export interface ReloadBackendStep {
   readonly address: ServiceAddress;
   readonly certificate: SecretKeyRef;
   readonly workloads: readonly Workload[];
+  /** Set if a webhook of these pods is not suspended, and would reject their replacements once no pod is Ready. */
+  readonly keepsReadyPod?: true;
 }
 
 /**
@@ -135,6 +139,8 @@ export interface VerifyBackendStep {
   readonly id: string;
   readonly address: BackendAddress;
   readonly callers: readonly CallerRef[];
+  /** Set if a pod completed a handshake when the plan was made, so that a failed handshake is a fault. */
+  readonly wasProbed?: true;
 }
 
 /** Reviews a kubelet's CSR again, approves it, and waits for the certificate. An approval cannot be rolled back. */

@@ -4,6 +4,7 @@ import { type Json, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { Backend } from "../../core/policy/in-cluster/facts.ts";
 import { findWorkload, objectsIn, rootCa } from "../shared/kubernetes/pod-inputs.ts";
 import { isActive } from "../shared/kubernetes/pods.ts";
+import { hasRestartGap } from "../shared/kubernetes/restart-gap.ts";
 import { listInScope, type ScopedReader } from "./list-in-scope.ts";
 import { objectsOf, parseLabels, parseName, valueAt } from "./parse-metadata.ts";
 
@@ -78,6 +79,7 @@ export function parseWorkload(kind: Exclude<Workload["kind"], "pod">, item: Json
       workload: { ...findWorkload(pod), kind },
       labels: parseLabels(valueAt(item, "metadata", "labels")),
       podLabels: parseLabels(valueAt(item, "spec", "template", "metadata", "labels")),
+      hasRestartGap: hasRestartGap(`${kind}s`, item),
       secrets: secretNames(pod),
     },
   };

@@ -26,7 +26,7 @@ export interface RepairObjectsOptions {
 
 export function openRepairObjects(
   options: RepairObjectsOptions,
-): Omit<RepairApi, "timer" | "restart" | "call"> {
+): Omit<RepairApi, "timer" | "restart" | "reinstate" | "call"> {
   const { client, clock } = options;
   return {
     async requireAccess(actions) {

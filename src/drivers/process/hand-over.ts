@@ -9,10 +9,10 @@ import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../cor
 import { withReconnectMark } from "../../core/plan/repair/caller-bundle.ts";
 import type { Failpoints } from "../../engine/ports/environment.ts";
 import type { BackendRestart } from "../../engine/ports/repair-api.ts";
-import { isActive, isReady, listWorkloadPods, podName, podPath, podUid } from "../shared/kubernetes/pods.ts";
+import { isReady, podName, podPath, podUid } from "../shared/kubernetes/pods.ts";
 import { changeBundles } from "../shared/kubernetes/reconnect-mark.ts";
 import {
-  isRetiring,
+  listManaged,
   listRetiring,
   readLabels,
   reinstateRetiring,
@@ -37,7 +37,7 @@ const noRoomMs = 30_000;
 
 /**
  * Hands over from the `stale` pods and from those that are already retiring. Returns `impossible` if new pods cannot run next to
- * the old ones, or the reason if they do not become Ready. In both cases, the old pods are given back to their ReplicaSet.
+ * the old ones, or the reason if they do not become Ready endpoints. In both cases, the old pods are given back to their ReplicaSet.
  */
 export async function handOver(
   handover: Handover,
@@ -70,24 +70,37 @@ async function startReplacements(
   const start = timer.elapsedMs();
   const found = { ready: 0, lacksRoom: false };
   await waitUntil(handover, async () => {
-    const pods = (await listWorkloadPods(client, state.path)).filter(
-      (pod) => isActive(pod) && !isRetiring(pod),
-    );
+    const pods = await listManaged(client, state.path);
     const failures = pods.map(readSchedulingFailure).filter((message) => message !== "");
     const isWaiting = pods.length < wanted || failures.length > 0;
     found.ready = pods.filter(isReady).length;
     found.lacksRoom = isWaiting && timer.elapsedMs() - start > noRoomMs;
     return found.ready >= wanted || found.lacksRoom;
   });
-  if (found.ready >= wanted) return null;
+  if (found.ready >= wanted)
+    return (await awaitNewEndpoints(handover))
+      ? null
+      : "its new pods did not become endpoints of the Service";
   return found.lacksRoom ? "impossible" : makeReason("{} of {} pods are Ready", found.ready, wanted);
+}
+
+/** Waits until the Services have new pods as endpoints. Returns false if one of them still depends on the retiring pods. */
+async function awaitNewEndpoints(handover: Handover): Promise<boolean> {
+  const fresh = new Set((await listManaged(handover.client, handover.state.path)).map(podUid));
+  const old = new Set((await listRetiring(handover)).map(podUid));
+  const isSafe = (uids: readonly string[]): boolean =>
+    uids.some((uid) => fresh.has(uid)) || !uids.some((uid) => old.has(uid));
+  // A Service without any endpoint is waited for, but loses nothing with the old pods.
+  return (
+    (await awaitEndpoints(handover, (uids) => uids.length > 0 && isSafe(uids))) ||
+    awaitEndpoints(handover, isSafe)
+  );
 }
 
 async function retire(handover: Handover): Promise<Reason | null> {
   const { client, timer, state, callers, failpoints, startedAt } = handover;
   const old = await listRetiring(handover);
   const isOld = (uid: string): boolean => old.some((pod) => podUid(pod) === uid);
-  await awaitEndpoints(handover, (uids) => uids.some((uid) => !isOld(uid)));
   const selectors = await readSelectors(handover);
   // If a policy forbids removing the label, the pod leaves the endpoints when it is deleted, as in a rollout.
   for (const pod of old) await removeLabels(handover, pod, chooseLabels(pod, selectors));
@@ -100,8 +113,8 @@ async function retire(handover: Handover): Promise<Reason | null> {
   await timer.sleep(reconnectMs);
 
   // The new pods have had their first requests. If none is still Ready, the old ones are the quickest way back.
-  const pods = await listWorkloadPods(client, state.path);
-  if (old.some(isReady) && !pods.some((pod) => isActive(pod) && isReady(pod) && !isRetiring(pod))) {
+  const pods = await listManaged(client, state.path);
+  if (old.some(isReady) && !pods.some(isReady)) {
     await reinstateRetiring(handover);
     return makeReason("{} of {} pods are Ready", 0, old.length);
   }
@@ -130,13 +143,13 @@ function chooseLabels(pod: Json, selectors: readonly Json[]): readonly string[] 
 }
 
 /**
- * Waits up to 15 s until `accepts` is true for the UIDs of each Service's ready endpoints. If the endpoints cannot be read, it
- * waits for the time that they usually need.
+ * Waits up to 15 s until `accepts` is true for the UIDs of each Service's ready endpoints, and returns false otherwise. If the
+ * endpoints cannot be read, it waits for the time that they usually need.
  */
 async function awaitEndpoints(
   handover: Handover,
   accepts: (uids: readonly string[]) => boolean,
-): Promise<void> {
+): Promise<boolean> {
   const { client, timer, state, services } = handover;
   const path = `/apis/discovery.k8s.io/v1/namespaces/${state.path.namespace}/endpointslices`;
   const readUids = async (service: string): Promise<readonly string[]> =>
@@ -145,11 +158,12 @@ async function awaitEndpoints(
       .filter(({ conditions }) => objectOrEmpty(conditions)["ready"] !== false)
       .map(({ targetRef }) => stringOrEmpty(objectOrEmpty(targetRef)["uid"]));
   try {
-    await waitUntil({ ...handover, timeoutMs: 15_000 }, async () =>
+    return await waitUntil({ ...handover, timeoutMs: 15_000 }, async () =>
       (await Promise.all(services.map(readUids))).every(accepts),
     );
   } catch (error) {
     if (!isAppError(error, "api-refused")) throw error;
     await timer.sleep(proxyMs);
+    return true;
   }
 }

@@ -1,20 +1,21 @@
 // Restarts the pods of a webhook or an aggregated API: by a handover where that is possible, and otherwise like any workload.
-import { formatWorkload } from "../../core/model/ca-copies.ts";
+import { formatWorkload, type Workload } from "../../core/model/ca-copies.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
-import { arrayOrEmpty, type Json, objectOrEmpty } from "../../core/model/untrusted-json.ts";
+import { objectOrEmpty } from "../../core/model/untrusted-json.ts";
 import { withoutReconnectMark } from "../../core/plan/repair/caller-bundle.ts";
 import type { Clock, Failpoints } from "../../engine/ports/environment.ts";
 import type { Timer } from "../../engine/ports/live.ts";
 import type { BackendRestart } from "../../engine/ports/repair-api.ts";
 import type { KubeClient } from "../shared/kubernetes/client.ts";
 import { type ObjectPath, objectApiPath } from "../shared/kubernetes/paths.ts";
-import { isActive, isReady, listWorkloadPods, podUid } from "../shared/kubernetes/pods.ts";
+import { isReady, podUid } from "../shared/kubernetes/pods.ts";
 import { changeBundles } from "../shared/kubernetes/reconnect-mark.ts";
+import { allowsHandover, stopsAllPods } from "../shared/kubernetes/restart-gap.ts";
 import { type Handover, handOver } from "./hand-over.ts";
 import { replacePods } from "./replace-pods.ts";
-import { chooseRestartMethod, readTemplateSpec, type WorkloadState } from "./restart-method.ts";
-import { isRetiring, listRetiring } from "./retiring-pods.ts";
+import { chooseRestartMethod, type WorkloadState } from "./restart-method.ts";
+import { listManaged, listRetiring, reinstateRetiring } from "./retiring-pods.ts";
 import { restoreStrategy } from "./rollout.ts";
 
 export interface BackendRestartOptions {
@@ -30,17 +31,34 @@ export async function restartBackend(
   request: BackendRestart,
 ): Promise<ReasonOrText | null> {
   const { client } = options;
-  const { kind, namespace, name } = request.workload;
-  if (kind === "pod") throw new TypeError("a pod is no controller");
-  const path: ObjectPath = { namespace, kind: `${kind}s`, name, key: null };
+  const path = toPath(request.workload);
   // An interrupted rollout may have changed the strategy.
-  if (kind === "deployment") await restoreStrategy(client, path);
+  if (path.kind === "deployments") await restoreStrategy(client, path);
   const object = await client.get(objectApiPath(path));
   if (object === null) return "its workload no longer exists";
-  const pods = (await listWorkloadPods(client, path)).filter((pod) => isActive(pod) && !isRetiring(pod));
+  const pods = await listManaged(client, path);
   const reason = await restart(options, request, { path, object, pods });
   await changeBundles(client, request.callers, withoutReconnectMark);
   return reason;
+}
+
+/** Implements `RepairApi.reinstate`. */
+export async function reinstateBackend(
+  client: KubeClient,
+  { workload, callers }: Pick<BackendRestart, "workload" | "callers">,
+): Promise<void> {
+  const path = toPath(workload);
+  const object = path.kind === "deployments" ? await client.get(objectApiPath(path)) : null;
+  if (object !== null) {
+    await restoreStrategy(client, path);
+    await reinstateRetiring({ client, state: { path, object, pods: [] } });
+  }
+  await changeBundles(client, callers, withoutReconnectMark);
+}
+
+function toPath({ kind, namespace, name }: Workload): ObjectPath {
+  if (kind === "pod") throw new TypeError("a pod is no controller");
+  return { namespace, kind: `${kind}s`, name, key: null };
 }
 
 async function restart(
@@ -77,6 +95,9 @@ async function restart(
     const outcome = await handOver(handover, stale);
     if (outcome !== "impossible") return outcome;
   }
+  const ready = [...state.pods, ...retiring].filter(isReady).length;
+  if (request.keepsReadyPod && stopsAllPods(state.path.kind, state.object, ready))
+    return "its new pods cannot start next to the old ones, and its webhook would reject them once no pod is Ready; add a replica, or make room for one more pod";
   // After many rejected pods, a controller waits for minutes before it tries again. A new template makes it try at once.
   if (lacksPods)
     await client.patch(objectApiPath(state.path), { spec: { template: { metadata: { annotations } } } });
@@ -87,23 +108,10 @@ async function restart(
 /** Checks that old and new pods may run at the same time, and that the user may relabel and delete pods. */
 async function canHandOver(client: KubeClient, state: WorkloadState): Promise<boolean> {
   const { path, object } = state;
-  const isRecreated = objectOrEmpty(objectOrEmpty(object["spec"])["strategy"])["type"] === "Recreate";
-  if (path.kind !== "deployments" || isRecreated || forbidsSurge(object) || hasClaim(object)) return false;
+  if (!allowsHandover(path.kind, object)) return false;
   if ((await chooseRestartMethod(client, state)) === "in-place") return false;
   const pods = { group: "", resource: "pods", namespace: path.namespace };
   return (await Promise.all(["patch", "delete"].map((verb) => client.isAllowed({ ...pods, verb })))).every(
     Boolean,
-  );
-}
-
-function forbidsSurge({ spec }: Json): boolean {
-  const { maxSurge } = objectOrEmpty(objectOrEmpty(objectOrEmpty(spec)["strategy"])["rollingUpdate"]);
-  return maxSurge === 0 || maxSurge === "0%";
-}
-
-/** A volume may be attachable to only one node. */
-function hasClaim(deployment: Json): boolean {
-  return arrayOrEmpty(readTemplateSpec(deployment)["volumes"]).some(
-    (volume) => "persistentVolumeClaim" in objectOrEmpty(volume),
   );
 }

@@ -5,7 +5,7 @@ import type { KubeClient } from "../shared/kubernetes/client.ts";
 import { type EtcdContainer, findEtcdContainers } from "../shared/kubernetes/etcd-containers.ts";
 import type { ObjectPath } from "../shared/kubernetes/paths.ts";
 import { readClaimNames } from "../shared/kubernetes/pod-of-workload.ts";
-import { isActive, isReady } from "../shared/kubernetes/pods.ts";
+import { isActive, isReady, readTemplateSpec } from "../shared/kubernetes/pods.ts";
 
 /** A workload and its pods, read together. */
 export interface WorkloadState {
@@ -51,10 +51,6 @@ export function readPartition({ spec }: Json): number {
   return Number(
     objectOrEmpty(objectOrEmpty(objectOrEmpty(spec)["updateStrategy"])["rollingUpdate"])["partition"] ?? 0,
   );
-}
-
-export function readTemplateSpec({ spec }: Json): Json {
-  return objectOrEmpty(objectOrEmpty(objectOrEmpty(spec)["template"])["spec"]);
 }
 
 /** Finds the etcd containers in the template and in the pods, which may have been created from an older template. */

@@ -9,7 +9,9 @@ import {
   tryParseJsonBytes,
 } from "../../core/model/untrusted-json.ts";
 import type { KubeClient } from "../shared/kubernetes/client.ts";
-import { podPath, podUid } from "../shared/kubernetes/pods.ts";
+import type { ObjectPath } from "../shared/kubernetes/paths.ts";
+import { findWorkload } from "../shared/kubernetes/pod-inputs.ts";
+import { isActive, listWorkloadPods, podPath, podUid } from "../shared/kubernetes/pods.ts";
 import type { WorkloadState } from "./restart-method.ts";
 
 const removedLabels = "perennial/removed-labels";
@@ -26,13 +28,24 @@ export function readLabels({ metadata }: Json): Json {
   return objectOrEmpty(objectOrEmpty(metadata)["labels"]);
 }
 
-export function isRetiring(pod: Json): boolean {
+function isRetiring(pod: Json): boolean {
   return retiringLabel in readLabels(pod);
 }
 
 function readRemovedLabels({ metadata }: Json): Json {
   const text = stringOrEmpty(objectOrEmpty(objectOrEmpty(metadata)["annotations"])[removedLabels]);
   return objectOrEmpty(tryParseJsonBytes(Buffer.from(text)));
+}
+
+/** Returns the active pods that a workload manages. Its selector may also match the pods of other workloads. */
+export async function listManaged(client: KubeClient, path: ObjectPath): Promise<readonly Json[]> {
+  return (await listWorkloadPods(client, path)).filter((pod) => {
+    const { kind, name } = findWorkload(pod);
+    // A pod that was just reinstated has no owner until its ReplicaSet adopts it.
+    const isOwn =
+      kind === "pod" ? replicaSetLabel in readLabels(pod) : `${kind}s` === path.kind && name === path.name;
+    return isOwn && isActive(pod) && !isRetiring(pod);
+  });
 }
 
 export async function listRetiring({ client, state }: RetiringPods): Promise<readonly Json[]> {

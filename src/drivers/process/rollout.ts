@@ -18,7 +18,8 @@ import {
   podPath,
   listWorkloadPods,
 } from "../shared/kubernetes/pods.ts";
-import { isOnDelete, readPartition, readTemplateSpec } from "./restart-method.ts";
+import { canBlockOwnPods, countUnavailable } from "../shared/kubernetes/restart-gap.ts";
+import { isOnDelete, readPartition } from "./restart-method.ts";
 import { waitUntil, type WorkloadRestart } from "./workload-restart.ts";
 
 const notObserved: Reason = "its controller has not started the rollout";
@@ -53,22 +54,6 @@ export function keepsAllAvailable(deployment: Json): boolean {
   );
 }
 
-/** Checks whether an old pod can keep its replacement from being scheduled. */
-function canBlockOwnPods(deployment: Json): boolean {
-  if (objectOrEmpty(objectOrEmpty(deployment["spec"])["strategy"])["type"] === "Recreate") return false;
-  const { affinity, containers, hostNetwork } = readTemplateSpec(deployment);
-  const rules = objectOrEmpty(objectOrEmpty(affinity)["podAntiAffinity"])[
-    "requiredDuringSchedulingIgnoredDuringExecution"
-  ];
-  const ports = arrayOrEmpty(containers).flatMap((container) =>
-    arrayOrEmpty(objectOrEmpty(container)["ports"]),
-  );
-  return (
-    arrayOrEmpty(rules).length > 0 ||
-    ports.some((port) => hostNetwork === true || "hostPort" in objectOrEmpty(port))
-  );
-}
-
 /** The annotation that holds the Deployment's original `maxUnavailable`, as JSON, while a rollout runs with another value. */
 const savedMaxUnavailable = "perennial/max-unavailable";
 
@@ -94,16 +79,6 @@ async function makeRoom(restart: WorkloadRestart): Promise<void> {
   } finally {
     await restoreStrategy(client, state.path);
   }
-}
-
-/**
- * Converts `maxUnavailable` to a count. Percentages round down (kubernetes/kubernetes pkg/controller/deployment/util,
- * ResolveFenceposts).
- */
-function countUnavailable(value: unknown, replicas: number): number {
-  return typeof value === "string"
-    ? Math.floor((Number.parseInt(value, 10) * replicas) / 100)
-    : Number(value);
 }
 
 /**

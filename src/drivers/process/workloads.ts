@@ -13,11 +13,16 @@ import {
   formatHostedPath,
   objectApiPath,
 } from "../shared/kubernetes/paths.ts";
-import { readContainerStatuses, isRunning, podName, listWorkloadPods } from "../shared/kubernetes/pods.ts";
+import {
+  readContainerStatuses,
+  isRunning,
+  podName,
+  listWorkloadPods,
+  readTemplateSpec,
+} from "../shared/kubernetes/pods.ts";
 import {
   chooseRestartMethod,
   findUnrestartable,
-  readTemplateSpec,
   type RestartMethod,
   type WorkloadState,
 } from "./restart-method.ts";

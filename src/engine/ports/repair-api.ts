@@ -26,6 +26,8 @@ export interface BackendRestart {
   readonly services: readonly string[];
   /** The configurations that refer to those Services. */
   readonly callers: readonly CallerRef[];
+  /** If true, the restart fails instead of stopping the workload's last Ready pod. */
+  readonly keepsReadyPod: boolean;
   /** Called before the first change, if there is anything to do. */
   readonly onStart: () => void;
   readonly signal: AbortSignal | undefined;
@@ -53,6 +55,8 @@ export interface RepairApi {
    * @throws the signal's reason
    */
   restart(request: BackendRestart): Promise<ReasonOrText | null>;
+  /** Undoes what an interrupted `restart` has left: gives retiring pods back to their ReplicaSet, and removes its marks. */
+  reinstate(request: Pick<BackendRestart, "workload" | "callers">): Promise<void>;
   /** Sends a request that changes nothing and makes the API server call the backend. `not-sent` means that nothing was proved. */
   call(caller: CallerRef): Promise<CallResult>;
   readCsrs(): Promise<CsrFacts>;

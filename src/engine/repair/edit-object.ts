@@ -5,6 +5,7 @@ import { formatObjectName, isSameObject } from "../../core/model/api-object.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import type { EditObjectStep, FieldEdit } from "../../core/model/repair.ts";
 import {
+  compareWithGuard,
   composeValue,
   type FieldValues,
   formatApiAddress,
@@ -16,7 +17,15 @@ import {
 import { currentRunView, type RunContext } from "../run-context.ts";
 import { backUp, backupAddress, readBackup } from "./backups.ts";
 import { readIssued } from "./issued-files.ts";
-import { isBegun, listEdits, maxAttempts, repairApi, report, stepFailed } from "./repair-context.ts";
+import {
+  findRecord,
+  isBegun,
+  listEdits,
+  maxAttempts,
+  repairApi,
+  report,
+  stepFailed,
+} from "./repair-context.ts";
 
 export function changedByOthers(step: EditObjectStep): Error {
   return stepFailed(
@@ -49,6 +58,8 @@ export async function editObject(context: RunContext, step: EditObjectStep): Pro
       return report(context, { what: "edited", purpose: step.purpose, object: step.object });
     }
     if (values.some((value, index) => hashValue(value) !== expected[index])) break;
+    if (step.purpose === "write-secret") await requireWritten(context, "add-ca");
+    if (step.purpose === "remove-ca") await requireSecrets(context, step);
     if (!isBegun(context, step))
       await backUp(context, step, { undo: toPatch(step, values), expect: hashValues(values), sha256 });
     await ports.failpoints.hit("repair.before-write");
@@ -58,6 +69,30 @@ export async function editObject(context: RunContext, step: EditObjectStep): Pro
       await ports.failpoints.hit("repair.after-write");
   }
   throw changedByOthers(step);
+}
+
+/** Checks that the finished steps with these purposes are still in effect. A tool such as Argo CD may have reverted them. */
+export async function requireWritten(
+  context: RunContext,
+  ...purposes: readonly ("add-ca" | "write-secret")[]
+): Promise<void> {
+  for (const step of listEdits(context.plan, ...purposes)) {
+    const effect = findRecord(context, step)?.effect ?? null;
+    if (effect === null) continue;
+    const values = readValues(step, await repairApi(context).read(step.object));
+    if (values === null || hashValues(values) !== effect) throw changedByOthers(step);
+  }
+}
+
+/** Checks that every Secret has the certificate that the final `caBundle` is planned for, even if the run does not write it. */
+async function requireSecrets(context: RunContext, step: EditObjectStep): Promise<void> {
+  await requireWritten(context, "write-secret");
+  const writes = listEdits(context.plan, "write-secret");
+  for (const guard of context.plan.repair?.guards ?? []) {
+    if (guard.object.resource !== "secrets" || writes.some(({ uid }) => uid === guard.uid)) continue;
+    if (compareWithGuard(guard, await repairApi(context).read(guard.object)).length > 0)
+      throw changedByOthers({ ...step, object: guard.object });
+  }
 }
 
 /** Returns the hash that a field has before a step: that of the previous step's value, or else that of its guard. */

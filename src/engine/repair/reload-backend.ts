@@ -13,6 +13,7 @@ import { certificatesIn } from "../../core/policy/observe.ts";
 import { noSuccessor } from "../derive-run.ts";
 import type { BackendRestart, ProbedPod } from "../ports/repair-api.ts";
 import type { RunContext } from "../run-context.ts";
+import { requireWritten } from "./edit-object.ts";
 import { findRecord, poll, repairApi, report, stepFailed } from "./repair-context.ts";
 
 /** controller-runtime polls its certificate files every 10 s, and the kubelet needs a moment to update the volume. */
@@ -20,6 +21,7 @@ const reloadSeconds = 12;
 
 export async function reloadBackend(context: RunContext, step: ReloadBackendStep): Promise<void> {
   const leaf = await readLeaf(context, step);
+  await requireWritten(context, "add-ca", "write-secret");
   const ready = (await repairApi(context).probePods(step.address)).filter(({ isReady }) => isReady);
   await context.journal.append({
     type: "bounce-begun",
@@ -106,6 +108,7 @@ async function reload(
       ...listRoutes(context, step),
       workload,
       pods,
+      keepsReadyPod: step.keepsReadyPod === true,
       onStart,
       signal: context.signal,
     });
@@ -121,7 +124,7 @@ async function reload(
 }
 
 /** Returns the Services and callers of all backends that share the step's Secret, because the same pods may serve them. */
-function listRoutes(
+export function listRoutes(
   { plan }: RunContext,
   { address, certificate }: ReloadBackendStep,
 ): Pick<BackendRestart, "services" | "callers"> {

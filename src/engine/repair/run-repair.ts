@@ -1,5 +1,6 @@
 // Executes the steps of a repair in plan order. Each step reads the cluster first, so a resumed run uses the same code.
-import { type AppError, isAppError } from "../../core/model/errors.ts";
+import { isSameObject } from "../../core/model/api-object.ts";
+import type { AppError } from "../../core/model/errors.ts";
 import type { ApproveCsrStep, EditObjectStep, RepairStep } from "../../core/model/repair.ts";
 import { formatApiAddress } from "../../core/plan/repair/object-values.ts";
 import { listRepairSteps } from "../../core/plan/repair/to-plan.ts";
@@ -14,7 +15,7 @@ import { removeIssuedKeys } from "./issued-files.ts";
 import { reloadBackend } from "./reload-backend.ts";
 import { isBegun, isDone, listEdits, listSecretWrites, pause, propagationMs } from "./repair-context.ts";
 import { isEnded, suspend, unsuspend } from "./suspend.ts";
-import { unverifiable, verifyBackend } from "./verify-backend.ts";
+import { isUnverifiable, verifyBackend } from "./verify-backend.ts";
 
 export async function runRepair(context: RunContext): Promise<void> {
   const steps = listRepairSteps(context.plan);
@@ -88,12 +89,23 @@ export function findCurrentStep(context: RunContext): string {
   return listRepairSteps(context.plan).find((step) => !isDone(context, step))?.id ?? "";
 }
 
+/** Returns true if a rollback would restore a Secret that breaks a working backend as soon as its pods load it. */
+function hasReplacedUnusable(context: RunContext): boolean {
+  const written = listEdits(context.plan, "write-secret").filter((step) => isBegun(context, step));
+  return (context.plan.repair?.backends ?? []).some(
+    ({ secret, callers }) =>
+      secret !== null &&
+      callers.some(({ isLatent }) => isLatent === true) &&
+      written.some(({ object }) => isSameObject(object, secret)),
+  );
+}
+
 /**
- * Returns true if the run must not be rolled back automatically: the failure is no sign that the edits are wrong, or pods were
- * restarted whose old certificate was only in their memory, so that the old `caBundle` might reject them.
+ * Returns true if the run must not be rolled back automatically: the failure is no sign that the edits are wrong, or the pods'
+ * old certificate was only in their memory, so that the old `caBundle` might reject what they load instead.
  */
 export function keepsEdits(context: RunContext, error: AppError): boolean {
-  if (isAppError(error, "step-failed") && error.params.reason === unverifiable) return true;
+  if (isUnverifiable(error) || hasReplacedUnusable(context)) return true;
   const current = findCurrentStep(context);
   return listRepairSteps(context.plan).some((step) =>
     step.kind === "reload-backend"

@@ -5,6 +5,7 @@ import type { EditObjectStep } from "../../core/model/repair.ts";
 import type { Json } from "../../core/model/untrusted-json.ts";
 import { hashValues } from "../../core/plan/repair/object-values.ts";
 import {
+  listSuspendable,
   toManualUnsuspendPatch,
   toSuspendPatch,
   toUnsuspendPatch,
@@ -25,6 +26,7 @@ async function converge(
   context: RunContext,
   step: EditObjectStep,
   toChange: (object: Json | null) => Promise<readonly Json[] | null>,
+  onWritten?: (previous: Json) => void,
 ): Promise<boolean> {
   const api = repairApi(context);
   for (let attempt = 0; attempt <= maxAttempts; attempt++) {
@@ -33,8 +35,9 @@ async function converge(
     if (patch?.length === 0) return attempt > 0;
     if (patch === null || object === null) break;
     await context.lock.fence(undefined, { allowUnreachable: true });
-    if (await api.write(step.object, object, patch))
-      await context.ports.failpoints.hit("repair.after-policy");
+    if (!(await api.write(step.object, object, patch))) continue;
+    onWritten?.(object);
+    await context.ports.failpoints.hit("repair.after-policy");
   }
   throw changedByOthers(step);
 }
@@ -46,8 +49,8 @@ export function isEnded(context: RunContext, suspension: EditObjectStep): boolea
 }
 
 /**
- * Sets the failure policy of a `suspend` step's webhooks to `Ignore`, unless the run has already done so. With `isOptional`, a
- * configuration that another client has changed is skipped.
+ * Sets the failure policy of a `suspend` step's webhooks to `Ignore`, unless it already is. A policy that another client has
+ * set to `Ignore` is never restored. With `isOptional`, a configuration that another client has replaced is skipped.
  */
 export async function suspend(
   context: RunContext,
@@ -55,10 +58,17 @@ export async function suspend(
   { isOptional = false } = {},
 ): Promise<void> {
   const sha256 = hashPolicies(step, "Ignore");
-  const hasWritten = await converge(context, step, async (object) => {
+  const remember = (object: Json | null): void => {
+    context.memory.suspended.set(step.uid, listSuspendable(step, object, context.run));
+  };
+  const toChange = async (object: Json | null): Promise<readonly Json[] | null> => {
     const patch = toSuspendPatch(step, object, context.run);
     if (patch === null) return isOptional ? [] : null;
-    if (patch.length === 0) return patch;
+    if (patch.length === 0) {
+      // The annotation may show a suspension that a crashed process has left.
+      if (!context.memory.suspended.has(step.uid)) remember(object);
+      return patch;
+    }
     if (!isBegun(context, step))
       await backUp(context, step, {
         undo: toManualUnsuspendPatch(step),
@@ -67,27 +77,32 @@ export async function suspend(
       });
     context.memory.liveTouched = true;
     return patch;
-  });
+  };
+  const hasWritten = await converge(context, step, toChange, remember);
   if (!isDone(context, step)) await context.journal.append({ type: "effect", step: step.id, sha256 });
   if (hasWritten) report(context, { what: "edited", purpose: "suspend", object: step.object });
 }
 
-function restorePolicies(context: RunContext, step: EditObjectStep, isKnown: boolean): Promise<boolean> {
-  return converge(context, step, async (object) =>
-    toUnsuspendPatch(step, object, { run: context.run, isKnown }),
+async function restorePolicies(context: RunContext, step: EditObjectStep): Promise<boolean> {
+  const { run, memory } = context;
+  const known = memory.suspended.get(step.uid) ?? [];
+  const hasWritten = await converge(context, step, async (object) =>
+    toUnsuspendPatch(step, object, { run, known }),
   );
+  memory.suspended.delete(step.uid);
+  return hasWritten;
 }
 
 export async function unsuspend(context: RunContext, step: EditObjectStep): Promise<void> {
-  await restorePolicies(context, step, true);
+  const hasWritten = await restorePolicies(context, step);
   await context.journal.append({ type: "effect", step: step.id, sha256: hashPolicies(step, "Fail") });
-  report(context, { what: "edited", purpose: "unsuspend", object: step.object });
+  if (hasWritten) report(context, { what: "edited", purpose: "unsuspend", object: step.object });
 }
 
 /** Ends a suspension out of turn. It needs no journal entry, so it also works if the journal cannot be written. */
 export async function liftSuspension(context: RunContext, step: EditObjectStep): Promise<void> {
   if (!isBegun(context, step)) return;
-  if (await restorePolicies(context, step, !isEnded(context, step)))
+  if (await restorePolicies(context, step))
     report(context, { what: "restored", purpose: "suspend", object: step.object });
 }
 

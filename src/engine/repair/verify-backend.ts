@@ -1,6 +1,8 @@
 // Step kind `verify-backend`: checks each pod against each live `caBundle`, and sends requests through the API server.
 import { formatObjectName } from "../../core/model/api-object.ts";
+import { type AppError, isAppError } from "../../core/model/errors.ts";
 import {
+  type BackendAddress,
   backendServerName,
   type CallerRef,
   formatBackend,
@@ -14,15 +16,20 @@ import { findBundlePointer } from "../../core/plan/repair/caller-bundle.ts";
 import { decodeBase64Value, readPointer } from "../../core/plan/repair/object-values.ts";
 import { verifyServing } from "../../core/policy/in-cluster/tls-fault.ts";
 import { certificatesIn } from "../../core/policy/observe.ts";
+import type { ProbedPod } from "../ports/repair-api.ts";
 import type { RunContext } from "../run-context.ts";
+import { requireWritten } from "./edit-object.ts";
 import { poll, repairApi, report, stepFailed } from "./repair-context.ts";
 
 /** The API server checks an unavailable APIService only every 30 s. */
 const timeoutSeconds = 75;
 
-/** The reason of a step that found no fault, but no evidence either. */
-export const unverifiable =
-  "nothing could be verified: the pods cannot be probed (this needs the permission to create pods/portforward), and no test request reaches them" satisfies Reason;
+/** Returns true for the failure of a step that found no fault, but no evidence either. */
+export function isUnverifiable(error: AppError): boolean {
+  return (
+    isAppError(error, "step-failed") && String(error.params.reason).startsWith("nothing could be verified:")
+  );
+}
 
 interface Verdict {
   readonly failure: Reason | null;
@@ -37,6 +44,7 @@ export async function verifyBackend(context: RunContext, step: VerifyBackendStep
     () => verify(context, step),
     (verdict) => verdict.failure === null,
   );
+  await requireWritten(context, "write-secret");
   if (failure !== null) throw stepFailed(step, failure);
   const entry = { step: step.id, sha256: `pods=${pods},requests=${called.length}` };
   await context.journal.append({ type: "effect", ...entry }, { type: "proof", ...entry });
@@ -53,12 +61,22 @@ function describeFault({ code }: TlsFault): Reason {
   ];
 }
 
-async function verify(context: RunContext, { address, callers }: VerifyBackendStep): Promise<Verdict> {
+async function verify(
+  context: RunContext,
+  { address, callers, wasProbed }: VerifyBackendStep,
+): Promise<Verdict> {
   const api = repairApi(context);
   const failed = (failure: Reason): Verdict => ({ failure, pods: 0, called: [] });
   const pods = address.kind === "service" ? await api.probePods(address) : [];
   if (address.kind === "service" && !pods.some(({ isReady }) => isReady))
     return failed(makeReason("{} has no Ready pod", formatBackend(address)));
+  // A server that listens only on its pod's address fails every probe, although it works.
+  if (wasProbed === true || pods.some(({ served }) => served.state === "served"))
+    for (const { name, isReady, served } of pods)
+      if (isReady && served.state === "failed")
+        return failed(
+          makeReason("pod {} is Ready, but does not complete a TLS handshake: {}", name, served.reason),
+        );
 
   const verified = new Set<string>();
   const [serverName, at] = [backendServerName(address), context.ports.clock.now()];
@@ -87,7 +105,21 @@ async function verify(context: RunContext, { address, callers }: VerifyBackendSt
     verified.size > 0 && pods.every(({ name, isReady }) => !isReady || verified.has(name));
   return areAllVerified || called.length > 0
     ? { failure: null, pods: verified.size, called }
-    : failed(unverifiable);
+    : failed(explainUnverifiable(address, pods));
+}
+
+function explainUnverifiable(address: BackendAddress, pods: readonly ProbedPod[]): Reason {
+  for (const { name, isReady, served } of pods) {
+    if (!isReady || served.state === "served") continue;
+    return served.isForbidden
+      ? "nothing could be verified: the pods cannot be probed (this needs the permission to create pods/portforward), and no test request reaches them"
+      : makeReason(
+          "nothing could be verified: pod {} cannot be probed ({}), and no test request reaches it",
+          name,
+          served.reason,
+        );
+  }
+  return makeReason("nothing could be verified: no test request reaches {}", formatBackend(address));
 }
 
 async function readBundle(context: RunContext, caller: CallerRef): Promise<readonly Certificate[]> {

@@ -116,6 +116,7 @@ export const repairAdvisers = {
       `${program} plan ${targets.map(shellQuote).join(" ")} ${flags.kubeconfig} FILE`,
     ),
   ],
+  "repair-other-cluster": () => [note("repair-same-cluster")],
   "approval-needed": ({ typed, digest, planArguments }, { program }) => {
     const command = `${program} ${typed}`;
     if (digest !== undefined)

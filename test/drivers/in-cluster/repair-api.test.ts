@@ -280,6 +280,7 @@ describe("the port of a repair", needs("api-server"), () => {
         pods: [podUid(await createPod("old", "True"))],
         services: ["hook"],
         callers: [caller],
+        keepsReadyPod: false,
         onStart: () => {},
         signal: undefined,
       };
@@ -357,6 +358,53 @@ describe("the port of a repair", needs("api-server"), () => {
         "0 of 1 pods are Ready",
       );
       expect(await observe()).toEqual([managed("new unready"), managed("old")]);
+    });
+
+    it("not to the pods of another Deployment with the same labels", async () => {
+      const { request, observe } = await createBackend("sibling");
+      const pods = "/api/v1/namespaces/sibling/pods";
+      const owner = {
+        apiVersion: "apps/v1",
+        kind: "ReplicaSet",
+        name: "other-1",
+        uid: "1",
+        controller: true,
+      };
+      await made.kube.create(pods, { metadata: { name: "other", labels, ownerReferences: [owner] }, spec });
+      await made.kube.patch(`${pods}/other/status`, {
+        status: { conditions: [{ type: "Ready", status: "True" }] },
+      });
+      await open().restart(request);
+      expect(await observe()).toEqual([managed("old"), managed("other")]);
+    });
+
+    it("not while the old pod is the only endpoint", async () => {
+      const { request, reconcile, observe } = await createBackend("no-endpoint");
+      await made.kube.create("/apis/discovery.k8s.io/v1/namespaces/no-endpoint/endpointslices", {
+        metadata: { name: "hook", labels: { "kubernetes.io/service-name": "hook" } },
+        addressType: "IPv4",
+        endpoints: [{ addresses: ["192.0.2.1"], targetRef: { uid: request.pods[0] } }],
+      });
+      expect(await open({ onSleep: reconcile }).restart(request)).toContain("did not become endpoints");
+      expect(await observe()).toEqual([managed("new"), managed("old")]);
+    });
+
+    it("or fails, if a rollout would stop the last Ready pod of a webhook for its own pods", async () => {
+      const strategy = { rollingUpdate: { maxUnavailable: 1 } };
+      const { request, observe, isRolledOut } = await createBackend("last-pod", { strategy });
+      expect(await open().restart({ ...request, keepsReadyPod: true })).toContain("would reject them");
+      expect([await observe(), await isRolledOut()]).toEqual([[managed("old")], false]);
+    });
+
+    it("back to the old pod on request after a crash", async () => {
+      const { request, reconcile, observe } = await createBackend("reinstated");
+      await new Promise<void>((crashed, failed) => {
+        const onHit = (hit: Failpoint): Promise<void> =>
+          hit === "handover.after-mark" ? new Promise(() => crashed()) : Promise.resolve();
+        open({ onSleep: reconcile, onHit }).restart(request).catch(failed);
+      });
+      await open().reinstate(request);
+      expect(await observe()).toEqual([managed("new"), managed("old")]);
     });
 
     it("not after a signal, which gives the old pod back", async () => {

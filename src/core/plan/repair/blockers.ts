@@ -1,4 +1,6 @@
-// Finds the failing webhooks that would reject a write that a repair needs.
+// Finds the webhooks that would reject a write that a repair needs, because they fail now or during their own restart.
+import { formatWorkload } from "../../model/ca-copies.ts";
+import { distinct } from "../../model/distinct.ts";
 import { type AdmissionRequest, mayIntercept } from "../../policy/in-cluster/admission.ts";
 import type { BackendDiagnosis } from "../../policy/in-cluster/diagnosis.ts";
 import type { Backend, Caller, InClusterFacts, ObjectMetadata } from "../../policy/in-cluster/facts.ts";
@@ -11,6 +13,34 @@ export function findFailingWebhooks({ backend, callers }: BackendDiagnosis): rea
   return callers.flatMap(({ caller, problem }) =>
     caller.admission?.failurePolicy === "Fail" && (isDown || problem?.isLatent === false) ? [caller] : [],
   );
+}
+
+/** Checks whether a restart leaves a backend without a Ready pod. Its workloads are restarted one after another. */
+export function hasGap({ workloads, pods }: Backend): boolean {
+  const serving = distinct(
+    pods.flatMap(({ isReady, workload }) => (isReady ? formatWorkload(workload) : [])),
+  );
+  return (
+    serving.length === 1 &&
+    workloads.some(
+      ({ workload, hasRestartGap }) => hasRestartGap && serving.includes(formatWorkload(workload)),
+    )
+  );
+}
+
+/** Returns the fail-closed webhooks of a backend that would keep its pods from being replaced while none is Ready. */
+export function findSelfIntercepting(
+  { backend, callers }: BackendDiagnosis,
+  facts: InClusterFacts,
+): readonly Caller[] {
+  // The workload itself is updated while the old pods still serve.
+  const requests = restartRequests(backend, facts).filter(({ resource }) =>
+    backend.workloads.every(({ workload }) => resource !== `${workload.kind}s`),
+  );
+  const failClosed = callers.flatMap(({ caller }) =>
+    caller.admission?.failurePolicy === "Fail" ? caller : [],
+  );
+  return findBlockers(failClosed, requests);
 }
 
 export function findBlockers(

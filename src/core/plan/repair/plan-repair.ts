@@ -1,11 +1,18 @@
 // Plans the repair of named webhooks, CRDs and APIServices, and the approval of kubelet CSRs (ADR 0033).
-import { distinctBy } from "../../model/distinct.ts";
+import { distinct, distinctBy } from "../../model/distinct.ts";
 import type { RepairTarget } from "../../model/in-cluster.ts";
 import type { BackendRepair, Repair, RepairRefusal, RepairStep } from "../../model/repair.ts";
 import { diagnoseBackends } from "../../policy/in-cluster/diagnose-backends.ts";
 import type { BackendDiagnosis } from "../../policy/in-cluster/diagnosis.ts";
 import type { Caller, InClusterFacts } from "../../policy/in-cluster/facts.ts";
-import { findBlockers, findFailingWebhooks, restartRequests, updateRequests } from "./blockers.ts";
+import {
+  findBlockers,
+  findFailingWebhooks,
+  findSelfIntercepting,
+  hasGap,
+  restartRequests,
+  updateRequests,
+} from "./blockers.ts";
 import { planSuspension } from "./edits.ts";
 import { planCsrs } from "./plan-csrs.ts";
 import { planGroup, type PlannedGroup } from "./plan-group.ts";
@@ -70,6 +77,8 @@ interface Blockers {
   readonly suspended: readonly Caller[];
   /** The webhooks that can and must be repaired first. */
   readonly others: readonly Caller[];
+  /** True if a webhook of the group intercepts its own pods, and stays in force. */
+  readonly keepsReadyPod: boolean;
 }
 
 function classifyBlockers(
@@ -100,7 +109,16 @@ function classifyBlockers(
     const isDeadlock = findBlockers(ownFailing, likelyRequests(diagnosis, facts)).length > 0;
     (repair !== undefined || isDeadlock ? suspended : others).push(...blockers);
   }
-  return { suspended, others };
+  const intercepting = group.reloaded.flatMap((one) => findSelfIntercepting(one, facts));
+  const deadlocking = group.reloaded.flatMap((one) =>
+    hasGap(one.backend) ? findSelfIntercepting(one, facts) : [],
+  );
+  const allSuspended = distinct([...suspended, ...deadlocking]);
+  return {
+    suspended: allSuspended,
+    others,
+    keepsReadyPod: intercepting.some((one) => !allSuspended.includes(one)),
+  };
 }
 
 /** Returns the requests with which any tool would replace a backend's certificate. */
@@ -117,6 +135,7 @@ function likelyRequests(
 
 function summarize({
   diagnoses,
+  reloaded,
   method,
   secret,
   suspended,
@@ -134,5 +153,10 @@ function summarize({
     notAfter: secret.leaf.notAfter,
     owner,
     suspended: index === 0 ? suspended.map(({ ref }) => ref) : [],
+    ...(reloaded.some((one) => one.backend === backend) &&
+      hasGap(backend) &&
+      callers.some(({ caller, problem }) => problem?.isLatent !== false && !suspended.includes(caller)) && {
+        isInterrupted: true,
+      }),
   }));
 }

@@ -72,6 +72,7 @@ function buildSchema(): v.GenericSchema {
       id,
       address: service,
       certificate: keyRef,
+      keepsReadyPod: v.optional(v.literal(true)),
       workloads: v.array(
         v.strictObject({
           kind: v.picklist(["deployment", "daemonset", "statefulset"]),
@@ -81,7 +82,13 @@ function buildSchema(): v.GenericSchema {
         }),
       ),
     }),
-    v.strictObject({ kind: v.literal("verify-backend"), id, address, callers: v.array(caller) }),
+    v.strictObject({
+      kind: v.literal("verify-backend"),
+      id,
+      address,
+      callers: v.array(caller),
+      wasProbed: v.optional(v.literal(true)),
+    }),
     v.strictObject({
       kind: v.literal("approve-csr"),
       id,

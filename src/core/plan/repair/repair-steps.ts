@@ -8,8 +8,10 @@ import type { PlannedGroup } from "./plan-group.ts";
 import { listWorkloads } from "./select-backends.ts";
 import { dataPointer, toPem } from "./values.ts";
 
+type OrderedGroup = PlannedGroup & { readonly keepsReadyPod: boolean };
+
 export function orderSteps(
-  groups: readonly PlannedGroup[],
+  groups: readonly OrderedGroup[],
   edits: readonly PlannedEdit[],
 ): readonly RepairStep[] {
   return [
@@ -61,22 +63,32 @@ function editSteps(
   }));
 }
 
-function reloadSteps({ reloaded, secret }: PlannedGroup): readonly RepairStep[] {
+function reloadSteps({ reloaded, secret, keepsReadyPod }: OrderedGroup): readonly RepairStep[] {
   const certificate = { secret: secret.object.metadata.ref, key: secret.certificateField.key };
   return reloaded.flatMap(({ backend }): readonly RepairStep[] => {
     const { address } = backend;
     if (address.kind !== "service") return [];
     const id = `reload/${formatBackend(address)}`;
-    return [{ kind: "reload-backend", id, address, certificate, workloads: listWorkloads(backend) }];
+    return [
+      {
+        kind: "reload-backend",
+        id,
+        address,
+        certificate,
+        workloads: listWorkloads(backend),
+        ...(keepsReadyPod && { keepsReadyPod }),
+      },
+    ];
   });
 }
 
 function verifySteps({ diagnoses }: PlannedGroup): readonly RepairStep[] {
-  return diagnoses.map(({ backend: { address }, callers }) => ({
+  return diagnoses.map(({ backend: { address, pods }, callers }) => ({
     kind: "verify-backend",
     id: `verify/${formatBackend(address)}`,
     address,
     callers: callers.map(({ caller }) => caller.ref),
+    ...(pods.some(({ served }) => served.state === "served") && { wasProbed: true }),
   }));
 }
 

@@ -31,9 +31,17 @@ function annotate(suspension: Suspension): Json {
     : { op: "add", path: annotationPointer, value: JSON.stringify(suspension) };
 }
 
+/** Returns the step's webhooks that fail closed, or that the run has suspended. Any other was set to `Ignore` by another client. */
+export function listSuspendable(step: EditObjectStep, object: Json | null, run: RunId): readonly string[] {
+  const [policies, marked] = [readValues(step, object), readSuspension(object ?? {})];
+  return listWebhooks(step).filter(
+    (name, index) => policies?.[index] === "Fail" || (marked.run === run && marked.webhooks.includes(name)),
+  );
+}
+
 /**
- * Returns the patch that suspends a step's webhooks. It is empty if the run has already suspended them, and null if another
- * client has replaced the object or changed a failure policy.
+ * Returns the patch that suspends those of a step's webhooks that fail closed; empty if there are none. It is null if another
+ * client has replaced the object, or another run has suspended one of them.
  */
 export function toSuspendPatch(
   step: EditObjectStep,
@@ -42,16 +50,14 @@ export function toSuspendPatch(
 ): readonly Json[] | null {
   const policies = readValues(step, object);
   if (policies === null || object === null) return null;
-  const [marked, names] = [readSuspension(object), listWebhooks(step)];
-  const isOwn = (index: number): boolean =>
-    marked.run === run && marked.webhooks.includes(names[index] ?? "");
-  if (policies.some((policy, index) => policy !== "Fail" && !isOwn(index))) return null;
+  const [marked, names] = [readSuspension(object), listSuspendable(step, object, run)];
+  if (listWebhooks(step).some((name) => marked.webhooks.includes(name) && !names.includes(name))) return null;
   if (!policies.includes("Fail")) return [];
   const hasAnnotations = isObject(objectOrEmpty(object["metadata"])["annotations"]);
   return [
     ...toPatch(
       step,
-      names.map(() => "Ignore"),
+      policies.map(() => "Ignore"),
     ),
     ...(hasAnnotations ? [] : [{ op: "add", path: "/metadata/annotations", value: {} }]),
     annotate({ run, webhooks: distinct([...marked.webhooks, ...names]) }),
@@ -60,17 +66,17 @@ export function toSuspendPatch(
 
 /**
  * Returns the patch that ends a run's suspension of a step's webhooks; empty if there is none. The webhooks are found by name.
- * With `isKnown`, the run knows that it suspended them, so they are restored even if another client removed the annotation.
+ * Those in `known` are restored even if another client removed the annotation.
  */
 export function toUnsuspendPatch(
   step: EditObjectStep,
   object: Json | null,
-  { run, isKnown }: { readonly run: RunId; readonly isKnown: boolean },
+  { run, known }: { readonly run: RunId; readonly known: readonly string[] },
 ): readonly Json[] {
   if (!isPlannedObject(object, step)) return [];
   const marked = readSuspension(object);
   const own = listWebhooks(step).filter((name) => marked.run === run && marked.webhooks.includes(name));
-  const names = isKnown ? listWebhooks(step) : own;
+  const names = [...own, ...known];
   const policies = arrayOrEmpty(object["webhooks"])
     .map(objectOrEmpty)
     .flatMap(({ name, failurePolicy }, index) =>

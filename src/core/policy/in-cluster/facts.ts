@@ -135,6 +135,8 @@ export interface Backend {
     readonly workload: Workload;
     readonly labels: Labels;
     readonly podLabels: Labels;
+    /** True if a restart can stop all of its Ready pods before a replacement is Ready. */
+    readonly hasRestartGap: boolean;
     readonly secrets: readonly string[];
   }[];
 }

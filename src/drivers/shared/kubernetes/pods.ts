@@ -82,3 +82,7 @@ export function podName({ metadata }: Json): string {
 export function podPath({ namespace }: ObjectPath, pod: Json): string {
   return `/api/v1/namespaces/${namespace}/pods/${podName(pod)}`;
 }
+
+export function readTemplateSpec({ spec }: Json): Json {
+  return objectOrEmpty(objectOrEmpty(objectOrEmpty(spec)["template"])["spec"]);
+}

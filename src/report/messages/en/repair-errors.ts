@@ -40,7 +40,7 @@ const refusals: MessagesOf<RepairRefusal> = {
   "bare-pod": ({ workload }) =>
     `${formatWorkload(workload)} has to be restarted, but no Deployment, DaemonSet or StatefulSet would recreate it`,
   "blocks-itself": (p) =>
-    `the failing webhook would reject the requests of its own repair (${webhooks(p.webhooks)})`,
+    `the webhook would reject the requests of its own repair while it cannot be called, now or during its restart (${webhooks(p.webhooks)})`,
   "blocked-by-other": (p) =>
     `another failing webhook would reject the requests of this repair (${webhooks(p.webhooks)})`,
   "csr-rejected": ({ objection }) => `the CSR is not approved, because ${terms.objection(objection)}`,
@@ -55,6 +55,8 @@ export const repairErrors = {
     ["the plan was refused; nothing was changed", ...p.refusals.map(refusalLine)].join("\n"),
   "repair-needs-api": ({ targets }) =>
     `${targets.join(", ")} can only be renewed through the Kubernetes API, but no kubeconfig was specified and no running control-plane node with admin.conf was found`,
+  "repair-other-cluster": ({ run, server, objects }) =>
+    `run ${run} was started on ${server}, but this cluster has none of its objects (${objects.join(", ")}): it is another cluster, or they were deleted or recreated; nothing was changed`,
   "approval-needed": ({ isYes }) =>
     `${isYes ? `${flags.yes} does not approve kubelet CSRs` : "approving kubelet CSRs requires confirmation, but no terminal is available"}: a kubelet reports its own addresses, so a person has to review the requested names`,
 } satisfies Partial<ErrorMessages>;
@@ -86,6 +88,8 @@ export const repairActions = {
   "repair-show-csr": "show the request",
   "repair-deny-csr": "if the request is not legitimate, deny it",
   "repair-with-kubeconfig": "specify the cluster",
+  "repair-same-cluster":
+    "repeat the command with the kubeconfig and context of that cluster. If the objects were deleted or recreated, the run cannot be resumed or rolled back, and an unfinished run has to be closed",
   "csr-save-plan": "without a terminal, save the plan, review it, and use the apply command that it prints",
   "csr-apply-digest": "after you have reviewed the plan, approve it by its digest",
   "csr-prompt": "to review and confirm the requests in a terminal",

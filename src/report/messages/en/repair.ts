@@ -1,6 +1,6 @@
 // English: the plan, the progress and the result of a repair inside the cluster.
 import type { CertificateOwner } from "../../../core/model/in-cluster.ts";
-import type { BackendRepair, EditObjectStep } from "../../../core/model/repair.ts";
+import { type BackendRepair, type EditObjectStep, retiringLabel } from "../../../core/model/repair.ts";
 import { formatDate, spanEn } from "../../time.ts";
 import { inClusterTerms } from "./in-cluster-terms.ts";
 import { counted } from "./runs.ts";
@@ -69,6 +69,8 @@ export const repair = {
     warning: "Warning: ",
     suspended: (webhooks: string) =>
       `${webhooks} is suspended during the repair. Matching requests are admitted without it.`,
+    interrupted: (backend: string) =>
+      `a restart can leave ${backend} without a Ready pod. Until a new pod is Ready, requests that need it fail, or skip a webhook that fails open.`,
     emptyDir: (workloads: string) =>
       `a restart deletes the contents of the emptyDir volumes of ${workloads}.`,
     installer: ({ product, instance }: CertificateOwner) =>
@@ -111,6 +113,8 @@ export const repair = {
     failedRolledBack: "All objects were restored.",
     failedAbandoned: "Nothing in the cluster was changed.",
     rolledBack: (run: string) => `Run ${run} was rolled back. The objects that it changed were restored.`,
+    notReleased: (command: string) =>
+      `Warning: the run's cluster could not be updated. A webhook may still be suspended, and pods with the label ${retiringLabel} may have to be deleted. To find suspended webhooks: ${command}`,
     approvalsKept: (run: string) => `Run ${run} was marked as rolled back. Its CSRs stay approved.`,
   },
   rollback: {

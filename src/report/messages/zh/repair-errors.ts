@@ -38,7 +38,8 @@ const refusals: MessagesOf<RepairRefusal> = {
   "clock-behind": ({ notBefore }) => `证书要到 ${formatDateIso(notBefore)} 才生效，说明时钟有误`,
   "bare-pod": ({ workload }) =>
     `需要重启 ${formatWorkload(workload)}，但没有 Deployment、DaemonSet 或 StatefulSet 会重建它`,
-  "blocks-itself": (p) => `出现故障的 Webhook 会拒绝修复它自身所需的请求（${webhooks(p.webhooks)}）`,
+  "blocks-itself": (p) =>
+    `该 Webhook 无法调用时（当前或重启期间），会拒绝修复它自身所需的请求（${webhooks(p.webhooks)}）`,
   "blocked-by-other": (p) => `另一个出现故障的 Webhook 会拒绝本次修复所需的请求（${webhooks(p.webhooks)}）`,
   "csr-rejected": ({ objection }) => `不批准此 CSR：${terms.objection(objection)}`,
 };
@@ -51,6 +52,8 @@ export const repairErrors = {
   "repair-refused": (p) => ["计划被拒绝，未做任何更改", ...p.refusals.map(refusalLine)].join("\n"),
   "repair-needs-api": ({ targets }) =>
     `${targets.join("、")} 只能通过 Kubernetes API 续期，但既未指定 kubeconfig，也未找到带有 admin.conf 且正在运行的控制平面节点`,
+  "repair-other-cluster": ({ run, server, objects }) =>
+    `运行 ${run} 是在 ${server} 上发起的，但当前集群中没有它的任何对象（${objects.join("、")}）：这是另一个集群，或者这些对象已被删除或重建；未做任何更改`,
   "approval-needed": ({ isYes }) =>
     `${isYes ? `${flags.yes} 不能用于批准 kubelet CSR` : "批准 kubelet CSR 需要确认，但当前没有终端"}：节点地址由 kubelet 自行上报，所申请的名称必须经人工审核`,
 } satisfies Partial<ErrorMessages>;
@@ -78,6 +81,8 @@ export const repairActions: typeof english = {
   "repair-show-csr": "查看该请求",
   "repair-deny-csr": "如果该请求不合法，请拒绝它",
   "repair-with-kubeconfig": "指定集群",
+  "repair-same-cluster":
+    "请使用该集群的 kubeconfig 和上下文重新执行。如果这些对象已被删除或重建，该运行就无法继续或回滚，未完成的运行只能关闭",
   "csr-save-plan": "没有终端时，请保存计划，审核后执行它输出的 apply 命令",
   "csr-apply-digest": "审核计划后，凭计划校验值批准",
   "csr-prompt": "在终端中审核并确认这些请求",

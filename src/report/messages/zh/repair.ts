@@ -1,4 +1,5 @@
 // Chinese: the plan, the progress and the result of a repair inside the cluster.
+import { retiringLabel } from "../../../core/model/repair.ts";
 import { formatDateIso, spanZh } from "../../time.ts";
 import type { repair as english } from "../en/repair.ts";
 import { inClusterTerms } from "./in-cluster-terms.ts";
@@ -39,6 +40,8 @@ export const repair: typeof english = {
     skipped: "不予批准：",
     warning: "警告：",
     suspended: (webhooks) => `修复期间将暂停${webhooks}，匹配的请求不经它直接放行。`,
+    interrupted: (backend) =>
+      `重启期间 ${backend} 可能没有就绪的 Pod。在新 Pod 就绪之前，依赖它的请求会失败；失败策略为 Ignore 的 Webhook 则会被跳过。`,
     emptyDir: (workloads) => `重启会清空 ${workloads} 的 emptyDir 卷。`,
     installer: ({ product, instance }) =>
       `此证书由 ${product}${instance === null ? " " : `（${instance}）`}安装，下次升级或同步时旧证书或旧 caBundle 可能被写回。届时请再次验证集群。`,
@@ -86,6 +89,8 @@ export const repair: typeof english = {
     failedRolledBack: "所有对象均已恢复。",
     failedAbandoned: "未对集群做任何更改。",
     rolledBack: (run) => `运行 ${run} 已回滚，它更改过的对象已恢复。`,
+    notReleased: (command) =>
+      `警告：未能更新该运行所在的集群。Webhook 可能仍处于暂停状态，带有 ${retiringLabel} 标签的 Pod 可能需要手动删除。查找被暂停的 Webhook：${command}`,
     approvalsKept: (run) => `运行 ${run} 已标记为回滚，其 CSR 保持已批准状态。`,
   },
   rollback: {

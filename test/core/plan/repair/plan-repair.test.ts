@@ -263,6 +263,38 @@ describe("a webhook that rejects the writes of a repair", () => {
     }
   });
 
+  describe("while its restart leaves no Ready pod", () => {
+    const facts = (resource: string, hasRestartGap = true): InClusterFacts => {
+      const backend = makeBackend([makePod(leaf)]);
+      return makeWebhookFacts(ca, leaf, {
+        callers: [makeCaller([ca], { admission: { rules: [makeRule(resource)] } })],
+        backends: [{ ...backend, workloads: backend.workloads.map((one) => ({ ...one, hasRestartGap })) }],
+      });
+    };
+    const summary = (repair: PlannedRepair) => ({
+      isSuspended: order(repair).includes("suspend"),
+      isInterrupted: repair.backends.some(({ isInterrupted }) => isInterrupted),
+      keepsReadyPod: repair.steps.some((step) => "keepsReadyPod" in step),
+    });
+    const none = { isSuspended: false, isInterrupted: false, keepsReadyPod: false };
+
+    it("is suspended only on request, although it works now", () => {
+      expect(attempt(facts("pods"))).toMatchObject({ refusals: [{ code: "blocks-itself" }] });
+      expect(summary(plan(facts("pods"), { suspendsWebhooks: true }))).toEqual({
+        ...none,
+        isSuspended: true,
+      });
+    });
+
+    it("causes a warning if it does not intercept its pods", () => {
+      expect(summary(plan(facts("secrets")))).toEqual({ ...none, isInterrupted: true });
+    });
+
+    it("keeps a Ready pod if no gap is expected", () => {
+      expect(summary(plan(facts("pods", false)))).toEqual({ ...none, keepsReadyPod: true });
+    });
+  });
+
   describe("of another backend", () => {
     const address = { ...policyAddress, name: "guard" };
     const guardPod = makePod(makeLeaf(ca, { to: -1, names: ["guard.shop.svc"] }), {
