@@ -35,7 +35,7 @@ rules:
   - apiGroups: [networking.k8s.io]
     resources: [ingresses]
     verbs: [list]
-  - apiGroups: [gateway.networking.k8s.io]
+  - apiGroups: [gateway.networking.k8s.io, networking.istio.io]
     resources: [gateways]
     verbs: [list]
   # The time at which cert-manager renews each certificate.

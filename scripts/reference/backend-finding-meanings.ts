@@ -20,8 +20,8 @@ export const backendFindingMeanings: Descriptions<keyof BackendFindingParams> = 
     zh: "Webhook 或聚合 API 的证书缺少其 Service 的名称，或不能用于 TLS 服务器。",
   },
   "backend-bundle-mismatch": {
-    en: "A `caBundle` does not contain the CA that signed the serving certificate.",
-    zh: "`caBundle` 中没有签发服务端证书的 CA。",
+    en: "A `caBundle` is empty, or does not contain the CA that signed the serving certificate.",
+    zh: "`caBundle` 为空，或其中没有签发服务端证书的 CA。",
   },
   "backend-pod-stale": {
     en: "A pod of a webhook or an aggregated API serves a certificate that its Secret no longer has.",
@@ -32,8 +32,8 @@ export const backendFindingMeanings: Descriptions<keyof BackendFindingParams> = 
     zh: "对聚合 API 或转换 Webhook 的请求失败，但未发现证书问题。",
   },
   "backend-unavailable": {
-    en: "The Service of a webhook or an aggregated API does not exist, or has no Ready pod.",
-    zh: "Webhook 或聚合 API 的 Service 不存在，或没有就绪的 Pod。",
+    en: "The Service of a webhook or an aggregated API does not exist, lacks the configured port, or has no Ready pod.",
+    zh: "Webhook 或聚合 API 的 Service 不存在、缺少所配置的端口，或没有就绪的 Pod。",
   },
   "webhook-suspended": {
     en: "A repair with `--suspend-webhooks` has not restored a webhook's failure policy.",

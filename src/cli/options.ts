@@ -20,6 +20,8 @@ export interface NodeOptions {
   readonly file?: string;
   /** Set by a command that is about this machine, whichever cluster the kubeconfig points to. */
   readonly isAboutThisMachine?: boolean;
+  /** Set by a repair and by the commands on existing runs, which must all use the same state directory. */
+  readonly isForRuns?: boolean;
 }
 
 export interface RenewOptions extends NodeOptions {

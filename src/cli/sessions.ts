@@ -42,7 +42,12 @@ export async function withRunSession<T>(
   io: Io,
   action: (session: Session) => Promise<T>,
 ): Promise<T> {
-  const opening = { options, io, passwords: () => askPasswords(options, io), isProfileOptional: true };
+  const opening = {
+    options: { ...options, isForRuns: true },
+    io,
+    passwords: () => askPasswords(options, io),
+    isProfileOptional: true,
+  };
   return withSessionOf(options.file ?? null, opening, action);
 }
 
@@ -154,7 +159,7 @@ async function withSessionOf<T>(
 
 /** Replaces the session of this machine if `--kubeconfig`, `--context` or kubectl's own configuration selects the cluster. */
 async function followKubeconfig(local: Session, options: NodeOptions, io: Io): Promise<Session> {
-  const { kubeconfig = null, context = null, stateDir = null } = options;
+  const { kubeconfig = null, context = null, stateDir = null, isForRuns = false } = options;
   const { environment, isMachineClock } = io;
   const isImplied = kubeconfig === null && context === null;
   if (options.root !== "/" || options.isAboutThisMachine === true) return local;
@@ -163,7 +168,7 @@ async function followKubeconfig(local: Session, options: NodeOptions, io: Io): P
   return selectByKubeconfig(
     local,
     { kubeconfig, context },
-    { environment, isMachineClock, stateDirectory: stateDir, isImplied, at: io.now() },
+    { environment, isMachineClock, stateDirectory: stateDir, isImplied, isForRuns, at: io.now() },
   );
 }
 

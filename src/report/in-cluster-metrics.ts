@@ -7,6 +7,7 @@ import type {
   InClusterCertificateRow,
   InClusterResult,
 } from "../core/model/in-cluster-result.ts";
+import { limitCertificates } from "./limit-certificates.ts";
 import {
   inSeconds,
   type Labels,
@@ -30,9 +31,9 @@ export type ExportedCaller = Pick<CallerRow, "caller" | "backend" | "status" | "
 
 /** The part of a result that the metrics need. The daemon stores it. */
 export interface InClusterSummary {
-  /** Those whose expiry needs attention come first, then the earliest to expire. */
+  /** Those whose expiry needs attention come first. */
   readonly certificates: readonly ExportedCertificate[];
-  /** The failing ones come first. The others are sorted like `certificates`. */
+  /** The failing ones come first, then those whose expiry needs attention, then the earliest to expire. */
   readonly callers: readonly ExportedCaller[];
   /** The number of rows beyond the limit. */
   readonly omitted: { readonly certificates: number; readonly callers: number };
@@ -70,24 +71,22 @@ export function summarizeInCluster(result: Omit<InClusterResult, "findings" | "s
     const [resource = ""] = /^(?:pods\/portforward|[^/]*)/.exec(what) ?? [];
     unchecked.set(resource, (unchecked.get(resource) ?? 0) + 1);
   }
+  const exported = limitCertificates(certificates, maxInClusterRows);
   return {
-    certificates: certificates
-      .toSorted(byUrgency)
-      .slice(0, maxInClusterRows)
-      .map(({ location, subject, issuer, serialHex, notBefore, notAfter, alarm }) => ({
-        location,
-        subject,
-        issuer,
-        serialHex,
-        notBefore,
-        notAfter,
-        alarm,
-      })),
+    certificates: exported.map(({ location, subject, issuer, serialHex, notBefore, notAfter, alarm }) => ({
+      location,
+      subject,
+      issuer,
+      serialHex,
+      notBefore,
+      notAfter,
+      alarm,
+    })),
     callers: callers
       .toSorted((a, b) => Number(isFailing(b)) - Number(isFailing(a)) || byUrgency(a, b))
       .slice(0, maxInClusterRows),
     omitted: {
-      certificates: Math.max(0, certificates.length - maxInClusterRows),
+      certificates: certificates.length - exported.length,
       callers: Math.max(0, callers.length - maxInClusterRows),
     },
     pendingCsrs: result.pendingCsrs,
@@ -127,7 +126,7 @@ export function listInClusterSamples(cluster: string, summary: InClusterSummary)
     [
       "perennial_caller_failing",
       callers
-        .filter(({ status }) => status !== "unknown")
+        .filter(({ status }) => status === "healthy" || status === "failing")
         .map((row) => [toCallerLabels(cluster, row), Number(row.status === "failing")]),
     ],
     [

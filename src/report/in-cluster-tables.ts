@@ -16,7 +16,7 @@ import { dropColumnsToFit, formatTable } from "./table.ts";
 import { formatResidual } from "./time.ts";
 
 const maxCallers = 10;
-const statusOrder: readonly CallerRow["status"][] = ["failing", "unknown", "healthy"];
+const statusOrder: readonly CallerRow["status"][] = ["failing", "unavailable", "unknown", "healthy"];
 
 interface TableOptions extends CheckTextOptions {
   readonly at: number;

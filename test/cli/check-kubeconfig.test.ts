@@ -256,14 +256,30 @@ describe("a cluster with an expired webhook", needs("api-server"), () => {
       expect(problems(result)).toContain(failing);
     });
 
-    it("is checked without a node whose files the user cannot read", async () => {
+    it("is checked with a node whose keys the user cannot read, and repaired without it", async () => {
       const root = await controlPlane();
       chmodSync(pki(root, "ca.key"), 0);
-      const result = await runIsolated(asNode(root), [...check, "--kubeconfig", kubeconfigOfNode(root)], {
-        wrapper: "setpriv --bounding-set=-dac_override,-dac_read_search",
-      });
-      expect(parse(result)).toMatchObject({ certificates: [], skippedNodes: { because: "unreadable" } });
-      expect(problems(result)).toEqual([failing]);
+      const asUser = (...args: readonly string[]) =>
+        runIsolated(asNode(root), [...args, "--kubeconfig", kubeconfigOfNode(root)], {
+          wrapper: "setpriv --bounding-set=-dac_override,-dac_read_search",
+        });
+      const result = await asUser(...check);
+      expect(parse(result).certificates.length).toBeGreaterThan(0);
+      expect(problems(result)).toContain(failing);
+      const plan = await asUser("plan", "webhook/policy", "-o", "json");
+      expect(plan).toMatchObject({ code: 0, err: "" });
+      expect(JSON.parse(plan.out)).toMatchObject({ nodes: [] });
+    });
+
+    it("does not replace the node for the kubectl plugin if no CA identifies the cluster", async () => {
+      const root = await controlPlane();
+      const KUBECONFIG = editKubeconfig(() => ({ "certificate-authority-data": undefined }));
+      const options = { env: { ...plugin, KUBECONFIG } };
+      const result = parse(await runIsolated(asNode(root), check, options));
+      expect(result.certificates.length).toBeGreaterThan(0);
+      expect(result).not.toHaveProperty("inCluster");
+      const explicit = await runIsolated(asNode(root), [...check, "--kubeconfig", KUBECONFIG], options);
+      expect(parse(explicit)).toMatchObject({ skippedNodes: { named: { match: "unknown" } } });
     });
 
     it("is checked without a node of another cluster, which is never renewed", async () => {

@@ -57,6 +57,7 @@ interface Cluster {
   /** Pods (`NAMESPACE/NAME`) behind the only APIService. A number is the status code for the list request. */
   readonly backends?: readonly string[] | number;
   readonly writeStatus?: number;
+  readonly discoveryStatus?: number;
 }
 
 function answers(cluster: Cluster, calls: Call[]): DiagnoseResult {
@@ -72,6 +73,7 @@ function answers(cluster: Cluster, calls: Call[]): DiagnoseResult {
       response.writeHead(status).end(typeof body === "string" ? body : JSON.stringify(body));
     };
     if (pathname === "/readyz") return send(200, "ok");
+    if (pathname === "/apis") return send(cluster.discoveryStatus ?? 200, { groups: [] });
     if (pathname === "/api/v1/nodes") return send(200, { metadata: {}, items: cluster.nodes ?? [] });
     if (pathname === "/api/v1/pods") return send(200, { metadata: {}, items: cluster.pods ?? [] });
     if (pathname === "/apis/apiregistration.k8s.io/v1/apiservices") return send(...apiServices(cluster));
@@ -364,6 +366,17 @@ describe("verify", () => {
     };
     expect(await incomplete(403)).toEqual(["apiservices"]);
     expect(await incomplete(404)).toEqual([]);
+  });
+
+  it("warns if the inside of the cluster cannot be read although its nodes can be listed", async () => {
+    const warnings = async (discoveryStatus: number) =>
+      (await verified((await node({ discoveryStatus })).root)).findings.filter(
+        ({ code }) => code === "in-cluster-not-checked",
+      );
+    expect(await warnings(500)).toMatchObject([
+      { severity: "warning", params: { items: expect.arrayContaining(["secrets"]) } },
+    ]);
+    expect(await warnings(200)).toEqual([]);
   });
 
   it("prints the verification results as text", async () => {

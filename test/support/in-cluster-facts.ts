@@ -244,6 +244,7 @@ export function makeFacts(changes: Partial<InClusterFacts> = {}): InClusterFacts
     backends: [],
     stored: [],
     users: new Map(),
+    hasAllUsers: true,
     renewalTimes: new Map(),
     namespaceLabels: new Map([["shop", { "kubernetes.io/metadata.name": "shop" }]]),
     csrs: { pending: [], nodes: [], services: [], endpointHosts: [], apiServerAddresses: [] },

@@ -10,6 +10,7 @@ const maxCallers = 3;
 const shapes: Record<Backend["status"], readonly [Shape, Tone]> = {
   healthy: ["ok", "quiet"],
   failing: ["down", "down"],
+  unavailable: ["todo", "quiet"],
   unknown: ["todo", "quiet"],
 };
 

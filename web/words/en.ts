@@ -140,7 +140,12 @@ export const en = {
   backend: "Webhook or aggregated API",
   callers: "Called for",
   firstExpiry: "First expiry",
-  backendStatuses: { healthy: "healthy", failing: "failing", unknown: "not checked" },
+  backendStatuses: {
+    healthy: "healthy",
+    failing: "failing",
+    unavailable: "unavailable",
+    unknown: "not checked",
+  },
   omitted:
     "Only the most urgent findings and webhooks are shown. The verify command above lists all of them.",
   authority: "CA",

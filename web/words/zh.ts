@@ -133,7 +133,7 @@ export const zh: Words = {
   backend: "Webhook 或聚合 API",
   callers: "调用方",
   firstExpiry: "最早到期日",
-  backendStatuses: { healthy: "健康", failing: "调用失败", unknown: "未检查" },
+  backendStatuses: { healthy: "健康", failing: "调用失败", unavailable: "不可用", unknown: "未检查" },
   omitted: "此处只显示最紧急的检查结果和 Webhook。完整列表请执行上方的 verify 命令。",
   authority: "CA",
   certificateAndEnd: "证书、到期日",

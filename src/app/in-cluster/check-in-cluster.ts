@@ -15,6 +15,14 @@ import { type InClusterRequest, readInClusterFacts, readThroughNodes } from "./r
 
 export { withInCluster };
 
+const mainResources = [
+  "validatingwebhookconfigurations.admissionregistration.k8s.io",
+  "mutatingwebhookconfigurations.admissionregistration.k8s.io",
+  "apiservices.apiregistration.k8s.io",
+  "secrets",
+  "configmaps",
+];
+
 export interface InClusterCheckRequest extends InClusterRequest {
   readonly withinMs: number;
 }
@@ -66,20 +74,23 @@ export async function checkWithKubeconfig(
 }
 
 /**
- * Checks the inside of a cluster with a node's admin kubeconfig. Returns null if the API cannot be queried, which the other checks
- * of `verify` report.
+ * Checks the inside of a cluster with a node's admin kubeconfig. If the API cannot be queried, `isRead` is false and the
+ * result lists the objects as not checked.
  * @throws AppError `value-invalid`; the signal's reason
  */
 export async function checkThroughNodes(
   session: Session,
   nodes: ReadNodes,
   request: InClusterCheckRequest,
-): Promise<InClusterResult | null> {
+): Promise<{ readonly result: InClusterResult; readonly isRead: boolean }> {
   try {
-    return checkInCluster((await readThroughNodes(session, nodes, request)).facts, request);
+    const { facts } = await readThroughNodes(session, nodes, request);
+    return { result: checkInCluster(facts, request), isRead: true };
   } catch (error) {
     request.signal.throwIfAborted();
     if (!isAppError(error) || isAppError(error, "value-invalid")) throw error;
-    return null;
+    const reason = toFailureReason(error);
+    const unchecked = mainResources.map((what) => ({ what, reason, isRequired: true }) as const);
+    return { result: checkInCluster({ ...emptyFacts(request), unchecked }, request), isRead: false };
   }
 }

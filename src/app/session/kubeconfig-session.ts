@@ -1,4 +1,4 @@
-// Opens a session for the cluster of a kubeconfig. It includes this machine only if that is a readable node of the same cluster.
+// Opens a session for the cluster of a kubeconfig. It includes this machine only if that is a node of the same cluster.
 import { join, resolve } from "node:path";
 import type { ClusterAccess } from "../../core/kubeconfig/cluster-access.ts";
 import type { KubeconfigSelection } from "../../core/model/cluster.ts";
@@ -42,11 +42,13 @@ export interface SelectionOptions extends KubeconfigSessionOptions {
   readonly at: number;
   /** True if no option names the kubeconfig. A node is then still usable if there is no usable kubeconfig. */
   readonly isImplied: boolean;
+  /** True for a repair and for the commands on its run. A user who cannot read the node's files cannot keep runs there either. */
+  readonly isForRuns: boolean;
 }
 
 /**
- * Returns `local`, the session of this machine, if the machine is a node of the kubeconfig's cluster and this user can read its
- * files. Otherwise, returns a session without nodes.
+ * Returns `local`, the session of this machine, if the machine is a node of the kubeconfig's cluster. With an implied kubeconfig,
+ * it is enough that no CA contradicts this. Otherwise, returns a session without nodes.
  * @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable`
  */
 export async function selectByKubeconfig(
@@ -65,12 +67,15 @@ export async function selectByKubeconfig(
   if (typeof node === "string") return withoutNodes(cluster, { because: node }, options);
   const name = node.inventory.nodes[0]?.node ?? "";
   const compared = compareWithNodes(cluster.trusted, [{ name, facts: node }]);
-  if (compared.match !== "different" && hasForbiddenFiles(node))
+  const isKept = compared.match === "same" || (compared.match === "unknown" && options.isImplied);
+  if (compared.match !== "different" && (options.isForRuns || !isKept) && hasForbiddenFiles(node))
     return withoutNodes(cluster, { because: "unreadable" }, options);
   const { context, cluster: entry } = cluster.access;
   const named = { context: context ?? "", kubeconfig: entry.place.path, server: entry.server, ...compared };
-  if (named.match === "same") return { ...local, sameCluster: { selection, named } };
-  return withoutNodes(cluster, { because: "other-cluster", named }, options);
+  if (!isKept) return withoutNodes(cluster, { because: "other-cluster", named }, options);
+  // The clusters may differ. A check then covers only the node, and a repair only the cluster that kubectl would change.
+  if (named.match === "unknown" && !options.isForRuns) return local;
+  return { ...local, sameCluster: { selection, named } };
 }
 
 async function readKubeconfigCluster(

@@ -37,7 +37,7 @@ export interface Session {
   readonly kubeconfigFile?: Pick<Cluster, "name" | "scope">;
   /** With `kubeconfigOnly`, why the local machine is not part of the session. */
   readonly skippedNodes?: SkippedNodes;
-  /** Set if the operator selected a kubeconfig, and the local machine is a node of its cluster. */
+  /** Set if the operator selected a kubeconfig, and the local machine is a node of its cluster or, for a run, might be. */
   readonly sameCluster?: { readonly selection: KubeconfigSelection; readonly named: NamedCluster };
 }
 

@@ -118,7 +118,9 @@ export async function verifyPlaces(session: Session, request: VerifyRequest): Pr
     const outage =
       worst === "critical" ? await findLocalApiOutage(session, places, check.findings) : undefined;
     const ofNodes = await withNextStep({ ...check, findings, worst }, { ...input, outage });
-    return { check: inCluster === null ? ofNodes : withInCluster(ofNodes, inCluster), proofs };
+    // If the nodes could not be listed either, the API is down or this is a worker, which the findings above already cover.
+    const isShown = inCluster !== null && (inCluster.isRead || hasListedNodes(api.sweep.answer));
+    return { check: isShown ? withInCluster(ofNodes, inCluster.result) : ofNodes, proofs };
   });
 }
 
@@ -131,12 +133,12 @@ async function verifyInCluster(
   session: Session,
   nodes: ReadNodes,
   { at, withinMs, scope = wholeCluster, signal }: VerifyRequest,
-): Promise<InClusterResult | null> {
+): Promise<{ readonly result: InClusterResult; readonly isRead: boolean } | null> {
   if (isHosted(session)) return null;
   const request = { at, withinMs, scope, signal, probes: true };
   return session.sameCluster === undefined
     ? checkThroughNodes(session, nodes, request)
-    : checkWithKubeconfig(session, request);
+    : { result: await checkWithKubeconfig(session, request), isRead: true };
 }
 
 /** Rejects nodes in files-only mode, because verification needs running processes. */

@@ -10,6 +10,7 @@ import { planFor, type PlanRequest } from "../../app/plan/plan.ts";
 import type { Session } from "../../app/session/session.ts";
 import { slotsWithPendingCsr } from "../../app/plan/signing-requests.ts";
 import { AppError } from "../../core/model/errors.ts";
+import { tryParseRepairTarget } from "../../core/model/in-cluster.ts";
 import type { Plan, RenewRequest } from "../../core/model/plan.ts";
 import { findSkippedCertificates } from "../../core/plan/skipped-certificates.ts";
 import { hasChanges, installSteps } from "../../core/plan/steps.ts";
@@ -55,7 +56,7 @@ export async function runPlanCommand(
     throw new AppError("usage", {
       reason: cliMessages(io.lang).usage.excludes("--runbook --out", selection),
     });
-  return withSession(options, io, async (session) => {
+  return withSession(markRepair(options, names), io, async (session) => {
     const selected = await findRepair(names, { options, io, session });
     if (selected !== null) return (await loadRepair()).printRepairPlan(selected, { options, io, session });
     if (options.script === true)
@@ -66,6 +67,10 @@ export async function runPlanCommand(
     const plan = await makePlan(names, session, { options, io, ...(isShown && { onNextStep }) });
     return printPlan(plan, { options, io, session, ...advice });
   });
+}
+
+function markRepair(options: NodeOptions, names: readonly string[]): NodeOptions {
+  return { ...options, isForRuns: names.some((name) => tryParseRepairTarget(name) !== null) };
 }
 
 const loadRepair = () => import("./repair.ts");
@@ -199,7 +204,9 @@ export async function runRenew(
     return exitCode;
   };
   return withJsonErrors({ options, io }, () =>
-    withNextStepLast(io, (printNext) => withSession(options, io, (session) => renew(session, printNext))),
+    withNextStepLast(io, (printNext) =>
+      withSession(markRepair(options, names), io, (session) => renew(session, printNext)),
+    ),
   ).finally(() => keys.close());
 }
 

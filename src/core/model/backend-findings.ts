@@ -59,6 +59,9 @@ export interface RejectedBackend extends RepairableBackend {
   readonly isLatent: boolean;
 }
 
+/** Why nothing receives the calls to a backend. */
+export type BackendOutage = "service-missing" | "port-missing" | "no-ready-pods";
+
 export interface BackendFindingParams {
   "backend-certificate-expired": RejectedBackend;
   "backend-certificate-not-yet-valid": RejectedBackend;
@@ -81,7 +84,7 @@ export interface BackendFindingParams {
     readonly reason: ReasonOrText;
     readonly certificate: "valid" | "ignored" | "unknown";
   };
-  "backend-unavailable": AffectedBackend & { readonly why: "service-missing" | "no-ready-pods" };
+  "backend-unavailable": AffectedBackend & { readonly why: BackendOutage };
   /** A repair set the failure policy of these entries to `Ignore`, and has not restored it. */
   "webhook-suspended": {
     readonly object: ObjectRef;

@@ -50,8 +50,11 @@ export interface InClusterCertificateRow {
 export interface CallerRow {
   readonly caller: CallerRef;
   readonly backend: BackendAddress;
-  /** `unknown`: no certificate of the backend could be read, and no request reached it. */
-  readonly status: "healthy" | "failing" | "unknown";
+  /**
+   * - `unknown`: no request reached the backend, and no Ready pod was probed or a handshake with one failed.
+   * - `unavailable`: nothing receives the calls, but no request fails, as with a fail-open webhook that is scaled down.
+   */
+  readonly status: "healthy" | "failing" | "unavailable" | "unknown";
   /** What happens while the status is `failing`. */
   readonly effect: CallEffect;
   /** Why the API server rejects the certificate. If the status is not `failing`, it will do so once the pods restart. */

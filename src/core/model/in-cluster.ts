@@ -39,6 +39,8 @@ export type TlsFault =
   | { readonly code: "not-yet-valid"; readonly notBefore: number; readonly isCa: boolean }
   /** No certificate in the `caBundle` signed it. */
   | { readonly code: "untrusted"; readonly issuer: string }
+  /** The `caBundle` has no certificate, and the serving certificate could not be read. */
+  | { readonly code: "empty-bundle" }
   | { readonly code: "wrong-name"; readonly expected: string; readonly names: readonly string[] }
   /** The certificate may not be used by a server, or its chain is invalid for another reason. */
   | { readonly code: "unusable" };

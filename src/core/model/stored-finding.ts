@@ -73,6 +73,6 @@ export interface StoredFindingParams {
   "stored-certificate-expiring": StoredCertificate;
   /** Further objects in use with an expired or expiring certificate, which have no finding of their own. */
   "stored-certificates-omitted": ObjectList;
-  /** Objects with an expired certificate and no known user. `isUseKnown` is false if the pods could not be listed. */
+  /** Objects with an expired certificate and no known user. `isUseKnown` is false if a kind of user could not be listed. */
   "stored-certificates-unused": ObjectList & { readonly isUseKnown: boolean };
 }

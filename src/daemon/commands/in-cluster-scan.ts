@@ -10,19 +10,24 @@ export const maxInClusterFindings = 100;
 /** `findings` are ranked by effect. */
 export function toInClusterScan(document: InClusterJson, findings: readonly AnyFinding[]): InClusterScan {
   const groups = groupBy(findings, ({ node, code, severity }) => `${node} ${code} ${severity}`);
+  const summary = summarizeInCluster({
+    ...document,
+    certificates: document.certificates.map((row) => ({
+      ...row,
+      notBefore: Date.parse(row.notBefore),
+      notAfter: Date.parse(row.notAfter),
+    })),
+    callers: document.callers.map((row) => ({
+      ...row,
+      notAfter: row.notAfter === null ? null : Date.parse(row.notAfter),
+    })),
+  });
   return {
-    ...summarizeInCluster({
-      ...document,
-      certificates: document.certificates.map((row) => ({
-        ...row,
-        notBefore: Date.parse(row.notBefore),
-        notAfter: Date.parse(row.notAfter),
-      })),
-      callers: document.callers.map((row) => ({
-        ...row,
-        notAfter: row.notAfter === null ? null : Date.parse(row.notAfter),
-      })),
-    }),
+    ...summary,
+    omitted: {
+      ...summary.omitted,
+      certificates: summary.omitted.certificates + document.omitted.certificates,
+    },
     findings: findings.slice(0, maxInClusterFindings),
     findingCounts: [...groups.values()].flatMap((group) =>
       group.slice(0, 1).map(({ node, code, severity }) => ({ node, code, severity, count: group.length })),

@@ -46,8 +46,9 @@ export function toInClusterView({ callers, findings, findingCounts, omitted }: I
       address,
       callers: distinct(rows.map(({ caller }) => formatRepairTarget(repairTargetFor(caller)))),
       status:
-        (["failing", "unknown"] as const).find((one) => rows.some(({ status }) => status === one)) ??
-        "healthy",
+        (["failing", "unavailable", "unknown"] as const).find((one) =>
+          rows.some(({ status }) => status === one),
+        ) ?? "healthy",
       notAfter: earliest(rows.map(({ notAfter }) => notAfter)),
     })),
     omittedCallers: omitted.callers,

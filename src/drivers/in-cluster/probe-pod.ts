@@ -36,7 +36,10 @@ export async function probePod(
       (isAppError(error, "endpoint-unreachable") &&
         error.params.reason === "refused" &&
         error.params.endpoint.startsWith("pod "));
-    const reason = toFailureReason(toHandshakeError(error, { host: name, port }));
+    const failure = toHandshakeError(error, { host: name, port });
+    const reason = toFailureReason(failure);
+    if (isFromPod && isAppError(failure, "endpoint-unreachable") && failure.params.reason === "not-tls")
+      return { state: "failed", reason, isPlaintext: true };
     const isForbidden = refusalStatus(error) === 403;
     return { state: isFromPod ? "failed" : "not-checked", reason, ...(isForbidden && { isForbidden }) };
   }

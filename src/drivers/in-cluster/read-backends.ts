@@ -73,13 +73,14 @@ async function readBackend(
   const spec = objectOrEmpty(service["spec"]);
   const matchLabels = parseLabels(spec["selector"]);
   const labelSelector = formatLabelSelector({ matchLabels });
-  if (labelSelector === "" || spec["type"] === "ExternalName") return { ...empty, state: "external" };
-  const listed = await reader.list({ ...core, resource: "pods", labelSelector }, (pod) =>
+  if (spec["type"] === "ExternalName") return { ...empty, state: "external" };
+  const ports = objectsOf(spec["ports"]).filter(({ port }) => port === address.port);
+  const portState = ports.length === 0 && ({ lacksPort: true } as const);
+  if (labelSelector === "") return { ...empty, ...portState, state: "external" };
+  const listed = await reader.list({ ...core, resource: "pods", labelSelector, isRequired: true }, (pod) =>
     isActive(pod) ? pod : null,
   );
-  const servicePort = objectsOf(spec["ports"]).find(
-    ({ port, protocol = "TCP" }) => port === address.port && protocol === "TCP",
-  );
+  const servicePort = ports.find(({ protocol = "TCP" }) => protocol === "TCP");
   const target = { namespace, serverName: backendServerName(address) };
   const pods = await Promise.all(
     listed.items.map(async (item): Promise<BackendPod> => {
@@ -94,6 +95,7 @@ async function readBackend(
   return {
     address,
     state: listed.state === "failed" ? "unknown" : "found",
+    ...portState,
     pods,
     workloads: (await workloads)
       .map(({ template }) => template)

@@ -65,7 +65,8 @@ export function emptyFacts({ at, scope }: Pick<ReadOptions, "at" | "scope">): In
     callers: [],
     backends: [],
     stored: [],
-    users: null,
+    users: new Map(),
+    hasAllUsers: false,
     renewalTimes: new Map(),
     namespaceLabels: new Map(),
     csrs: noCsrs,
@@ -102,22 +103,23 @@ async function readFacts(reader: ScopedReader, { at, scope, probes }: ReadOption
   // Requests are sent in this order. The callers are first, because the Secrets and backends wait for them.
   const callers = readCallers(reader);
   const workloads = readWorkloads(reader);
-  const [ofCallers, templates, references, clusterCa, renewalTimes, csrs] = await Promise.all([
-    callers.then((found) => readForCallers(reader, found, { probes, workloads })),
-    workloads,
-    readReferences(reader),
+  const [ofCallers, references, clusterCa, renewalTimes, csrs] = await Promise.all([
+    callers.then((found) =>
+      readForCallers(reader, found, { probes, workloads: workloads.then(({ items }) => items) }),
+    ),
+    readReferences(reader, workloads),
     readClusterCa(reader),
     readRenewalTimes(reader),
     readCsrs(reader),
   ]);
-  const users = references && indexUsers([...references, ...templates]);
   return {
     at,
     scope,
     connection: null,
     ...ofCallers,
     clusterCa,
-    users,
+    users: indexUsers(references.items),
+    hasAllUsers: references.isComplete,
     renewalTimes,
     csrs,
     unchecked: reader.unchecked(),

@@ -5,8 +5,9 @@ import type { Backend } from "../../core/policy/in-cluster/facts.ts";
 import { findWorkload, objectsIn, rootCa } from "../shared/kubernetes/pod-inputs.ts";
 import { isActive } from "../shared/kubernetes/pods.ts";
 import { hasRestartGap } from "../shared/kubernetes/restart-gap.ts";
-import { listInScope, type ScopedReader } from "./list-in-scope.ts";
-import { objectsOf, parseLabels, parseName, valueAt } from "./parse-metadata.ts";
+import { listInScope, type ScopedList, type ScopedReader } from "./list-in-scope.ts";
+import { findIstioSecrets, parseIstioGateway } from "./parse-istio-gateway.ts";
+import { objectsOf, parseLabels, parseName, stringsOf, valueAt } from "./parse-metadata.ts";
 
 /** An object, as `KIND/NAMESPACE/NAME`, and the formatted names of the Secrets and ConfigMaps that it refers to. */
 export interface References {
@@ -21,46 +22,73 @@ export interface ParsedWorkload extends References {
 }
 
 const workloadKinds = ["deployment", "daemonset", "statefulset"] as const;
+/** Without these lists, a Secret that is in use would raise no alarm. */
+const isRequired = true;
 
-export async function readWorkloads(reader: ScopedReader): Promise<readonly ParsedWorkload[]> {
+export async function readWorkloads(reader: ScopedReader): Promise<ScopedList<ParsedWorkload>> {
   const lists = await Promise.all(
     workloadKinds.map((kind) =>
-      listInScope(reader, { group: "apps", versions: ["v1"], resource: `${kind}s` }, (item) =>
+      listInScope(reader, { group: "apps", versions: ["v1"], resource: `${kind}s`, isRequired }, (item) =>
         parseWorkload(kind, item),
       ),
     ),
   );
-  return lists.flatMap(({ items }) => items);
+  return mergeLists(lists);
 }
 
-/** Reads the references of pods, CronJobs, Ingresses and Gateways. Returns null if the pods could not be listed. */
-export async function readReferences(reader: ScopedReader): Promise<readonly References[] | null> {
-  const [pods, cronJobs, ingresses, gateways] = await Promise.all([
-    listInScope(reader, { group: "", versions: ["v1"], resource: "pods" }, parsePod),
+/** Reads the references of pods, CronJobs, Ingresses and Gateways, and adds those of `workloads`. A failed list is skipped. */
+export async function readReferences(
+  reader: ScopedReader,
+  workloads: Promise<ScopedList<ParsedWorkload>>,
+): Promise<ScopedList<References>> {
+  const [istio, templates, ...others] = await Promise.all([
+    readGateways(
+      reader,
+      { group: "networking.istio.io", versions: ["v1", "v1beta1", "v1alpha3"] },
+      parseIstioGateway,
+    ),
+    workloads,
+    listInScope(reader, { group: "", versions: ["v1"], resource: "pods", isRequired }, parsePod),
     // Kubernetes 1.20 serves CronJobs only as v1beta1.
-    listInScope(reader, { group: "batch", versions: ["v1", "v1beta1"], resource: "cronjobs" }, parseCronJob),
     listInScope(
       reader,
-      { group: "networking.k8s.io", versions: ["v1"], resource: "ingresses" },
+      { group: "batch", versions: ["v1", "v1beta1"], resource: "cronjobs", isRequired },
+      parseCronJob,
+    ),
+    listInScope(
+      reader,
+      { group: "networking.k8s.io", versions: ["v1"], resource: "ingresses", isRequired },
       parseIngress,
     ),
-    readGateways(reader),
+    readGateways(reader, { group: "gateway.networking.k8s.io", versions: ["v1", "v1beta1"] }, parseGateway),
   ]);
-  return pods.isComplete ? [...pods.items, ...cronJobs.items, ...ingresses.items, ...gateways] : null;
+  const proxies = templates.items.map(({ template }) => template);
+  const ofIstio = istio.items.map((gateway) => ({
+    user: `gateway.networking.istio.io/${gateway.namespace}/${gateway.name}`,
+    objects: findIstioSecrets(gateway, proxies),
+  }));
+  return mergeLists<References>([...others, templates, { ...istio, items: ofIstio }]);
+}
+
+function mergeLists<T>(lists: readonly ScopedList<T>[]): ScopedList<T> {
+  return {
+    items: lists.flatMap(({ items }) => items),
+    isComplete: lists.every(({ isComplete }) => isComplete),
+  };
 }
 
 /** A Gateway can refer to a Secret in another namespace, so all Gateways are listed if that is permitted. */
-async function readGateways(reader: ScopedReader): Promise<readonly References[]> {
-  const query = {
-    group: "gateway.networking.k8s.io",
-    versions: ["v1", "v1beta1"],
-    resource: "gateways",
-    deadlineMs: 10_000,
-  };
+async function readGateways<T>(
+  reader: ScopedReader,
+  api: { readonly group: string; readonly versions: readonly string[] },
+  convert: (item: Json) => T,
+): Promise<ScopedList<T>> {
+  const query = { ...api, resource: "gateways", deadlineMs: 10_000, isRequired } as const;
   const isQuiet = reader.scope.namespaces.length > 0;
   const everywhere = { ...reader, scope: { ...reader.scope, namespaces: [] } };
-  const all = await listInScope(everywhere, { ...query, isQuiet }, parseGateway);
-  return (all.isComplete || !isQuiet ? all : await listInScope(reader, query, parseGateway)).items;
+  const all = await listInScope(everywhere, { ...query, isQuiet }, convert);
+  if (all.isComplete || !isQuiet) return all;
+  return mergeLists([all, await listInScope(reader, query, convert)]);
 }
 
 /** Maps each Secret and ConfigMap to its users, in alphabetical order. */
@@ -74,7 +102,7 @@ export function indexUsers(references: readonly References[]): ReadonlyMap<strin
 export function parseWorkload(kind: Exclude<Workload["kind"], "pod">, item: Json): ParsedWorkload {
   const pod = podFromTemplate(item, valueAt(item, "spec", "template"));
   return {
-    ...describe(kind, item, objectsIn(pod)),
+    ...describe(kind, item, objectsUsedBy(pod)),
     template: {
       workload: { ...findWorkload(pod), kind },
       labels: parseLabels(valueAt(item, "metadata", "labels")),
@@ -88,6 +116,17 @@ export function parseWorkload(kind: Exclude<Workload["kind"], "pod">, item: Json
 /** Returns the names of the Secrets in the volumes and environment of a pod. */
 export function secretNames(pod: Json): readonly string[] {
   return objectsIn(pod).flatMap((object) => /^secrets\/[^/]*\/(.+)$/.exec(object)?.[1] ?? []);
+}
+
+/** Includes the default certificate of ingress-nginx, which the controller reads through the API. */
+function objectsUsedBy(pod: Json): readonly string[] {
+  const defaults = objectsOf(valueAt(pod, "spec", "containers")).flatMap(({ command, args }) => {
+    const line = [...stringsOf(command), ...stringsOf(args)].join(" ");
+    const [, namespace, name] = /--default-ssl-certificate[= ]([^\s/]+)\/(\S+)/.exec(line) ?? [];
+    if (namespace === undefined) return [];
+    return `secrets/${namespace === "$(POD_NAMESPACE)" ? parseName(pod).namespace : namespace}/${name}`;
+  });
+  return [...objectsIn(pod), ...defaults];
 }
 
 function podFromTemplate(owner: Json, template: unknown): Json {
@@ -105,7 +144,7 @@ function describe(kind: string, item: Json, objects: readonly string[]): Referen
 export function parsePod(pod: Json): References | null {
   if (!isActive(pod)) return null;
   const { kind, namespace, name } = findWorkload(pod);
-  return describe(kind, { metadata: { namespace, name } }, objectsIn(pod));
+  return describe(kind, { metadata: { namespace, name } }, objectsUsedBy(pod));
 }
 
 export function parseCronJob(item: Json): References {

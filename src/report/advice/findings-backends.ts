@@ -112,13 +112,15 @@ export const backendAdvisers: FindingAdvisers<keyof BackendFindingParams> = {
     ...when(params.certificate === "unknown" && params.workloads.length > 0, note("backend-allow-probes")),
     inspectBackend(params, "logs", tool),
   ],
-  "backend-unavailable": ({ params, tool }) =>
-    params.why === "service-missing"
+  "backend-unavailable": ({ params, tool }) => {
+    if (params.why === "port-missing") return [note("backend-match-port"), showCaller(params, tool)];
+    return params.why === "service-missing"
       ? [
           note(params.target.kind === "crd" ? "backend-reinstall" : "backend-reinstall-or-remove"),
           showCaller(params, tool),
         ]
-      : [...ownerOutageActions(params, tool), inspectBackend(params, "describe", tool)],
+      : [...ownerOutageActions(params, tool), inspectBackend(params, "describe", tool)];
+  },
   "webhook-suspended": ({ params, tool }) => [
     restorePolicy(params, tool),
     run("suspended-resume", tool("resume")),

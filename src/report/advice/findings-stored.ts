@@ -63,6 +63,6 @@ export const storedAdvisers = {
   "stored-certificate-expiring": ({ params, tool }) => adviseStored(params, tool),
   "stored-certificates-omitted": ({ tool }) => [run("list-stored", tool("verify -o json"))],
   "stored-certificates-unused": ({ params }) => [
-    note(params.isUseKnown ? "delete-if-unused" : "allow-listing-pods"),
+    note(params.isUseKnown ? "delete-if-unused" : "allow-listing-users"),
   ],
 } satisfies Partial<FindingAdvisers>;

@@ -230,6 +230,7 @@ const procedures: Readonly<Record<OwnerId, Procedure>> = {
   ],
   "openshift-service-ca": throughController,
   olm: throughController,
+  openshift: throughController,
   keda: throughController,
   metallb: throughController,
   "external-secrets": throughController,

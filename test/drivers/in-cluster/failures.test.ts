@@ -73,14 +73,84 @@ describe("a check with a kubeconfig", () => {
     });
     const facts = await readWithKubeconfig(source, options);
     expect(facts.unchecked.map(({ what, isRequired }) => [what, isRequired])).toEqual([
-      ["pods", undefined],
+      ["pods", true],
       ["secrets", true],
     ]);
-    expect(facts.users).toBeNull();
+    expect(facts.hasAllUsers).toBe(false);
     expect(paths.filter((path) => /cronjobs|gateways/.test(path))).toEqual([
       "/apis/batch/v1/cronjobs",
       "/apis/batch/v1beta1/cronjobs",
     ]);
+  });
+
+  describe("of the users of Secrets", () => {
+    const metadata = { namespace: "shop", name: "web" };
+    const proxy = {
+      metadata: { namespace: "edge", name: "proxy" },
+      spec: {
+        template: {
+          metadata: { labels: { istio: "ingress" } },
+          spec: { containers: [{ args: ["--default-ssl-certificate=$(POD_NAMESPACE)/default"] }] },
+        },
+      },
+    };
+    const lists: Readonly<Record<string, object>> = {
+      deployments: proxy,
+      ingresses: { metadata, spec: { tls: [{ secretName: "web-tls" }] } },
+      gateways: {
+        metadata,
+        spec: { selector: { istio: "ingress" }, servers: [{ tls: { credentialName: "site" } }] },
+      },
+    };
+    const groups = ["apps", "networking.k8s.io", "networking.istio.io"].map((name) => ({
+      name,
+      versions: [{ version: "v1" }],
+    }));
+    const read = async (statuses: Readonly<Record<string, number>>) =>
+      readWithKubeconfig(
+        await fakeApi(({ url = "" }, response) => {
+          const resource = /(\w+)(?:\?|$)/.exec(url)?.[1] ?? "";
+          response.statusCode = statuses[resource] ?? 200;
+          response.end(JSON.stringify({ groups, items: [lists[resource] ?? []].flat() }));
+        }),
+        options,
+      );
+
+    it("finds Istio's Gateways and the default certificate of ingress-nginx", async () => {
+      const { users, hasAllUsers } = await read({});
+      expect(hasAllUsers).toBe(true);
+      expect(Object.fromEntries(users)).toMatchObject({
+        "secrets/edge/site": ["gateway.networking.istio.io/shop/web"],
+        "secrets/edge/default": ["deployment/edge/proxy"],
+      });
+    });
+
+    it.each([
+      ["pods", 500, true],
+      ["pods", 403, undefined],
+      ["daemonsets", 500, true],
+      ["gateways", 500, true],
+    ])("keeps the other references if %s fail with %d", async (resource, status, isRequired) => {
+      const facts = await read({ [resource]: status });
+      expect(facts.users.get("secrets/shop/web-tls")).toEqual(["ingress/shop/web"]);
+      expect(facts.hasAllUsers).toBe(false);
+      expect(facts.unchecked.map((item) => item.isRequired)).toEqual([isRequired]);
+    });
+  });
+
+  it("notices a Service that lacks the port of its webhook", async () => {
+    const webhooks = [443, 8443].map((port) => ({
+      name: `p${port}`,
+      clientConfig: { service: { namespace: "shop", name: "hook", port } },
+    }));
+    const source = await fakeApi(({ url = "" }, response) => {
+      const items = url.includes("/validatingwebhookconfigurations") ? [{ webhooks }] : [];
+      response.end(
+        JSON.stringify({ groups: [], items, spec: { selector: { app: "hook" }, ports: [{ port: 443 }] } }),
+      );
+    });
+    const { backends } = await readWithKubeconfig(source, options);
+    expect(backends.map(({ lacksPort }) => lacksPort)).toEqual([undefined, true]);
   });
 
   it("reads compressed lists, and removes a key from the error of a conversion webhook", async () => {
@@ -142,6 +212,7 @@ describe("the probe of a pod", () => {
   it("fails for a server without TLS", async () => {
     const served = await probe((await http(() => {})).port);
     expect(JSON.stringify(served)).toMatch(/"failed".*it does not speak TLS/);
+    expect(served).toMatchObject({ isPlaintext: true });
   });
 });
 

@@ -145,7 +145,7 @@ describe("the facts of a real API server", needs("api-server"), () => {
   });
 
   it("include the users of Secrets and ConfigMaps", () => {
-    expect(Object.fromEntries(made.facts.users!)).toEqual({
+    expect(Object.fromEntries(made.facts.users)).toEqual({
       "configmaps/shop/trust": ["pod/shop/projected"],
       "secrets/policy/hook-tls": ["deployment/policy/hook", "gateway/shop/a"],
       "secrets/shop/web-tls": [
@@ -246,7 +246,7 @@ describe("the facts of a real API server", needs("api-server"), () => {
     expect(stored(facts)).toEqual({ "secrets/policy/hook-tls": true });
     expect(callersInScope(facts)).toEqual(["policy hook.example.com", "inject hook.example.com"]);
     expect(facts.callers).toHaveLength(made.facts.callers.length);
-    expect(facts.users?.get("secrets/policy/hook-tls")).toContain("gateway/shop/a");
+    expect(facts.users.get("secrets/policy/hook-tls")).toContain("gateway/shop/a");
     expect(podStates(facts)).toEqual(["not-checked", "not-checked", "not-checked"]);
     expect(facts.unchecked).toMatchObject([{ what: "namespaces/typo", isMissing: true }]);
   });
@@ -337,7 +337,7 @@ describe("the facts of a real API server", needs("api-server"), () => {
       "secrets/shop/web-tls",
       "configmaps/shop/trust",
     ]);
-    expect(facts.users?.get("secrets/shop/web-tls")).toEqual(made.facts.users?.get("secrets/shop/web-tls"));
+    expect(facts.users.get("secrets/shop/web-tls")).toEqual(made.facts.users.get("secrets/shop/web-tls"));
     expect(facts.clusterCa).toHaveLength(1);
     expect(unchecked(facts).map((what) => what.split(".")[0])).toEqual([
       "apiservices",

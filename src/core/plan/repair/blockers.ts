@@ -2,14 +2,13 @@
 import { formatWorkload } from "../../model/ca-copies.ts";
 import { distinct } from "../../model/distinct.ts";
 import { type AdmissionRequest, mayIntercept } from "../../policy/in-cluster/admission.ts";
+import { findOutage } from "../../policy/in-cluster/backend-state.ts";
 import type { BackendDiagnosis } from "../../policy/in-cluster/diagnosis.ts";
 import type { Backend, Caller, InClusterFacts, ObjectMetadata } from "../../policy/in-cluster/facts.ts";
 
 /** Returns the fail-closed webhooks of a backend that the API server cannot call. */
 export function findFailingWebhooks({ backend, callers }: BackendDiagnosis): readonly Caller[] {
-  const isDown =
-    backend.state === "missing" ||
-    (backend.state === "found" && !backend.pods.some(({ isReady }) => isReady));
+  const isDown = findOutage(backend) !== null;
   return callers.flatMap(({ caller, problem }) =>
     caller.admission?.failurePolicy === "Fail" && (isDown || problem?.isLatent === false) ? [caller] : [],
   );

@@ -67,7 +67,7 @@ export function assessStored(
 function describeUse(object: StoredObject, facts: InClusterFacts): Omit<StoredAssessment, "needed"> {
   const name = formatObjectName(object.metadata.ref);
   const owner = findCertificateOwner({ secret: object, callers: [], address: null });
-  const users = facts.users === null ? null : (facts.users.get(name) ?? []);
+  const users = facts.users.get(name) ?? (facts.hasAllUsers ? [] : null);
   // Custom resources, such as Issuers and the routes of ingress controllers, refer to Secrets too. A Certificate shows that
   // its Secret is wanted.
   const use = findImplicitUse(object, owner) ?? (facts.renewalTimes.has(name) ? "cert-manager" : null);

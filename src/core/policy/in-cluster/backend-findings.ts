@@ -77,6 +77,7 @@ const faultCodes = {
   expired: "backend-certificate-expired",
   "not-yet-valid": "backend-certificate-not-yet-valid",
   untrusted: "backend-bundle-mismatch",
+  "empty-bundle": "backend-bundle-mismatch",
   "wrong-name": "backend-certificate-invalid",
   unusable: "backend-certificate-invalid",
 } as const satisfies Record<TlsFault["code"], string>;

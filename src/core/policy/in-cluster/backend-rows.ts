@@ -3,11 +3,13 @@ import { formatObjectName } from "../../model/api-object.ts";
 import { formatWorkload } from "../../model/ca-copies.ts";
 import { distinctBy } from "../../model/distinct.ts";
 import type { CallerRow, InClusterCertificateRow } from "../../model/in-cluster-result.ts";
+import type { UncheckedItem } from "../../model/stage.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { isSignedBy } from "../../pki/verify.ts";
 import { callersInScope, findOutage, needsOperator } from "./backend-state.ts";
 import { certificateRow } from "./certificate-row.ts";
 import type { BackendDiagnosis, CallerDiagnosis } from "./diagnosis.ts";
+import { severityOfEffects } from "./effects.ts";
 import type { InClusterFacts } from "./facts.ts";
 import { isSameCertificate, servedLeaf } from "./serving-secret.ts";
 
@@ -35,13 +37,41 @@ export function callerRows(diagnosis: BackendDiagnosis, facts: InClusterFacts): 
 }
 
 function findStatus(
-  { caller, problem }: CallerDiagnosis,
-  { backend, secret }: BackendDiagnosis,
+  { caller, effect, problem }: CallerDiagnosis,
+  { backend }: BackendDiagnosis,
 ): CallerRow["status"] {
-  if (problem?.isLatent === false || caller.call.state === "failed") return "failing";
-  if (caller.call.state === "succeeded") return "healthy";
-  if (findOutage(backend) !== null) return "failing";
-  return secret !== null || backend.pods.some((pod) => servedLeaf(pod) !== undefined) ? "healthy" : "unknown";
+  const { call } = caller;
+  if (problem?.isLatent === false && backend.state !== "missing") return "failing";
+  if (call.state === "succeeded") return "healthy";
+  // An outage that blocks no request is only a note, so it must not raise an alert either.
+  if (findOutage(backend) !== null)
+    return severityOfEffects([effect], true) === "critical" ? "failing" : "unavailable";
+  if (call.state === "failed") return "failing";
+  // A valid Secret is not enough, because a pod may not have loaded it.
+  const states = new Set(backend.pods.filter(({ isReady }) => isReady).map(({ served }) => served.state));
+  return states.has("served") && !states.has("failed") ? "healthy" : "unknown";
+}
+
+/**
+ * Lists the Ready pods that did not complete a handshake. Only a response without TLS is a warning, because a working server that
+ * listens only on its pod's IP address refuses port-forwards.
+ */
+export function listFailedProbes(diagnoses: readonly BackendDiagnosis[]): readonly UncheckedItem[] {
+  const items = diagnoses.flatMap((diagnosis) => {
+    const isCalled = callersInScope(diagnosis).some(({ effect }) => effect.code !== "none");
+    return diagnosis.backend.pods.flatMap(({ name, workload, isReady, served }): readonly UncheckedItem[] => {
+      if (!isReady || served.state !== "failed") return [];
+      const isRequired = isCalled && served.isPlaintext === true;
+      return [
+        {
+          what: `pods/${workload.namespace}/${name}`,
+          reason: served.reason,
+          ...(isRequired && { isRequired }),
+        },
+      ];
+    });
+  });
+  return distinctBy(items, ({ what, isRequired }) => `${what} ${isRequired}`);
 }
 
 /** Checks whether the API server ever verifies a certificate on behalf of this caller. */
@@ -106,7 +136,7 @@ function secretRows(diagnosis: BackendDiagnosis, facts: InClusterFacts): readonl
   const { secret, owner } = diagnosis;
   if (secret === null) return [];
   const { metadata, fields } = secret.object;
-  const users = facts.users && (facts.users.get(formatObjectName(metadata.ref)) ?? []);
+  const users = facts.users.get(formatObjectName(metadata.ref)) ?? (facts.hasAllUsers ? [] : null);
   const chain = [secret.leaf, ...secret.intermediates.filter((one) => !isSignedBy(one, one))];
   const needed = callersInScope(diagnosis).some((one) => isVerified(one, diagnosis)) ? chain : [];
   return fields.flatMap((field) =>

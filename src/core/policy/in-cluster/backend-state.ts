@@ -1,5 +1,6 @@
 // The conclusions about a backend that its findings and its rows share.
 import { formatObjectName } from "../../model/api-object.ts";
+import type { BackendOutage } from "../../model/backend-findings.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import type { BackendDiagnosis, CallerDiagnosis } from "./diagnosis.ts";
 import type { Backend, InClusterFacts } from "./facts.ts";
@@ -10,8 +11,9 @@ import { isSameCertificate } from "./serving-secret.ts";
 const reloadGraceMs = 10 * 60_000;
 
 /** Returns why nothing receives the calls to a backend, or null. */
-export function findOutage({ state, pods }: Backend): "service-missing" | "no-ready-pods" | null {
+export function findOutage({ state, lacksPort, pods }: Backend): BackendOutage | null {
   if (state === "missing") return "service-missing";
+  if (lacksPort === true) return "port-missing";
   return state === "found" && !pods.some(({ isReady }) => isReady) ? "no-ready-pods" : null;
 }
 

@@ -5,6 +5,19 @@ import { isAuthority } from "../../pki/extensions.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
 import { formatName, parseName } from "../../pki/names.ts";
 
+/** Any tenant can store a certificate whose fields have hundreds of kilobytes. */
+const maxTextLength = 512;
+
+function truncate(text: string): string {
+  return text.length <= maxTextLength
+    ? text
+    : `${text.slice(0, maxTextLength).replace(/[\uD800-\uDBFF]$/, "")}...`;
+}
+
+export function formatBoundedName(der: Uint8Array): string {
+  return truncate(formatName(parseName(der)));
+}
+
 export function certificateRow(
   certificate: Certificate,
   { location, owner, users, alarm }: Pick<InClusterCertificateRow, "location" | "owner" | "users" | "alarm">,
@@ -14,9 +27,9 @@ export function certificateRow(
     owner,
     users,
     alarm,
-    subject: formatName(parseName(certificate.subjectDer)),
-    issuer: formatName(parseName(certificate.issuerDer)),
-    serialHex: certificate.serialHex,
+    subject: formatBoundedName(certificate.subjectDer),
+    issuer: formatBoundedName(certificate.issuerDer),
+    serialHex: truncate(certificate.serialHex),
     sha256: sha256Hex(certificate.der),
     notBefore: certificate.notBefore,
     notAfter: certificate.notAfter,

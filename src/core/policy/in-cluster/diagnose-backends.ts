@@ -100,9 +100,21 @@ function findCause(fault: TlsFault, { address }: Caller, { secret, at }: Evidenc
 
 /** Without a serving certificate, any CA in the bundle may be the one in use, so the bundle lasts as long as its newest CA. */
 function diagnoseBundle(
-  { bundle, call }: Caller,
+  { address, bundle, call }: Caller,
   at: number,
 ): Pick<CallerDiagnosis, "problem" | "firstToExpire"> {
+  // Without a bundle, the API server uses the system's CAs. They may have signed the certificate of a URL, but not of a Service.
+  if (bundle.certificates.length === 0 && address.kind === "service" && call.state !== "succeeded")
+    return {
+      problem: {
+        fault: { code: "empty-bundle" },
+        cause: "bundle",
+        seenIn: "bundle",
+        pods: [],
+        isLatent: false,
+      },
+      firstToExpire: null,
+    };
   const byExpiry = bundle.certificates.toSorted((a, b) => b.notAfter - a.notAfter);
   const valid = byExpiry.find((one) => findTimeFault(one, at, true) === null);
   if (valid !== undefined)

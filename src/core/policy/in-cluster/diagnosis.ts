@@ -23,7 +23,7 @@ export interface CallerProblem {
    * - `stale-pod`: the Secret is correct, but a pod serves another certificate.
    */
   readonly cause: "certificate" | "bundle" | "stale-pod";
-  /** Where the fault was seen. With `bundle`, neither a pod nor a Secret could be read, and every CA in the bundle is invalid. */
+  /** Where the fault was seen. With `bundle`, neither a pod nor a Secret could be read, and the bundle has no valid CA. */
   readonly seenIn: "pod" | "secret" | "bundle";
   /** The pods that serve a rejected certificate. */
   readonly pods: readonly string[];

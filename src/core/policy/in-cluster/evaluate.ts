@@ -4,7 +4,7 @@ import type { InClusterResult } from "../../model/in-cluster-result.ts";
 import { accessFindings, accessRows } from "./access-findings.ts";
 import { assessStored } from "./assess-stored.ts";
 import { backendFindings } from "./backend-findings.ts";
-import { backendCertificateRows, callerRows } from "./backend-rows.ts";
+import { backendCertificateRows, callerRows, listFailedProbes } from "./backend-rows.ts";
 import { countServingCsrs, csrFindings } from "./csr-findings.ts";
 import { diagnoseBackends } from "./diagnose-backends.ts";
 import type { BackendDiagnosis } from "./diagnosis.ts";
@@ -24,8 +24,9 @@ export function evaluateInCluster(
   options: { readonly withinMs: number },
   diagnoses: readonly BackendDiagnosis[] = diagnoseBackends(facts),
 ): InClusterResult {
-  const { connection, scope, csrs, unchecked, at } = facts;
-  const access = accessFindings(facts, options);
+  const { connection, scope, csrs, at } = facts;
+  const unchecked = [...facts.unchecked, ...listFailedProbes(diagnoses)];
+  const access = accessFindings({ ...facts, unchecked }, options);
   const stored = assessStored(facts, diagnoses);
   const findings = [
     ...access.filter(({ code }) => code !== "in-cluster-not-checked"),

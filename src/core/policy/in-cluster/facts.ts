@@ -106,7 +106,13 @@ export interface Caller {
 export type Served =
   | { readonly state: "served"; readonly chain: readonly Certificate[] }
   /** `failed`: the server did not complete a handshake. `not-checked`: probing is not permitted or was not requested. */
-  | { readonly state: "failed" | "not-checked"; readonly reason: ReasonOrText; readonly isForbidden?: true };
+  | {
+      readonly state: "failed" | "not-checked";
+      readonly reason: ReasonOrText;
+      readonly isForbidden?: true;
+      /** Set if the server responded without TLS. */
+      readonly isPlaintext?: true;
+    };
 
 /** A pod that a backend's Service selects. Terminating and completed pods are excluded. */
 export interface BackendPod {
@@ -126,6 +132,8 @@ export interface Backend {
   readonly address: BackendAddress;
   /** `external`: a URL, or a Service without a selector. `unknown`: the Service or its pods could not be read. */
   readonly state: "found" | "missing" | "external" | "unknown";
+  /** Set if the Service does not have the port of `address`. */
+  readonly lacksPort?: true;
   readonly pods: readonly BackendPod[];
   /**
    * The Deployments, DaemonSets and StatefulSets whose pod template the Service selects. They are known even if a webhook
@@ -213,9 +221,11 @@ export interface InClusterFacts {
   readonly stored: readonly StoredObject[];
   /**
    * The workloads, CronJobs, Ingresses and Gateways that refer to each Secret or ConfigMap, as `KIND/NAMESPACE/NAME`. The keys
-   * are formatted by `formatObjectName`. null if the pods could not be listed.
+   * are formatted by `formatObjectName`.
    */
-  readonly users: ReadonlyMap<string, readonly string[]> | null;
+  readonly users: ReadonlyMap<string, readonly string[]>;
+  /** False if one of these kinds could not be listed, so that `users` may lack references. */
+  readonly hasAllUsers: boolean;
   /** The `status.renewalTime` of each cert-manager Certificate, by the formatted name of its Secret. */
   readonly renewalTimes: ReadonlyMap<string, number>;
   /** The labels of the backends' namespaces. A namespace that could not be read is absent. */

@@ -227,8 +227,18 @@ export const ownerTable = {
     product: "Operator Lifecycle Manager",
     role: "controller",
     renews: { days: 1 },
-    stored: [{ annotation: ["olmcahash"] }],
-    callers: [{ label: "olm.owner" }],
+    stored: [{ annotation: ["olmcahash"] }, { label: "olm.managed=true" }],
+    callers: [{ label: "olm.owner" }, { label: "olm.managed=true" }],
+  },
+  // The cluster operators rotate a certificate at the latest after 80% of its lifetime, which can be as short as a few hours.
+  openshift: {
+    product: "OpenShift",
+    role: "controller",
+    renews: { share: 0.2 },
+    stored: [
+      { annotation: ["auth.openshift.io/certificate-not-after"] },
+      { annotation: ["openshift.io/owning-component"] },
+    ],
   },
   // These three use the rotator of open-policy-agent/cert-controller, or one that works like it.
   keda: { product: "KEDA", ...rotator, stored: [{ name: /^kedaorg-certs$/ }] },

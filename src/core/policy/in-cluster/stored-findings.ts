@@ -5,11 +5,10 @@ import type { InClusterCertificateRow } from "../../model/in-cluster-result.ts";
 import type { ImplicitUse, StoredCertificate } from "../../model/stored-finding.ts";
 import { expiresWithin, isExpired } from "../../model/validity.ts";
 import type { Certificate } from "../../pki/certificate.ts";
-import { formatName, parseName } from "../../pki/names.ts";
 import { isAuthority } from "../../pki/verify.ts";
 import { createFindingFactory } from "../finding-factory.ts";
 import { alarmingCertificates, groupCopies, type StoredAssessment } from "./assess-stored.ts";
-import { certificateRow } from "./certificate-row.ts";
+import { certificateRow, formatBoundedName } from "./certificate-row.ts";
 import type { InClusterFacts } from "./facts.ts";
 
 /** The number of findings is limited, because any tenant can create Secrets. */
@@ -62,7 +61,7 @@ export function storedFindings(
       : [
           report("stored-certificates-unused", "info", {
             ...listObjects(unused),
-            isUseKnown: facts.users !== null,
+            isUseKnown: facts.hasAllUsers,
           }),
         ]),
   ];
@@ -125,7 +124,7 @@ function findDue(group: readonly StoredAssessment[], at: number, withinMs: numbe
     params: {
       object: { group: apiGroup, resource, namespace, name: object.metadata.ref.name },
       key: object.fields.find(({ certificates }) => certificates.includes(certificate))?.key ?? "",
-      subject: formatName(parseName(certificate.subjectDer)),
+      subject: formatBoundedName(certificate.subjectDer),
       notAfter: certificate.notAfter,
       isCa,
       use,

@@ -80,7 +80,10 @@ export const inClusterViewSchema = describe(
           callers: texts(
             "The objects that call it, such as `webhook/NAME`, `crd/NAME` or `apiservice/NAME`.",
           ),
-          status: describe(v.picklist(["healthy", "failing", "unknown"]), "Whether the calls succeed."),
+          status: describe(
+            v.picklist(["healthy", "failing", "unavailable", "unknown"]),
+            "Whether the calls succeed. `unavailable`: nothing receives them, but no request fails.",
+          ),
           notAfter: optionalTimestamp("The first expiry among its certificates; null if unknown."),
         }),
       ),

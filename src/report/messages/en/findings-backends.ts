@@ -38,7 +38,8 @@ function sentence(p: AffectedBackend, ...clauses: readonly string[]): string {
 }
 
 function rejected({ params: p }: { readonly params: RejectedBackend }): string {
-  const isOutdatedBundle = p.cause === "bundle" && p.fault.code !== "untrusted";
+  const isOutdatedBundle =
+    p.cause === "bundle" && p.fault.code !== "untrusted" && p.fault.code !== "empty-bundle";
   return sentence(
     p,
     `${terms.fault(p.fault)}${isOutdatedBundle ? ", and the caBundle lacks the valid CA certificate from the Secret" : ""}`,
@@ -86,7 +87,11 @@ export const findingsBackends: FindingMessages<keyof BackendFindingParams> = {
     ].join("; "),
   "backend-unavailable": ({ params: p }) =>
     [
-      p.why === "service-missing" ? "the Service does not exist" : "the Service has no Ready pod",
+      {
+        "service-missing": "the Service does not exist",
+        "port-missing": `the Service has no port ${p.backend.port}`,
+        "no-ready-pods": "the Service has no Ready pod",
+      }[p.why],
       effects(p),
       place(p),
     ].join("; "),
@@ -118,6 +123,7 @@ export const backendActions = {
     "to check the certificates that the pods serve, use verify with the permission to create pods/portforward",
   "backend-read-log": "read the backend's log",
   "backend-describe": "find out why the pods are not Ready",
+  "backend-match-port": "add the port to the Service, or correct the port in the configuration",
   "backend-reinstall":
     "reinstall the product. Do not delete the CRD or disable its conversion, because either can lose data",
   "backend-reinstall-or-remove":

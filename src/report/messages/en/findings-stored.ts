@@ -113,5 +113,6 @@ export const storedActions = {
   "list-stored": "list all certificates",
   "delete-if-unused":
     "these objects can be deleted, unless a custom resource or a client of the API uses them",
-  "allow-listing-pods": "allow this user to list pods, so that the users of these objects can be found",
+  "allow-listing-users":
+    "make sure that this user can list pods, workloads, Ingresses and Gateways, so that the users of these objects can be found",
 };

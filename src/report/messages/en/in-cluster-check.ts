@@ -21,7 +21,7 @@ export const inClusterCheck = {
     subject: "SUBJECT",
     users: "USED BY",
   },
-  statuses: { healthy: "healthy", failing: "failing", unknown: "unknown" },
+  statuses: { healthy: "healthy", failing: "failing", unavailable: "unavailable", unknown: "unknown" },
   locations: {
     client: "kubeconfig (client)",
     authority: "kubeconfig (CA)",

@@ -23,6 +23,7 @@ const faults: MessagesOf<TlsFault> = {
     `${certificate(isCa)} is not valid before ${formatDate(notBefore)}, which indicates a wrong clock`,
   untrusted: ({ issuer }) =>
     `the caBundle does not contain the CA that signed the serving certificate (${issuer})`,
+  "empty-bundle": () => "the caBundle is empty or contains no readable certificate",
   "wrong-name": ({ expected, names }) =>
     names.length === 0
       ? `the serving certificate has no subject alternative name, but needs ${expected}`

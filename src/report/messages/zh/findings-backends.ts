@@ -37,7 +37,8 @@ function sentence(p: AffectedBackend, ...clauses: readonly string[]): string {
 }
 
 function rejected({ params: p }: { readonly params: RejectedBackend }): string {
-  const isOutdatedBundle = p.cause === "bundle" && p.fault.code !== "untrusted";
+  const isOutdatedBundle =
+    p.cause === "bundle" && p.fault.code !== "untrusted" && p.fault.code !== "empty-bundle";
   return sentence(
     p,
     `${terms.fault(p.fault)}${isOutdatedBundle ? "，且 caBundle 中没有 Secret 里有效的 CA 证书" : ""}`,
@@ -77,9 +78,15 @@ export const findingsBackends: FindingMessages<keyof BackendFindingParams> = {
       place(p),
     ].join("；"),
   "backend-unavailable": ({ params: p }) =>
-    [p.why === "service-missing" ? "Service 不存在" : "Service 没有就绪的 Pod", effects(p), place(p)].join(
-      "；",
-    ),
+    [
+      {
+        "service-missing": "Service 不存在",
+        "port-missing": `Service 没有端口 ${p.backend.port}`,
+        "no-ready-pods": "Service 没有就绪的 Pod",
+      }[p.why],
+      effects(p),
+      place(p),
+    ].join("；"),
   "webhook-suspended": ({ params: { run, webhooks } }) =>
     `任务 ${run} 已将 ${terms.list(webhooks.map(({ name }) => name))} 的 failurePolicy 设为 Ignore，尚未恢复；调用失败时，该 Webhook 会被静默跳过`,
   "kubelet-csr-pending": ({ params: { nodes, since }, at }) =>
@@ -104,6 +111,7 @@ export const backendActions: typeof english = {
   "backend-allow-probes": "要检查 Pod 实际提供的证书，请使用 verify，并授予 pods/portforward 的 create 权限",
   "backend-read-log": "查看后端日志",
   "backend-describe": "查明 Pod 未就绪的原因",
+  "backend-match-port": "为 Service 添加该端口，或更正配置中的端口",
   "backend-reinstall": "重新安装该产品。不要删除 CRD 或关闭其版本转换，两者都可能丢失数据",
   "backend-reinstall-or-remove": "重新安装该产品；如果产品已卸载，请删除这项配置",
   "suspended-restore": "仅当该任务的操作日志已丢失时，才手动恢复失败策略",

@@ -106,5 +106,5 @@ export const storedActions: typeof english = {
   "replace-stored-copies": "同时更新其他命名空间中的副本",
   "list-stored": "列出所有证书",
   "delete-if-unused": "如果没有自定义资源或 API 客户端使用这些对象，可以删除它们",
-  "allow-listing-pods": "授予该用户列出 Pod 的权限，以便查找这些对象的使用者",
+  "allow-listing-users": "确保该用户能够列出 Pod、工作负载、Ingress 和 Gateway，以便查找这些对象的使用者",
 };

@@ -21,6 +21,7 @@ const faults: MessagesOf<TlsFault> = {
   "not-yet-valid": ({ notBefore, isCa }) =>
     `${certificate(isCa)}要到 ${formatDateIso(notBefore)} 才生效，说明时钟有误`,
   untrusted: ({ issuer }) => `caBundle 中没有签发服务端证书的 CA（${issuer}）`,
+  "empty-bundle": () => "caBundle 为空，或其中没有可解析的证书",
   "wrong-name": ({ expected, names }) =>
     names.length === 0
       ? `服务端证书没有任何 SAN，但需要包含 ${expected}`

@@ -6,6 +6,7 @@ import { nextStep } from "../../../../src/core/plan/next-step.ts";
 import { checkInCluster } from "../../../../src/core/plan/repair/check-in-cluster.ts";
 import type { InClusterFacts } from "../../../../src/core/policy/in-cluster/facts.ts";
 import { renderFinding, renderFindingGroups } from "../../../../src/report/finding-text.ts";
+import { listInClusterSamples, summarizeInCluster } from "../../../../src/report/in-cluster-metrics.ts";
 import { finding } from "../../../report/check-samples.ts";
 import {
   type CallerOptions,
@@ -360,5 +361,74 @@ describe("the order of findings and the next step", () => {
     const { codes, commands } = render(makeWebhookFacts(ca, expired, { stored: [] }));
     expect(codes).toContain("repair-restart-workload");
     expect(commands.join("\n")).not.toContain("perennial renew");
+  });
+});
+
+describe("a backend that was not seen to work", () => {
+  const refused = { state: "failed", reason: "nothing listens there" } as const;
+  const withPods = (...pods: Parameters<typeof makeBackend>[0]) =>
+    makeWebhookFacts(ca, leaf, { backends: [makeBackend(pods)] });
+
+  it("is unknown without a probe, although its Secret is valid, and keeps its expiry", () => {
+    const facts = withPods(makePod(null));
+    expect(check(facts)).toMatchObject({
+      findings: [],
+      callers: [{ status: "unknown", alarm: true, notAfter: leaf.certificate.notAfter }],
+    });
+    const callers = [makeCaller([ca], { kind: "apiservice", call: { state: "succeeded" } })];
+    expect(check({ ...facts, callers }).callers).toMatchObject([{ status: "healthy" }]);
+  });
+
+  it.each([
+    ["info", refused],
+    ["warning", { ...refused, reason: "no TLS", isPlaintext: true }],
+  ] as const)("is listed as not checked (%s) if a Ready pod fails the handshake", (severity, served) => {
+    const facts = withPods(makePod(leaf), makePod(null, { name: "policy-2", served }));
+    expect(summarize(facts)).toEqual([`${severity} in-cluster-not-checked cluster`]);
+    expect(check(facts)).toMatchObject({
+      callers: [{ status: "unknown" }],
+      unchecked: [{ what: "pods/shop/policy-2", reason: served.reason }],
+    });
+  });
+
+  it("ignores the handshake of a pod that is not Ready", () => {
+    const facts = withPods(
+      makePod(leaf),
+      makePod(null, { name: "policy-2", served: refused, isReady: false }),
+    );
+    expect(check(facts)).toMatchObject({ findings: [], callers: [{ status: "healthy" }] });
+  });
+
+  it("fails if its Service lacks the port", () => {
+    const backends = [{ ...makeBackend([makePod(null, { port: null })]), lacksPort: true } as const];
+    const facts = makeWebhookFacts(ca, leaf, { backends });
+    expect(summarize(facts)).toEqual(["critical backend-unavailable webhook/policy"]);
+    expect(check(facts).callers).toMatchObject([{ status: "failing" }]);
+    expect(render(facts).sentence).toContain("the Service has no port 443");
+  });
+
+  it("fails with an empty caBundle, unless a call succeeded or it has a URL", () => {
+    const blind = (options: CallerOptions) =>
+      makeFacts({
+        callers: [makeCaller([], options)],
+        backends: [makeBackend([makePod(null)], options.address)],
+      });
+    expect(summarize(blind({}))).toEqual(["critical backend-bundle-mismatch webhook/policy"]);
+    expect(render(blind({})).sentence).toContain(
+      "the caBundle is empty or contains no readable certificate; ",
+    );
+    expect(summarize(blind({ kind: "conversion", call: { state: "succeeded" } }))).toEqual([]);
+    expect(summarize(blind({ address: { kind: "url", host: "a.example.com", port: 443 } }))).toEqual([]);
+  });
+
+  it.each(["found", "missing"] as const)("is not failing while it is only a note (Service %s)", (state) => {
+    const facts = {
+      ...withCaller(leaf, { admission: { failurePolicy: "Ignore" } }),
+      backends: [{ ...makeBackend([]), state }],
+    };
+    expect(summarize(facts)).toEqual(["info backend-unavailable webhook/policy"]);
+    expect(check(facts).callers).toMatchObject([{ status: "unavailable" }]);
+    const samples = new Map(listInClusterSamples("a", summarizeInCluster(check(facts))));
+    expect(samples.get("perennial_caller_failing")).toEqual([]);
   });
 });

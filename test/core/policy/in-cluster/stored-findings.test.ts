@@ -72,11 +72,15 @@ describe("a Secret's use", () => {
     "is required for an alarm, and one note lists the others (use known: %s)",
     (isUseKnown) => {
       const stored = ["a", "b"].map((namespace) => makeTlsSecret(expiredLeaf, ca, { namespace }));
-      const facts = makeFacts({ stored, users: isUseKnown ? new Map() : null });
+      const facts = makeFacts({ stored, hasAllUsers: isUseKnown });
       expect(verdict(facts)).toEqual({ findings: ["info stored-certificates-unused"], alerts: 0 });
       expect(findingsIn(facts)).toMatchObject([{ params: { count: 2, isUseKnown } }]);
     },
   );
+
+  it("counts even if other users could not be listed", () => {
+    expect(verdict(used([makeTlsSecret(expiredLeaf, ca)], { hasAllUsers: false }))).toEqual(critical);
+  });
 
   it("by a webhook is left to the webhook's findings", () => {
     expect(
@@ -198,4 +202,15 @@ it("ranks by effect, and limits the findings for 5,000 Secrets", () => {
     params: { count: 4950 },
   });
   expect(verdict(facts).alerts).toBe(5000);
+});
+
+it.each([
+  { annotations: { "auth.openshift.io/certificate-not-after": "2026-06-17T00:00:00Z" } },
+  { annotations: { "openshift.io/owning-component": "kube-apiserver" } },
+  { labels: { "olm.managed": "true" } },
+])("a short-lived certificate of OpenShift with %j warns only once its rotation is overdue", (metadata) => {
+  const withPeriod = (from: number, to: number) =>
+    used([makeTlsSecret(makeLeaf(ca, { from, to }), ca, metadata)]);
+  expect(verdict(withPeriod(-14, 16))).toEqual(quiet);
+  expect(verdict(withPeriod(-29.5, 0.5))).toEqual(warning);
 });
