@@ -268,7 +268,7 @@ describe("a cluster with an expired webhook", needs("api-server"), () => {
       expect(problems(result)).toContain(failing);
       const plan = await asUser("plan", "webhook/policy", "-o", "json");
       expect(plan).toMatchObject({ code: 0, err: "" });
-      expect((await asUser("runs")).out).toContain("/.local/state/perennial/api-");
+      expect((await asUser("runs")).out).toContain("No runs for this cluster");
     });
 
     it("does not replace the node for the kubectl plugin if no CA identifies the cluster", async () => {
