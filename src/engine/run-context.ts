@@ -90,7 +90,7 @@ export interface RunMemory {
   readonly staged: Map<string, StagedFile>;
   /** True once this process is about to change, or has changed, a file or other object that is in use. */
   liveTouched: boolean;
-  /** The webhooks that this process has suspended and not restored yet, by the UID of their configuration. */
+  /** The webhooks that this process has suspended and not restored yet, by the formatted name of their configuration. */
   readonly suspended: Map<string, readonly string[]>;
   /** The workers that failed in this process. */
   readonly failedWorkers: ErrorParams["workers-failed"]["failures"][number][];

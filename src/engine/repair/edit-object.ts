@@ -89,7 +89,11 @@ async function requireSecrets(context: RunContext, step: EditObjectStep): Promis
   await requireWritten(context, "write-secret");
   const writes = listEdits(context.plan, "write-secret");
   for (const guard of context.plan.repair?.guards ?? []) {
-    if (guard.object.resource !== "secrets" || writes.some(({ uid }) => uid === guard.uid)) continue;
+    if (
+      guard.object.resource !== "secrets" ||
+      writes.some(({ object }) => isSameObject(object, guard.object))
+    )
+      continue;
     if (compareWithGuard(guard, await repairApi(context).read(guard.object)).length > 0)
       throw changedByOthers({ ...step, object: guard.object });
   }

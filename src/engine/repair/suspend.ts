@@ -1,6 +1,6 @@
 // Step kind `edit-object`, for failure policies. A suspension lasts only while a process is working on the run: it ends whenever
 // the run stops, and `resume` or `rollback` starts it again.
-import { isSameObject } from "../../core/model/api-object.ts";
+import { formatObjectName, isSameObject } from "../../core/model/api-object.ts";
 import type { EditObjectStep } from "../../core/model/repair.ts";
 import type { Json } from "../../core/model/untrusted-json.ts";
 import { hashValues } from "../../core/plan/repair/object-values.ts";
@@ -59,14 +59,14 @@ export async function suspend(
 ): Promise<void> {
   const sha256 = hashPolicies(step, "Ignore");
   const remember = (object: Json | null): void => {
-    context.memory.suspended.set(step.uid, listSuspendable(step, object, context.run));
+    context.memory.suspended.set(formatObjectName(step.object), listSuspendable(step, object, context.run));
   };
   const toChange = async (object: Json | null): Promise<readonly Json[] | null> => {
     const patch = toSuspendPatch(step, object, context.run);
     if (patch === null) return isOptional ? [] : null;
     if (patch.length === 0) {
       // The annotation may show a suspension that a crashed process has left.
-      if (!context.memory.suspended.has(step.uid)) remember(object);
+      if (!context.memory.suspended.has(formatObjectName(step.object))) remember(object);
       return patch;
     }
     if (!isBegun(context, step))
@@ -85,11 +85,11 @@ export async function suspend(
 
 async function restorePolicies(context: RunContext, step: EditObjectStep): Promise<boolean> {
   const { run, memory } = context;
-  const known = memory.suspended.get(step.uid) ?? [];
+  const known = memory.suspended.get(formatObjectName(step.object)) ?? [];
   const hasWritten = await converge(context, step, async (object) =>
     toUnsuspendPatch(step, object, { run, known }),
   );
-  memory.suspended.delete(step.uid);
+  memory.suspended.delete(formatObjectName(step.object));
   return hasWritten;
 }
 
