@@ -76,11 +76,11 @@ export function toUnsuspendPatch(
   if (!isPlannedObject(object, step)) return [];
   const marked = readSuspension(object);
   const own = listWebhooks(step).filter((name) => marked.run === run && marked.webhooks.includes(name));
-  const names = [...own, ...known];
+  const names = new Set([...own, ...known]);
   const policies = arrayOrEmpty(object["webhooks"])
     .map(objectOrEmpty)
     .flatMap(({ name, failurePolicy }, index) =>
-      names.includes(stringOrEmpty(name)) && failurePolicy === "Ignore"
+      names.has(stringOrEmpty(name)) && failurePolicy === "Ignore"
         ? [{ op: "add", path: `/webhooks/${index}/failurePolicy`, value: "Fail" }]
         : [],
     );
