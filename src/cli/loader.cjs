@@ -50,7 +50,8 @@ function readCache(file) {
  * kubeconfig, which `kubectl perennial` implies.
  */
 function bundleFor([word, ...others]) {
-  if (others.some((other) => /^(?:-f|--file|--profile|--kubeconfig|--context)/.test(other))) return "perennial";
+  if (others.some((other) => /^(?:-f|--file|--profile|--kubeconfig|--context)/.test(other)))
+    return "perennial";
   if (word === "version" || (others.length === 0 && ["--version", "-V"].includes(word))) return "version";
   const isPlugin = process.env.PERENNIAL_CALLED?.endsWith("kubectl-perennial") === true;
   return word === "check" && !isPlugin ? "check" : "perennial";

@@ -89,12 +89,12 @@ describe("a cluster run that was interrupted midway", () => {
   it("is reported with the next step in both languages, and comes first in the bare command", async () => {
     const english = await runCli(["check", "-f", scene.file]);
     expect(english.out).toMatch(
-      multilineRegex`^CRITICAL m[123]/${run}: ${catalogPattern(en.findings["run-unfinished"], { params: { run, cluster: undefined, own: undefined, hasStuckWorkers: undefined, isUntouched: undefined } })}$`,
+      multilineRegex`^CRITICAL m[123]/${run}: ${catalogPattern(en.findings["run-unfinished"], { params: { run, cluster: undefined, own: undefined, hasStuckWorkers: undefined, isUntouched: undefined, isRepair: undefined } })}$`,
     );
     expect(english.out).toContain(`${en.actions["finish-run"]}: perennial resume -f ${scene.file}\n`);
     const chinese = await runCli(["check", "-f", scene.file], { lang: "zh" });
     expect(chinese.out).toMatch(
-      multilineRegex`^严重 m[123]/${run}：${catalogPattern(zh.findings["run-unfinished"], { params: { run, cluster: undefined, own: undefined, hasStuckWorkers: undefined, isUntouched: undefined } })}`,
+      multilineRegex`^严重 m[123]/${run}：${catalogPattern(zh.findings["run-unfinished"], { params: { run, cluster: undefined, own: undefined, hasStuckWorkers: undefined, isUntouched: undefined, isRepair: undefined } })}`,
     );
     const bare = await runCli(["-f", scene.file]);
     expect([bare.code, bare.out]).toEqual([

@@ -45,7 +45,7 @@ describe("an interrupted single-node run", () => {
       },
     ]);
     expect(findings[0]?.message).toMatch(
-      regex`^${catalogPattern(en.findings["run-unfinished"], { node: "m2", params: { run, cluster: undefined, hasStuckWorkers: undefined, isUntouched: undefined } })}$`,
+      regex`^${catalogPattern(en.findings["run-unfinished"], { node: "m2", params: { run, cluster: undefined, hasStuckWorkers: undefined, isUntouched: undefined, isRepair: undefined } })}$`,
     );
     expect(findings[0]?.next).toEqual([
       `${en.actions["show-run"]}: perennial runs show ${run} --root ${root}`,

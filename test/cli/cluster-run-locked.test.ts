@@ -64,7 +64,7 @@ describe("a run whose lock is held", () => {
       }),
     );
     expect(bare.out).not.toMatch(
-      regex`resume|perennial renew|${catalogPattern(en.findings["run-unfinished"], { params: { cluster: undefined, own: undefined, hasStuckWorkers: undefined, isUntouched: undefined } })}`,
+      regex`resume|perennial renew|${catalogPattern(en.findings["run-unfinished"], { params: { cluster: undefined, own: undefined, hasStuckWorkers: undefined, isUntouched: undefined, isRepair: undefined } })}`,
     );
     expect(bare.out).toMatch(
       multilineRegex`^${en.nextStep.heading}\n.*${catalogPattern(en.actions["await-holder"])}`,

@@ -28,7 +28,7 @@ describe("an interrupted cluster run, seen from one of its nodes", () => {
     const [found] = findings;
     expect(found).toMatchObject({ severity: "critical", params: { run, cluster: { name: "prod" } } });
     expect(found?.message).toMatch(
-      regex`^${catalogPattern(en.findings["run-unfinished"], { params: { run, cluster: { name: "prod" }, hasStuckWorkers: undefined, isUntouched: undefined } })}`,
+      regex`^${catalogPattern(en.findings["run-unfinished"], { params: { run, cluster: { name: "prod" }, hasStuckWorkers: undefined, isUntouched: undefined, isRepair: undefined } })}`,
     );
     expect(found?.next).toEqual([
       expect.stringContaining(en.actions["use-cluster-file"]({ cluster: "prod" })),
@@ -49,7 +49,7 @@ describe("an interrupted cluster run, seen from one of its nodes", () => {
     const list = await runCli(["runs", "list", "--root", root]);
     expect(list).toMatchObject({ code: 0, err: "" });
     expect(list.out).toMatch(
-      regex`^${cliEn.noRuns}\n\n${catalogPattern(en.findings["run-unfinished"], { params: { run, cluster: { name: "prod" }, hasStuckWorkers: undefined, isUntouched: undefined } })}`,
+      regex`^${cliEn.noRuns}\n\n${catalogPattern(en.findings["run-unfinished"], { params: { run, cluster: { name: "prod" }, hasStuckWorkers: undefined, isUntouched: undefined, isRepair: undefined } })}`,
     );
     const chinese = await runCli(["runs", "list", "--root", root], { lang: "zh" });
     expect(chinese.out).toMatch(

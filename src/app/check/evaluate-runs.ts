@@ -203,12 +203,14 @@ type RunOwnership = Omit<FindingParams["run-unfinished"], "run">;
 /** Returns the node or cluster that an unfinished run belongs to, and whether the command that resumes it needs `--probe`. */
 async function describeRunOwner(
   open: FoundRun,
-  { own, cluster, isBelowRoot }: RunGroup,
+  { places, own, cluster, isBelowRoot }: RunGroup,
 ): Promise<RunOwnership> {
   const { actor, startedAt } = open.view;
-  // An unreadable plan is left for `resume` and `rollback` to report.
-  const details = await orError(readRunDetails(open.from.state, open.run));
-  const plan = isAppError(details) ? null : details.plan;
+  // The connections to remote nodes are closed by now. An unreadable plan is left for `resume` and `rollback` to report.
+  const [main] = own === undefined && cluster === undefined ? places : [];
+  const source = isBelowRoot === true ? open.from : main;
+  const details = source === undefined ? null : await orError(readRunDetails(source.state, open.run));
+  const plan = details === null || isAppError(details) ? null : details.plan;
   return {
     ...(own === undefined ? {} : { own }),
     ...(cluster === undefined
