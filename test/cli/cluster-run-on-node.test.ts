@@ -54,7 +54,13 @@ describe("an interrupted cluster run, seen from one of its nodes", () => {
     const chinese = await runCli(["runs", "list", "--root", root], { lang: "zh" });
     expect(chinese.out).toMatch(
       catalogPattern(zh.findings["run-unfinished"], {
-        params: { run, cluster: { name: "prod" }, hasStuckWorkers: undefined, isUntouched: undefined },
+        params: {
+          run,
+          cluster: { name: "prod" },
+          hasStuckWorkers: undefined,
+          isUntouched: undefined,
+          isRepair: undefined,
+        },
       }),
     );
     expect(chinese.out).toContain("perennial resume -f FILE");
