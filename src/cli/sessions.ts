@@ -137,12 +137,6 @@ async function withSessionOf<T>(
     return guarded({ ...(await openKubeconfigSession(cluster.api, common)), kubeconfigFile: cluster });
   }
   // Options on the command line override the cluster file.
-  if (cluster.scope !== undefined) {
-    const { openKubeconfigSession } = await import("../app/session/kubeconfig-session.ts");
-    const kubeconfig = options.kubeconfig ?? cluster.api?.kubeconfig ?? null;
-    const context = options.context ?? cluster.api?.context ?? null;
-    return action({ ...(await openKubeconfigSession({ kubeconfig, context }, common)), cluster });
-  }
   const wanted = {
     id: profileChoice.id ?? cluster.profile,
     params: { ...cluster.params, ...profileChoice.params },

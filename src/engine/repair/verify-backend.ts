@@ -8,7 +8,7 @@ import {
   formatBackend,
   type TlsFault,
 } from "../../core/model/in-cluster.ts";
-import { makeReason, type Reason } from "../../core/model/reason.ts";
+import { hasReason, makeReason, type Reason } from "../../core/model/reason.ts";
 import { faultReasons } from "../../core/model/reasons.ts";
 import type { VerifyBackendStep } from "../../core/model/repair.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
@@ -24,11 +24,16 @@ import { poll, repairApi, report, stepFailed } from "./repair-context.ts";
 /** The API server checks an unavailable APIService only every 30 s. */
 const timeoutSeconds = 75;
 
+const podsForbidden =
+  "nothing could be verified: the pods cannot be probed (this needs the permission to create pods/portforward), and no test request reaches them";
+const podNotProbed =
+  "nothing could be verified: pod {} cannot be probed ({}), and no test request reaches it";
+const notReached = "nothing could be verified: no test request reaches {}";
+const unverifiable = [podsForbidden, podNotProbed, notReached] as const;
+
 /** Returns true for the failure of a step that found no fault, but no evidence either. */
 export function isUnverifiable(error: AppError): boolean {
-  return (
-    isAppError(error, "step-failed") && String(error.params.reason).startsWith("nothing could be verified:")
-  );
+  return isAppError(error, "step-failed") && unverifiable.some((id) => hasReason(error.params.reason, id));
 }
 
 interface Verdict {
@@ -111,15 +116,9 @@ async function verify(
 function explainUnverifiable(address: BackendAddress, pods: readonly ProbedPod[]): Reason {
   for (const { name, isReady, served } of pods) {
     if (!isReady || served.state === "served") continue;
-    return served.isForbidden
-      ? "nothing could be verified: the pods cannot be probed (this needs the permission to create pods/portforward), and no test request reaches them"
-      : makeReason(
-          "nothing could be verified: pod {} cannot be probed ({}), and no test request reaches it",
-          name,
-          served.reason,
-        );
+    return served.isForbidden ? podsForbidden : makeReason(podNotProbed, name, served.reason);
   }
-  return makeReason("nothing could be verified: no test request reaches {}", formatBackend(address));
+  return makeReason(notReached, formatBackend(address));
 }
 
 async function readBundle(context: RunContext, caller: CallerRef): Promise<readonly Certificate[]> {
