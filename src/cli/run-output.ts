@@ -8,13 +8,19 @@ import type { Plan } from "../core/model/plan.ts";
 import { clusterStateDirectory } from "../core/model/state-paths.ts";
 import { type AppError, isAppError } from "../core/model/errors.ts";
 import { cliMessages } from "../report/cli-messages.ts";
-import { formatError, renderError, errorLines, renderClosedError } from "../report/error-text.ts";
+import {
+  formatError,
+  renderError,
+  errorLines,
+  renderClosedError,
+  renderEndedError,
+} from "../report/error-text.ts";
 import { formatProgressLine, type ProgressLine } from "../report/events-text.ts";
 import { leftBehindLines } from "../report/left-behind-text.ts";
 import { manualObject } from "../report/manual-steps.ts";
 import { messagesFor } from "../report/messages.ts";
 import { replacesExpired } from "../report/plan-summary.ts";
-import { repairResultLines } from "../report/repair-run-text.ts";
+import { checkAfterRepairLine, repairResultLines } from "../report/repair-run-text.ts";
 import { createShortProgress } from "../report/short-progress.ts";
 import { safeText } from "../report/escape.ts";
 import { toolCommand } from "../report/tool-command.ts";
@@ -193,9 +199,10 @@ export function reportRun(result: RunResult, { plan, options, io, printNext }: R
   }
   if (result.error) {
     const isOpen = result.outcome === "interrupted" || result.error.code === "interrupted";
+    const render = plan.repair === undefined ? renderClosedError : renderEndedError;
     const errorText = isOpen
       ? formatRunError(result.error, targetArgs, io)
-      : errorLines(renderClosedError(result.error, io.lang, targetArgs));
+      : errorLines(render(result.error, io.lang, targetArgs));
     io.err(errorText + rollbackFailureHint(result, targetArgs, io));
   }
   for (const object of result.leftAlone) io.err(`hint: ${messages.leftAlone(safeText(object))}\n`);
@@ -266,12 +273,16 @@ function reportFailure(result: RunResult, { plan, options, io }: ReportContext):
   const messages = cliMessages(io.lang);
   const targetArgs = nodeArguments(options);
   const closed = plan.repair === undefined ? messages : messagesFor(io.lang).repair.result;
+  const next =
+    plan.repair === undefined
+      ? ""
+      : `hint: ${checkAfterRepairLine(plan.repair, { lang: io.lang, tool: toolCommand(targetArgs) })}\n`;
   switch (result.outcome) {
     case "rolled-back":
-      io.err(`hint: ${closed.failedRolledBack}\n`);
+      io.err(`hint: ${closed.failedRolledBack}\n${next}`);
       return exitCodes.failed;
     case "abandoned":
-      io.err(`hint: ${closed.failedAbandoned}\n`);
+      io.err(`hint: ${closed.failedAbandoned}\n${next}`);
       return signalCode(result) ?? (result.error ? exitCodeOfError(result.error.code) : exitCodes.failed);
     case "succeeded":
     case "interrupted":

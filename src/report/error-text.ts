@@ -65,6 +65,20 @@ export function renderClosedError(
   return errorText(text.error, withoutRollback(text.actions, toolCommand(targetArgs)), lang);
 }
 
+/** Returns the message and the advice for the error of a run that has ended, so that there is nothing to resume. */
+export function renderEndedError(
+  error: unknown,
+  lang: Language,
+  targetArgs: readonly string[] = [],
+): ErrorText {
+  const text = renderClosedError(error, lang, targetArgs);
+  return errorText(
+    text.error,
+    text.actions.filter(({ code }) => code !== "resume"),
+    lang,
+  );
+}
+
 function errorText(error: string, actions: readonly Action[], lang: Language): ErrorText {
   return { error, actions, hint: hintLines(actions, lang) };
 }

@@ -1,6 +1,7 @@
 // Renders the plan of a repair inside the cluster: the problems, the steps, the CSRs and the warnings.
 import { formatWorkload } from "../core/model/ca-copies.ts";
 import { displayWidth } from "../core/model/display-width.ts";
+import { distinctBy } from "../core/model/distinct.ts";
 import { assertNever } from "../core/model/errors.ts";
 import { formatBackend, formatRepairTarget } from "../core/model/in-cluster.ts";
 import type { Plan } from "../core/model/plan.ts";
@@ -113,7 +114,11 @@ function describeStep(
 }
 
 function stepLines(steps: readonly RepairStep[], { messages, isVerbose, hang }: Context): readonly string[] {
-  const listed = steps.filter((step) => step.kind !== "approve-csr");
+  // Each Service has its own reload step, but pods that several Services select are restarted once.
+  const listed = distinctBy(
+    steps.filter((step) => step.kind !== "approve-csr"),
+    (step) => (step.kind === "reload-backend" ? JSON.stringify([step.certificate, step.workloads]) : step.id),
+  );
   const lines = listed.flatMap((step, index) => {
     const prefix = `  ${String(index + 1).padStart(String(listed.length).length)}. `;
     const fields = isVerbose && step.kind === "edit-object" ? step.edits.map(({ pointer }) => pointer) : [];

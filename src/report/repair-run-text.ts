@@ -3,7 +3,7 @@ import { formatWorkload } from "../core/model/ca-copies.ts";
 import { distinct } from "../core/model/distinct.ts";
 import { formatBackend } from "../core/model/in-cluster.ts";
 import type { Plan } from "../core/model/plan.ts";
-import type { EditObjectStep, RepairStep } from "../core/model/repair.ts";
+import type { EditObjectStep, Repair, RepairStep } from "../core/model/repair.ts";
 import type { RollbackImpact } from "../core/model/rollback-impact.ts";
 import type { RunRecord } from "../core/model/run-record.ts";
 import { listRepairSteps } from "../core/plan/repair/to-plan.ts";
@@ -48,6 +48,11 @@ export function repairRolledBackLines(plan: Plan, { run, lang, tool }: ResultOpt
     isOnlyApprovals ? result.approvalsKept(run) : result.rolledBack(run),
     result.verify(tool("verify")),
   ];
+}
+
+/** Returns the last line for a repair that ended unfinished. Through a node, only `verify` reads the inside of the cluster. */
+export function checkAfterRepairLine({ place }: Repair, { lang, tool }: Omit<ResultOptions, "run">): string {
+  return messagesFor(lang).repair.result.verify(tool(place.id === "global" ? "check" : "verify"));
 }
 
 /** Returns the steps that the run has started and not rolled back. */

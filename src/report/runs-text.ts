@@ -2,7 +2,7 @@
 import { AppError, type ErrorCode } from "../core/model/errors.ts";
 import type { Actor, RunFailure, RunStepSummary, RunSummary } from "../core/model/run.ts";
 import { decodeReasons } from "../core/model/decode-reason.ts";
-import { renderError, renderClosedError } from "./error-text.ts";
+import { renderError, renderClosedError, renderEndedError } from "./error-text.ts";
 import { safeData, safeText } from "./escape.ts";
 import { withoutStore } from "./file-address.ts";
 import type { Language } from "./language.ts";
@@ -109,7 +109,7 @@ function failureRows(
   const { step, at } = safeData(failure);
   const known = errorOf(failure, errors);
   // Do not suggest `rollback last` for a run that has ended, because `last` may now refer to another run.
-  const render = isOpen ? renderError : renderClosedError;
+  const render = isOpen ? renderError : renderEndedError;
   const errorText = known ? render(known, lang, targetArgs) : { error: safeText(failure.detail), hint: [] };
   const where = step === "" ? "" : ` ${runs.atStep(step.replace(/\/$/, ""))}`;
   return [

@@ -185,10 +185,11 @@ describe("a cluster with an expired webhook", needs("api-server"), () => {
     expect(lastLine(await run("verify", "-f", file, "-n", "shop"))).toMatch(/renew webhook\/policy -f \S+$/);
   });
 
-  it.each(["renew --yes", "plan", "diagnose"])("cannot be the target of %s", async (command) => {
+  it.each(["renew --yes", "renew all", "plan", "diagnose"])("cannot be the target of %s", async (command) => {
     const { code, err } = await withKubeconfig(...command.split(" "));
     expect(code).toBe(4);
     expect(err).toContain(en.errors["needs-nodes"]({ isUnreadable: false }));
+    expect(err).toContain("webhook/NAME, crd/NAME, apiservice/NAME, kubelet-csrs");
   });
 
   it("is checked by the command that a refused renewal advises", async () => {

@@ -2,7 +2,10 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { reportRun } from "../../src/cli/run-output.ts";
+import { AppError } from "../../src/core/model/errors.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
+import { makeReason } from "../../src/core/model/reason.ts";
 import { parsePlan } from "../../src/core/plan/parse-plan.ts";
 import { listRepairSteps } from "../../src/core/plan/repair/to-plan.ts";
 import { createRunProcesses } from "../../src/daemon/commands/run-processes.ts";
@@ -10,8 +13,12 @@ import { toPlanArguments } from "../../src/daemon/policy/renewal.ts";
 import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
 import { openKubeClient } from "../../src/drivers/shared/kubernetes/open-kube-client.ts";
 import { certificatePem, makeAuthority } from "../../src/lab/lab-issuer.ts";
+import { saveAndDeleteCommand } from "../../src/report/advice/commands/kubectl-in-cluster.ts";
+import { recreateAsMutable } from "../../src/report/advice/commands/kubectl-object.ts";
 import { en } from "../../src/report/messages/en.ts";
 import { zh } from "../../src/report/messages/zh.ts";
+import { renderRepairPlan } from "../../src/report/repair-plan-text.ts";
+import { toolCommand } from "../../src/report/tool-command.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
 import { builtCli, type CliOptions, type CliResult, runCli, spawnCli } from "../support/cli.ts";
 import { controlPlane } from "../support/control-plane.ts";
@@ -49,6 +56,14 @@ async function crash(failpoint: string, args: readonly string[]): Promise<void> 
   const environment = { ...made.environment, PERENNIAL_FAILPOINT: failpoint };
   const { signal, out, err } = await spawnCli([...args, "--kubeconfig", made.server.kubeconfig], environment);
   expect(signal, out + err).toBe("SIGKILL");
+}
+
+async function editWebhook(name: string, field: string, value: unknown): Promise<void> {
+  const patch = JSON.stringify([{ op: "replace", path: `/webhooks/0/${field}`, value }]);
+  const { code, err } = await made.shell(
+    `kubectl patch validatingwebhookconfiguration/${name} --type=json -p '${patch}'`,
+  );
+  expect(code, err).toBe(0);
 }
 
 function lastLine(text: string): string {
@@ -144,6 +159,16 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
       expect(JSON.parse(out)).toMatchObject({ repair: { backends: [{ method: "new-ca" }] } });
     });
 
+    it("lists one restart for two Services of one Deployment", async () => {
+      const { plan } = await savePlan("webhook/policy");
+      const steps = listRepairSteps(plan).flatMap((step): readonly (typeof step)[] =>
+        step.kind === "reload-backend" ? [step, { ...step, id: "reload/second" }] : [step],
+      );
+      const twice = { ...plan, phases: [{ id: "repair", nodes: [{ node: "local", steps }] }] } as const;
+      const text = renderRepairPlan(twice, plan.repair!, { lang: "en", color: false });
+      expect(text.split(words.plan.reload("deployment/policy/policy"))).toHaveLength(2);
+    });
+
     it("is not run without confirmation", async () => {
       const before = await made.kube.get(`${webhookConfigurations}/policy`);
       expect((await cli(["renew", "webhook/policy"])).code).toBe(2);
@@ -214,6 +239,34 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
       expect(await read()).toEqual(before);
       expect((await cli(["check", "-o", "json"])).out).not.toContain("run-unfinished");
     });
+
+    it("ends with check when it is closed", async () => {
+      await crash("repair.after-write", ["renew", "webhook/guard", "--suspend-webhooks", "--yes"]);
+      const { out } = await cli(["runs", "close", "last", "--yes"]);
+      expect(lastLine(out)).toBe(
+        words.result.verify(`perennial check --kubeconfig ${made.server.kubeconfig}`),
+      );
+    });
+
+    it.each(["rolled-back", "abandoned"] as const)(
+      "ends with check, and not resume, when it was %s",
+      async (outcome) => {
+        const { plan } = await savePlan("webhook/policy");
+        const error = new AppError("step-failed", {
+          step: "verify",
+          reason: makeReason("{} is immutable", "secrets/a"),
+        });
+        const printed: string[] = [];
+        const io = { lang: "en", err: (text: string) => void printed.push(text) };
+        const result = { run: "r", outcome, error, leftAlone: [] };
+        const options = { output: "table", root: "/", set: [], kubeconfig: "/k" };
+        reportRun(result as never, { plan, options: options as never, io: io as never });
+        expect(printed.join("")).not.toContain("perennial resume");
+        expect(lastLine(printed.join(""))).toBe(
+          `hint: ${words.result.verify("perennial check --kubeconfig /k")}`,
+        );
+      },
+    );
   });
 
   describe("the advice for a refusal", () => {
@@ -221,7 +274,7 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
       for (const name of ["polcy", "pol"]) {
         const shown = await typeAdvice(
           "error repair-refused: perennial plan",
-          () => cli(["renew", `webhook/${name}`]),
+          () => cli(["plan", `webhook/${name}`]),
           made,
         );
         expect(shown).toContain("policy.policy.svc:443");
@@ -234,14 +287,70 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
       expect(listed).toContain("webhook/policy");
     });
 
-    it("makes an immutable Secret writable", async () => {
+    it("keeps the command and its options for a similar name, but not --yes", async () => {
+      const { err } = await cli(["renew", "webhooks/polcy", "--yes", "--validity", "45d"]);
+      expect(lastLine(err)).toContain(": perennial renew webhook/policy --validity 45d --kubeconfig");
+    });
+
+    it("moves the workload to a mutable copy of an immutable Secret", async () => {
       await createWebhook(made.kube, "frozen", { secret: { immutable: true } });
+      const read = () => made.kube.get("/api/v1/namespaces/frozen/secrets/frozen");
+      const before = await read();
       expect(await refusalsOf("webhook/frozen")).toEqual(["secret-immutable"]);
-      await typeAdvice(
+      const editor = "sed -i 's/secretName: frozen$/secretName: frozen-mutable/'";
+      const shown = await typeAdvice(
         "error repair-refused: kubectl, perennial plan",
         () => cli(["plan", "webhook/frozen"]),
-        made,
+        // No controller completes a rollout here.
+        {
+          shell: localShell({ environment: { ...made.environment, KUBE_EDITOR: editor } }),
+          only: /^(?!.* rollout status )/,
+        },
       );
+      expect(shown).toContain(words.plan.edits["write-secret"]("secret/frozen/frozen-mutable"));
+      expect(await read()).toEqual(before);
+    });
+
+    it("recreates an immutable object only if admission allows it, and saves it first", async () => {
+      await createWebhook(made.kube, "sealed", { secret: { immutable: true }, resource: "secrets" });
+      await editWebhook("sealed", "clientConfig", { url: "https://127.0.0.1:1" });
+      const object = { resource: "secrets", namespace: "sealed", name: "sealed" };
+      const read = () => made.kube.get("/api/v1/namespaces/sealed/secrets/sealed");
+      const before = await read();
+      const shell = localShell({ environment: made.environment });
+      const exitOf = async (command: string) => (await shell(command)).code;
+      // The API server loads webhook configurations asynchronously.
+      await expect
+        .poll(() => exitOf("kubectl -n sealed create secret generic x --dry-run=server"), { timeout: 30_000 })
+        .toBe(1);
+      const recreate = recreateAsMutable(object, toolCommand([]));
+      expect(await exitOf(recreate)).toBe(1);
+      expect(await read()).toEqual(before);
+
+      await made.kube.remove(`${webhookConfigurations}/sealed`);
+      await expect.poll(() => exitOf(recreate), { timeout: 30_000 }).toBe(0);
+      expect(await read()).not.toHaveProperty("immutable");
+      expect((await shell("stat -c %a backup.yaml.*")).out).toBe("600\n");
+    });
+
+    it("deletes a Secret only after it has saved a copy that restores it", async () => {
+      const shell = localShell({ environment: made.environment });
+      await shell("kubectl create secret generic doomed --from-literal a=b");
+      const command = saveAndDeleteCommand(toolCommand([]), "default", ["secret/doomed"]);
+      expect((await shell(`cd /proc && ${command}`)).code).not.toBe(0);
+      expect((await shell(command)).code).toBe(0);
+      expect((await shell("stat -c %a backup.yaml.* && kubectl create -f backup.yaml.*")).out).toBe(
+        "600\nsecret/doomed created\n",
+      );
+    });
+
+    it("does not call another webhook's rejection the target's own", async () => {
+      await createWebhook(made.kube, "left", { resource: "secrets", namespaces: ["none"] });
+      await createWebhook(made.kube, "right", { resource: "secrets", namespaces: ["left"] });
+      await editWebhook("left", "namespaceSelector/matchExpressions/0/values", ["right"]);
+      const { err } = await cli(["renew", "webhook/left"]);
+      expect(err).toContain("this repair (validating webhook right)");
+      expect(lastLine(err)).toMatch(/--suspend-webhooks$/);
     });
 
     it("names the webhook that has to be repaired first", async () => {
@@ -263,6 +372,9 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
       await createWebhook(made.kube, "managed", { secret: { metadata: { annotations } } });
       expect(await refusalsOf("webhook/managed")).toEqual(["owned"]);
       expect((await cli(["renew", "webhook/managed"])).err).toMatch(/cert-manager manages .*cmctl .*renew/s);
+      expect((await cli(["renew", "webhook/managed"])).err).toContain(en.actions["cert-manager-uninstalled"]);
+      await made.shell("kubectl -n managed annotate secret/managed cert-manager.io/certificate-name-");
+      expect((await cli(["plan", "webhook/managed"])).code).toBe(0);
     });
 
     it.each([

@@ -21,3 +21,8 @@ export interface Case {
   /** All warnings and critical findings of the broken variant, in order. */
   readonly findings: readonly ExpectedFinding[];
 }
+
+/** Returns the expected command that saves objects, and then deletes them. */
+export function saveAndDelete(kubectl: string, objects: string): string {
+  return `${kubectl} get ${objects} -o yaml > "$(mktemp backup.yaml.XXXXXX)" && ${kubectl} delete ${objects}`;
+}

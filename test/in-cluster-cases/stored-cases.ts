@@ -4,7 +4,7 @@ import { encodeSubjectAltNames } from "../../src/core/pki/extensions.ts";
 import { encodeName } from "../../src/core/pki/names.ts";
 import { encodePem } from "../../src/core/pki/pem.ts";
 import { makeCa } from "../support/in-cluster-facts.ts";
-import type { Case, ExpectedFinding } from "./case.ts";
+import { type Case, type ExpectedFinding, saveAndDelete } from "./case.ts";
 import {
   clientPair,
   configMap,
@@ -289,7 +289,7 @@ const clusterApi: Case = {
       name: "secrets/fleet/prod-kubeconfig",
       owner: "cluster-api fleet/prod",
       sentence: /has not renewed it on time/,
-      advice: ["kubectl -n fleet delete secret/prod-kubeconfig"],
+      advice: ["backup-before-deletion", saveAndDelete("kubectl -n fleet", "secret/prod-kubeconfig")],
     },
     {
       ...expired,

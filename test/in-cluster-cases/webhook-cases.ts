@@ -1,6 +1,6 @@
 // Reported failures of admission webhooks, conversion webhooks and aggregated APIs, with each product's names, keys and labels.
 import { makeCa, makeLeaf, type Pair } from "../support/in-cluster-facts.ts";
-import type { Case } from "./case.ts";
+import { type Case, saveAndDelete } from "./case.ts";
 import {
   apiService,
   controlledBy,
@@ -57,8 +57,9 @@ const rancher: Case = {
       owner: "rancher",
       sentence: /secrets/,
       advice: [
-        "kubectl delete mutatingwebhookconfiguration/rancher.cattle.io --ignore-not-found",
-        "kubectl -n cattle-system delete secret cattle-webhook-tls",
+        "backup-before-deletion",
+        saveAndDelete("kubectl", "mutatingwebhookconfiguration/rancher.cattle.io --ignore-not-found"),
+        saveAndDelete("kubectl -n cattle-system", "secret cattle-webhook-tls"),
         "kubectl -n cattle-system delete pod -l app=rancher-webhook",
       ],
     },
@@ -279,7 +280,8 @@ const certManagerWebhook: Case = {
       owner: "cert-manager-webhook cert-manager/cert-manager-webhook-ca",
       advice: [
         "kubectl -n cert-manager rollout restart deployment -l 'app.kubernetes.io/name in (webhook,cainjector)'",
-        "kubectl -n cert-manager delete secret/cert-manager-webhook-ca",
+        "backup-before-deletion",
+        saveAndDelete("kubectl -n cert-manager", "secret/cert-manager-webhook-ca"),
       ],
     },
   ],
@@ -330,6 +332,7 @@ const notRenewed: Case = {
       name: "crd/machines.cluster.x-k8s.io",
       owner: "cert-manager capi-system/capi-serving-cert",
       advice: [
+        "cert-manager-uninstalled",
         "kubectl -n capi-system describe certificates.cert-manager.io/capi-serving-cert",
         "cmctl renew -n capi-system capi-serving-cert",
         "kubectl -n capi-system rollout restart deployment/capi-controller-manager",
@@ -413,7 +416,11 @@ const kyverno: Case = {
       name: "webhook/kyverno-resource-validating-webhook-cfg",
       owner: "kyverno",
       advice: [
-        "kubectl -n kyverno delete secret kyverno-svc.kyverno.svc.kyverno-tls-ca kyverno-svc.kyverno.svc.kyverno-tls-pair --ignore-not-found",
+        "backup-before-deletion",
+        saveAndDelete(
+          "kubectl -n kyverno",
+          "secret kyverno-svc.kyverno.svc.kyverno-tls-ca kyverno-svc.kyverno.svc.kyverno-tls-pair --ignore-not-found",
+        ),
         "kubectl -n kyverno rollout restart deployment/kyverno-admission-controller",
       ],
     },

@@ -32,7 +32,9 @@ it("gives the commands that recreate and update an immutable object", () => {
   const object = { group: "", version: "v1", resource: "secrets", namespace: "a", name: "b" };
   const copy = { object, uid: "", sources: ["ca"], notAfter, hasKey: false, owner: null };
   expect(linesOf({ copies: [{ ...copy, verdict: "immutable" }] }).slice(-2)).toEqual([
-    expect.stringMatching(/: kubectl -n a get secrets\/b -o json .* kubectl replace --force -f -$/),
+    expect.stringMatching(
+      / --dry-run=server .*mktemp .* && kubectl -n a get secrets\/b -o json .* kubectl replace --force -f -$/,
+    ),
     expect.stringMatching(/: perennial renew --copy secrets\/a\/b$/),
   ]);
 });

@@ -28,7 +28,11 @@ import {
 } from "../../report/rollback-preview-text.ts";
 import { messagesFor } from "../../report/messages.ts";
 import { outlookMessages } from "../../report/messages/outlook.ts";
-import { previewRepairRollback, repairRolledBackLines } from "../../report/repair-run-text.ts";
+import {
+  checkAfterRepairLine,
+  previewRepairRollback,
+  repairRolledBackLines,
+} from "../../report/repair-run-text.ts";
 import { renderRunReport } from "../../report/run-report.ts";
 import { renderPrunable, renderRun, renderRuns } from "../../report/runs-text.ts";
 import { toolCommand } from "../../report/tool-command.ts";
@@ -262,7 +266,8 @@ export function runRunsClose(run: string, options: ResumeOptions, io: Io): Promi
   const messages = cliMessages(io.lang);
   const tool = toolCommand(nodeArguments(options));
   return withRunSession(options, io, async (session) => {
-    const { run: id } = await readRunSummary(session, run);
+    const { summary, plan } = await readRunRecord(session, run);
+    const [id, repair] = [summary.run, plan.repair];
     await confirm(messages.ask.close(id), {
       isYes: options.yes === true,
       command: "runs close",
@@ -275,7 +280,14 @@ export function runRunsClose(run: string, options: ResumeOptions, io: Io): Promi
     if (skippedNodes.length > 0)
       io.out(`${messages.closedWithout(skippedNodes.map(safeText), tool("resume"))}\n`);
     if (isUnreleased) io.out(`${messagesFor(io.lang).repair.result.notReleased(tool("verify"))}\n`);
-    io.out(`${messages.closed(id, tool("renew"))}\n`);
+    const lines =
+      repair === undefined
+        ? [messages.closed(id, tool("renew"))]
+        : [
+            messagesFor(io.lang).repair.result.closed(id),
+            checkAfterRepairLine(repair, { lang: io.lang, tool }),
+          ];
+    io.out(`${lines.join("\n")}\n`);
     return exitCodes.ok;
   });
 }

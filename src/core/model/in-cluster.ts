@@ -100,11 +100,11 @@ const targetKinds: ReadonlyMap<string, Exclude<RepairTarget["kind"], "kubelet-cs
   ["certificatesigningrequest", "csr"],
 ]);
 
-/** Parses `KIND/NAME`, also in the form that `kubectl get -o name` prints. Returns null for any other argument. */
+/** Parses `KIND/NAME`, also with a plural kind or in the form that `kubectl get -o name` prints. Returns null for any other argument. */
 export function tryParseRepairTarget(text: string): RepairTarget | null {
   if (text === "kubelet-csrs") return { kind: text };
   const [, type = "", name] = /^([a-z]+)(?:\.[a-z]+\.k8s\.io)?\/(\w[\w.:@-]*)$/.exec(text) ?? [];
-  const kind = targetKinds.get(type);
+  const kind = targetKinds.get(type.replace(/s$/, ""));
   return kind === undefined || name === undefined ? null : { kind, name };
 }
 

@@ -207,7 +207,7 @@ export type RepairRefusal = { readonly target: RepairTarget } & (
       readonly address: BackendAddress;
       readonly workloads: readonly Workload[];
     }
-  | { readonly code: "secret-immutable"; readonly secret: ObjectRef }
+  | { readonly code: "secret-immutable"; readonly secret: ObjectRef; readonly workloads: readonly Workload[] }
   /** The API server does not verify this backend's certificate, so a new one would change nothing. */
   | { readonly code: "not-verified" }
   | {

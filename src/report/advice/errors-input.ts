@@ -181,6 +181,7 @@ export const inputAdvisers = {
   "cluster-mismatch": adviseOtherCluster,
   "needs-nodes": ({ isUnreadable }, tool) => [
     note(isUnreadable ? "work-as-root" : "work-on-context"),
+    note("name-repair-target"),
     run("check-with-kubeconfig", tool("check")),
   ],
   "no-admin-kubeconfig": (_, tool) => [run("renew-nodes-first", tool("check"))],

@@ -7,7 +7,11 @@ import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import { remoteTool, type Tool } from "../tool-command.ts";
 import { type Action, note, onControlPlane, run, when } from "./action.ts";
-import { kubectlCommand, restartWorkloadCommands } from "./commands/kubectl-in-cluster.ts";
+import {
+  kubectlCommand,
+  restartWorkloadCommands,
+  saveAndDeleteCommand,
+} from "./commands/kubectl-in-cluster.ts";
 
 /** A certificate that needs its owner's attention. An `owned` refusal has this shape. */
 export interface OwnedCertificate {
@@ -59,6 +63,7 @@ const certManager: Procedure = (context) => {
   if (cause === "bundle") return cainjector(context);
   const cmctl = ["cmctl", "renew", ...tool.kubectlOptions, "-n", namespace, name].map(shellQuote).join(" ");
   return [
+    ...when(address !== null, note("cert-manager-uninstalled")),
     run(
       "describe-certificate",
       kubectlCommand(tool, namespace, ["describe", `certificates.cert-manager.io/${name}`]),
@@ -70,6 +75,7 @@ const certManager: Procedure = (context) => {
 };
 
 const cainjector: Procedure = ({ tool }) => [
+  note("cert-manager-uninstalled"),
   run(
     "check-cainjector",
     kubectlCommand(tool, null, ["get", "pods", "-A", "-l", "app.kubernetes.io/component=cainjector"]),
@@ -82,35 +88,44 @@ const certManagerWebhook: Procedure = (context) => {
   const selector = "app.kubernetes.io/name in (webhook,cainjector)";
   return [
     run("restart-cert-manager", kubectl("rollout", "restart", "deployment", "-l", selector)),
-    run("delete-cert-manager-ca", kubectl("delete", `secret/${name}`)),
+    note("backup-before-deletion"),
+    run("delete-cert-manager-ca", saveAndDeleteCommand(context.tool, namespace, [`secret/${name}`])),
   ];
 };
 
-const rancher: Procedure = ({ tool, kubectl, isCa }) => [
+const rancher: Procedure = ({ tool, namespace, kubectl, isCa }) => [
+  note("backup-before-deletion"),
   run(
     "delete-rancher-configuration",
-    kubectlCommand(tool, null, [
-      "delete",
+    saveAndDeleteCommand(tool, null, [
       "mutatingwebhookconfiguration/rancher.cattle.io",
       "--ignore-not-found",
     ]),
   ),
   run(
     "delete-regenerated-secret",
-    kubectl("delete", "secret", "cattle-webhook-tls", ...(isCa === true ? ["cattle-webhook-ca"] : [])),
+    saveAndDeleteCommand(tool, namespace, [
+      "secret",
+      "cattle-webhook-tls",
+      ...(isCa === true ? ["cattle-webhook-ca"] : []),
+    ]),
   ),
   run("restart-owner", kubectl("delete", "pod", "-l", "app=rancher-webhook")),
 ];
 
 const kyverno: Procedure = (context) => {
-  const { address, secret, kubectl } = context;
+  const { address, secret, tool, namespace } = context;
   const service =
     address?.kind === "service"
       ? `${address.name}.${address.namespace}.svc`
       : (secret?.name.replace(/\.kyverno-tls-(?:ca|pair)$/, "") ?? "kyverno-svc.kyverno.svc");
   const names = ["ca", "pair"].map((part) => `${service}.kyverno-tls-${part}`);
   return [
-    run("delete-ca-and-pair", kubectl("delete", "secret", ...names, "--ignore-not-found")),
+    note("backup-before-deletion"),
+    run(
+      "delete-ca-and-pair",
+      saveAndDeleteCommand(tool, namespace, ["secret", ...names, "--ignore-not-found"]),
+    ),
     ...restartOwner(context, "app.kubernetes.io/component in (admission-controller,cleanup-controller)"),
   ];
 };
@@ -174,7 +189,11 @@ const procedures: Readonly<Record<OwnerId, Procedure>> = {
   cainjector: (context) =>
     context.cause === "bundle"
       ? cainjector(context)
-      : [note("replace-injected-secret"), ...restart("restart-to-load", context)],
+      : [
+          note("cert-manager-uninstalled"),
+          note("replace-injected-secret"),
+          ...restart("restart-to-load", context),
+        ],
   rancher,
   gatekeeper: (context) => restartOwner(context, "gatekeeper.sh/operation=webhook"),
   kyverno,
@@ -212,8 +231,9 @@ const procedures: Readonly<Record<OwnerId, Procedure>> = {
     const environment = kubeconfig === undefined ? "" : `KUBECONFIG=${shellQuote(kubeconfig)} `;
     return [run("rotate-vcluster", environment + words.map(shellQuote).join(" "))];
   }),
-  "cluster-api": forLeaf(({ kubectl, secret }) => [
-    run("delete-owned-kubeconfig", kubectl("delete", `secret/${secret?.name ?? ""}`)),
+  "cluster-api": forLeaf(({ tool, namespace, secret }) => [
+    note("backup-before-deletion"),
+    run("delete-owned-kubeconfig", saveAndDeleteCommand(tool, namespace, [`secret/${secret?.name ?? ""}`])),
   ]),
   "cluster-api-manual": forLeaf(({ owner }) => [
     note("reissue-kubeconfig", { ca: `${owner.instance ?? ""}-ca` }),

@@ -1,5 +1,10 @@
 // Advice for a webhook or an aggregated API that Perennial does not repair, and for a CSR that it does not approve.
-import { formatRepairTarget, type RepairTarget, repairTargetFor } from "../../core/model/in-cluster.ts";
+import {
+  formatRepairTarget,
+  type RepairTarget,
+  repairTargetFor,
+  tryParseRepairTarget,
+} from "../../core/model/in-cluster.ts";
 import { assertNever } from "../../core/model/errors.ts";
 import type { RepairRefusal } from "../../core/model/repair.ts";
 import { closestName } from "../closest-name.ts";
@@ -8,15 +13,15 @@ import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
 import { type Action, distinctActions, note, run, when } from "./action.ts";
 import { clockCommand } from "./commands/clock.ts";
-import { recreateAsMutable } from "./commands/kubectl-object.ts";
+import { copyAsMutable, mutableCopyName } from "./commands/kubectl-object.ts";
 import { kubectlCommand, restartWorkloadCommands } from "./commands/kubectl-in-cluster.ts";
 import type { ErrorAdvisers } from "./errors.ts";
 import { ownerActions } from "./owner-procedures.ts";
 
 const maxSimilar = 3;
 
-function targetCommand(command: "plan" | "renew", targets: readonly RepairTarget[], tool: Tool): string {
-  return tool([command, ...new Set(targets.map((one) => shellQuote(formatRepairTarget(one))))].join(" "));
+function renewCommand(targets: readonly RepairTarget[], tool: Tool): string {
+  return tool(["renew", ...new Set(targets.map((one) => shellQuote(formatRepairTarget(one))))].join(" "));
 }
 
 /** Returns the names that differ from `name` by a typing error, contain it, or are contained in it. */
@@ -25,11 +30,49 @@ function findSimilarNames(name: string, known: readonly string[]): readonly stri
   return [...new Set([closestName(name, known) ?? [], related].flat())].slice(0, maxSimilar);
 }
 
-function adviseNotFound(target: RepairTarget, known: readonly string[], tool: Tool): readonly Action[] {
+/** Replaces a target in a quoted command line. It removes `--yes`, because the new target is only a guess. */
+function withTarget(command: string, typed: RepairTarget, meant: RepairTarget): string {
+  const words = command.match(/(?:'[^']*'|\\.|\S)+/g) ?? [];
+  return words
+    .filter((word) => word !== flags.yes && !/^-[vkK]*y[vkK]*$/.test(word))
+    .map((word) => {
+      const target = tryParseRepairTarget(word.replaceAll("'", ""));
+      const isTyped = target !== null && formatRepairTarget(target) === formatRepairTarget(typed);
+      return isTyped ? shellQuote(formatRepairTarget(meant)) : word;
+    })
+    .join(" ");
+}
+
+/** A kubelet keeps an immutable Secret in its cache even if it is recreated, so the copy needs a new name. */
+function adviseImmutable(
+  { secret, workloads }: Extract<RepairRefusal, { code: "secret-immutable" }>,
+  tool: Tool,
+): readonly Action[] {
+  const kubectl = (...args: readonly string[]): string => kubectlCommand(tool, secret.namespace, args);
+  const names = { name: secret.name, copy: mutableCopyName(secret) };
+  const controlled = new Set(
+    workloads.flatMap(({ kind, name }) => (kind === "pod" ? [] : `${kind}/${name}`)),
+  );
+  // Pods would not start without the copy.
+  const edit = `${kubectl("get", `secret/${names.copy}`)} && ${kubectl("edit", ...controlled)}`;
+  return [
+    run("repair-copy-secret", copyAsMutable(secret, tool)),
+    controlled.size === 0 ? note("repair-use-copy", names) : run("repair-use-copy", edit, names),
+    ...[...controlled].map((one) =>
+      run("repair-await-rollout", kubectl("rollout", "status", one, "--timeout=5m")),
+    ),
+  ];
+}
+
+function adviseNotFound(
+  { target, known }: Extract<RepairRefusal, { code: "not-found" }>,
+  tool: Tool,
+  retry: string,
+): readonly Action[] {
   const similar =
     "name" in target ? findSimilarNames(target.name, known).map((name) => ({ ...target, name })) : [];
   if (similar.length === 0) return [run("repair-list-targets", tool("verify"))];
-  return similar.map((one) => run("repair-similar", targetCommand("plan", [one], tool), { name: one.name }));
+  return similar.map((one) => run("repair-similar", withTarget(retry, target, one), { name: one.name }));
 }
 
 /**
@@ -39,7 +82,7 @@ function adviseNotFound(target: RepairTarget, known: readonly string[], tool: To
 export function adviseRepairRefusal(
   refusal: RepairRefusal,
   tool: Tool,
-  retry: string = targetCommand("renew", [refusal.target], tool),
+  retry: string = renewCommand([refusal.target], tool),
 ): readonly Action[] {
   const { target } = refusal;
   const kubectl = (...args: readonly string[]): string => kubectlCommand(tool, null, args);
@@ -47,7 +90,7 @@ export function adviseRepairRefusal(
   const again = run("repair-again", retry);
   switch (refusal.code) {
     case "not-found":
-      return adviseNotFound(target, refusal.known, tool);
+      return adviseNotFound(refusal, tool, retry);
     case "not-read":
       return [run("repair-check-access", kubectl("auth", "can-i", "--list"))];
     case "service-missing": {
@@ -65,7 +108,7 @@ export function adviseRepairRefusal(
         run("repair-see-product", tool("verify")),
       ];
     case "secret-immutable":
-      return [run("repair-make-mutable", recreateAsMutable(refusal.secret, tool)), again];
+      return [...adviseImmutable(refusal, tool), again];
     case "not-verified":
       return [run("repair-describe-api", kubectl("describe", "apiservice", name))];
     case "owned":
@@ -81,14 +124,11 @@ export function adviseRepairRefusal(
     case "blocks-itself":
       return [note("repair-suspension"), run("repair-suspend", `${retry} ${flags.suspendWebhooks}`)];
     case "blocked-by-other":
-      return [
-        run("repair-other-first", targetCommand("renew", refusal.webhooks.map(repairTargetFor), tool)),
-        again,
-      ];
+      return [run("repair-other-first", renewCommand(refusal.webhooks.map(repairTargetFor), tool)), again];
     case "csr-rejected": {
       const { objection } = refusal;
       if (objection.code === "superseded")
-        return [run("repair-newer-csr", targetCommand("renew", [{ kind: "csr", name: objection.by }], tool))];
+        return [run("repair-newer-csr", renewCommand([{ kind: "csr", name: objection.by }], tool))];
       // The request comes last, because operators tend to run the last line.
       return [
         ...when(

@@ -37,7 +37,13 @@ export function planGroup(diagnosis: BackendDiagnosis, input: GroupInput): Plann
   const owned = diagnoses.map((one) => refuseOwned(one, target)).find((one) => one !== null);
   if (owned !== undefined && method.name !== "restart") return owned;
   const issues = "issuer" in method;
-  if (issues && object.isImmutable) return { target, code: "secret-immutable", secret: object.metadata.ref };
+  if (issues && object.isImmutable)
+    return {
+      target,
+      code: "secret-immutable",
+      secret: object.metadata.ref,
+      workloads: diagnoses.flatMap((one) => listWorkloads(one.backend)),
+    };
 
   const reloaded = diagnoses.filter(({ stalePods }) => issues || stalePods.length > 0);
   const workload = reloaded.flatMap((one) => listWorkloads(one.backend)).find(({ kind }) => kind === "pod");

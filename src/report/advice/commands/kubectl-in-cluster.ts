@@ -9,6 +9,20 @@ export function kubectlCommand(tool: Tool, namespace: string | null, args: reado
   return [kubectlForTool(tool), ...words.map(shellQuote)].join(" ");
 }
 
+/** Returns the command that saves objects in the current directory. `mktemp` creates the file with mode 0600, and overwrites none. */
+export function saveObjectsCommand(tool: Tool, namespace: string | null, objects: readonly string[]): string {
+  return `${kubectlCommand(tool, namespace, ["get", ...objects, "-o", "yaml"])} > "$(mktemp backup.yaml.XXXXXX)"`;
+}
+
+/** Returns the command that deletes objects, but only after it has saved them. */
+export function saveAndDeleteCommand(
+  tool: Tool,
+  namespace: string | null,
+  objects: readonly string[],
+): string {
+  return `${saveObjectsCommand(tool, namespace, objects)} && ${kubectlCommand(tool, namespace, ["delete", ...objects])}`;
+}
+
 /** Returns one `rollout restart` for each namespace. Pods without a controller are left out, because nothing recreates them. */
 export function restartWorkloadCommands(
   workloads: readonly Pick<Workload, "kind" | "namespace" | "name">[],

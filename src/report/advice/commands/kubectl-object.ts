@@ -1,6 +1,7 @@
 // Builds kubectl commands for the Secrets, ConfigMaps and workloads of a control plane that runs in another cluster.
 import type { ObjectAddress } from "../../../core/model/address.ts";
 import type { ObjectName } from "../../../core/model/api-object.ts";
+import { kubectlCommand, saveObjectsCommand } from "./kubectl-in-cluster.ts";
 import { kubectlForTool } from "./kubectl-query.ts";
 import type { Tool } from "../../tool-command.ts";
 import { shellQuote } from "../../shell.ts";
@@ -48,12 +49,44 @@ export function objectCommands(
   };
 }
 
-/** Returns the command that recreates an immutable Secret or ConfigMap as a mutable one with the same values. */
-export function recreateAsMutable(
-  { resource, name, namespace }: Omit<ObjectName, "group">,
+type StoredName = Omit<ObjectName, "group">;
+
+export function mutableCopyName({ name }: StoredName): string {
+  return `${name}-mutable`;
+}
+
+/** Returns the command that prints an immutable object as a mutable one, with one more field replaced. It changes nothing. */
+function printAsMutable(
+  { resource, name, namespace }: StoredName,
+  replacement: { readonly path: string; readonly value: unknown },
   tool: Tool,
 ): string {
+  const patch = JSON.stringify([
+    { op: "remove", path: "/immutable" },
+    { op: "replace", ...replacement },
+  ]);
+  const options = ["--dry-run=client", "-o", "json", "--type=json", "-p", patch];
+  return kubectlCommand(tool, namespace, ["patch", `${resource}/${name}`, ...options]);
+}
+
+/** Returns the command that creates a mutable copy. It has no labels or owners, so that no installer prunes it. */
+export function copyAsMutable(object: StoredName, tool: Tool): string {
+  const value = { namespace: object.namespace, name: mutableCopyName(object) };
+  return `${printAsMutable(object, { path: "/metadata", value }, tool)} | ${kubectlForTool(tool)} create -f -`;
+}
+
+/**
+ * Returns the command that recreates an immutable Secret or ConfigMap as a mutable one with the same name and values.
+ * `replace --force` deletes the object first, so it runs only after a dry run has passed admission and the object has been saved.
+ */
+export function recreateAsMutable(object: StoredName, tool: Tool): string {
+  const { resource, name, namespace } = object;
   const kubectl = kubectlForTool(tool);
-  const get = `${kubectl} -n ${shellQuote(namespace ?? "")} get ${shellQuote(`${resource}/${name}`)} -o json`;
-  return `${get} | grep -v '"immutable": true' | ${kubectl} replace --force -f -`;
+  const trial = printAsMutable(object, { path: "/metadata/name", value: mutableCopyName(object) }, tool);
+  const get = kubectlCommand(tool, namespace, ["get", `${resource}/${name}`, "-o", "json"]);
+  return [
+    `${trial} | ${kubectl} create --dry-run=server -f -`,
+    saveObjectsCommand(tool, namespace, [`${resource}/${name}`]),
+    `${get} | grep -v '"immutable": true' | ${kubectl} replace --force -f -`,
+  ].join(" && ");
 }

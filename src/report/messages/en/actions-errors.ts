@@ -80,6 +80,8 @@ export const errorActions = {
   "work-on-nodes":
     "to work on the local node or the nodes in the cluster file instead, run Perennial directly, without --kubeconfig and --context",
   "work-as-root": "to work on this node, run the command again with sudo",
+  "name-repair-target":
+    "with only a kubeconfig, plan and renew need one of these targets: webhook/NAME, crd/NAME, apiservice/NAME, kubelet-csrs",
   "check-with-kubeconfig": "to check a cluster's webhooks, APIServices and Secrets with only a kubeconfig",
   "renew-nodes-first": "pass a working kubeconfig with --kubeconfig FILE, or check the nodes first",
   "inspect-damage": "restore the file from a backup; to list its PEM blocks and locate the error",
@@ -310,7 +312,8 @@ export const errorActions = {
     "nothing was changed; when the etcd leader is stopped, the other members elect a new leader",
   "check-snapshot-disk":
     "check the disk for space and errors, then take the etcd snapshot again, preferably from another member",
-  "make-mutable": "recreate the Secret or ConfigMap with the same data but without immutable: true",
+  "make-mutable":
+    "save the Secret or ConfigMap to a private file, and recreate it with the same data but without immutable: true",
   "check-permission": "check whether this user has permission for the operation",
   "create-directory":
     "Perennial did not create the missing directory, because its parent is missing too or the path is unusual. Check whether a file system needs to be mounted there; if not, create the directory",

@@ -215,7 +215,8 @@ export const findingActions = {
     "have cert-manager reissue the certificate, then restart the pods that do not reload it",
   "reissue-api-leaf":
     "the tool or person that created the certificate has to reissue it; then restart the pods that load the certificate",
-  "recreate-immutable": "recreate the immutable object as a mutable one, so that it can be updated",
+  "recreate-immutable":
+    "save the immutable object to a private file, and recreate it as a mutable one (a node keeps the old data until none of its pods mounts the object)",
   "check-global-cluster": "check the kubeconfig in the globalCluster field of the cluster file",
   "update-without-stage":
     "to update the object or restart the pods, run kubectl against the hosted control plane's own API server",

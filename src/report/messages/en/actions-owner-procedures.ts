@@ -8,6 +8,10 @@ interface Instance {
 export const ownerProcedureActions = {
   "restart-owner": "restart the pods, which generate a valid certificate at startup",
   "restart-to-load": "if the pods do not reload the new certificate, restart them",
+  "backup-before-deletion":
+    "each deletion below first saves the objects to backup.yaml.* in the current directory, with mode 0600. Recreate them from that file if they are not regenerated. It can contain private keys, so remove it afterwards",
+  "cert-manager-uninstalled":
+    "if cert-manager is no longer installed, remove the annotation cert-manager.io/certificate-name from the Secret, and the annotations cert-manager.io/inject-* from the webhook configurations, CRDs and APIServices that call this backend. Then run renew again",
   "describe-certificate":
     "find out why cert-manager has not renewed the Certificate (if cert-manager's own webhook is failing, repair that first)",
   "renew-issuer-first": "the CA belongs to the Certificate's issuer, so renew that CA first",

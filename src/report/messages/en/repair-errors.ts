@@ -40,7 +40,9 @@ const refusals: MessagesOf<RepairRefusal> = {
   "bare-pod": ({ workload }) =>
     `${formatWorkload(workload)} has to be restarted, but no Deployment, DaemonSet or StatefulSet would recreate it`,
   "blocks-itself": (p) =>
-    `the webhook would reject the requests of its own repair while it cannot be called, now or during its restart (${webhooks(p.webhooks)})`,
+    p.webhooks.every(({ object }) => formatRepairTarget(p.target) === `webhook/${object.name}`)
+      ? `the webhook would reject the requests of its own repair while it cannot be called, now or during its restart (${webhooks(p.webhooks)})`
+      : `a webhook that cannot be repaired first would reject the requests of this repair (${webhooks(p.webhooks)})`,
   "blocked-by-other": (p) =>
     `another failing webhook would reject the requests of this repair (${webhooks(p.webhooks)})`,
   "csr-rejected": ({ objection }) => `the CSR is not approved, because ${terms.objection(objection)}`,
@@ -73,7 +75,11 @@ export const repairActions = {
     "a server that generates its certificate at startup gets a new one after a restart",
   "repair-see-product":
     "otherwise, renew it as described in the product's documentation. Then verify the result",
-  "repair-make-mutable": "recreate the Secret as a mutable one with the same values",
+  "repair-copy-secret":
+    "create a mutable copy under a new name (if the failing webhook rejects it, set its failurePolicy to Ignore until the repair is done)",
+  "repair-use-copy": (p: Texts<"name" | "copy">) =>
+    `replace the Secret name ${p.name} with ${p.copy} in the pod template, which restarts the pods, and in its chart or manifest`,
+  "repair-await-rollout": "wait until the old pods are gone",
   "repair-describe-api": "if the API is unavailable, the cause is not the caBundle. To show its status",
   "repair-compare-clock":
     "correct the clock that is wrong. Compare this machine with the control-plane nodes",

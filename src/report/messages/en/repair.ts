@@ -113,6 +113,7 @@ export const repair = {
     failedRolledBack: "All objects were restored.",
     failedAbandoned: "Nothing in the cluster was changed.",
     rolledBack: (run: string) => `Run ${run} was rolled back. The objects that it changed were restored.`,
+    closed: (run: string) => `Run ${run} is closed, and its backup is kept.`,
     notReleased: (command: string) =>
       `Warning: the run's cluster could not be updated. A webhook may still be suspended, and pods with the label ${retiringLabel} may have to be deleted. To find suspended webhooks: ${command}`,
     approvalsKept: (run: string) => `Run ${run} was marked as rolled back. Its CSRs stay approved.`,

@@ -61,6 +61,8 @@ export const errorActions: typeof english = {
   "work-on-nodes":
     "若要操作本节点或集群文件中的节点，请去掉 --kubeconfig 和 --context，且不要以插件方式调用 Perennial",
   "work-as-root": "若要操作本节点，请用 sudo 重新执行该命令",
+  "name-repair-target":
+    "只有 kubeconfig 时，plan 和 renew 需要指定以下目标之一：webhook/NAME、crd/NAME、apiservice/NAME、kubelet-csrs",
   "check-with-kubeconfig": "只用 kubeconfig 检查集群中的 Webhook、APIService 和 Secret",
   "renew-nodes-first": "请用 --kubeconfig FILE 指定可用的 kubeconfig，或先检查节点",
   "inspect-damage": "请从备份恢复该文件；列出其中的 PEM 块并定位错误",
@@ -239,7 +241,8 @@ export const errorActions: typeof english = {
   "other-server": "响应的格式不符合预期，监听该地址的可能是其他程序",
   "leader-is-reelected": "未做任何更改；etcd leader 停止后，其余成员会重新选举",
   "check-snapshot-disk": "请检查磁盘空间和错误，然后重新创建 etcd 快照，最好换一个成员",
-  "make-mutable": "用相同的数据重建该 Secret 或 ConfigMap，并去掉 immutable: true",
+  "make-mutable":
+    "先把该对象保存到私有文件，再用相同的数据重建该 Secret 或 ConfigMap，并去掉 immutable: true",
   "check-permission": "检查当前用户是否有权限",
   "create-directory":
     "上级目录也不存在或路径不常见，因此 Perennial 没有自动创建该目录。请检查是否有文件系统尚未挂载；如果没有，请手动创建目录",

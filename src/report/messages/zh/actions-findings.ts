@@ -174,7 +174,8 @@ export const findingActions: typeof english = {
     "Perennial 不会向原本没有私钥的对象写入私钥；如果有客户端使用该证书，请自行替换证书及其私钥",
   "renew-with-cert-manager": "让 cert-manager 重新签发该证书，然后重启不会自动重新加载证书的 Pod",
   "reissue-api-leaf": "该证书需要由创建它的工具或人员重新签发，然后重启加载它的 Pod",
-  "recreate-immutable": "将不可变对象重建为可变对象，以便更新",
+  "recreate-immutable":
+    "先把不可变对象保存到私有文件，再重建为可变对象（只要节点上还有 Pod 挂载它，该节点就会沿用旧数据）",
   "check-global-cluster": "检查集群文件中 globalCluster 指定的 kubeconfig",
   "update-without-stage": "请用 kubectl 连接托管控制平面自己的 API 服务器，更新对象或重启 Pod",
   "compare-served": "比较已存储的证书与进程实际提供的证书",

@@ -4,6 +4,10 @@ import type { ownerProcedureActions as english } from "../en/actions-owner-proce
 export const ownerProcedureActions: typeof english = {
   "restart-owner": "重启 Pod，它们会在启动时生成有效的证书",
   "restart-to-load": "如果 Pod 不会自动加载新证书，请重启",
+  "backup-before-deletion":
+    "下面的删除命令会先把对象保存到当前目录的 backup.yaml.*（权限 0600）。如果对象没有重新生成，可用该文件重建。文件可能含有私钥，用完后请删除",
+  "cert-manager-uninstalled":
+    "如果 cert-manager 已被卸载，请移除 Secret 上的注解 cert-manager.io/certificate-name，以及调用该后端的 Webhook 配置、CRD 和 APIService 上的注解 cert-manager.io/inject-*，然后重新执行 renew",
   "describe-certificate":
     "查明 cert-manager 未续期该 Certificate 的原因（如果 cert-manager 自身的 Webhook 有故障，请先修复）",
   "renew-issuer-first": "该 CA 属于 Certificate 的签发者，请先为该 CA 续期",

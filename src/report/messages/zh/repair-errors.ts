@@ -39,7 +39,9 @@ const refusals: MessagesOf<RepairRefusal> = {
   "bare-pod": ({ workload }) =>
     `需要重启 ${formatWorkload(workload)}，但没有 Deployment、DaemonSet 或 StatefulSet 会重建它`,
   "blocks-itself": (p) =>
-    `该 Webhook 无法调用时（当前或重启期间），会拒绝修复它自身所需的请求（${webhooks(p.webhooks)}）`,
+    p.webhooks.every(({ object }) => formatRepairTarget(p.target) === `webhook/${object.name}`)
+      ? `该 Webhook 无法调用时（当前或重启期间），会拒绝修复它自身所需的请求（${webhooks(p.webhooks)}）`
+      : `一个无法先行修复的 Webhook 会拒绝本次修复所需的请求（${webhooks(p.webhooks)}）`,
   "blocked-by-other": (p) => `另一个出现故障的 Webhook 会拒绝本次修复所需的请求（${webhooks(p.webhooks)}）`,
   "csr-rejected": ({ objection }) => `不批准此 CSR：${terms.objection(objection)}`,
 };
@@ -67,7 +69,11 @@ export const repairActions: typeof english = {
   "repair-external": "在该服务器上续期证书，并把其 CA 加入 caBundle，然后验证结果",
   "repair-restart-workload": "如果服务器在启动时生成证书，重启即可获得新证书",
   "repair-see-product": "否则请按该产品的文档续期，然后验证结果",
-  "repair-make-mutable": "以相同的内容重建可变更的 Secret",
+  "repair-copy-secret":
+    "以新名称创建可变更的副本（如果被故障的 Webhook 拒绝，请在修复完成前把它的 failurePolicy 设为 Ignore）",
+  "repair-use-copy": (p) =>
+    `在 Pod 模板中把 Secret 名称 ${p.name} 改为 ${p.copy}（Pod 会重启），并同步修改 Chart 或清单`,
+  "repair-await-rollout": "等待旧 Pod 退出",
   "repair-describe-api": "如果该 API 不可用，原因不在 caBundle。查看其状态",
   "repair-compare-clock": "请校正有误的时钟。比较本机与控制平面节点的时间",
   "repair-use-controller": "请改用 Deployment 运行该 Pod。查看其定义",

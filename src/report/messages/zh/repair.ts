@@ -89,6 +89,7 @@ export const repair: typeof english = {
     failedRolledBack: "所有对象均已恢复。",
     failedAbandoned: "未对集群做任何更改。",
     rolledBack: (run) => `运行 ${run} 已回滚，它更改过的对象已恢复。`,
+    closed: (run) => `运行 ${run} 已关闭，备份仍保留。`,
     notReleased: (command) =>
       `警告：未能更新该运行所在的集群。Webhook 可能仍处于暂停状态，带有 ${retiringLabel} 标签的 Pod 可能需要手动删除。查找被暂停的 Webhook：${command}`,
     approvalsKept: (run) => `运行 ${run} 已标记为回滚，其 CSR 保持已批准状态。`,
