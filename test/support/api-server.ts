@@ -53,7 +53,8 @@ export async function startApiServer(flags: readonly string[] = []): Promise<Rea
       "--service-account-issuer=https://kubernetes.default.svc",
       `--service-account-key-file=${accountKey}`,
       `--service-account-signing-key-file=${accountKey}`,
-      "--service-cluster-ip-range=10.96.0.0/16",
+      // The server calls webhooks and aggregated APIs at their cluster IPs, which must not leave this machine.
+      "--service-cluster-ip-range=127.96.0.0/16",
       "--disable-admission-plugins=ServiceAccount",
       ...flags,
     ],

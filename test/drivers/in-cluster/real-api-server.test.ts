@@ -229,7 +229,7 @@ describe("the facts of a real API server", needs("api-server"), () => {
     expect(made.facts.csrs.services).toContainEqual({
       namespace: "policy",
       name: "hook",
-      addresses: ["10.96.0.50"],
+      addresses: ["127.96.0.50"],
     });
     expect(made.facts.csrs.apiServerHostnames).toContain("cp1");
     expect(await readCsrFacts(made.kube)).toEqual(made.facts.csrs);
