@@ -16,8 +16,8 @@ export const backendFindingMeanings: Descriptions<keyof BackendFindingParams> = 
     zh: "Webhook 或聚合 API 的证书尚未生效，说明时钟有误。",
   },
   "backend-certificate-invalid": {
-    en: "The certificate of a webhook or an aggregated API lacks the name of its Service, or is not valid for a TLS server.",
-    zh: "Webhook 或聚合 API 的证书缺少其 Service 的名称，或不能用于 TLS 服务器。",
+    en: "The certificate of a webhook or an aggregated API lacks the name of its Service, does not match its private key, or is not valid for a TLS server.",
+    zh: "Webhook 或聚合 API 的证书缺少其 Service 的名称、与私钥不匹配，或不能用于 TLS 服务器。",
   },
   "backend-bundle-mismatch": {
     en: "A `caBundle` is empty, or does not contain the CA that signed the serving certificate.",
@@ -34,6 +34,14 @@ export const backendFindingMeanings: Descriptions<keyof BackendFindingParams> = 
   "backend-unavailable": {
     en: "The Service of a webhook or an aggregated API does not exist, lacks the configured port, or has no Ready pod.",
     zh: "Webhook 或聚合 API 的 Service 不存在、缺少所配置的端口，或没有就绪的 Pod。",
+  },
+  "backend-deadlocked": {
+    en: "A webhook has no pod, and blocks the creation of its own pods.",
+    zh: "Webhook 没有 Pod，且阻止了自身 Pod 的创建。",
+  },
+  "backend-secret-missing": {
+    en: "A Secret that the pods of a webhook or an aggregated API require does not exist, so new pods cannot start.",
+    zh: "Webhook 或聚合 API 的 Pod 所必需的 Secret 不存在，新 Pod 无法启动。",
   },
   "webhook-suspended": {
     en: "A repair with `--suspend-webhooks` has not restored a webhook's failure policy.",

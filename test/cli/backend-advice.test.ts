@@ -76,6 +76,28 @@ describe("the advice about the inside of a cluster", needs("api-server", "kubect
     );
   });
 
+  it("reports a required Secret that does not exist, but not an optional one or one without PEM", async () => {
+    await createWebhook(made.kube, "lost", { without: ["secret"] });
+    await made.kube.create("/api/v1/namespaces/lost/secrets", { metadata: { name: "token" } });
+    const volumes = [
+      { name: "tls", secret: { secretName: "lost" } },
+      { name: "token", secret: { secretName: "token" } },
+      { name: "extra", secret: { secretName: "extra", optional: true } },
+    ];
+    await made.kube.patch("/apis/apps/v1/namespaces/lost/deployments/lost", {
+      spec: { template: { spec: { volumes } } },
+    });
+    const result = await report("check", "-n", "lost");
+    expect(result.out).toContain("because the Secret lost does not exist");
+    const refused = await runCli(["renew", "webhook/lost", "--kubeconfig", made.server.kubeconfig], made);
+    expect(refused.err).toContain("the Secret lost does not exist");
+    expect(refused.err).not.toContain("rollout restart");
+
+    await made.kube.create("/api/v1/namespaces/lost/secrets", { metadata: { name: "lost" } });
+    const shown = await typeAdvice("finding backend-secret-missing: perennial verify", result, made);
+    expect(shown).not.toContain("the Secret lost");
+  });
+
   it("restores the failure policy of a suspended webhook", async () => {
     await createWebhook(made.kube, "open", { validity: valid });
     const path = `${webhookConfigurations}/open`;

@@ -383,6 +383,8 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
       ["bare-pod", { without: ["deployment"] }],
     ] as const)("runs kubectl for %s", async (code, options) => {
       await createWebhook(made.kube, code, options);
+      if (code === "secret-unknown")
+        await made.kube.create(`/api/v1/namespaces/${code}/secrets`, { metadata: { name: code } });
       if (code === "bare-pod")
         await made.kube.create(`/api/v1/namespaces/${code}/pods`, {
           metadata: { name: code, labels: { app: code } },

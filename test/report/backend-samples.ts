@@ -43,6 +43,8 @@ export function backendFindingSamples(text: string): BackendFindingParams {
     "backend-pod-stale": { ...repairable, cause: "stale-pod", pods: [text], fault: expired, notAfter: null },
     "backend-call-failed": { ...affected, reason: text, certificate: "valid" },
     "backend-unavailable": { ...affected, why: "no-ready-pods" },
+    "backend-deadlocked": { ...affected, remedy: { code: "renew", target, suspended: affected.callers } },
+    "backend-secret-missing": { ...affected, missing: [text], isLatent: true },
     "webhook-suspended": { object, run: text, webhooks: [{ name: text, index: 0 }] },
     "kubelet-csr-pending": { nodes: [text], since: at },
     "kubelet-csr-rejected": {

@@ -24,6 +24,7 @@ export function repairRefusalSamples(text: string): readonly RepairRefusal[] {
     "service-missing": { code: "service-missing", target, address },
     "external-backend": { code: "external-backend", target, address },
     "secret-unknown": { code: "secret-unknown", target, address, workloads: [workload] },
+    "secret-missing": { code: "secret-missing", target, address, missing: [text] },
     "secret-immutable": { code: "secret-immutable", target, secret, workloads: [workload] },
     "not-verified": { code: "not-verified", target: { kind: "apiservice", name: text } },
     owned: { code: "owned", target, owner, address, secret, workloads: [workload], callers: webhooks },

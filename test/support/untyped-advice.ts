@@ -7,6 +7,7 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
     "finding backend-certificate-expired: perennial renew",
     "finding backend-certificate-expiring: perennial renew",
     "finding backend-certificate-invalid: perennial renew",
+    "finding backend-deadlocked: perennial renew",
     "finding backend-pod-stale: perennial renew",
     "finding kubelet-csr-pending: perennial renew",
     "finding webhook-suspended: perennial resume",

@@ -85,6 +85,13 @@ export interface BackendFindingParams {
     readonly certificate: "valid" | "ignored" | "unknown";
   };
   "backend-unavailable": AffectedBackend & { readonly why: BackendOutage };
+  /** The backend has no pod, and its own webhook rejects the creation of one. */
+  "backend-deadlocked": AffectedBackend & Pick<RepairableBackend, "remedy">;
+  /** `missing` has the names of the Secrets that the pods require. `isLatent` is true while a pod is still Ready. */
+  "backend-secret-missing": AffectedBackend & {
+    readonly missing: readonly string[];
+    readonly isLatent: boolean;
+  };
   /** A repair set the failure policy of these entries to `Ignore`, and has not restored it. */
   "webhook-suspended": {
     readonly object: ObjectRef;

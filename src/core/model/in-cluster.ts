@@ -35,13 +35,21 @@ export function formatBackend(address: BackendAddress): string {
 
 /** Why the API server rejects a backend's certificate. Times are ms since the epoch. */
 export type TlsFault =
-  | { readonly code: "expired"; readonly notAfter: number; readonly isCa: boolean }
+  /** `intermediate` is the subject of the expired certificate, if that is an intermediate CA. */
+  | {
+      readonly code: "expired";
+      readonly notAfter: number;
+      readonly isCa: boolean;
+      readonly intermediate?: string;
+    }
   | { readonly code: "not-yet-valid"; readonly notBefore: number; readonly isCa: boolean }
   /** No certificate in the `caBundle` signed it. */
   | { readonly code: "untrusted"; readonly issuer: string }
   /** The `caBundle` has no certificate, and the serving certificate could not be read. */
   | { readonly code: "empty-bundle" }
   | { readonly code: "wrong-name"; readonly expected: string; readonly names: readonly string[] }
+  /** The private key in this field of the Secret belongs to another certificate, so a server cannot load the pair. */
+  | { readonly code: "key-mismatch"; readonly key: string }
   /** The certificate may not be used by a server, or its chain is invalid for another reason. */
   | { readonly code: "unusable" };
 

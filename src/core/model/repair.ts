@@ -205,8 +205,11 @@ export type RepairRefusal = { readonly target: RepairTarget } & (
   | {
       readonly code: "secret-unknown";
       readonly address: BackendAddress;
+      /** The workloads to restart. Empty if their new pods might not start. */
       readonly workloads: readonly Workload[];
     }
+  /** The pods require these Secrets, which do not exist, so a new pod cannot start. */
+  | { readonly code: "secret-missing"; readonly address: BackendAddress; readonly missing: readonly string[] }
   | { readonly code: "secret-immutable"; readonly secret: ObjectRef; readonly workloads: readonly Workload[] }
   /** The API server does not verify this backend's certificate, so a new one would change nothing. */
   | { readonly code: "not-verified" }

@@ -15,7 +15,7 @@ import type { ApiReader } from "./api-reader.ts";
 import { createLimit } from "./limit.ts";
 import { objectsOf, parseLabels, valueAt } from "./parse-metadata.ts";
 import { probePod, type ProbeTarget } from "./probe-pod.ts";
-import { type ParsedWorkload, secretNames } from "./read-users.ts";
+import { type ParsedWorkload, parseSecrets } from "./read-users.ts";
 
 /** A probe of a pod on an unreachable node takes until the timeout, and a DaemonSet can have thousands of pods. */
 const limits = { concurrency: 8, totalMs: 30_000 };
@@ -114,7 +114,7 @@ function parseBackendPod(pod: Json, servicePort: Json | undefined): Omit<Backend
     isReady: isReady(pod),
     port:
       servicePort === undefined ? null : resolvePort(pod, servicePort["targetPort"] ?? servicePort["port"]),
-    secrets: secretNames(pod),
+    ...parseSecrets(pod),
   };
 }
 

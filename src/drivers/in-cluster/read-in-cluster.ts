@@ -11,6 +11,7 @@ import { objectsOf, parseLabels, valueAt } from "./parse-metadata.ts";
 import { readBackends } from "./read-backends.ts";
 import { readCallers } from "./read-callers.ts";
 import { noCsrs, readCsrs } from "./read-csrs.ts";
+import { withMissingSecrets } from "./read-missing-secrets.ts";
 import { readClusterCa, readRenewalTimes, readStored } from "./read-stored.ts";
 import { indexUsers, type ParsedWorkload, readReferences, readWorkloads } from "./read-users.ts";
 import { sendCalls } from "./send-calls.ts";
@@ -134,12 +135,13 @@ async function readForCallers(
   const inScope = parsed.flatMap(({ caller }) => (caller.isInScope ? [caller.address] : []));
   const addresses = [...new Map(inScope.map((one) => [`${one.kind} ${formatBackend(one)}`, one])).values()];
   const namespaces = new Set(addresses.flatMap((one) => (one.kind === "service" ? [one.namespace] : [])));
-  const [stored, backends, callers, namespaceLabels] = await Promise.all([
+  const [stored, found, callers, namespaceLabels] = await Promise.all([
     readStored(reader, namespaces),
     readBackends(reader, addresses, options),
     sendCalls(reader, parsed),
     readNamespaces(reader, namespaces),
   ]);
+  const backends = await Promise.all(found.map((backend) => withMissingSecrets(reader, backend, stored)));
   return { callers, backends, stored, namespaceLabels };
 }
 

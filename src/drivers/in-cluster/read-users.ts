@@ -108,14 +108,19 @@ export function parseWorkload(kind: Exclude<Workload["kind"], "pod">, item: Json
       labels: parseLabels(valueAt(item, "metadata", "labels")),
       podLabels: parseLabels(valueAt(item, "spec", "template", "metadata", "labels")),
       hasRestartGap: hasRestartGap(`${kind}s`, item),
-      secrets: secretNames(pod),
+      ...parseSecrets(pod),
+      ...(valueAt(item, "spec", "replicas") === 0 && { isScaledDown: true }),
     },
   };
 }
 
 /** Returns the names of the Secrets in the volumes and environment of a pod. */
-export function secretNames(pod: Json): readonly string[] {
-  return objectsIn(pod).flatMap((object) => /^secrets\/[^/]*\/(.+)$/.exec(object)?.[1] ?? []);
+export function parseSecrets(pod: Json): Pick<WorkloadTemplate, "secrets" | "optionalSecrets"> {
+  const names = (isRequiredOnly: boolean): readonly string[] =>
+    objectsIn(pod, { isRequiredOnly }).flatMap((object) => /^secrets\/[^/]*\/(.+)$/.exec(object)?.[1] ?? []);
+  const [secrets, required] = [names(false), names(true)];
+  const optionalSecrets = secrets.filter((name) => !required.includes(name));
+  return { secrets, ...(optionalSecrets.length > 0 && { optionalSecrets }) };
 }
 
 /** Includes the default certificate of ingress-nginx, which the controller reads through the API. */

@@ -42,6 +42,8 @@ function adviseRepair(params: RepairableBackend, isCa: boolean, tool: Tool): rea
       ...remedy.first.map((one) => repair(one, tool)),
     ];
   const refusal = remedy?.refusal;
+  // An owner's procedure may restart the pods.
+  if (refusal?.code === "secret-missing") return adviseRepairRefusal(refusal, tool);
   // The planner is asked about a configuration, which can also call another product's backend.
   if (owner?.role === "controller" && ofOwner.length > 0) return ofOwner;
   if (refusal === undefined) return [run("backend-plan", targetCommand("plan", target, tool))];
@@ -121,6 +123,11 @@ export const backendAdvisers: FindingAdvisers<keyof BackendFindingParams> = {
         ]
       : [...ownerOutageActions(params, tool), inspectBackend(params, "describe", tool)];
   },
+  "backend-deadlocked": ({ params, tool }) =>
+    params.remedy?.code === "refused"
+      ? [note("backend-suspend-manually"), showCaller(params, tool)]
+      : adviseRepair({ ...params, cause: "stale-pod" }, false, tool),
+  "backend-secret-missing": ({ tool }) => [run("repair-restore-secret", tool("verify"))],
   "webhook-suspended": ({ params, tool }) => [
     restorePolicy(params, tool),
     run("suspended-resume", tool("resume")),

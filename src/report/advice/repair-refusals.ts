@@ -105,8 +105,10 @@ export function adviseRepairRefusal(
         ...restartWorkloadCommands(refusal.workloads, tool).map((command) =>
           run("repair-restart-workload", command),
         ),
-        run("repair-see-product", tool("verify")),
+        run(refusal.workloads.length > 0 ? "repair-see-product" : "repair-without-restart", tool("verify")),
       ];
+    case "secret-missing":
+      return [run("repair-restore-secret", tool("verify"))];
     case "secret-immutable":
       return [...adviseImmutable(refusal, tool), again];
     case "not-verified":

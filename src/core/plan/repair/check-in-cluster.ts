@@ -33,8 +33,8 @@ export function checkInCluster(
 type TryRepair = (target: RepairTarget) => AcceptedRepair | { readonly refusals: readonly RepairRefusal[] };
 
 function withRemedy(finding: AnyFinding, tryRepair: TryRepair): AnyFinding {
-  const { params } = finding;
-  if (!("backend" in params && "cause" in params)) return finding;
+  const { code, params } = finding;
+  if (!("effects" in params && (code === "backend-deadlocked" || "cause" in params))) return finding;
   const remedy = findRemedy(params.target, tryRepair);
   return remedy === null ? finding : Object.assign({}, finding, { params: { ...params, remedy } });
 }

@@ -41,6 +41,11 @@ export function verifyingCallers({ diagnoses }: BackendGroup): readonly Caller[]
   );
 }
 
+/** Checks whether a backend's pods have to be replaced even if its Secret does not change. */
+export function needsRestart({ stalePods, isDeadlocked }: BackendDiagnosis): boolean {
+  return stalePods.length > 0 || isDeadlocked;
+}
+
 /** @param validitySeconds the period that the operator specified, which always requests a new certificate */
 export function chooseMethod(
   group: BackendGroup,
@@ -94,6 +99,7 @@ export function chooseMethod(
 function keepCertificate(group: BackendGroup, known: readonly Certificate[], at: number): Method | null {
   const { secret, diagnoses } = group;
   const { leaf } = secret;
+  if (secret.wrongKeyField !== null) return null;
   const verifying = verifyingCallers(group);
   if (
     verifying.some(
@@ -110,7 +116,7 @@ function keepCertificate(group: BackendGroup, known: readonly Certificate[], at:
   const anchor = findLastingAnchor(secret, known, { at, neededMs });
   if (anchor === null) return null;
   if (!isTrusted) return { name: "update-bundle", anchor };
-  return diagnoses.some(({ stalePods }) => stalePods.length > 0) ? { name: "restart" } : null;
+  return diagnoses.some(needsRestart) ? { name: "restart" } : null;
 }
 
 /** Returns the root of a chain that is valid now and for `neededMs` more, or null if there is no such chain. */

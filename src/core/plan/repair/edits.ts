@@ -69,7 +69,7 @@ export function planSecretEdits({ method, secret, issueStep: step }: GroupRepair
     const hasLeaf =
       field === certificateField ||
       (first !== undefined && isSameCertificate(first, leaf) && !isCaField(field));
-    const hasKey = field.publicKeys.some((one) => keyMatches(leaf, one));
+    const hasKey = field === secret.wrongKeyField || field.publicKeys.some((one) => keyMatches(leaf, one));
     if (field.form !== "pem" || (!hasLeaf && !hasKey)) return [];
     const certificates = hasLeaf ? [{ step, output: "certificate" } as const, ...chain] : [];
     return [editField(object, field, [...certificates, ...(hasKey ? [key] : [])])];

@@ -2,9 +2,12 @@
 import { formatObjectName } from "../../model/api-object.ts";
 import type { RepairTarget } from "../../model/in-cluster.ts";
 import type { RepairRefusal } from "../../model/repair.ts";
+import { listMissingSecrets } from "../../policy/in-cluster/backend-state.ts";
 import type { BackendDiagnosis } from "../../policy/in-cluster/diagnosis.ts";
 import type { InClusterFacts } from "../../policy/in-cluster/facts.ts";
-import { chooseMethod } from "./choose-method.ts";
+import { hasKey } from "../../policy/in-cluster/serving-secret.ts";
+import { findSelfIntercepting } from "./blockers.ts";
+import { chooseMethod, needsRestart } from "./choose-method.ts";
 import { type GroupRepair, planBundleEdits, type PlannedEdit, planSecretEdits } from "./edits.ts";
 import { listWorkloads, refuseUnread } from "./select-backends.ts";
 
@@ -28,15 +31,18 @@ export function planGroup(diagnosis: BackendDiagnosis, input: GroupInput): Plann
   const { backend, secret } = diagnosis;
   const early = refuseEarly(diagnosis, target);
   if (early !== null) return early;
-  if (secret === null || secret.keyField === null || backend.state !== "found")
+  if (secret === null || !hasKey(secret) || backend.state !== "found")
     return refuseWithoutSecret(diagnosis, input);
 
   const { object } = secret;
   const diagnoses = all.filter((one) => one.secret?.certificateField === secret.certificateField);
   const method = chooseMethod({ secret, diagnoses }, facts, validitySeconds);
+  const issues = "issuer" in method;
+  const reloaded = diagnoses.filter((one) => issues || needsRestart(one));
+  const missing = reloaded.map((one) => refuseMissingSecret(one, target)).find((one) => one !== null);
+  if (missing !== undefined) return missing;
   const owned = diagnoses.map((one) => refuseOwned(one, target)).find((one) => one !== null);
   if (owned !== undefined && method.name !== "restart") return owned;
-  const issues = "issuer" in method;
   if (issues && object.isImmutable)
     return {
       target,
@@ -45,7 +51,6 @@ export function planGroup(diagnosis: BackendDiagnosis, input: GroupInput): Plann
       workloads: diagnoses.flatMap((one) => listWorkloads(one.backend)),
     };
 
-  const reloaded = diagnoses.filter(({ stalePods }) => issues || stalePods.length > 0);
   const workload = reloaded.flatMap((one) => listWorkloads(one.backend)).find(({ kind }) => kind === "pod");
   if (workload !== undefined) return { target, code: "bare-pod", workload };
   const issueStep = `issue/${formatObjectName(object.metadata.ref)}/${secret.certificateField.key}`;
@@ -86,16 +91,24 @@ function refuseOwned(
   };
 }
 
+function refuseMissingSecret({ backend }: BackendDiagnosis, target: RepairTarget): RepairRefusal | null {
+  const missing = listMissingSecrets(backend);
+  return missing.length === 0 ? null : { target, code: "secret-missing", address: backend.address, missing };
+}
+
 function refuseWithoutSecret(diagnosis: BackendDiagnosis, { target, facts }: GroupInput): RepairRefusal {
-  const { address } = diagnosis.backend;
+  const { address, missingSecrets = [] } = diagnosis.backend;
+  // A server may need an optional Secret too.
+  const canRestart = missingSecrets.length === 0 && findSelfIntercepting(diagnosis, facts).length === 0;
   const namespace = address.kind === "service" ? address.namespace : "";
   return (
+    refuseMissingSecret(diagnosis, target) ??
     refuseOwned(diagnosis, target) ??
     refuseUnread(target, facts, ["secrets", "services", "pods"], namespace) ?? {
       target,
       code: "secret-unknown",
       address,
-      workloads: listWorkloads(diagnosis.backend),
+      workloads: canRestart ? listWorkloads(diagnosis.backend) : [],
     }
   );
 }

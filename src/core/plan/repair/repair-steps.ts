@@ -28,7 +28,8 @@ export function orderSteps(
 
 function issueSteps({ method, secret, diagnoses, issueStep }: PlannedGroup): readonly IssueServingStep[] {
   if (!("issuer" in method)) return [];
-  const { object, keyField, leaf } = secret;
+  const { object, leaf } = secret;
+  const keyField = secret.keyField ?? secret.wrongKeyField;
   return [
     {
       kind: "issue-serving",

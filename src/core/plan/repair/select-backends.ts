@@ -33,7 +33,9 @@ export function selectBackends(
     callers.some(({ caller }) => isNamed(caller) && !caller.skipsVerification),
   );
   if (named.length === 0) return { target, code: "not-verified" };
-  const failing = named.filter(({ callers }) => callers.some(({ problem }) => problem !== null));
+  const failing = named.filter(
+    ({ callers, isDeadlocked }) => isDeadlocked || callers.some(({ problem }) => problem !== null),
+  );
   if (failing.length > 0) return failing;
   const inCluster = named.filter(({ backend }) => backend.state !== "external");
   return inCluster.length > 0 ? inCluster : named;

@@ -5,7 +5,14 @@ import { distinct, distinctBy } from "../../model/distinct.ts";
 import type { AnyFinding } from "../../model/finding.ts";
 import { formatRepairTarget, repairTargetFor, type TlsFault } from "../../model/in-cluster.ts";
 import { expiresWithin } from "../../model/validity.ts";
-import { callersInScope, findOutage, findRenewalState, isReloading, needsOperator } from "./backend-state.ts";
+import {
+  callersInScope,
+  findOutage,
+  findRenewalState,
+  isReloading,
+  listMissingSecrets,
+  needsOperator,
+} from "./backend-state.ts";
 import type { BackendDiagnosis, CallerDiagnosis, CallerProblem } from "./diagnosis.ts";
 import { mergeEffects, rankEffect, severityOfEffects } from "./effects.ts";
 import type { InClusterFacts } from "./facts.ts";
@@ -33,6 +40,7 @@ export function backendFindings(
     const context = { diagnosis, facts, withinMs };
     const certificates = [...problemFindings(callers, diagnosis), ...expiryFindings(callers, context)];
     return [
+      ...missingSecretFindings(callers, diagnosis),
       ...certificates,
       ...(outage.length > 0 ? outage : callFindings(callers, diagnosis)),
       ...(certificates.length > 0 ? [] : stalePodNotes(callers, context)),
@@ -79,6 +87,7 @@ const faultCodes = {
   untrusted: "backend-bundle-mismatch",
   "empty-bundle": "backend-bundle-mismatch",
   "wrong-name": "backend-certificate-invalid",
+  "key-mismatch": "backend-certificate-invalid",
   unusable: "backend-certificate-invalid",
 } as const satisfies Record<TlsFault["code"], string>;
 
@@ -134,6 +143,19 @@ function stalePodNotes(
   });
 }
 
+function missingSecretFindings(
+  callers: readonly CallerDiagnosis[],
+  diagnosis: BackendDiagnosis,
+): readonly AnyFinding[] {
+  const missing = listMissingSecrets(diagnosis.backend);
+  const [first, ...others] = callers;
+  if (missing.length === 0 || first === undefined) return [];
+  const { affected, report } = describe([first, ...others], diagnosis);
+  const isLatent = diagnosis.backend.pods.some(({ isReady }) => isReady);
+  const severity = severityOfEffects(affected.effects, !isLatent);
+  return [report("backend-secret-missing", severity, { ...affected, missing, isLatent })];
+}
+
 function outageFindings(
   callers: readonly CallerDiagnosis[],
   diagnosis: BackendDiagnosis,
@@ -144,7 +166,9 @@ function outageFindings(
       const { affected, report } = describe(group, diagnosis);
       // An optional webhook is often scaled down on purpose, and no certificate is involved.
       const severity = severityOfEffects(affected.effects, true) === "critical" ? "critical" : "info";
-      return report("backend-unavailable", severity, { ...affected, why });
+      return diagnosis.isDeadlocked
+        ? report("backend-deadlocked", severity, affected)
+        : report("backend-unavailable", severity, { ...affected, why });
     },
   );
 }

@@ -17,6 +17,11 @@ export function findOutage({ state, lacksPort, pods }: Backend): BackendOutage |
   return state === "found" && !pods.some(({ isReady }) => isReady) ? "no-ready-pods" : null;
 }
 
+/** Returns the names of the Secrets that do not exist, and without which a new pod cannot start. */
+export function listMissingSecrets({ missingSecrets = [] }: Backend): readonly string[] {
+  return missingSecrets.flatMap(({ name, isOptional }) => (isOptional ? [] : name));
+}
+
 /** Returns the callers that the check is about. The others only share the backend. */
 export function callersInScope({ callers }: BackendDiagnosis): readonly CallerDiagnosis[] {
   return callers.filter(({ caller }) => caller.isInScope);

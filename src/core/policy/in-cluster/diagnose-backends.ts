@@ -2,6 +2,7 @@
 import { backendServerName, formatBackend, type TlsFault } from "../../model/in-cluster.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { findCallEffect } from "./admission.ts";
+import { isDeadlocked } from "./deadlock.ts";
 import type { BackendDiagnosis, CallerDiagnosis, CallerProblem, ServingSecret } from "./diagnosis.ts";
 import type { Backend, BackendPod, Caller, InClusterFacts } from "./facts.ts";
 import { findCertificateOwner } from "./owners.ts";
@@ -35,6 +36,7 @@ function diagnoseBackend(backend: Backend, facts: InClusterFacts): BackendDiagno
     secret,
     owner: findCertificateOwner({ secret: secret?.object ?? null, callers, address }),
     stalePods,
+    isDeadlocked: isDeadlocked(backend, callers, facts),
   };
 }
 
@@ -62,19 +64,25 @@ function diagnoseCaller(
     const [leaf, ...intermediates] = pod.served.state === "served" ? pod.served.chain : [];
     return leaf === undefined ? [] : [{ pod, ...verifyServing({ leaf, intermediates, ...trust }) }];
   });
-  const storedFault = stored?.fault ?? null;
+  const wrongKey = secret?.wrongKeyField?.key;
+  const keyFault = wrongKey === undefined ? null : ({ code: "key-mismatch", key: wrongKey } as const);
+  const storedFault = stored?.fault ?? keyFault;
   const [servedFault] = served.flatMap(({ fault }) => fault ?? []);
   if (servedFault !== undefined) {
     const names = served.flatMap(({ fault, pod }) => (fault === null ? [] : [pod.name]));
     const cause =
-      stored?.fault === null ? "stale-pod" : findCause(storedFault ?? servedFault, caller, evidence);
+      stored !== null && storedFault === null
+        ? "stale-pod"
+        : findCause(storedFault ?? servedFault, caller, evidence);
     return {
       problem: { fault: servedFault, cause, seenIn: "pod", pods: names, isLatent: false },
       firstToExpire: null,
     };
   }
   if (stored === null && served.length === 0) return diagnoseBundle(caller, at);
-  const isWorking = served.length > 0 || caller.call.state === "succeeded";
+  // A server cannot start with a wrong key, so a Ready pod has loaded an earlier pair.
+  const hasEarlierPair = storedFault?.code === "key-mismatch" && pods.some(({ isReady }) => isReady);
+  const isWorking = served.length > 0 || caller.call.state === "succeeded" || hasEarlierPair;
   const firstToExpire = findFirstToExpire([
     ...(stored === null ? [] : [{ verdict: stored, isStale: false }]),
     ...served.map((verdict) => ({ verdict, isStale: stalePods.includes(verdict.pod) })),
@@ -89,7 +97,7 @@ function diagnoseCaller(
 
 function findCause(fault: TlsFault, { address }: Caller, { secret, at }: Evidence): CallerProblem["cause"] {
   if (fault.code === "untrusted") return "bundle";
-  if (secret === null) return "certificate";
+  if (secret === null || secret.wrongKeyField !== null) return "certificate";
   // The Secret may have a renewed certificate of the CA that has expired in the bundle.
   const anchors = secret.object.fields.flatMap((field) =>
     field === secret.certificateField ? [] : field.certificates,

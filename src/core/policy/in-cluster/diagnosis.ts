@@ -10,6 +10,8 @@ export interface ServingSecret {
   readonly certificateField: StoredField;
   /** The field with the certificate's private key; null if no key in the Secret matches. */
   readonly keyField: StoredField | null;
+  /** If no key matches, the field that should have the key and has another one. */
+  readonly wrongKeyField: StoredField | null;
   readonly leaf: Certificate;
   /** The certificates that follow the leaf in its field. */
   readonly intermediates: readonly Certificate[];
@@ -55,6 +57,8 @@ export interface BackendDiagnosis {
   readonly owner: CertificateOwner | null;
   /** The pods that mount `secret` and serve another certificate. */
   readonly stalePods: readonly BackendPod[];
+  /** True if the backend has no pod, and its own webhook rejects the creation of one. */
+  readonly isDeadlocked: boolean;
 }
 
 /** The review of one pending CSR. */

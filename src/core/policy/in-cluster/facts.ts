@@ -125,6 +125,8 @@ export interface BackendPod {
   readonly port: number | null;
   /** The names of the Secrets in its volumes and environment. */
   readonly secrets: readonly string[];
+  /** Those of `secrets` without which it can start. */
+  readonly optionalSecrets?: readonly string[];
   readonly served: Served;
 }
 
@@ -146,7 +148,12 @@ export interface Backend {
     /** True if a restart can stop all of its Ready pods before a replacement is Ready. */
     readonly hasRestartGap: boolean;
     readonly secrets: readonly string[];
+    readonly optionalSecrets?: readonly string[];
+    /** Set if it has 0 replicas. */
+    readonly isScaledDown?: true;
   }[];
+  /** The Secrets that new pods would refer to, and that are known not to exist. */
+  readonly missingSecrets?: readonly { readonly name: string; readonly isOptional: boolean }[];
 }
 
 /** The kubeconfig in use, and the certificate of its server. */

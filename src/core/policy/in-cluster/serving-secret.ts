@@ -2,10 +2,11 @@
 import { backendServerName } from "../../model/in-cluster.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
+import { isAuthority, subjectAltNames } from "../../pki/extensions.ts";
 import { keyMatches, verifyChain } from "../../pki/verify.ts";
 import type { ServingSecret } from "./diagnosis.ts";
 import type { Backend, BackendPod, StoredField, StoredObject } from "./facts.ts";
-import { hasServerName } from "./tls-fault.ts";
+import { hasServerName, mayServe } from "./tls-fault.ts";
 
 export function servedLeaf({ served }: BackendPod): Certificate | undefined {
   return served.state === "served" ? served.chain[0] : undefined;
@@ -24,6 +25,9 @@ export function isSameCertificate(a: Certificate, b: Certificate): boolean {
  * Selects the serving Secret among those in the backend's namespace. A Secret qualifies if a pod serves its certificate, or if the
  * pods mount it and it names the Service. Some servers read their Secret through the API, so if no pod could be probed, a Secret
  * also qualifies if it names the Service and a `caBundle` has its CA.
+ *
+ * If the backend is down, its certificate may have the wrong name. A mounted key pair for a server then qualifies if a `caBundle` has
+ * its CA, or if there is no other. This does not apply while a pod is Ready, because its certificate may exist only in memory.
  */
 export function findServingSecret(
   backend: Backend,
@@ -31,37 +35,79 @@ export function findServingSecret(
   anchors: readonly Certificate[],
 ): ServingSecret | null {
   const serverName = backendServerName(backend.address);
-  const mounted = new Set([...backend.pods, ...backend.workloads].flatMap((one) => one.secrets));
+  const names = new Set([...backend.pods, ...backend.workloads].flatMap((one) => one.secrets));
+  const mounted = secrets.filter(({ metadata }) => names.has(metadata.ref.name));
   const served = backend.pods.flatMap((pod) => servedLeaf(pod) ?? []);
-  const ranked = secrets.flatMap(listCandidates).flatMap((candidate) => {
-    const { object, leaf, intermediates, keyField } = candidate;
+  const candidates = secrets.flatMap((object) => listCandidates(object, mounted));
+  const isDown = served.length === 0 && !backend.pods.some(({ isReady }) => isReady);
+  const pairs = isDown ? candidates.filter((one) => mounted.includes(one.object) && isServerPair(one)) : [];
+  const ranked = candidates.flatMap((candidate) => {
+    const { object, leaf, intermediates } = candidate;
     const isServed = served.some((one) => isSameCertificate(one, leaf));
     const isNamed = hasServerName(leaf, serverName);
-    if (!isServed && !isNamed) return [];
-    const isMounted = mounted.has(object.metadata.ref.name);
+    if (!isServed && !isNamed && !pairs.includes(candidate)) return [];
+    const isMounted = mounted.includes(object);
     const isTrusted = verifyChain({ leaf, intermediates, anchors, atMs: 0, ignoreTime: true }).ok;
-    if (!isServed && !isMounted && !(isTrusted && served.length === 0)) return [];
+    if (!isServed && !(isMounted && isNamed) && !(isTrusted && served.length === 0)) return [];
     // A mounted Secret outranks a copy of the previous one, which a stale pod still serves.
     const evidence = [
       isMounted,
-      keyField !== null,
+      isServed || isNamed,
+      hasKey(candidate),
+      candidate.keyField !== null,
       isServed,
       isTrusted,
       !isCaField(candidate.certificateField),
     ];
     return [{ candidate, score: evidence.reduce((score, holds) => score * 2 + Number(holds), 0) }];
   });
-  return ranked.toSorted((a, b) => b.score - a.score)[0]?.candidate ?? null;
+  const only = pairs.find(({ leaf }) => pairs.every((other) => isSameCertificate(other.leaf, leaf)));
+  return ranked.toSorted((a, b) => b.score - a.score)[0]?.candidate ?? only ?? null;
 }
 
-function listCandidates(object: StoredObject): readonly ServingSecret[] {
+/** Checks whether the Secret has a field for the certificate's key, even if the key in it is wrong. */
+export function hasKey({ keyField, wrongKeyField }: ServingSecret): boolean {
+  return keyField !== null || wrongKeyField !== null;
+}
+
+/** A self-signed serving certificate is often marked as a CA, but a real CA has no alternative names. */
+function isServerPair(candidate: ServingSecret): boolean {
+  const { leaf, certificateField } = candidate;
+  const isCa = isCaField(certificateField) || (isAuthority(leaf) && subjectAltNames(leaf).length === 0);
+  return hasKey(candidate) && mayServe(leaf) && !isCa;
+}
+
+function listCandidates(object: StoredObject, mounted: readonly StoredObject[]): readonly ServingSecret[] {
   const fields = object.fields.filter(({ form }) => form === "pem");
   return fields.flatMap((certificateField) => {
     const [leaf, ...intermediates] = certificateField.certificates;
     if (leaf === undefined) return [];
-    const keyField = fields.find(({ publicKeys }) => publicKeys.some((key) => keyMatches(leaf, key))) ?? null;
-    return [{ object, certificateField, keyField, leaf, intermediates }];
+    const keyField = fields.find((field) => hasKeyOf(field, leaf)) ?? null;
+    // The pods may load the key from another Secret.
+    const isPaired =
+      keyField !== null || mounted.some((one) => one.fields.some((field) => hasKeyOf(field, leaf)));
+    const wrongKeyField = isPaired ? null : findIntendedKeyField(certificateField, fields);
+    return [{ object, certificateField, keyField, wrongKeyField, leaf, intermediates }];
   });
+}
+
+function hasKeyOf({ publicKeys }: StoredField, certificate: Certificate): boolean {
+  return publicKeys.some((key) => keyMatches(certificate, key));
+}
+
+/** Returns the key field that is named after a certificate field, or else the only one if it belongs to no other certificate. */
+function findIntendedKeyField(
+  certificateField: StoredField,
+  fields: readonly StoredField[],
+): StoredField | null {
+  if (isCaField(certificateField)) return null;
+  const keyFields = fields.filter(({ publicKeys }) => publicKeys.length > 0);
+  const name = certificateField.key.replace(/crt|cert(?:ificate)?/i, "key").toLowerCase();
+  const named = keyFields.find(({ key }) => key.toLowerCase() === name);
+  if (named !== undefined) return named;
+  const [only, ...others] = keyFields;
+  if (only === undefined || others.length > 0 || /^ca[._-]?key/i.test(only.key)) return null;
+  return fields.some(({ certificates }) => certificates.some((one) => hasKeyOf(only, one))) ? null : only;
 }
 
 /** Returns the Secrets of one namespace. */

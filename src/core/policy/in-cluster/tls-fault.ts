@@ -2,6 +2,7 @@
 import type { TlsFault } from "../../model/in-cluster.ts";
 import { isExpired, isNotYetValid } from "../../model/validity.ts";
 import type { Certificate } from "../../pki/certificate.ts";
+import { equalBytes } from "../../pki/der.ts";
 import { extendedKeyUsages, subjectAltNames } from "../../pki/extensions.ts";
 import { formatName, parseName } from "../../pki/names.ts";
 import { verifyChain } from "../../pki/verify.ts";
@@ -55,7 +56,16 @@ export function findLeafFault({
 }
 
 export function findTimeFault(certificate: Certificate, at: number, isCa: boolean): TlsFault | null {
-  if (isExpired(certificate, at)) return { code: "expired", notAfter: certificate.notAfter, isCa };
+  if (isExpired(certificate, at)) {
+    const { notAfter, subjectDer, issuerDer } = certificate;
+    const isIntermediate = isCa && !equalBytes(subjectDer, issuerDer);
+    return {
+      code: "expired",
+      notAfter,
+      isCa,
+      ...(isIntermediate && { intermediate: formatName(parseName(subjectDer)) }),
+    };
+  }
   return isNotYetValid(certificate, at)
     ? { code: "not-yet-valid", notBefore: certificate.notBefore, isCa }
     : null;
@@ -70,7 +80,7 @@ export function hasServerName(certificate: Certificate, serverName: string): boo
   );
 }
 
-function mayServe(certificate: Certificate): boolean {
+export function mayServe(certificate: Certificate): boolean {
   const usages = extendedKeyUsages(certificate)?.usages ?? [];
   return usages.length === 0 || usages.some((usage) => usage === "serverAuth" || usage === "any");
 }

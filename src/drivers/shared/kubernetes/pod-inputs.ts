@@ -100,7 +100,7 @@ function containersIn(spec: Json): readonly Json[] {
 }
 
 /** Returns the Secrets and ConfigMaps in the volumes and environment of a pod, formatted by `formatObjectName`. */
-export function objectsIn(pod: Json): readonly string[] {
+export function objectsIn(pod: Json, { isRequiredOnly = false } = {}): readonly string[] {
   const references = [
     ...volumesIn(pod).flatMap(sourcesIn),
     ...containersIn(objectOrEmpty(pod["spec"])).flatMap(({ env, envFrom }) => [
@@ -112,6 +112,7 @@ export function objectsIn(pod: Json): readonly string[] {
   const named = (resource: string, key: string): readonly string[] =>
     references
       .map((one) => objectOrEmpty(one[key] ?? one[`${key}Ref`] ?? one[`${key}KeyRef`]))
+      .filter(({ optional }) => !isRequiredOnly || optional !== true)
       .flatMap((one) => stringOrEmpty(one["secretName"] ?? one["name"]) || [])
       .map((name) => `${resource}/${namespace}/${name}`);
   return [...new Set([...named("secrets", "secret"), ...named("configmaps", "configMap")])];

@@ -95,6 +95,18 @@ export const findingsBackends: FindingMessages<keyof BackendFindingParams> = {
       effects(p),
       place(p),
     ].join("; "),
+  "backend-deadlocked": ({ params: p }) =>
+    [
+      "the webhook has no pod, and cannot recover because it blocks the creation of its own pods",
+      effects(p),
+      place(p),
+    ].join("; "),
+  "backend-secret-missing": ({ params: p }) =>
+    [
+      `new pods cannot start, because ${p.missing.length === 1 ? `the Secret ${terms.list(p.missing)} does` : `the Secrets ${terms.list(p.missing)} do`} not exist`,
+      p.isLatent ? `once the current pods are gone, ${effects(p, true)}` : effects(p),
+      place(p),
+    ].join("; "),
   "webhook-suspended": ({ params: { run, webhooks } }) =>
     `run ${run} set the failurePolicy of ${terms.list(webhooks.map(({ name }) => name))} to Ignore and has not restored it; if a call fails, the webhook is silently skipped`,
   "kubelet-csr-pending": ({ params: { nodes, since }, at }) =>
@@ -123,6 +135,8 @@ export const backendActions = {
     "to check the certificates that the pods serve, use verify with the permission to create pods/portforward",
   "backend-read-log": "read the backend's log",
   "backend-describe": "find out why the pods are not Ready",
+  "backend-suspend-manually":
+    "Perennial cannot repair this backend. If requests may skip its policy, set failurePolicy to Ignore until a pod is Ready, and then restore it",
   "backend-match-port": "add the port to the Service, or correct the port in the configuration",
   "backend-reinstall":
     "reinstall the product. Do not delete the CRD or disable its conversion, because either can lose data",

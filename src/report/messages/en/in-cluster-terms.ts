@@ -18,7 +18,8 @@ function certificate(isCa: boolean): string {
 }
 
 const faults: MessagesOf<TlsFault> = {
-  expired: ({ notAfter, isCa }) => `${certificate(isCa)} expired on ${formatDate(notAfter)}`,
+  expired: ({ notAfter, isCa, intermediate }) =>
+    `${intermediate === undefined ? certificate(isCa) : `the intermediate CA certificate (${intermediate})`} expired on ${formatDate(notAfter)}`,
   "not-yet-valid": ({ notBefore, isCa }) =>
     `${certificate(isCa)} is not valid before ${formatDate(notBefore)}, which indicates a wrong clock`,
   untrusted: ({ issuer }) =>
@@ -28,6 +29,8 @@ const faults: MessagesOf<TlsFault> = {
     names.length === 0
       ? `the serving certificate has no subject alternative name, but needs ${expected}`
       : `the serving certificate is valid for ${list(names)}, but not for ${expected}`,
+  "key-mismatch": ({ key }) =>
+    `the private key in the Secret (${key}) does not match the serving certificate`,
   unusable: () => "the serving certificate is not valid for a TLS server, or its chain is invalid",
 };
 

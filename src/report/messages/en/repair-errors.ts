@@ -30,6 +30,8 @@ const refusals: MessagesOf<RepairRefusal> = {
     `${formatBackend(address)} is not served by pods that a Service selects, so Perennial cannot replace its certificate`,
   "secret-unknown": ({ address }) =>
     `no Secret that the pods of ${formatBackend(address)} use contains their serving certificate and its key`,
+  "secret-missing": ({ address, missing }) =>
+    `new pods of ${formatBackend(address)} cannot start, because ${missing.length === 1 ? "the Secret" : "the Secrets"} ${missing.join(", ")} ${missing.length === 1 ? "does" : "do"} not exist`,
   "secret-immutable": ({ secret }) => `${formatObjectName(secret)} is immutable`,
   "not-verified": () =>
     "the API server does not verify this certificate (insecureSkipTLSVerify), so a new one would change nothing",
@@ -73,6 +75,10 @@ export const repairActions = {
     "renew the certificate on that server, and add its CA to the caBundle. Then verify the result",
   "repair-restart-workload":
     "a server that generates its certificate at startup gets a new one after a restart",
+  "repair-without-restart":
+    "renew the certificate as described in the product's documentation. Do not just restart the pods, because new ones might not start. Then verify the result",
+  "repair-restore-secret":
+    "do not restart the pods; restore the Secret from a backup, or with the tool that created it. Then verify the result",
   "repair-see-product":
     "otherwise, renew it as described in the product's documentation. Then verify the result",
   "repair-copy-secret":

@@ -87,6 +87,14 @@ export const findingsBackends: FindingMessages<keyof BackendFindingParams> = {
       effects(p),
       place(p),
     ].join("；"),
+  "backend-deadlocked": ({ params: p }) =>
+    ["该 Webhook 没有 Pod，又阻止了自身 Pod 的创建，因此无法自行恢复", effects(p), place(p)].join("；"),
+  "backend-secret-missing": ({ params: p }) =>
+    [
+      `Secret ${terms.list(p.missing)} 不存在，新 Pod 无法启动`,
+      p.isLatent ? `现有 Pod 退出后，${effects(p, true)}` : effects(p),
+      place(p),
+    ].join("；"),
   "webhook-suspended": ({ params: { run, webhooks } }) =>
     `任务 ${run} 已将 ${terms.list(webhooks.map(({ name }) => name))} 的 failurePolicy 设为 Ignore，尚未恢复；调用失败时，该 Webhook 会被静默跳过`,
   "kubelet-csr-pending": ({ params: { nodes, since }, at }) =>
@@ -111,6 +119,8 @@ export const backendActions: typeof english = {
   "backend-allow-probes": "要检查 Pod 实际提供的证书，请使用 verify，并授予 pods/portforward 的 create 权限",
   "backend-read-log": "查看后端日志",
   "backend-describe": "查明 Pod 未就绪的原因",
+  "backend-suspend-manually":
+    "Perennial 无法修复该后端。如果允许请求跳过其策略，请将 failurePolicy 设为 Ignore，待 Pod 就绪后再恢复",
   "backend-match-port": "为 Service 添加该端口，或更正配置中的端口",
   "backend-reinstall": "重新安装该产品。不要删除 CRD 或关闭其版本转换，两者都可能丢失数据",
   "backend-reinstall-or-remove": "重新安装该产品；如果产品已卸载，请删除这项配置",

@@ -17,7 +17,8 @@ function certificate(isCa: boolean): string {
 }
 
 const faults: MessagesOf<TlsFault> = {
-  expired: ({ notAfter, isCa }) => `${certificate(isCa)}已于 ${formatDateIso(notAfter)} 过期`,
+  expired: ({ notAfter, isCa, intermediate }) =>
+    `${intermediate === undefined ? certificate(isCa) : `中间 CA 证书（${intermediate}）`}已于 ${formatDateIso(notAfter)} 过期`,
   "not-yet-valid": ({ notBefore, isCa }) =>
     `${certificate(isCa)}要到 ${formatDateIso(notBefore)} 才生效，说明时钟有误`,
   untrusted: ({ issuer }) => `caBundle 中没有签发服务端证书的 CA（${issuer}）`,
@@ -26,6 +27,7 @@ const faults: MessagesOf<TlsFault> = {
     names.length === 0
       ? `服务端证书没有任何 SAN，但需要包含 ${expected}`
       : `服务端证书的 SAN 是 ${list(names)}，不包含 ${expected}`,
+  "key-mismatch": ({ key }) => `Secret 中的私钥（${key}）与服务端证书不匹配`,
   unusable: () => "服务端证书不能用于 TLS 服务器，或其证书链无效",
 };
 

@@ -31,6 +31,8 @@ const refusals: MessagesOf<RepairRefusal> = {
     `${formatBackend(address)} 不是由 Service 选中的 Pod 提供的，Perennial 无法替换其证书`,
   "secret-unknown": ({ address }) =>
     `${formatBackend(address)} 的 Pod 所用的 Secret 中都没有其服务端证书和私钥`,
+  "secret-missing": ({ address, missing }) =>
+    `Secret ${missing.join("、")} 不存在，${formatBackend(address)} 的新 Pod 无法启动`,
   "secret-immutable": ({ secret }) => `${formatObjectName(secret)} 不可变更（immutable）`,
   "not-verified": () => "API 服务器不校验此证书（insecureSkipTLSVerify），更换证书不会有任何效果",
   owned: ({ owner, address }) =>
@@ -68,6 +70,8 @@ export const repairActions: typeof english = {
     "请重新安装该产品；如果它已被卸载，请删除其 Webhook 配置或 APIService，但切勿删除 CRD。列出 Service",
   "repair-external": "在该服务器上续期证书，并把其 CA 加入 caBundle，然后验证结果",
   "repair-restart-workload": "如果服务器在启动时生成证书，重启即可获得新证书",
+  "repair-without-restart": "请按该产品的文档续期证书。不要直接重启 Pod，新 Pod 可能无法启动。完成后验证结果",
+  "repair-restore-secret": "不要重启 Pod；请从备份恢复该 Secret，或用当初创建它的工具重新创建，然后验证结果",
   "repair-see-product": "否则请按该产品的文档续期，然后验证结果",
   "repair-copy-secret":
     "以新名称创建可变更的副本（如果被故障的 Webhook 拒绝，请在修复完成前把它的 failurePolicy 设为 Ignore）",
