@@ -3,6 +3,7 @@ import { backendServerName } from "../../model/in-cluster.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { isAuthority, subjectAltNames } from "../../pki/extensions.ts";
+import { formatName, parseName } from "../../pki/names.ts";
 import { keyMatches, verifyChain } from "../../pki/verify.ts";
 import type { ServingSecret } from "./diagnosis.ts";
 import type { Backend, BackendPod, StoredField, StoredObject } from "./facts.ts";
@@ -70,10 +71,12 @@ export function hasKey({ keyField, wrongKeyField }: ServingSecret): boolean {
   return keyField !== null || wrongKeyField !== null;
 }
 
-/** A self-signed serving certificate is often marked as a CA, but a real CA has no alternative names. */
+/** A self-signed serving certificate is often marked as a CA, but a real CA has no alternative name other than its common name. */
 function isServerPair(candidate: ServingSecret): boolean {
   const { leaf, certificateField } = candidate;
-  const isCa = isCaField(certificateField) || (isAuthority(leaf) && subjectAltNames(leaf).length === 0);
+  const subject = formatName(parseName(leaf.subjectDer));
+  const namesHost = subjectAltNames(leaf).some(({ value }) => !subject.includes(`CN=${value}`));
+  const isCa = isCaField(certificateField) || (isAuthority(leaf) && !namesHost);
   return hasKey(candidate) && mayServe(leaf) && !isCa;
 }
 
