@@ -30,8 +30,8 @@ const refusals: MessagesOf<RepairRefusal> = {
     `${formatBackend(address)} is not served by pods that a Service selects, so Perennial cannot replace its certificate`,
   "secret-unknown": ({ address }) =>
     `no Secret that the pods of ${formatBackend(address)} use contains their serving certificate and its key`,
-  "secret-missing": ({ address, missing }) =>
-    `new pods of ${formatBackend(address)} cannot start, because ${missing.length === 1 ? "the Secret" : "the Secrets"} ${missing.join(", ")} ${missing.length === 1 ? "does" : "do"} not exist`,
+  "secret-missing": ({ address, missing: names }) =>
+    `new pods of ${formatBackend(address)} cannot start, because ${names.length === 1 ? "the Secret" : "the Secrets"} ${names.join(", ")} ${names.length === 1 ? "does" : "do"} not exist`,
   "secret-immutable": ({ secret }) => `${formatObjectName(secret)} is immutable`,
   "not-verified": () =>
     "the API server does not verify this certificate (insecureSkipTLSVerify), so a new one would change nothing",

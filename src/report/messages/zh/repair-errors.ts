@@ -31,8 +31,8 @@ const refusals: MessagesOf<RepairRefusal> = {
     `${formatBackend(address)} 不是由 Service 选中的 Pod 提供的，Perennial 无法替换其证书`,
   "secret-unknown": ({ address }) =>
     `${formatBackend(address)} 的 Pod 所用的 Secret 中都没有其服务端证书和私钥`,
-  "secret-missing": ({ address, missing }) =>
-    `Secret ${missing.join("、")} 不存在，${formatBackend(address)} 的新 Pod 无法启动`,
+  "secret-missing": ({ address, missing: names }) =>
+    `Secret ${names.join("、")} 不存在，${formatBackend(address)} 的新 Pod 无法启动`,
   "secret-immutable": ({ secret }) => `${formatObjectName(secret)} 不可变更（immutable）`,
   "not-verified": () => "API 服务器不校验此证书（insecureSkipTLSVerify），更换证书不会有任何效果",
   owned: ({ owner, address }) =>
