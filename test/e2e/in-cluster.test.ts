@@ -224,6 +224,25 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       ]);
     });
 
+    it("is restarted with its certificate unchanged if it rejects its own replacement pod", async () => {
+      const cluster = await getCluster();
+      const scenario = await deployScenario(cluster, "healthy", { caller: "self-blocking" });
+      const cli = openCli(cluster);
+      const before = await readObjects(cluster, scenario);
+      // Without endpoints for the old pod, the ReplicaSet cannot create the new one.
+      await cluster.kubectl(["-n", scenario.name, "scale", "deployment/webhook", "--replicas=0"]);
+      await expect.poll(async () => (await readObjects(cluster, scenario)).pods).toEqual([""]);
+      await expect.poll(async () => (await scenario.request()).failed).toBe(1);
+      await cluster.kubectl(["-n", scenario.name, "scale", "deployment/webhook", "--replicas=1"]);
+
+      const { out } = await cli.run(`check -n ${scenario.name}`);
+      expect(out.trimEnd().split("\n").at(-1)).toContain(`renew ${scenario.target} --suspend-webhooks`);
+      await cli.succeed(`renew ${scenario.target} --suspend-webhooks --yes`);
+
+      await expectRepaired(cli, scenario);
+      expect(listChanges(before, await readObjects(cluster, scenario))).toEqual(["pods"]);
+    });
+
     it.for(crashes)("is repaired and restored by resume after SIGKILL at %s", async (failpoint) => {
       const { cluster, scenario, cli, before } = await crashWhileSuspended(failpoint);
 

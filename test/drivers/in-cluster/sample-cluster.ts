@@ -163,7 +163,11 @@ async function createWebhookBackend(kube: KubeClient, create: Create): Promise<v
   await create("/apis/apps/v1/namespaces/policy/deployments", "hook", workload("hook", podSpec({ volumes })));
   await create("/apis/apps/v1/namespaces/policy/deployments", "other", workload("other", podSpec()));
   await create("/api/v1/namespaces/policy/services", "hook", {
-    spec: { clusterIP: "127.96.0.50", selector: { app: "hook" }, ports: [{ port: 443, targetPort: "https" }] },
+    spec: {
+      clusterIP: "127.96.0.50",
+      selector: { app: "hook" },
+      ports: [{ port: 443, targetPort: "https" }],
+    },
   });
 }
 

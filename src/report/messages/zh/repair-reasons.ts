@@ -15,8 +15,8 @@ export const repairReasons: Readonly<Record<(typeof templates)[number], string>>
   "nothing could be verified: the pods cannot be probed (this needs the permission to create pods/portforward), and no test request reaches them":
     "无法进行任何验证：不能探测 Pod（需要创建 pods/portforward 的权限），也没有测试请求能到达这些 Pod",
   "its new pods cannot start next to the old ones, and its webhook would reject them once no pod is Ready; add a replica, or make room for one more pod":
-    "新 Pod 无法与旧 Pod 同时运行，而一旦没有就绪的 Pod，其 Webhook 就会拒绝新 Pod；请增加一个副本，或腾出再运行一个 Pod 的资源",
-  "its new pods did not become endpoints of the Service": "新 Pod 未成为 Service 的端点",
+    "新 Pod 无法与旧 Pod 同时运行，而一旦没有就绪的 Pod，准入检查就会拒绝新 Pod；请增加一个副本，或腾出再运行一个 Pod 的资源",
+  "its new pods did not become endpoints of the Service": "新 Pod 未成为该服务的端点",
   "pod {} is Ready, but does not complete a TLS handshake: {}": "Pod {1} 已就绪，但无法完成 TLS 握手：{2}",
   "nothing could be verified: pod {} cannot be probed ({}), and no test request reaches it":
     "无法进行任何验证：不能探测 Pod {1}（{2}），也没有测试请求能到达它",
