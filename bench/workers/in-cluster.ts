@@ -26,11 +26,11 @@ const exitCodes = [0, 3];
 
 /** Throws unless the check reports every TLS Secret, because an incomplete check would be faster. */
 function assertComplete(check: readonly string[]): void {
-  const { stdout, stderr } = spawnSync(perennial, [...check, "-o", "json"], {
+  const { stdout, stderr } = spawnSync(perennial, [...check, "-o", "wide"], {
     encoding: "utf8",
     maxBuffer: 2 ** 28,
   });
-  const { size } = new Set(stdout.match(/app-\d+\.example\.com/g));
+  const { size } = new Set(stdout.match(/app-\d+/g));
   if (size !== tlsSecretCount)
     throw new Error(`the check reported ${size} of ${tlsSecretCount} certificates\n${stderr}`);
 }
