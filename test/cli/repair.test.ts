@@ -260,7 +260,7 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
         const io = { lang: "en", err: (text: string) => void printed.push(text) };
         const result = { run: "r", outcome, error, leftAlone: [] };
         const options = { output: "table", root: "/", set: [], kubeconfig: "/k" };
-        reportRun(result as never, { plan, options: options as never, io: io as never });
+        reportRun(result as never, { plan, options, io: io as never });
         expect(printed.join("")).not.toContain("perennial resume");
         expect(lastLine(printed.join(""))).toBe(
           `hint: ${words.result.verify("perennial check --kubeconfig /k")}`,
