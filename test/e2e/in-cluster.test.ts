@@ -236,7 +236,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       await cluster.kubectl(["-n", scenario.name, "scale", "deployment/webhook", "--replicas=1"]);
 
       const { out } = await cli.run(`check -n ${scenario.name}`);
-      expect(out.trimEnd().split("\n").at(-1)).toContain(`renew ${scenario.target} --suspend-webhooks`);
+      expect(out.trimEnd()).toMatch(new RegExp(`renew ${scenario.target} .*--suspend-webhooks$`));
       await cli.succeed(`renew ${scenario.target} --suspend-webhooks --yes`);
 
       await expectRepaired(cli, scenario);
