@@ -18,6 +18,7 @@ import {
   type RequestCorrection,
 } from "./renew-extensions.ts";
 import { isSignedByKey, signerFor } from "./signatures.ts";
+import { isSelfIssued } from "./verify.ts";
 
 export interface IssueRequest {
   /** The X.509 version. The default is 3, which extensions require. */
@@ -115,10 +116,6 @@ export function issueCertificate(request: IssueRequest): Uint8Array {
 function checkOld(old: Certificate): void {
   if (old.anomalies.includes("duplicate-extension"))
     throw refused("the old certificate has an extension twice");
-}
-
-function isSelfIssued({ issuerDer, subjectDer }: Certificate): boolean {
-  return equalBytes(issuerDer, subjectDer);
 }
 
 /**

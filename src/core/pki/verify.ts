@@ -100,7 +100,8 @@ function timeFault(certificate: Certificate, atMs: number): ChainFault | undefin
   return isNotYetValid(certificate, atMs) ? "not-yet-valid" : undefined;
 }
 
-function isSelfIssued({ issuerDer, subjectDer }: Certificate): boolean {
+/** Checks whether the issuer and the subject are the same name. The signature is not verified. */
+export function isSelfIssued({ issuerDer, subjectDer }: Certificate): boolean {
   return equalBytes(issuerDer, subjectDer);
 }
 

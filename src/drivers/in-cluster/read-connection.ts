@@ -12,6 +12,7 @@ import {
   kubectlFlags,
 } from "../shared/kubernetes/open-kube-client.ts";
 import { dialThroughProxy, proxyFor } from "../shared/kubernetes/proxy.ts";
+import { bareHost } from "../shared/kubernetes/transport.ts";
 import { timeoutSignal } from "../shared/timeout-signal.ts";
 import { refusalStatus } from "./api-reader.ts";
 import { handshake, handshakeMs, toHandshakeError } from "./handshake.ts";
@@ -94,8 +95,4 @@ async function probeServer(
     signal?.throwIfAborted();
     return { state: "failed", reason: toFailureReason(toHandshakeError(error, target)) };
   }
-}
-
-function bareHost({ hostname }: URL): string {
-  return hostname.replaceAll(/^\[|\]$/g, "");
 }

@@ -6,6 +6,7 @@ import { subjectAltNames } from "../../core/pki/extensions.ts";
 import type { CsrFacts, NodeAddresses, PendingCsr } from "../../core/policy/in-cluster/facts.ts";
 import type { KubeClient } from "../shared/kubernetes/client.ts";
 import { parseTime } from "../shared/kubernetes/pod-inputs.ts";
+import { bareHost } from "../shared/kubernetes/transport.ts";
 import { type ApiReader, withApiReader } from "./api-reader.ts";
 import { objectsOf, parseName, stringsOf, valueAt } from "./parse-metadata.ts";
 
@@ -143,5 +144,5 @@ function parseServers(kubeconfig: string): readonly string[] {
 /** Returns the host of a URL or of `HOST[:PORT]`. Other text, such as a bare IPv6 address, is returned unchanged. */
 function parseHost(server: string): string {
   const url = server.includes("://") ? server : `https://${server}`;
-  return URL.canParse(url) ? new URL(url).hostname.replaceAll(/^\[|\]$/g, "") : server;
+  return URL.canParse(url) ? bareHost(new URL(url)) : server;
 }

@@ -1,15 +1,11 @@
 // Selects the certificates of a Secret or ConfigMap whose expiry would break its users.
 import type { Certificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
-import { isAuthority, isSignedBy } from "../../pki/verify.ts";
+import { isAuthority, isSelfIssued, isSignedBy } from "../../pki/verify.ts";
 import type { StoredField } from "./facts.ts";
 
 /** An object with more CAs than this is a trust store, in which some roots are always old. Mozilla's has over 100. */
 const maxPrivateCas = 12;
-
-function isSelfIssued({ subjectDer, issuerDer }: Certificate): boolean {
-  return equalBytes(subjectDer, issuerDer);
-}
 
 function newest(certificates: readonly Certificate[]): Certificate | undefined {
   return certificates.reduce<Certificate | undefined>(

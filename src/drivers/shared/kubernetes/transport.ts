@@ -124,7 +124,8 @@ function serverUrl({ cluster: { server, place } }: ClusterAccess): URL {
   return new URL(`https://${url.host}${url.pathname}`);
 }
 
-function bareHost({ hostname }: URL): string {
+/** Returns the host of a URL, without the brackets of an IPv6 address. */
+export function bareHost({ hostname }: URL): string {
   return hostname.replace(/^\[|\]$/g, "");
 }
 
