@@ -2,12 +2,11 @@
 import { backendServerName } from "../../model/in-cluster.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
-import { isAuthority, subjectAltNames } from "../../pki/extensions.ts";
-import { formatName, parseName } from "../../pki/names.ts";
 import { keyMatches, verifyChain } from "../../pki/verify.ts";
 import type { ServingSecret } from "./diagnosis.ts";
 import type { Backend, BackendPod, StoredField, StoredObject } from "./facts.ts";
-import { hasServerName, mayServe } from "./tls-fault.ts";
+import { selectServerPairs } from "./server-pairs.ts";
+import { hasServerName } from "./tls-fault.ts";
 
 export function servedLeaf({ served }: BackendPod): Certificate | undefined {
   return served.state === "served" ? served.chain[0] : undefined;
@@ -41,7 +40,11 @@ export function findServingSecret(
   const served = backend.pods.flatMap((pod) => servedLeaf(pod) ?? []);
   const candidates = secrets.flatMap((object) => listCandidates(object, mounted));
   const isDown = served.length === 0 && !backend.pods.some(({ isReady }) => isReady);
-  const pairs = isDown ? candidates.filter((one) => mounted.includes(one.object) && isServerPair(one)) : [];
+  const mountedPairs = candidates.filter(
+    (one) => mounted.includes(one.object) && hasKey(one) && !isCaField(one.certificateField),
+  );
+  const stored = candidates.flatMap(({ leaf, intermediates }) => [leaf, ...intermediates]);
+  const pairs = isDown ? selectServerPairs(mountedPairs, { anchors, stored }) : [];
   const ranked = candidates.flatMap((candidate) => {
     const { object, leaf, intermediates } = candidate;
     const isServed = served.some((one) => isSameCertificate(one, leaf));
@@ -69,15 +72,6 @@ export function findServingSecret(
 /** Checks whether the Secret has a field for the certificate's key, even if the key in it is wrong. */
 export function hasKey({ keyField, wrongKeyField }: ServingSecret): boolean {
   return keyField !== null || wrongKeyField !== null;
-}
-
-/** A self-signed serving certificate is often marked as a CA, but a real CA has no alternative name other than its common name. */
-function isServerPair(candidate: ServingSecret): boolean {
-  const { leaf, certificateField } = candidate;
-  const subject = formatName(parseName(leaf.subjectDer));
-  const namesHost = subjectAltNames(leaf).some(({ value }) => !subject.includes(`CN=${value}`));
-  const isCa = isCaField(certificateField) || (isAuthority(leaf) && !namesHost);
-  return hasKey(candidate) && mayServe(leaf) && !isCa;
 }
 
 function listCandidates(object: StoredObject, mounted: readonly StoredObject[]): readonly ServingSecret[] {
