@@ -98,6 +98,34 @@ describe("the advice about the inside of a cluster", needs("api-server", "kubect
     expect(shown).not.toContain("the Secret lost");
   });
 
+  it("suspends and restores both configurations of a deadlock that renew refuses", async () => {
+    await createWebhook(made.kube, "stuck", { resource: "pods", without: ["secret"] });
+    const paths = [webhookConfigurations, webhookConfigurations.replace("validating", "mutating")] as const;
+    const read = (path: string) =>
+      made.kube.get(`${path}/stuck`) as Promise<{ webhooks: readonly { failurePolicy: string }[] }>;
+    await made.kube.create(paths[1], {
+      metadata: { name: "stuck" },
+      webhooks: (await read(paths[0])).webhooks,
+    });
+    const policies = () =>
+      Promise.all(paths.map(async (path) => (await read(path)).webhooks[0]?.failurePolicy));
+    const result = await report("check", "-n", "stuck");
+    const refused = await runCli(["renew", "webhook/stuck", "--kubeconfig", made.server.kubeconfig], made);
+    const commands = findingsOf(result)
+      .find(({ code }) => code === "backend-deadlocked")!
+      .actions.flatMap(({ command = "" }) => (command.startsWith("kubectl") ? command : []));
+    for (const command of commands) expect(refused.err).toContain(command);
+
+    const type = async (pattern: RegExp) => {
+      for (const command of commands.filter((one) => pattern.test(one)))
+        expect(await made.shell(command)).toMatchObject({ code: 0, err: "" });
+    };
+    await type(/"Ignore"|rollout restart/);
+    expect(await policies()).toEqual(["Ignore", "Ignore"]);
+    await type(/"Fail"/);
+    expect(await policies()).toEqual(["Fail", "Fail"]);
+  });
+
   it("restores the failure policy of a suspended webhook", async () => {
     await createWebhook(made.kube, "open", { validity: valid });
     const path = `${webhookConfigurations}/open`;

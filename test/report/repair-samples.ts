@@ -38,5 +38,10 @@ export function repairRefusalSamples(text: string): readonly RepairRefusal[] {
       objection: { code: "name-of-api", name: text },
     },
   };
-  return Object.values(samples);
+  const deadlock = { webhooks: [{ object, name: text, index: 0 }], workloads: [workload] };
+  return [
+    ...Object.values(samples),
+    { ...samples["secret-unknown"], deadlock },
+    { ...samples["secret-missing"], deadlock },
+  ];
 }

@@ -195,8 +195,21 @@ export interface Suspension {
   readonly webhooks: readonly string[];
 }
 
-/** Why a target cannot be repaired. */
-export type RepairRefusal = { readonly target: RepairTarget } & (
+/** An entry in the `webhooks` of a configuration. */
+export interface WebhookEntry {
+  readonly object: ObjectRef;
+  readonly name: string;
+  readonly index: number;
+}
+
+/** The workloads that have no pod, and the failing webhooks that reject their pods or the repair of their certificate. */
+export interface Deadlock {
+  readonly webhooks: readonly WebhookEntry[];
+  readonly workloads: readonly Workload[];
+}
+
+/** Why a target cannot be repaired. `deadlock` is set if the operator has to suspend webhooks manually. */
+export type RepairRefusal = { readonly target: RepairTarget; readonly deadlock?: Deadlock } & (
   | { readonly code: "not-found"; readonly known: readonly string[] }
   /** Something that the repair depends on could not be read. */
   | { readonly code: "not-read"; readonly what: string; readonly reason: ReasonOrText }

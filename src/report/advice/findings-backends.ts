@@ -13,6 +13,7 @@ import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import { remoteTool, type Tool } from "../tool-command.ts";
 import { type Action, note, onControlPlane, run, when } from "./action.ts";
+import { failurePolicyPatch, patchCommand } from "./commands/failure-policy.ts";
 import { kubectlCommand } from "./commands/kubectl-in-cluster.ts";
 import { ownerActions, ownerOutageActions } from "./owner-procedures.ts";
 import { adviseRepairRefusal } from "./repair-refusals.ts";
@@ -89,14 +90,10 @@ function showClocks(tool: Tool): Action {
 
 function restorePolicy({ object, webhooks }: BackendFindingParams["webhook-suspended"], tool: Tool): Action {
   const patch = [
-    ...webhooks.flatMap(({ name, index }) => [
-      { op: "test", path: `/webhooks/${index}/name`, value: name },
-      { op: "replace", path: `/webhooks/${index}/failurePolicy`, value: "Fail" },
-    ]),
+    ...failurePolicyPatch(webhooks, "Fail"),
     { op: "remove", path: `/metadata/annotations/${suspensionAnnotation.replace("/", "~1")}` },
   ];
-  const args = ["patch", object.resource, object.name, "--type=json", "-p", JSON.stringify(patch)];
-  return run("suspended-restore", kubectlCommand(tool, null, args));
+  return run("suspended-restore", patchCommand(object, patch, tool));
 }
 
 export const backendAdvisers: FindingAdvisers<keyof BackendFindingParams> = {
@@ -125,7 +122,7 @@ export const backendAdvisers: FindingAdvisers<keyof BackendFindingParams> = {
   },
   "backend-deadlocked": ({ params, tool }) =>
     params.remedy?.code === "refused"
-      ? [note("backend-suspend-manually"), showCaller(params, tool)]
+      ? adviseRepairRefusal(params.remedy.refusal, tool)
       : adviseRepair({ ...params, cause: "stale-pod" }, false, tool),
   "backend-secret-missing": ({ tool }) => [run("repair-restore-secret", tool("verify"))],
   "webhook-suspended": ({ params, tool }) => [

@@ -6,13 +6,14 @@ import {
   tryParseRepairTarget,
 } from "../../core/model/in-cluster.ts";
 import { assertNever } from "../../core/model/errors.ts";
-import type { RepairRefusal } from "../../core/model/repair.ts";
+import type { Deadlock, RepairRefusal } from "../../core/model/repair.ts";
 import { closestName } from "../closest-name.ts";
 import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
 import { type Action, distinctActions, note, run, when } from "./action.ts";
 import { clockCommand } from "./commands/clock.ts";
+import { failurePolicyCommands } from "./commands/failure-policy.ts";
 import { copyAsMutable, mutableCopyName } from "./commands/kubectl-object.ts";
 import { kubectlCommand, restartWorkloadCommands } from "./commands/kubectl-in-cluster.ts";
 import type { ErrorAdvisers } from "./errors.ts";
@@ -84,6 +85,45 @@ export function adviseRepairRefusal(
   tool: Tool,
   retry: string = renewCommand([refusal.target], tool),
 ): readonly Action[] {
+  const { deadlock } = refusal;
+  if (deadlock === undefined) return adviseCause(refusal, tool, retry);
+  const setPolicy = (policy: "Fail" | "Ignore") => failurePolicyCommands(deadlock.webhooks, policy, tool);
+  const suspendFor = (steps: readonly Action[]): readonly Action[] => [
+    note("backend-suspend-manually"),
+    ...setPolicy("Ignore").map((command) => run("deadlock-suspend", command)),
+    ...steps,
+    ...setPolicy("Fail").map((command) => run("deadlock-restore", command)),
+  ];
+  const restartAfter = (...steps: readonly Action[]): readonly Action[] => [
+    ...suspendFor([...steps, ...startPods(deadlock, steps, tool)]),
+    run("repair-then-verify", tool("verify")),
+  ];
+  if (refusal.code === "secret-unknown") return restartAfter(note("deadlock-renew"));
+  if (refusal.code === "secret-missing")
+    return restartAfter(note("deadlock-restore-secret", { names: refusal.missing }));
+  if (refusal.code === "owned") return restartAfter(...ownerActions(refusal, tool));
+  if (refusal.code === "secret-immutable")
+    return [...suspendFor(adviseImmutable(refusal, tool)), run("repair-again", retry)];
+  // Removing any other cause needs no suspension, and may let Perennial repair the backend.
+  return [...adviseCause(refusal, tool, retry), ...restartAfter()];
+}
+
+/** Restarts the workloads unless an earlier step does, because a controller waits many minutes before it retries a rejected pod. */
+function startPods({ workloads }: Deadlock, earlier: readonly Action[], tool: Tool): readonly Action[] {
+  return [
+    ...restartWorkloadCommands(workloads, tool)
+      .filter((restart) => !earlier.some(({ command }) => command === restart))
+      .map((command) => run("deadlock-restart", command)),
+    ...workloads.map(({ kind, namespace, name }) =>
+      run(
+        "deadlock-await",
+        kubectlCommand(tool, namespace, ["rollout", "status", `${kind}/${name}`, "--timeout=5m"]),
+      ),
+    ),
+  ];
+}
+
+function adviseCause(refusal: RepairRefusal, tool: Tool, retry: string): readonly Action[] {
   const { target } = refusal;
   const kubectl = (...args: readonly string[]): string => kubectlCommand(tool, null, args);
   const name = "name" in target ? target.name : "";

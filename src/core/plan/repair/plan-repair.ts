@@ -14,6 +14,7 @@ import {
   updateRequests,
 } from "./blockers.ts";
 import { planSuspension } from "./edits.ts";
+import { withDeadlock } from "./manual-suspension.ts";
 import { planCsrs } from "./plan-csrs.ts";
 import { planGroup, type PlannedGroup } from "./plan-group.ts";
 import { listGuards, orderSteps } from "./repair-steps.ts";
@@ -53,7 +54,7 @@ export function planRepair(
   );
   const groups = planned.map((group) => ({ ...group, ...classifyBlockers(group, { planned, all, facts }) }));
   const refusals = [
-    ...results.filter((one) => "code" in one),
+    ...results.filter((one) => "code" in one).map((one) => withDeadlock(one, all, facts)),
     ...groups.flatMap(({ target, suspended, others }): readonly RepairRefusal[] => {
       if (others.length > 0)
         return [{ target, code: "blocked-by-other", webhooks: others.map(({ ref }) => ref) }];

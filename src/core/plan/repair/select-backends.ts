@@ -25,8 +25,7 @@ export function selectBackends(
   const unread = refuseUnread(target, facts, callerResources);
   if (unread !== null) return unread;
   const ofKind = facts.callers.filter(({ ref }) => repairTargetFor(ref).kind === target.kind);
-  const isNamed = (caller: Caller): boolean =>
-    ofKind.includes(caller) && [caller.ref.object.name, caller.ref.webhook].includes(target.name);
+  const isNamed = (caller: Caller): boolean => isNamedBy(target, caller);
   if (!ofKind.some(isNamed))
     return { target, code: "not-found", known: distinct(ofKind.map(({ ref }) => ref.object.name)) };
   const named = diagnoses.filter(({ callers }) =>
@@ -39,6 +38,15 @@ export function selectBackends(
   if (failing.length > 0) return failing;
   const inCluster = named.filter(({ backend }) => backend.state !== "external");
   return inCluster.length > 0 ? inCluster : named;
+}
+
+/** Checks whether a target names a caller's configuration or its entry. */
+export function isNamedBy(target: RepairTarget, { ref }: Caller): boolean {
+  return (
+    "name" in target &&
+    repairTargetFor(ref).kind === target.kind &&
+    [ref.object.name, ref.webhook].includes(target.name)
+  );
 }
 
 /** Refuses the repair if one of `resources` could not be read, in the whole cluster or in `namespace`. */

@@ -136,7 +136,15 @@ export const backendActions = {
   "backend-read-log": "read the backend's log",
   "backend-describe": "find out why the pods are not Ready",
   "backend-suspend-manually":
-    "Perennial cannot repair this backend. If requests may skip its policy, set failurePolicy to Ignore until a pod is Ready, and then restore it",
+    "the backend has no pod, and its webhook rejects new ones. If requests may skip that policy until a pod is Ready, suspend it manually. Save the following commands first, because Perennial neither reports nor ends a manual suspension",
+  "deadlock-suspend": "set failurePolicy to Ignore",
+  "deadlock-renew":
+    "unless the server generates its certificate at startup, check it, and renew it as described in the product's documentation",
+  "deadlock-restore-secret": (p: { readonly names: readonly string[] }) =>
+    `restore the Secret ${terms.list(p.names)} from a backup, or with the tool that created it`,
+  "deadlock-restart": "create the pods",
+  "deadlock-await": "wait until they are Ready",
+  "deadlock-restore": "restore failurePolicy to Fail",
   "backend-match-port": "add the port to the Service, or correct the port in the configuration",
   "backend-reinstall":
     "reinstall the product. Do not delete the CRD or disable its conversion, because either can lose data",

@@ -69,10 +69,6 @@ describe("a webhook without pods that blocks their creation", () => {
     expect(listSteps(changes)).toContain("write-secret");
   });
 
-  it("has to be suspended manually if its Secret is unknown", () => {
-    expect(advise({ ...deadlock, stored: [] })[0]?.code).toBe("backend-suspend-manually");
-  });
-
   it("is not deadlocked if it is scaled down", () => {
     const backend = makeBackend([]);
     const workloads = [{ ...backend.workloads[0]!, isScaledDown: true as const }];
