@@ -159,6 +159,7 @@ function listWarnings(
     .flatMap((step) => (step.kind === "reload-backend" ? step.workloads : []))
     .filter(({ hasEmptyDir }) => hasEmptyDir);
   const warnings = [
+    ...backends.flatMap((backend) => listTrustWarnings(backend, messages)),
     ...backends.flatMap(({ suspended }) => suspended.map((caller) => words.suspended(terms.caller(caller)))),
     ...backends.flatMap(({ address, isInterrupted }) =>
       isInterrupted ? words.interrupted(formatBackend(address)) : [],
@@ -170,6 +171,24 @@ function listWarnings(
     ...(steps.some(({ kind }) => kind === "approve-csr") ? [words.review] : []),
   ];
   return [...new Set(warnings)];
+}
+
+/** Returns the warnings about what a plan takes from a Secret without proof. */
+function listTrustWarnings(
+  { address, secret, isSecretInferred, adoptedCa }: BackendRepair,
+  { repair: { plan: words } }: Messages,
+): readonly string[] {
+  const backend = formatBackend(address);
+  const inferred =
+    isSecretInferred && secret !== null ? [words.inferredSecret(formatShortObject(secret), backend)] : [];
+  if (adoptedCa === undefined) return inferred;
+  // The format of `openssl x509 -fingerprint`.
+  const fingerprint = adoptedCa.sha256.toUpperCase().replaceAll(/..(?!$)/g, "$&:");
+  const { subject } = adoptedCa;
+  return [
+    ...inferred,
+    words.adoptedCa({ subject, fingerprint, secret: formatShortObject(adoptedCa.secret), backend }),
+  ];
 }
 
 /** Returns the sentence for a plan without steps. */

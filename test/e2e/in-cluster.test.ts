@@ -151,6 +151,23 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       expect(report.requests).toBeGreaterThan(20);
     });
 
+    it("fails no request if the Secret has a certificate for another name", async () => {
+      const cluster = await getCluster();
+      const scenario = await deployScenario(cluster, "replaced-secret");
+      const cli = openCli(cluster);
+      expect((await cli.report(`verify -n ${scenario.name}`)).alarms).toMatchObject([
+        { code: "backend-certificate-invalid", severity: "warning", params: { isLatent: true } },
+      ]);
+
+      const report = await scenario.underLoad(async () => {
+        await cli.succeed(`renew ${scenario.target} --yes`);
+        await expectRepaired(cli, scenario);
+      });
+
+      expect(report.failed, `${report.requests} requests\n${report.errors}`).toBe(0);
+      expect(report.requests).toBeGreaterThan(20);
+    });
+
     it.for([
       ["resume", "handover.after-release", ["bundles", "certificate", "pods"]],
       ["resume", "handover.after-mark", ["bundles", "certificate", "pods"]],

@@ -50,6 +50,8 @@ export type TlsFault =
   | { readonly code: "wrong-name"; readonly expected: string; readonly names: readonly string[] }
   /** The private key in this field of the Secret belongs to another certificate, so a server cannot load the pair. */
   | { readonly code: "key-mismatch"; readonly key: string }
+  /** This field of the Secret should have the certificate or its key, and is empty. */
+  | { readonly code: "empty-field"; readonly key: string }
   /** The certificate may not be used by a server, or its chain is invalid for another reason. */
   | { readonly code: "unusable" };
 

@@ -60,6 +60,17 @@ export interface BackendRepair {
   readonly suspended: readonly CallerRef[];
   /** Set if calls that succeed now will fail during the restart, because it leaves the backend without a Ready pod. */
   readonly isInterrupted?: true;
+  /** Set if `secret` does not have the served certificate, and only circumstantial evidence shows that the pods load it. */
+  readonly isSecretInferred?: true;
+  readonly adoptedCa?: AdoptedCa;
+}
+
+/** A CA or self-signed certificate that a repair found in a Secret and adds to a `caBundle`, although no caller trusted it. */
+export interface AdoptedCa {
+  readonly subject: string;
+  /** The hex SHA-256 of the certificate in the Secret. */
+  readonly sha256: string;
+  readonly secret: ObjectRef;
 }
 
 /** A key of a Secret. */
@@ -223,7 +234,13 @@ export type RepairRefusal = { readonly target: RepairTarget; readonly deadlock?:
     }
   /** The pods require these Secrets, which do not exist, so a new pod cannot start. */
   | { readonly code: "secret-missing"; readonly address: BackendAddress; readonly missing: readonly string[] }
-  | { readonly code: "secret-immutable"; readonly secret: ObjectRef; readonly workloads: readonly Workload[] }
+  | {
+      readonly code: "secret-immutable";
+      readonly secret: ObjectRef;
+      readonly workloads: readonly Workload[];
+      /** Set if calls still succeed, and will fail once the pods load the Secret or a copy of it. */
+      readonly isLatent?: true;
+    }
   /** The API server does not verify this backend's certificate, so a new one would change nothing. */
   | { readonly code: "not-verified" }
   | {
@@ -233,6 +250,8 @@ export type RepairRefusal = { readonly target: RepairTarget; readonly deadlock?:
       readonly secret: ObjectRef | null;
       readonly workloads: readonly Workload[];
       readonly callers: readonly CallerRef[];
+      /** Set if calls still succeed, and will fail once the pods load the Secret. */
+      readonly isLatent?: true;
     }
   /** A certificate is not valid yet, which means that a clock is wrong. */
   | { readonly code: "clock-behind"; readonly notBefore: number }

@@ -5,13 +5,15 @@ import { isAuthority } from "../../core/pki/extensions.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type { StoredField, StoredObject } from "../../core/policy/in-cluster/facts.ts";
 import { isPublished } from "../shared/kubernetes/object-fields.ts";
+import { parseTime } from "../shared/kubernetes/pod-inputs.ts";
 import { isOwn } from "../shared/kubernetes/write-values.ts";
-import { parseMetadata } from "./parse-metadata.ts";
+import { objectsOf, parseMetadata, valueAt } from "./parse-metadata.ts";
 import { decodeText, type PemValue, parsePemValue } from "./parse-pem-value.ts";
 
 export const helmReleaseType = "helm.sh/release.v1";
 
 const marks = [...pemMarks, "client-certificate-data"];
+const certificateName = /crt|cert/i;
 
 /** Parsed CA bundles. A bundle is often copied to every namespace or Secret, and is then parsed only once. */
 export type BundleCache = Map<
@@ -28,7 +30,7 @@ export interface StoredOptions {
 }
 
 /**
- * Returns null if the object has no certificate and no private key, if it is a Helm release or one of Perennial's backups, or if
+ * Returns null if the object has no certificate, no private key and no empty certificate field, if it is a Helm release or one of Perennial's backups, or if
  * Kubernetes keeps it up to date.
  */
 export function parseStoredObject(item: Json, options: StoredOptions): StoredObject | null {
@@ -39,10 +41,40 @@ export function parseStoredObject(item: Json, options: StoredOptions): StoredObj
     ...parseFields(item["data"], resource === "secrets", options),
     ...parseFields(item["binaryData"], true, options),
   ];
-  if (fields.length === 0) return null;
+  const isServing = options.isDetailed && resource === "secrets";
+  const emptyFields = isServing ? listEmptyFields(item["data"]) : [];
+  if (fields.length === 0 && !emptyFields.some(({ key }) => certificateName.test(key))) return null;
   const metadata = parseMetadata({ group: "", version: "v1", resource }, item);
   if (isPublished(metadata.ref, item)) return null;
-  return { metadata, type, isImmutable: item["immutable"] === true, fields, isInScope };
+  const writtenAt = isServing ? findLastWrite(item) : null;
+  return {
+    metadata,
+    type,
+    isImmutable: item["immutable"] === true,
+    fields,
+    isInScope,
+    ...(emptyFields.length > 0 && { emptyFields }),
+    ...(writtenAt !== null && { writtenAt }),
+  };
+}
+
+/** A value with nothing but a line break is empty too. */
+function listEmptyFields(data: unknown): readonly StoredField[] {
+  return Object.entries(objectOrEmpty(data)).flatMap(([key, value]): readonly StoredField[] => {
+    const isNamed = certificateName.test(key) || /key/i.test(key);
+    if (!isNamed || typeof value !== "string" || decodeText(value).trim() !== "") return [];
+    const sha256 = sha256Hex(Buffer.from(value));
+    return [{ key, form: "pem", sha256, certificates: [], hasPrivateKey: false, publicKeys: [] }];
+  });
+}
+
+/** Returns the last write by a manager of the data. That write may have changed only another field of the same manager. */
+function findLastWrite(item: Json): number | null {
+  const times = objectsOf(valueAt(item, "metadata", "managedFields")).flatMap(({ fieldsV1, time }) => {
+    const owned = objectOrEmpty(fieldsV1);
+    return "f:data" in owned || "f:stringData" in owned ? (parseTime(time) ?? []) : [];
+  });
+  return times.length === 0 ? null : Math.max(...times);
 }
 
 function parseFields(data: unknown, isBase64: boolean, options: StoredOptions): readonly StoredField[] {

@@ -2,7 +2,7 @@
 import { type BackendAddress, backendServerName } from "../../core/model/in-cluster.ts";
 import { type Json, objectOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { Backend, BackendPod, Labels, Served } from "../../core/policy/in-cluster/facts.ts";
-import { findWorkload } from "../shared/kubernetes/pod-inputs.ts";
+import { findWorkload, parseTime } from "../shared/kubernetes/pod-inputs.ts";
 import {
   formatLabelSelector,
   isActive,
@@ -106,12 +106,16 @@ async function readBackend(
 }
 
 function parseBackendPod(pod: Json, servicePort: Json | undefined): Omit<BackendPod, "served"> {
+  const starts = readContainerStatuses(pod["status"]).flatMap(
+    (status) => parseTime(valueAt(status, "state", "running", "startedAt")) ?? [],
+  );
   return {
     name: podName(pod),
     uid: podUid(pod),
     labels: parseLabels(valueAt(pod, "metadata", "labels")),
     workload: findWorkload(pod),
     isReady: isReady(pod),
+    ...(starts.length > 0 && { startedAt: Math.min(...starts) }),
     port:
       servicePort === undefined ? null : resolvePort(pod, servicePort["targetPort"] ?? servicePort["port"]),
     ...parseSecrets(pod),

@@ -30,10 +30,26 @@ function repair({ target, suspended }: AcceptedRepair, tool: Tool): Action {
   return run("backend-repair-suspending", `${command} ${flags.suspendWebhooks}`, { webhooks });
 }
 
-function adviseRepair(params: RepairableBackend, isCa: boolean, tool: Tool): readonly Action[] {
-  const { backend: address, owner, secret, workloads, callers, cause, remedy, target } = params;
+function adviseRepair(
+  params: RepairableBackend & { readonly isLatent?: boolean },
+  isCa: boolean,
+  tool: Tool,
+): readonly Action[] {
+  const {
+    backend: address,
+    owner,
+    secret,
+    workloads,
+    callers,
+    cause,
+    remedy,
+    target,
+    isLatent = false,
+  } = params;
   const ofOwner =
-    owner === null ? [] : ownerActions({ owner, address, secret, workloads, callers, cause, isCa }, tool);
+    owner === null
+      ? []
+      : ownerActions({ owner, address, secret, workloads, callers, cause, isCa, isLatent }, tool);
   // For an installer, these actions only warn that it may write the old certificate again.
   const warnings = when(owner?.role === "installer" && cause !== "stale-pod", ...ofOwner);
   if (remedy?.code === "renew") return [...warnings, repair(remedy, tool)];

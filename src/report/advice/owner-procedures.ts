@@ -27,6 +27,8 @@ export interface OwnedCertificate {
   readonly cause?: "certificate" | "bundle" | "stale-pod";
   /** True if the certificate to replace is a CA. */
   readonly isCa?: boolean;
+  /** True if calls still succeed, and will fail once the pods load the Secret. */
+  readonly isLatent?: boolean;
 }
 
 interface Context extends OwnedCertificate {
@@ -273,7 +275,10 @@ export function ownerActions(certificate: OwnedCertificate, tool: Tool): readonl
   const context = { ...certificate, tool, namespace, kubectl };
   if (cause === "stale-pod") return restart("restart-to-load", context);
   const table: Readonly<Partial<Record<string, Procedure>>> = procedures;
-  return (table[owner.id] ?? procedures.controller)(context);
+  const actions = (table[owner.id] ?? procedures.controller)(context);
+  if (certificate.isLatent !== true || owner.role !== "controller") return actions;
+  // The owner may write the same bad certificate again. Once the Secret is in order, the check advises the restart.
+  return [note("repair-keep-pods"), ...actions.filter(({ code }) => code !== "restart-to-load")];
 }
 
 /** Returns the advice for a backend without Ready pods, if its product has a common cause that involves a certificate. */

@@ -150,7 +150,9 @@ function adviseCause(refusal: RepairRefusal, tool: Tool, retry: string): readonl
     case "secret-missing":
       return [run("repair-restore-secret", tool("verify"))];
     case "secret-immutable":
-      return [...adviseImmutable(refusal, tool), again];
+      return refusal.isLatent
+        ? [note("repair-keep-pods"), run("repair-replace-immutable", tool("verify"))]
+        : [...adviseImmutable(refusal, tool), again];
     case "not-verified":
       return [run("repair-describe-api", kubectl("describe", "apiservice", name))];
     case "owned":

@@ -16,7 +16,7 @@ Usage: webhooks.sh COMMAND
   request NAME [SECONDS]  Send a request that depends on the server, or a stream of them, and count failures
   remove NAME             Delete the scenario's objects
 Scenarios: healthy, expiring, expiring-with-key, expired, expired-with-key, expired-ca, mismatched, stale-pod,
-  self-blocking, conversion, aggregated
+  replaced-secret, self-blocking, conversion, aggregated
 TEXT
   exit 2
 }

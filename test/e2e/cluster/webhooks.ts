@@ -14,6 +14,7 @@ export type ScenarioKind =
   | "expired-ca"
   | "mismatched"
   | "stale-pod"
+  | "replaced-secret"
   | "self-blocking"
   | "conversion"
   | "aggregated";

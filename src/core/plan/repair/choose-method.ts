@@ -9,7 +9,8 @@ import type { BackendDiagnosis, ServingSecret } from "../../policy/in-cluster/di
 import type { Caller, InClusterFacts, StoredObject } from "../../policy/in-cluster/facts.ts";
 import { findCertificateOwner } from "../../policy/in-cluster/owners.ts";
 import { isSameCertificate, secretsIn } from "../../policy/in-cluster/serving-secret.ts";
-import { findLeafFault } from "../../policy/in-cluster/tls-fault.ts";
+import { findLeafFault, findPairFault } from "../../policy/in-cluster/tls-fault.ts";
+import { breaksOnRestart, chooseTemplate, type Template } from "./choose-template.ts";
 import { toPem } from "./values.ts";
 
 /** The backends that load one Secret. They are repaired together, because a new certificate affects all of them. */
@@ -27,7 +28,7 @@ export type Method =
   | ({ readonly name: "renew-ca"; readonly caSecret: StoredObject } & Issuing)
   | ({ readonly name: "new-ca" } & Issuing);
 
-type Issuing = Pick<IssueServingStep, "issuer" | "validitySeconds">;
+type Issuing = Pick<IssueServingStep, "issuer" | "validitySeconds"> & { readonly template: Template };
 
 const dayMs = 86_400_000;
 const caValiditySeconds = 10 * defaultValiditySeconds;
@@ -39,6 +40,11 @@ export function verifyingCallers({ diagnoses }: BackendGroup): readonly Caller[]
   return diagnoses.flatMap(({ callers }) =>
     callers.flatMap(({ caller }) => (caller.skipsVerification ? [] : [caller])),
   );
+}
+
+/** Checks whether a `caBundle` has a CA's key. A renewed certificate for that key gives no new party any trust. */
+export function isKnownCa(ca: Certificate, callers: readonly Caller[]): boolean {
+  return callers.some(({ bundle }) => bundle.certificates.some((one) => keyMatches(one, ca.spkiDer)));
 }
 
 /** Checks whether a backend's pods have to be replaced even if its Secret does not change. */
@@ -63,19 +69,21 @@ export function chooseMethod(
   const kept = validitySeconds === null ? keepCertificate(group, known, facts.at) : null;
   if (kept !== null) return kept;
 
+  const template = chooseTemplate(group, facts.at);
   // Nothing renews such a certificate, so its replacement is at least as long-lived.
-  const seconds = validitySeconds ?? Math.max(defaultValiditySeconds, lifetimeMs(secret.leaf) / 1000);
+  const seconds = validitySeconds ?? Math.max(defaultValiditySeconds, lifetimeMs(template.leaf) / 1000);
   const caSeconds = Math.max(caValiditySeconds, seconds);
-  const signer = findSigner(secret, known, neighbours);
+  const signer = findSigner(template, known, neighbours);
   if (signer !== null) {
     const { certificate, key, caSecret } = signer;
     const issuer = { kind: "existing", certificate: toPem([certificate]), key } as const;
     const neededMs = validitySeconds === null ? minCaRemainingMs : validitySeconds * 1000;
-    const anchor = findLastingAnchor({ ...secret, leaf: certificate }, known, { at: facts.at, neededMs });
+    const anchor = findLastingAnchor({ ...template, leaf: certificate }, known, { at: facts.at, neededMs });
     if (anchor !== null)
       return {
         name: "reissue",
         anchor,
+        template,
         validitySeconds: seconds,
         issuer: { ...issuer, renewalSeconds: null },
       };
@@ -83,6 +91,7 @@ export function chooseMethod(
       return {
         name: "renew-ca",
         caSecret,
+        template,
         validitySeconds: seconds,
         issuer: { ...issuer, renewalSeconds: caSeconds },
       };
@@ -90,6 +99,7 @@ export function chooseMethod(
   const commonName = `${secret.object.metadata.ref.name.slice(0, 48)}-ca@${Math.floor(facts.at / 1000)}`;
   return {
     name: "new-ca",
+    template,
     validitySeconds: seconds,
     issuer: { kind: "new", commonName, validitySeconds: caSeconds },
   };
@@ -99,7 +109,7 @@ export function chooseMethod(
 function keepCertificate(group: BackendGroup, known: readonly Certificate[], at: number): Method | null {
   const { secret, diagnoses } = group;
   const { leaf } = secret;
-  if (secret.wrongKeyField !== null) return null;
+  if (findPairFault(secret) !== null) return null;
   const verifying = verifyingCallers(group);
   if (
     verifying.some(
@@ -115,13 +125,15 @@ function keepCertificate(group: BackendGroup, known: readonly Certificate[], at:
   const neededMs = isOwned ? 0 : 30 * dayMs;
   const anchor = findLastingAnchor(secret, known, { at, neededMs });
   if (anchor === null) return null;
+  // A backend that works needs no new trust. The certificate in its Secret is the mistake, and is replaced.
+  if (diagnoses.some(breaksOnRestart) && !isKnownCa(anchor, verifying)) return null;
   if (!isTrusted) return { name: "update-bundle", anchor };
   return diagnoses.some(needsRestart) ? { name: "restart" } : null;
 }
 
 /** Returns the root of a chain that is valid now and for `neededMs` more, or null if there is no such chain. */
 function findLastingAnchor(
-  { leaf, intermediates }: Pick<ServingSecret, "leaf" | "intermediates">,
+  { leaf, intermediates }: Template,
   known: readonly Certificate[],
   { at, neededMs }: { readonly at: number; readonly neededMs: number },
 ): Certificate | null {
@@ -142,7 +154,7 @@ function lifetimeMs({ notBefore, notAfter }: Certificate): number {
 
 /** Finds the CA that signed the serving certificate, if a Secret in the same namespace has its key. */
 function findSigner(
-  { leaf }: ServingSecret,
+  { leaf }: Template,
   known: readonly Certificate[],
   secrets: readonly StoredObject[],
 ): { readonly certificate: Certificate; readonly key: SecretKeyRef; readonly caSecret: StoredObject } | null {

@@ -5,6 +5,7 @@ import { isExpired } from "../../model/validity.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
 import { isAuthority, isSignedBy, keyMatches, verifyChain } from "../../pki/verify.ts";
+import type { ServingSecret } from "../../policy/in-cluster/diagnosis.ts";
 import type { Caller, ObjectMetadata, StoredField, StoredObject } from "../../policy/in-cluster/facts.ts";
 import { isCaField, isSameCertificate, servedLeaf } from "../../policy/in-cluster/serving-secret.ts";
 import { type BackendGroup, type Method, verifyingCallers } from "./choose-method.ts";
@@ -59,12 +60,14 @@ export function planBundleEdits(repair: GroupRepair, at: number): readonly Plann
 /** Returns the edits that store the new certificate and key, and the new CA certificate wherever the Secrets have the old one. */
 export function planSecretEdits({ method, secret, issueStep: step }: GroupRepair): readonly PlannedEdit[] {
   if (!("issuer" in method)) return [];
-  const { object, certificateField, leaf, intermediates } = secret;
+  const { object, certificateField, leaf } = secret;
+  const { template } = method;
+  const { intermediates } = template;
   const key = { step, output: "key" } as const;
   const ca = { step, output: "ca" } as const;
   const chain = method.name === "reissue" ? toParts(intermediates) : intermediates.length > 0 ? [ca] : [];
   // Some Secrets store the pair twice, for example as `tls.crt` and `cert`. A server may load either.
-  const pair = object.fields.flatMap((field) => {
+  const pair = [...object.fields, ...(object.emptyFields ?? [])].flatMap((field) => {
     const [first] = field.certificates;
     const hasLeaf =
       field === certificateField ||
@@ -74,10 +77,12 @@ export function planSecretEdits({ method, secret, issueStep: step }: GroupRepair
     const certificates = hasLeaf ? [{ step, output: "certificate" } as const, ...chain] : [];
     return [editField(object, field, [...certificates, ...(hasKey ? [key] : [])])];
   });
-  if (method.name === "reissue") return pair;
+  if (method.name === "reissue") return [...pair, ...planForeignCaEdits(secret, method)];
 
   const isOldCa = (one: Certificate): boolean =>
-    [leaf, ...intermediates].some((below) => isSameCertificate(below, one) || isSignedBy(below, one));
+    [leaf, ...secret.intermediates, template.leaf, ...intermediates].some(
+      (below) => isSameCertificate(below, one) || isSignedBy(below, one),
+    );
   const holders = method.name === "renew-ca" ? [object, method.caSecret] : [object];
   const cas = distinctBy(holders, ({ metadata }) => metadata.uid).flatMap((holder) =>
     holder.fields.flatMap((field) => {
@@ -92,6 +97,23 @@ export function planSecretEdits({ method, secret, issueStep: step }: GroupRepair
     }),
   );
   return [...pair, ...cas];
+}
+
+/** Returns the edits that put the CA back, if it was overwritten with the CA of a certificate that is now discarded. */
+function planForeignCaEdits(
+  { object, leaf, intermediates }: ServingSecret,
+  { anchor, template }: Extract<Method, { readonly name: "reissue" }>,
+): readonly PlannedEdit[] {
+  if (isSameCertificate(leaf, template.leaf)) return [];
+  const isForeign = (ca: Certificate): boolean => [leaf, ...intermediates].some((one) => isSignedBy(one, ca));
+  const isInUse = (ca: Certificate): boolean =>
+    [template.leaf, ...template.intermediates].some((one) => isSignedBy(one, ca));
+  return object.fields.flatMap((field) => {
+    const { form, hasPrivateKey, certificates } = field;
+    if (form !== "pem" || hasPrivateKey || !isCaField(field)) return [];
+    if (!certificates.some(isForeign) || certificates.some(isInUse)) return [];
+    return [editField(object, field, toParts([anchor, ...certificates.filter((one) => !isForeign(one))]))];
+  });
 }
 
 function editField(

@@ -2,12 +2,15 @@
 import { formatObjectName } from "../../model/api-object.ts";
 import type { RepairTarget } from "../../model/in-cluster.ts";
 import type { RepairRefusal } from "../../model/repair.ts";
+import { keyMatches } from "../../pki/verify.ts";
 import { listMissingSecrets } from "../../policy/in-cluster/backend-state.ts";
 import type { BackendDiagnosis } from "../../policy/in-cluster/diagnosis.ts";
-import type { InClusterFacts } from "../../policy/in-cluster/facts.ts";
-import { hasKey } from "../../policy/in-cluster/serving-secret.ts";
+import type { InClusterFacts, StoredObject } from "../../policy/in-cluster/facts.ts";
+import { listMounted, mayLoadUnknownPair } from "../../policy/in-cluster/replaced-secret.ts";
+import { hasKey, secretsIn } from "../../policy/in-cluster/serving-secret.ts";
 import { findSelfIntercepting } from "./blockers.ts";
 import { chooseMethod, needsRestart } from "./choose-method.ts";
+import { breaksOnRestart } from "./choose-template.ts";
 import { type GroupRepair, planBundleEdits, type PlannedEdit, planSecretEdits } from "./edits.ts";
 import { listWorkloads, refuseUnread } from "./select-backends.ts";
 
@@ -49,6 +52,7 @@ export function planGroup(diagnosis: BackendDiagnosis, input: GroupInput): Plann
       code: "secret-immutable",
       secret: object.metadata.ref,
       workloads: diagnoses.flatMap((one) => listWorkloads(one.backend)),
+      ...(diagnoses.some(breaksOnRestart) && { isLatent: true }),
     };
 
   const workload = reloaded.flatMap((one) => listWorkloads(one.backend)).find(({ kind }) => kind === "pod");
@@ -75,10 +79,8 @@ function refuseEarly(
   return null;
 }
 
-function refuseOwned(
-  { owner, backend, secret, callers }: BackendDiagnosis,
-  target: RepairTarget,
-): RepairRefusal | null {
+function refuseOwned(diagnosis: BackendDiagnosis, target: RepairTarget): RepairRefusal | null {
+  const { owner, backend, secret, callers } = diagnosis;
   if (owner?.role !== "controller") return null;
   return {
     target,
@@ -88,6 +90,7 @@ function refuseOwned(
     secret: secret?.object.metadata.ref ?? null,
     workloads: listWorkloads(backend),
     callers: callers.map(({ caller }) => caller.ref),
+    ...(breaksOnRestart(diagnosis) && { isLatent: true }),
   };
 }
 
@@ -96,11 +99,29 @@ function refuseMissingSecret({ backend }: BackendDiagnosis, target: RepairTarget
   return missing.length === 0 ? null : { target, code: "secret-missing", address: backend.address, missing };
 }
 
+/** Checks whether new pods might load a certificate that is not known to work. */
+function mayLoadBadSecret(
+  { backend, secret, callers }: BackendDiagnosis,
+  secrets: readonly StoredObject[],
+): boolean {
+  if (secret === null) return mayLoadUnknownPair(backend, secrets);
+  const keys = listMounted(backend, secrets).flatMap(({ fields }) =>
+    fields.flatMap(({ publicKeys }) => publicKeys),
+  );
+  return (
+    !keys.some((key) => keyMatches(secret.leaf, key)) ||
+    callers.some(({ problem }) => problem !== null && problem.cause !== "stale-pod")
+  );
+}
+
 function refuseWithoutSecret(diagnosis: BackendDiagnosis, { target, facts }: GroupInput): RepairRefusal {
   const { address, missingSecrets = [] } = diagnosis.backend;
-  // A server may need an optional Secret too.
-  const canRestart = missingSecrets.length === 0 && findSelfIntercepting(diagnosis, facts).length === 0;
   const namespace = address.kind === "service" ? address.namespace : "";
+  // A server may need an optional Secret too.
+  const canRestart =
+    missingSecrets.length === 0 &&
+    findSelfIntercepting(diagnosis, facts).length === 0 &&
+    !mayLoadBadSecret(diagnosis, secretsIn(facts.stored, namespace));
   return (
     refuseMissingSecret(diagnosis, target) ??
     refuseOwned(diagnosis, target) ??

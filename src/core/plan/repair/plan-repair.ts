@@ -5,6 +5,7 @@ import type { BackendRepair, Repair, RepairRefusal, RepairStep } from "../../mod
 import { diagnoseBackends } from "../../policy/in-cluster/diagnose-backends.ts";
 import type { BackendDiagnosis } from "../../policy/in-cluster/diagnosis.ts";
 import type { Caller, InClusterFacts } from "../../policy/in-cluster/facts.ts";
+import { findAdoptedCa } from "./adopted-ca.ts";
 import {
   findBlockers,
   findFailingWebhooks,
@@ -67,7 +68,7 @@ export function planRepair(
   const edits = groups.flatMap((group) => [...group.edits, ...group.suspended.flatMap(planSuspension)]);
   return {
     guards: listGuards(groups, edits),
-    backends: groups.flatMap(summarize),
+    backends: groups.flatMap((group) => summarize(group, facts)),
     skippedCsrs: csrs.skippedCsrs,
     steps: [...orderSteps(groups, edits), ...csrs.steps],
   };
@@ -134,13 +135,9 @@ function likelyRequests(
   ];
 }
 
-function summarize({
-  diagnoses,
-  reloaded,
-  method,
-  secret,
-  suspended,
-}: PlannedGroup & Blockers): readonly BackendRepair[] {
+function summarize(group: PlannedGroup & Blockers, { stored }: InClusterFacts): readonly BackendRepair[] {
+  const { diagnoses, reloaded, method, secret, suspended } = group;
+  const adoptedCa = findAdoptedCa(group, stored);
   return diagnoses.map(({ backend, callers, owner }, index) => ({
     address: backend.address,
     method: method.name,
@@ -153,6 +150,8 @@ function summarize({
     secret: secret.object.metadata.ref,
     notAfter: secret.leaf.notAfter,
     owner,
+    ...(secret.isInferred && { isSecretInferred: true }),
+    ...(adoptedCa !== null && { adoptedCa }),
     suspended: index === 0 ? suspended.map(({ ref }) => ref) : [],
     ...(reloaded.some((one) => one.backend === backend) &&
       hasGap(backend) &&

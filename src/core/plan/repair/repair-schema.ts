@@ -129,6 +129,7 @@ function buildSchema(): v.GenericSchema {
           callers: v.array(v.object({ caller })),
           secret: v.nullable(ref),
           suspended: v.array(caller),
+          adoptedCa: v.optional(v.object({ subject: v.string(), sha256: v.string(), secret: ref })),
         }),
       ),
       skippedCsrs: v.array(v.object({ name: v.string() })),

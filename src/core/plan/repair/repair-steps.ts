@@ -28,15 +28,15 @@ export function orderSteps(
 
 function issueSteps({ method, secret, diagnoses, issueStep }: PlannedGroup): readonly IssueServingStep[] {
   if (!("issuer" in method)) return [];
-  const { object, leaf } = secret;
+  const { object } = secret;
   const keyField = secret.keyField ?? secret.wrongKeyField;
   return [
     {
       kind: "issue-serving",
       id: issueStep,
-      template: toPem([leaf]),
+      template: toPem([method.template.leaf]),
       dnsNames: distinct(diagnoses.map(({ backend }) => backendServerName(backend.address))),
-      oldKey: keyField === null ? null : { secret: object.metadata.ref, key: keyField.key },
+      oldKey: keyField?.hasPrivateKey === true ? { secret: object.metadata.ref, key: keyField.key } : null,
       validitySeconds: method.validitySeconds,
       issuer: method.issuer,
     },

@@ -88,6 +88,7 @@ const faultCodes = {
   "empty-bundle": "backend-bundle-mismatch",
   "wrong-name": "backend-certificate-invalid",
   "key-mismatch": "backend-certificate-invalid",
+  "empty-field": "backend-certificate-invalid",
   unusable: "backend-certificate-invalid",
 } as const satisfies Record<TlsFault["code"], string>;
 

@@ -6,8 +6,9 @@ import { isDeadlocked } from "./deadlock.ts";
 import type { BackendDiagnosis, CallerDiagnosis, CallerProblem, ServingSecret } from "./diagnosis.ts";
 import type { Backend, BackendPod, Caller, InClusterFacts } from "./facts.ts";
 import { findCertificateOwner } from "./owners.ts";
+import { findReplacedSecret, listServed } from "./replaced-secret.ts";
 import { findServingSecret, isSameCertificate, secretsIn, servedLeaf } from "./serving-secret.ts";
-import { findTimeFault, type ServingVerdict, verifyServing } from "./tls-fault.ts";
+import { findPairFault, findTimeFault, type ServingVerdict, verifyServing } from "./tls-fault.ts";
 
 export function diagnoseBackends(facts: InClusterFacts): readonly BackendDiagnosis[] {
   return facts.backends.map((backend) => diagnoseBackend(backend, facts));
@@ -18,7 +19,8 @@ function diagnoseBackend(backend: Backend, facts: InClusterFacts): BackendDiagno
   const callers = facts.callers.filter((caller) => formatBackend(caller.address) === formatBackend(address));
   const secrets = address.kind === "service" ? secretsIn(facts.stored, address.namespace) : [];
   const anchors = callers.flatMap(({ bundle }) => bundle.certificates);
-  const secret = findServingSecret(backend, secrets, anchors);
+  const found = findServingSecret(backend, secrets, anchors);
+  const secret = findReplacedSecret(backend, found, { secrets, anchors, backends: facts.backends });
   const stalePods = backend.pods.filter((pod) => {
     const leaf = servedLeaf(pod);
     return secret !== null && leaf !== undefined && !isSameCertificate(leaf, secret.leaf);
@@ -60,13 +62,12 @@ function diagnoseCaller(
   const { pods, secret, stalePods, at } = evidence;
   const trust = { anchors: caller.bundle.certificates, serverName: backendServerName(caller.address), at };
   const stored = secret === null ? null : verifyServing({ ...secret, ...trust });
-  const served = pods.flatMap((pod) => {
-    const [leaf, ...intermediates] = pod.served.state === "served" ? pod.served.chain : [];
-    return leaf === undefined ? [] : [{ pod, ...verifyServing({ leaf, intermediates, ...trust }) }];
-  });
-  const wrongKey = secret?.wrongKeyField?.key;
-  const keyFault = wrongKey === undefined ? null : ({ code: "key-mismatch", key: wrongKey } as const);
-  const storedFault = stored?.fault ?? keyFault;
+  const served = listServed({ pods }).map((one) => ({
+    pod: one.pod,
+    ...verifyServing({ ...one, ...trust }),
+  }));
+  const pairFault = secret === null ? null : findPairFault(secret);
+  const storedFault = stored?.fault ?? pairFault;
   const [servedFault] = served.flatMap(({ fault }) => fault ?? []);
   if (servedFault !== undefined) {
     const names = served.flatMap(({ fault, pod }) => (fault === null ? [] : [pod.name]));
@@ -81,7 +82,8 @@ function diagnoseCaller(
   }
   if (stored === null && served.length === 0) return diagnoseBundle(caller, at);
   // A server cannot start with a wrong key, so a Ready pod has loaded an earlier pair.
-  const hasEarlierPair = storedFault?.code === "key-mismatch" && pods.some(({ isReady }) => isReady);
+  const hasEarlierPair =
+    pairFault !== null && storedFault === pairFault && pods.some(({ isReady }) => isReady);
   const isWorking = served.length > 0 || caller.call.state === "succeeded" || hasEarlierPair;
   const firstToExpire = findFirstToExpire([
     ...(stored === null ? [] : [{ verdict: stored, isStale: false }]),
@@ -97,7 +99,7 @@ function diagnoseCaller(
 
 function findCause(fault: TlsFault, { address }: Caller, { secret, at }: Evidence): CallerProblem["cause"] {
   if (fault.code === "untrusted") return "bundle";
-  if (secret === null || secret.wrongKeyField !== null) return "certificate";
+  if (secret === null || findPairFault(secret) !== null) return "certificate";
   // The Secret may have a renewed certificate of the CA that has expired in the bundle.
   const anchors = secret.object.fields.flatMap((field) =>
     field === secret.certificateField ? [] : field.certificates,

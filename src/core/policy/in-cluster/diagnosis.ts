@@ -10,8 +10,11 @@ export interface ServingSecret {
   readonly certificateField: StoredField;
   /** The field with the certificate's private key; null if no key in the Secret matches. */
   readonly keyField: StoredField | null;
-  /** If no key matches, the field that should have the key and has another one. */
+  /** If no key matches, the field that should have the key and is empty or has another one. */
   readonly wrongKeyField: StoredField | null;
+  /** Set if the pods serve an earlier certificate, and only circumstantial evidence shows that it came from this Secret. */
+  readonly isInferred?: true;
+  /** If `certificateField` is empty, the certificate that the pods still serve. */
   readonly leaf: Certificate;
   /** The certificates that follow the leaf in its field. */
   readonly intermediates: readonly Certificate[];

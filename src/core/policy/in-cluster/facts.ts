@@ -41,13 +41,17 @@ export interface StoredField {
   readonly publicKeys: readonly Uint8Array[];
 }
 
-/** A Secret or ConfigMap with at least one certificate or private key. */
+/** A Secret or ConfigMap with at least one certificate or private key, or with `emptyFields`. */
 export interface StoredObject {
   readonly metadata: ObjectMetadata;
   /** The type of a Secret; empty for a ConfigMap. */
   readonly type: string;
   readonly isImmutable: boolean;
   readonly fields: readonly StoredField[];
+  /** The empty values that are named like a certificate or a key. Set only for Secrets in the namespaces of backends. */
+  readonly emptyFields?: readonly StoredField[];
+  /** When the data was last written, in ms since the epoch. Set only for those Secrets, and only if they have managed fields. */
+  readonly writtenAt?: number;
   /** False if the object is outside the scope, and was read only because a backend in the scope may use it. */
   readonly isInScope: boolean;
 }
@@ -121,6 +125,8 @@ export interface BackendPod {
   readonly labels: Labels;
   readonly workload: Workload;
   readonly isReady: boolean;
+  /** When the oldest of its running containers started, in ms since the epoch. */
+  readonly startedAt?: number;
   /** The container port that the Service's port refers to; null if the pod does not declare that named port. */
   readonly port: number | null;
   /** The names of the Secrets in its volumes and environment. */

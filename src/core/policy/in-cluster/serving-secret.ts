@@ -74,7 +74,10 @@ export function hasKey({ keyField, wrongKeyField }: ServingSecret): boolean {
   return keyField !== null || wrongKeyField !== null;
 }
 
-function listCandidates(object: StoredObject, mounted: readonly StoredObject[]): readonly ServingSecret[] {
+export function listCandidates(
+  object: StoredObject,
+  mounted: readonly StoredObject[],
+): readonly ServingSecret[] {
   const fields = object.fields.filter(({ form }) => form === "pem");
   return fields.flatMap((certificateField) => {
     const [leaf, ...intermediates] = certificateField.certificates;
@@ -83,7 +86,7 @@ function listCandidates(object: StoredObject, mounted: readonly StoredObject[]):
     // The pods may load the key from another Secret.
     const isPaired =
       keyField !== null || mounted.some((one) => one.fields.some((field) => hasKeyOf(field, leaf)));
-    const wrongKeyField = isPaired ? null : findIntendedKeyField(certificateField, fields);
+    const wrongKeyField = isPaired ? null : findIntendedKeyField(certificateField, fields, object);
     return [{ object, certificateField, keyField, wrongKeyField, leaf, intermediates }];
   });
 }
@@ -96,15 +99,21 @@ function hasKeyOf({ publicKeys }: StoredField, certificate: Certificate): boolea
 function findIntendedKeyField(
   certificateField: StoredField,
   fields: readonly StoredField[],
+  { emptyFields = [] }: StoredObject,
 ): StoredField | null {
   if (isCaField(certificateField)) return null;
   const keyFields = fields.filter(({ publicKeys }) => publicKeys.length > 0);
-  const name = certificateField.key.replace(/crt|cert(?:ificate)?/i, "key").toLowerCase();
-  const named = keyFields.find(({ key }) => key.toLowerCase() === name);
+  const name = keyFieldName(certificateField);
+  const named = [...keyFields, ...emptyFields].find(({ key }) => key.toLowerCase() === name);
   if (named !== undefined) return named;
   const [only, ...others] = keyFields;
   if (only === undefined || others.length > 0 || /^ca[._-]?key/i.test(only.key)) return null;
   return fields.some(({ certificates }) => certificates.some((one) => hasKeyOf(only, one))) ? null : only;
+}
+
+/** Returns the usual name of the key field for a certificate field, in lower case. */
+export function keyFieldName({ key }: StoredField): string {
+  return key.replace(/crt|cert(?:ificate)?/i, "key").toLowerCase();
 }
 
 /** Returns the Secrets of one namespace. */

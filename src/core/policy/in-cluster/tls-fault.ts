@@ -6,6 +6,7 @@ import { equalBytes } from "../../pki/der.ts";
 import { extendedKeyUsages, subjectAltNames } from "../../pki/extensions.ts";
 import { formatName, parseName } from "../../pki/names.ts";
 import { verifyChain } from "../../pki/verify.ts";
+import type { ServingSecret } from "./diagnosis.ts";
 
 export interface ServingCheck {
   readonly leaf: Certificate;
@@ -53,6 +54,13 @@ export function findLeafFault({
       names: subjectAltNames(leaf).map(({ value }) => value),
     };
   return mayServe(leaf) ? null : { code: "unusable" };
+}
+
+/** Returns why a server cannot load the key pair in a Secret. */
+export function findPairFault({ certificateField, wrongKeyField }: ServingSecret): TlsFault | null {
+  if (certificateField.certificates.length === 0) return { code: "empty-field", key: certificateField.key };
+  if (wrongKeyField === null) return null;
+  return { code: wrongKeyField.hasPrivateKey ? "key-mismatch" : "empty-field", key: wrongKeyField.key };
 }
 
 export function findTimeFault(certificate: Certificate, at: number, isCa: boolean): TlsFault | null {

@@ -43,7 +43,9 @@ function rejected({ params: p }: { readonly params: RejectedBackend }): string {
   return sentence(
     p,
     `${terms.fault(p.fault)}${isOutdatedBundle ? ", and the caBundle lacks the valid CA certificate from the Secret" : ""}`,
-    p.isLatent ? `calls still succeed, but once the pods restart, ${effects(p, true)}` : effects(p),
+    p.isLatent
+      ? `calls still succeed${p.seenIn === "secret" ? " because the pods have not loaded the current Secret" : ""}, but once the pods restart, ${effects(p, true)}`
+      : effects(p),
     ...(p.seenIn === "pod" || p.isLatent ? [] : ["the certificate that the server presents was not checked"]),
   );
 }

@@ -31,6 +31,7 @@ const faults: MessagesOf<TlsFault> = {
       : `the serving certificate is valid for ${list(names)}, but not for ${expected}`,
   "key-mismatch": ({ key }) =>
     `the private key in the Secret (${key}) does not match the serving certificate`,
+  "empty-field": ({ key }) => `${key} in the Secret is empty`,
   unusable: () => "the serving certificate is not valid for a TLS server, or its chain is invalid",
 };
 

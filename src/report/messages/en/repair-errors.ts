@@ -76,7 +76,11 @@ export const repairActions = {
   "repair-restart-workload":
     "a server that generates its certificate at startup gets a new one after a restart",
   "repair-without-restart":
-    "renew the certificate as described in the product's documentation. Do not just restart the pods, because new ones might not start. Then verify the result",
+    "renew the certificate as described in the product's documentation. Do not just restart the pods, because new ones might not start, or might load a bad certificate. Then verify the result",
+  "repair-keep-pods":
+    "do not restart the pods until a check shows that the Secret is in order, because only the running pods have the working certificate",
+  "repair-replace-immutable":
+    "create a Secret with a valid certificate and key under a new name, and only then use it in the pod template. Then verify the result",
   "repair-restore-secret":
     "do not restart the pods; restore the Secret from a backup, or with the tool that created it. Then verify the result",
   "repair-see-product":

@@ -71,6 +71,10 @@ export const repair = {
       `${webhooks} is suspended during the repair. Matching requests are admitted without it.`,
     interrupted: (backend: string) =>
       `a restart can leave ${backend} without a Ready pod. Until a new pod is Ready, requests that need it fail, or skip a webhook that fails open.`,
+    inferredSecret: (secret: string, backend: string) =>
+      `${secret} does not contain the certificate that ${backend} serves, but appears to be its source. Make sure that it has no other purpose, because its certificate and key are replaced.`,
+    adoptedCa: (p: Readonly<Record<"subject" | "fingerprint" | "secret" | "backend", string>>) =>
+      `this plan adds ${p.subject} (SHA-256 fingerprint ${p.fingerprint}) to the caBundle. No caller of ${p.backend} trusted this certificate before, and Perennial did not create it, but found it in ${p.secret}. Anyone who can write that Secret then controls this webhook or API. Make sure that the certificate is yours.`,
     emptyDir: (workloads: string) =>
       `a restart deletes the contents of the emptyDir volumes of ${workloads}.`,
     installer: ({ product, instance }: CertificateOwner) =>

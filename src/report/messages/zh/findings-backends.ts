@@ -42,7 +42,9 @@ function rejected({ params: p }: { readonly params: RejectedBackend }): string {
   return sentence(
     p,
     `${terms.fault(p.fault)}${isOutdatedBundle ? "，且 caBundle 中没有 Secret 里有效的 CA 证书" : ""}`,
-    p.isLatent ? `目前调用仍然成功，但 Pod 重启后，${effects(p, true)}` : effects(p),
+    p.isLatent
+      ? `${p.seenIn === "secret" ? "Pod 尚未加载当前的 Secret，因此" : ""}目前调用仍然成功，但 Pod 重启后，${effects(p, true)}`
+      : effects(p),
     ...(p.seenIn === "pod" || p.isLatent ? [] : ["未检查服务器实际提供的证书"]),
   );
 }

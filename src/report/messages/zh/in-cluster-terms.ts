@@ -28,6 +28,7 @@ const faults: MessagesOf<TlsFault> = {
       ? `服务端证书没有任何 SAN，但需要包含 ${expected}`
       : `服务端证书的 SAN 是 ${list(names)}，不包含 ${expected}`,
   "key-mismatch": ({ key }) => `Secret 中的私钥（${key}）与服务端证书不匹配`,
+  "empty-field": ({ key }) => `Secret 中的 ${key} 为空`,
   unusable: () => "服务端证书不能用于 TLS 服务器，或其证书链无效",
 };
 

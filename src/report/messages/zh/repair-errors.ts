@@ -70,7 +70,10 @@ export const repairActions: typeof english = {
     "请重新安装该产品；如果它已被卸载，请删除其 Webhook 配置或 APIService，但切勿删除 CRD。列出 Service",
   "repair-external": "在该服务器上续期证书，并把其 CA 加入 caBundle，然后验证结果",
   "repair-restart-workload": "如果服务器在启动时生成证书，重启即可获得新证书",
-  "repair-without-restart": "请按该产品的文档续期证书。不要直接重启 Pod，新 Pod 可能无法启动。完成后验证结果",
+  "repair-without-restart":
+    "请按该产品的文档续期证书。不要直接重启 Pod，新 Pod 可能无法启动，或加载有问题的证书。完成后验证结果",
+  "repair-keep-pods": "在检查确认 Secret 正常之前，不要重启 Pod：可用的证书只存在于正在运行的 Pod 中",
+  "repair-replace-immutable": "先以新名称创建含有效证书和私钥的 Secret，再让 Pod 模板改用它，然后验证结果",
   "repair-restore-secret": "不要重启 Pod；请从备份恢复该 Secret，或用当初创建它的工具重新创建，然后验证结果",
   "repair-see-product": "否则请按该产品的文档续期，然后验证结果",
   "repair-copy-secret":

@@ -10,7 +10,7 @@ select_name() {
 deploy() {
   local caller=admission leaf_days=-1 ca_days=3000 keeps_key='' bundle=ca
   case $1 in
-    healthy) leaf_days=300 ;;
+    healthy | replaced-secret) leaf_days=300 ;;
     expiring) leaf_days=10 ;;
     expiring-with-key) leaf_days=10 keeps_key=1 ;;
     expired | stale-pod) ;;
@@ -42,10 +42,15 @@ deploy() {
   fi
   "${caller/-/_}_objects" "$(base64 -w0 "$bundle.crt")" | kube create -f - >/dev/null
   [ "$caller" != conversion ] || wait_for "a widget exists" 60 create_widget
-  if [[ $1 = healthy || $1 = expiring* ]]; then
+  if [[ $1 = healthy || $1 = replaced-secret || $1 = expiring* ]]; then
     wait_for "requests to $NAME succeed" 90 "$HERE/webhooks.sh" request "$NAME"
   else
     wait_for "requests to $NAME fail" 90 fails_verification
+  fi
+  if [ "$1" = replaced-secret ]; then
+    openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=other -addext subjectAltName=DNS:other.example \
+      -keyout other.key -out other.crt 2>/dev/null
+    secret_object webhook-tls other | kube replace -f - >/dev/null
   fi
 }
 
