@@ -94,7 +94,11 @@ describe("a serving Secret that was overwritten", () => {
   it.each([
     ["a wrong name", makeTlsSecret(misnamed, ca), "wrong-name"],
     ["a wrong name and another CA", makeTlsSecret(foreign, otherCa), "wrong-name"],
-    ["a self-signed certificate that is marked as a CA", makeTlsSecret(makeCa({ name: "other" })), "wrong-name"],
+    [
+      "a self-signed certificate that is marked as a CA",
+      makeTlsSecret(makeCa({ name: "other" })),
+      "wrong-name",
+    ],
     ["another CA", makeTlsSecret(makeLeaf(otherCa), otherCa), "untrusted"],
     ["an expired certificate", makeTlsSecret(makeLeaf(ca, { to: -1 })), "expired"],
     [
