@@ -199,10 +199,9 @@ export function reportRun(result: RunResult, { plan, options, io, printNext }: R
   }
   if (result.error) {
     const isOpen = result.outcome === "interrupted" || result.error.code === "interrupted";
-    const render = plan.repair === undefined ? renderClosedError : renderEndedError;
     const errorText = isOpen
       ? formatRunError(result.error, targetArgs, io)
-      : errorLines(render(result.error, io.lang, targetArgs));
+      : errorLines(renderEndedError(result.error, io.lang, targetArgs));
     io.err(errorText + rollbackFailureHint(result, targetArgs, io));
   }
   for (const object of result.leftAlone) io.err(`hint: ${messages.leftAlone(safeText(object))}\n`);

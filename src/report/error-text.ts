@@ -9,6 +9,7 @@ import {
 import { mergedRefusals, type Refusal, refusedNames } from "../core/model/refusal.ts";
 import { hintLines } from "./action-text.ts";
 import { type Action, distinctActions } from "./advice/action.ts";
+import { forEndedRun } from "./advice/ended-run.ts";
 import { adviseError, causesOfFailedNode, withoutRollback } from "./advice/errors.ts";
 import { adviseRefusal } from "./advice/refusals.ts";
 import { type Worded, prepareForDisplay } from "./display-data.ts";
@@ -72,11 +73,7 @@ export function renderEndedError(
   targetArgs: readonly string[] = [],
 ): ErrorText {
   const text = renderClosedError(error, lang, targetArgs);
-  return errorText(
-    text.error,
-    text.actions.filter(({ code }) => code !== "resume"),
-    lang,
-  );
+  return errorText(text.error, forEndedRun(text.actions), lang);
 }
 
 function errorText(error: string, actions: readonly Action[], lang: Language): ErrorText {

@@ -6,7 +6,7 @@ import type { StoredError } from "../../core/model/encode-records.ts";
 import type { AppError } from "../../core/model/errors.ts";
 import type { RunEvent } from "../../core/model/event.ts";
 import type { StageOutcome } from "../../core/model/stage.ts";
-import { renderClosedError, renderError } from "../../report/error-text.ts";
+import { renderEndedError, renderError } from "../../report/error-text.ts";
 import { localize } from "../model/localized-text.ts";
 import type { RunLine, RunResultLine } from "../model/run.ts";
 
@@ -117,7 +117,7 @@ export function parseRunOutput(text: string, targetArgs: readonly string[]): rea
   return [...errors, { at, result: { run, outcome, rolledBack } }];
 }
 
-/** If the run `hasEnded`, the advice omits commands for the run `last`, which may be another run by then. */
+/** If the run `hasEnded`, the advice omits `resume`, and commands for the run `last`, which may be another run by then. */
 export function toErrorLine(
   error: AppError,
   {
@@ -126,9 +126,7 @@ export function toErrorLine(
     hasEnded = false,
   }: { readonly at: number; readonly targetArgs: readonly string[]; readonly hasEnded?: boolean },
 ): RunLine {
-  const { en, zh } = localize((lang) =>
-    (hasEnded ? renderClosedError : renderError)(error, lang, targetArgs),
-  );
+  const { en, zh } = localize((lang) => (hasEnded ? renderEndedError : renderError)(error, lang, targetArgs));
   const [message, next] = [
     { en: en.error, zh: zh.error },
     { en: en.hint, zh: zh.hint },

@@ -253,6 +253,7 @@ export const errorActions = {
     "an age recipient is a public key from age-keygen: age1 followed by 58 characters (age1pq1 and longer for post-quantum keys)",
   "no-node-changed": "nothing was changed on any node",
   "resume-when-healthy": "nothing was stopped; make the etcd members healthy first, then resume the run",
+  "restore-etcd-health": "make the etcd members healthy first",
   "close-if-member-expired":
     "if an etcd member is down because its own certificates have expired, mark this run as closed so that a new renewal can start",
   "renew-after-close": "then create a new renewal plan",

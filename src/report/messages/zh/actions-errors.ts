@@ -197,6 +197,7 @@ export const errorActions: typeof english = {
     "接收者是 age-keygen 打印的公钥：age1 加 58 个字符（后量子密钥以 age1pq1 开头，且更长）",
   "no-node-changed": "所有节点上都未做任何更改",
   "resume-when-healthy": "未停止任何进程；请先让 etcd 各成员恢复健康，然后继续该运行",
+  "restore-etcd-health": "请先让 etcd 各成员恢复健康",
   "close-if-member-expired":
     "如果某个 etcd 成员因自身证书过期而停止，请把本次运行标记为已关闭，以便开始新的续期",
   "renew-after-close": "然后重新生成计划",

@@ -1,0 +1,28 @@
+// Adapts the advice for an error to a run that has ended.
+import { type Action, type ActionCode, note } from "./action.ts";
+
+/** The actions that resume, close or roll back the failed run itself. Actions for another run, such as `finish-run`, still apply. */
+const needOpenRun: ReadonlySet<ActionCode> = new Set<ActionCode>([
+  "resume",
+  "resume-in-window",
+  "resume-with-api",
+  "resume-with-probe",
+  "resume-with-fewer",
+  "resume-without-waiting",
+  "retry-restarts",
+  "roll-back-if-down",
+  "roll-back-without-window",
+  "close-run",
+  "close-and-check",
+  "close-and-keep",
+  "close-if-member-expired",
+  "close-without-api",
+]);
+
+/** Removes the actions that only work while the run is unfinished. */
+export function forEndedRun(actions: readonly Action[]): readonly Action[] {
+  return actions.flatMap((action) => {
+    if (action.code === "resume-when-healthy") return note("restore-etcd-health");
+    return needOpenRun.has(action.code) ? [] : action;
+  });
+}
