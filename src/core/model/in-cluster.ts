@@ -52,8 +52,14 @@ export type TlsFault =
   | { readonly code: "key-mismatch"; readonly key: string }
   /** This field of the Secret should have the certificate or its key, and is empty. */
   | { readonly code: "empty-field"; readonly key: string }
-  /** The certificate may not be used by a server, or its chain is invalid for another reason. */
-  | { readonly code: "unusable" };
+  /** The extended key usages of the serving certificate do not include `serverAuth`. */
+  | { readonly code: "unusable"; readonly kind: "wrong-usage"; readonly usages: readonly string[] }
+  /** The certificate with this subject makes the chain invalid. */
+  | {
+      readonly code: "unusable";
+      readonly kind: "not-a-ca" | "path-length" | "unhandled-critical-extension";
+      readonly subject: string;
+    };
 
 /** The requests that fail, or skip a policy, while a backend cannot be called. */
 export type CallEffect =

@@ -29,14 +29,16 @@ export function verifyServing(check: ServingCheck): ServingVerdict {
   const result = verifyChain({ leaf, intermediates, anchors, atMs: at });
   if (result.ok) return { fault: null, path: result.path };
   const { reason, path, at: invalid } = result;
-  if (path === undefined || invalid === undefined)
+  if (reason === "no-path" || path === undefined || invalid === undefined)
     return { fault: { code: "untrusted", issuer: formatName(parseName(leaf.issuerDer)) } };
   // Name constraints are not evaluated. Reporting them would raise an alarm for a working webhook.
   if (reason === "name-constraints-unchecked") {
     const late = path.map((one) => findTimeFault(one, at, true)).find((one) => one !== null);
     return late === undefined ? { fault: null, path } : { fault: late };
   }
-  return { fault: findTimeFault(invalid, at, true) ?? { code: "unusable" } };
+  if (reason !== "expired" && reason !== "not-yet-valid")
+    return { fault: { code: "unusable", kind: reason, subject: formatName(parseName(invalid.subjectDer)) } };
+  return { fault: toTimeFault(invalid, reason, true) };
 }
 
 /** Returns the fault that a certificate has regardless of the CAs that the client trusts. */
@@ -53,7 +55,7 @@ export function findLeafFault({
       expected: serverName,
       names: subjectAltNames(leaf).map(({ value }) => value),
     };
-  return mayServe(leaf) ? null : { code: "unusable" };
+  return mayServe(leaf) ? null : { code: "unusable", kind: "wrong-usage", usages: listUsages(leaf) };
 }
 
 /** Returns why a server cannot load the key pair in a Secret. */
@@ -64,19 +66,15 @@ export function findPairFault({ certificateField, wrongKeyField }: ServingSecret
 }
 
 export function findTimeFault(certificate: Certificate, at: number, isCa: boolean): TlsFault | null {
-  if (isExpired(certificate, at)) {
-    const { notAfter, subjectDer, issuerDer } = certificate;
-    const isIntermediate = isCa && !equalBytes(subjectDer, issuerDer);
-    return {
-      code: "expired",
-      notAfter,
-      isCa,
-      ...(isIntermediate && { intermediate: formatName(parseName(subjectDer)) }),
-    };
-  }
-  return isNotYetValid(certificate, at)
-    ? { code: "not-yet-valid", notBefore: certificate.notBefore, isCa }
-    : null;
+  if (isExpired(certificate, at)) return toTimeFault(certificate, "expired", isCa);
+  return isNotYetValid(certificate, at) ? toTimeFault(certificate, "not-yet-valid", isCa) : null;
+}
+
+function toTimeFault(certificate: Certificate, code: "expired" | "not-yet-valid", isCa: boolean): TlsFault {
+  const { notBefore, notAfter, subjectDer, issuerDer } = certificate;
+  if (code === "not-yet-valid") return { code, notBefore, isCa };
+  const isIntermediate = isCa && !equalBytes(subjectDer, issuerDer);
+  return { code, notAfter, isCa, ...(isIntermediate && { intermediate: formatName(parseName(subjectDer)) }) };
 }
 
 /** Checks the alternative names only, because Go ignores the common name since 1.15 (Kubernetes 1.19). */
@@ -89,6 +87,10 @@ export function hasServerName(certificate: Certificate, serverName: string): boo
 }
 
 export function mayServe(certificate: Certificate): boolean {
-  const usages = extendedKeyUsages(certificate)?.usages ?? [];
+  const usages = listUsages(certificate);
   return usages.length === 0 || usages.some((usage) => usage === "serverAuth" || usage === "any");
+}
+
+function listUsages(certificate: Certificate): readonly string[] {
+  return extendedKeyUsages(certificate)?.usages ?? [];
 }

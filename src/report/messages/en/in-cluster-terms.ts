@@ -17,6 +17,18 @@ function certificate(isCa: boolean): string {
   return isCa ? "the CA certificate" : "the serving certificate";
 }
 
+function describeUnusable(fault: Extract<TlsFault, { readonly code: "unusable" }>): string {
+  if (fault.kind === "wrong-usage")
+    return fault.usages.every((usage) => usage === "clientAuth")
+      ? "the serving certificate allows only client authentication (its extended key usage lacks serverAuth)"
+      : `the extended key usage of the serving certificate has ${list(fault.usages)}, but not serverAuth`;
+  return {
+    "not-a-ca": `an issuer of the serving certificate (${fault.subject}) is not allowed to sign certificates (it lacks CA:TRUE or keyCertSign)`,
+    "path-length": `the chain has more intermediate CAs than the path length constraint of a CA (${fault.subject}) allows`,
+    "unhandled-critical-extension": `a certificate in the chain (${fault.subject}) has an unsupported critical extension`,
+  }[fault.kind];
+}
+
 const faults: MessagesOf<TlsFault> = {
   expired: ({ notAfter, isCa, intermediate }) =>
     `${intermediate === undefined ? certificate(isCa) : `the intermediate CA certificate (${intermediate})`} expired on ${formatDate(notAfter)}`,
@@ -32,7 +44,7 @@ const faults: MessagesOf<TlsFault> = {
   "key-mismatch": ({ key }) =>
     `the private key in the Secret (${key}) does not match the serving certificate`,
   "empty-field": ({ key }) => `${key} in the Secret is empty`,
-  unusable: () => "the serving certificate is not valid for a TLS server, or its chain is invalid",
+  unusable: describeUnusable,
 };
 
 type Admission = Extract<CallEffect, { readonly operations: unknown }>;

@@ -16,6 +16,18 @@ function certificate(isCa: boolean): string {
   return isCa ? "CA 证书" : "服务端证书";
 }
 
+function describeUnusable(fault: Extract<TlsFault, { readonly code: "unusable" }>): string {
+  if (fault.kind === "wrong-usage")
+    return fault.usages.every((usage) => usage === "clientAuth")
+      ? "服务端证书只允许用于客户端认证（扩展密钥用途缺少 serverAuth）"
+      : `服务端证书的扩展密钥用途是 ${list(fault.usages)}，不包含 serverAuth`;
+  return {
+    "not-a-ca": `服务端证书的签发者（${fault.subject}）无权签发证书（缺少 CA:TRUE 或 keyCertSign）`,
+    "path-length": `证书链中的中间 CA 数量超出了 CA（${fault.subject}）的路径长度限制`,
+    "unhandled-critical-extension": `证书链中的证书（${fault.subject}）含有不受支持的关键扩展`,
+  }[fault.kind];
+}
+
 const faults: MessagesOf<TlsFault> = {
   expired: ({ notAfter, isCa, intermediate }) =>
     `${intermediate === undefined ? certificate(isCa) : `中间 CA 证书（${intermediate}）`}已于 ${formatDateIso(notAfter)} 过期`,
@@ -29,7 +41,7 @@ const faults: MessagesOf<TlsFault> = {
       : `服务端证书的 SAN 是 ${list(names)}，不包含 ${expected}`,
   "key-mismatch": ({ key }) => `Secret 中的私钥（${key}）与服务端证书不匹配`,
   "empty-field": ({ key }) => `Secret 中的 ${key} 为空`,
-  unusable: () => "服务端证书不能用于 TLS 服务器，或其证书链无效",
+  unusable: describeUnusable,
 };
 
 type Admission = Extract<CallEffect, { readonly operations: unknown }>;

@@ -432,3 +432,22 @@ describe("a backend that was not seen to work", () => {
     expect(samples.get("perennial_caller_failing")).toEqual([]);
   });
 });
+
+describe("a certificate that the API server cannot use", () => {
+  const notCa = makeLeaf(ca, { names: ["other"] });
+
+  it.each([
+    [ca, ["clientAuth"], "allows only client authentication", "只允许用于客户端认证"],
+    [
+      ca,
+      ["clientAuth", "codeSigning"],
+      "has clientAuth, codeSigning, but not serverAuth",
+      "clientAuth、codeSigning",
+    ],
+    [notCa, ["serverAuth"], "(CN=other) is not allowed to sign certificates", "（CN=other）无权签发证书"],
+  ])("is reported with the reason (%#)", (issuer, usages, english, chinese) => {
+    const facts = makeWebhookFacts(issuer, makeLeaf(issuer, { usages }));
+    expect(render(facts).sentence).toContain(english);
+    expect(render(facts, "zh").sentence).toContain(chinese);
+  });
+});
