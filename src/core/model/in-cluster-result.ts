@@ -59,7 +59,10 @@ export interface CallerRow {
   readonly effect: CallEffect;
   /** Why the API server rejects the certificate. If the status is not `failing`, it will do so once the pods restart. */
   readonly fault: TlsFault | null;
-  /** The earliest expiry date among the certificates that calls depend on; null if it is unknown or irrelevant. */
+  /**
+   * The earliest expiry date among the certificates that calls depend on; null if it is unknown or irrelevant. If the serving
+   * certificate is rejected for a reason other than an expiry, this is its own expiry date.
+   */
   readonly notAfter: number | null;
   /** As in `InClusterCertificateRow`, for `notAfter`. */
   readonly alarm: boolean;

@@ -26,7 +26,7 @@ export function callerRows(diagnosis: BackendDiagnosis, facts: InClusterFacts): 
       status: findStatus(one, diagnosis),
       effect,
       fault: problem?.fault ?? null,
-      notAfter: expiredAt ?? firstToExpire?.certificate.notAfter ?? null,
+      notAfter: expiredAt ?? firstToExpire?.certificate.notAfter ?? findRejectedExpiry(one, diagnosis),
       alarm: isVerified(one, diagnosis) && isDue,
       owner,
       secret: secret?.object.metadata.ref ?? null,
@@ -34,6 +34,18 @@ export function callerRows(diagnosis: BackendDiagnosis, facts: InClusterFacts): 
       podsChecked: backend.pods.filter(({ served }) => served.state === "served").length,
     };
   });
+}
+
+/** Returns the earliest expiry date among the serving certificates that a caller rejects; null if none was read. */
+function findRejectedExpiry(
+  { problem }: CallerDiagnosis,
+  { backend, secret }: BackendDiagnosis,
+): number | null {
+  if (problem === null) return null;
+  const served = backend.pods
+    .filter(({ name }) => problem.pods.includes(name))
+    .flatMap((pod) => servedLeaf(pod)?.notAfter ?? []);
+  return served.length > 0 ? Math.min(...served) : (secret?.leaf.notAfter ?? null);
 }
 
 function findStatus(

@@ -451,3 +451,17 @@ describe("a certificate that the API server cannot use", () => {
     expect(render(facts, "zh").sentence).toContain(chinese);
   });
 });
+
+describe("the expiry date of a caller that rejects a valid certificate", () => {
+  const foreign = makeLeaf(otherCa, { to: 50 });
+
+  it.each<[string, Pair, Partial<InClusterFacts>]>([
+    ["has another name", makeLeaf(ca, { to: 50, names: ["other.shop.svc"] }), {}],
+    ["only a stale pod serves", leaf, { backends: [makeBackend([makePod(foreign)])] }],
+    ["was only read from the Secret", foreign, { backends: [makeBackend([makePod(null)])] }],
+  ])("is that of a certificate that %s, and raises no expiry alert", (_, stored, changes) => {
+    expect(check(makeWebhookFacts(ca, stored, changes)).callers).toMatchObject([
+      { status: "failing", notAfter: now + 50 * day, alarm: false },
+    ]);
+  });
+});
