@@ -7,6 +7,7 @@ import type { EditObjectStep, Repair, RepairStep } from "../core/model/repair.ts
 import type { RollbackImpact } from "../core/model/rollback-impact.ts";
 import type { RunRecord } from "../core/model/run-record.ts";
 import { listRepairSteps } from "../core/plan/repair/to-plan.ts";
+import { saveAndDeleteCommand } from "./advice/commands/kubectl-in-cluster.ts";
 import { safeData } from "./escape.ts";
 import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
@@ -36,6 +37,14 @@ export function repairResultLines(plan: Plan, { run, lang, tool }: ResultOptions
           result.repaired(run, terms.list(backends.map(({ address }) => formatBackend(address)))),
         ]),
     ...(approved === 0 ? [] : [result.approved(run, approved)]),
+    ...backends.flatMap(({ replacedSecret: old }) =>
+      old === undefined
+        ? []
+        : result.secretLeft(
+            `${old.namespace}/${old.name}`,
+            saveAndDeleteCommand(tool, old.namespace, [`secret/${old.name}`]),
+          ),
+    ),
     result.verify(tool("verify")),
   ];
 }

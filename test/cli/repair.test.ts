@@ -18,6 +18,7 @@ import { recreateAsMutable } from "../../src/report/advice/commands/kubectl-obje
 import { en } from "../../src/report/messages/en.ts";
 import { zh } from "../../src/report/messages/zh.ts";
 import { renderRepairPlan } from "../../src/report/repair-plan-text.ts";
+import { repairResultLines } from "../../src/report/repair-run-text.ts";
 import { toolCommand } from "../../src/report/tool-command.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
 import { builtCli, type CliOptions, type CliResult, runCli, spawnCli } from "../support/cli.ts";
@@ -309,6 +310,13 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
       );
       expect(shown).toContain(words.plan.edits["write-secret"]("secret/frozen/frozen-mutable"));
       expect(await read()).toEqual(before);
+
+      const { plan } = await savePlan("webhook/frozen");
+      const lines = repairResultLines(plan, { run: "r", lang: "en", tool: toolCommand([]) });
+      const command = saveAndDeleteCommand(toolCommand([]), "frozen", ["secret/frozen"]);
+      expect(lines.at(-2)).toBe(words.result.secretLeft("frozen/frozen", command));
+      expect((await localShell({ environment: made.environment })(command)).code).toBe(0);
+      expect(await read()).toBeNull();
     });
 
     it("recreates an immutable object only if admission allows it, and saves it first", async () => {

@@ -52,6 +52,8 @@ export interface BackendRepair {
     readonly isLatent?: true;
   }[];
   readonly secret: ObjectRef | null;
+  /** The unused immutable Secret of which `secret` is the mutable copy. The run does not delete it. */
+  readonly replacedSecret?: ObjectRef;
   /** The expiry date of the current serving certificate; null if it is unknown. */
   readonly notAfter: number | null;
   /** An owner with the role `installer` may write the old certificate again. */

@@ -7,6 +7,7 @@ import {
 } from "../../core/model/in-cluster.ts";
 import { assertNever } from "../../core/model/errors.ts";
 import type { Deadlock, RepairRefusal } from "../../core/model/repair.ts";
+import { mutableCopyName } from "../../core/plan/repair/mutable-copy.ts";
 import { closestName } from "../closest-name.ts";
 import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
@@ -14,7 +15,7 @@ import type { Tool } from "../tool-command.ts";
 import { type Action, distinctActions, note, run, when } from "./action.ts";
 import { clockCommand } from "./commands/clock.ts";
 import { failurePolicyCommands } from "./commands/failure-policy.ts";
-import { copyAsMutable, mutableCopyName } from "./commands/kubectl-object.ts";
+import { copyAsMutable } from "./commands/kubectl-object.ts";
 import { kubectlCommand, restartWorkloadCommands } from "./commands/kubectl-in-cluster.ts";
 import type { ErrorAdvisers } from "./errors.ts";
 import { ownerActions } from "./owner-procedures.ts";

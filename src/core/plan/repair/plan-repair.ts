@@ -16,6 +16,7 @@ import {
 } from "./blockers.ts";
 import { planSuspension } from "./edits.ts";
 import { withDeadlock } from "./manual-suspension.ts";
+import { findReplacedSecret } from "./mutable-copy.ts";
 import { planCsrs } from "./plan-csrs.ts";
 import { planGroup, type PlannedGroup } from "./plan-group.ts";
 import { listGuards, orderSteps } from "./repair-steps.ts";
@@ -135,9 +136,10 @@ function likelyRequests(
   ];
 }
 
-function summarize(group: PlannedGroup & Blockers, { stored }: InClusterFacts): readonly BackendRepair[] {
+function summarize(group: PlannedGroup & Blockers, facts: InClusterFacts): readonly BackendRepair[] {
   const { diagnoses, reloaded, method, secret, suspended } = group;
-  const adoptedCa = findAdoptedCa(group, stored);
+  const adoptedCa = findAdoptedCa(group, facts.stored);
+  const replacedSecret = findReplacedSecret(secret.object.metadata.ref, facts);
   return diagnoses.map(({ backend, callers, owner }, index) => ({
     address: backend.address,
     method: method.name,
@@ -148,6 +150,7 @@ function summarize(group: PlannedGroup & Blockers, { stored }: InClusterFacts): 
       ...(problem?.isLatent === true && { isLatent: true }),
     })),
     secret: secret.object.metadata.ref,
+    ...(index === 0 && replacedSecret !== null && { replacedSecret }),
     notAfter: secret.leaf.notAfter,
     owner,
     ...(secret.isInferred && { isSecretInferred: true }),

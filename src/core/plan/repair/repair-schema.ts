@@ -128,6 +128,7 @@ function buildSchema(): v.GenericSchema {
           address,
           callers: v.array(v.object({ caller })),
           secret: v.nullable(ref),
+          replacedSecret: v.optional(ref),
           suspended: v.array(caller),
           adoptedCa: v.optional(v.object({ subject: v.string(), sha256: v.string(), secret: ref })),
         }),

@@ -1,6 +1,7 @@
 // Builds kubectl commands for the Secrets, ConfigMaps and workloads of a control plane that runs in another cluster.
 import type { ObjectAddress } from "../../../core/model/address.ts";
 import type { ObjectName } from "../../../core/model/api-object.ts";
+import { mutableCopyName } from "../../../core/plan/repair/mutable-copy.ts";
 import { kubectlCommand, saveObjectsCommand } from "./kubectl-in-cluster.ts";
 import { kubectlForTool } from "./kubectl-query.ts";
 import type { Tool } from "../../tool-command.ts";
@@ -50,10 +51,6 @@ export function objectCommands(
 }
 
 type StoredName = Omit<ObjectName, "group">;
-
-export function mutableCopyName({ name }: StoredName): string {
-  return `${name}-mutable`;
-}
 
 /** Returns the command that prints an immutable object as a mutable one, with one more field replaced. It changes nothing. */
 function printAsMutable(

@@ -114,6 +114,8 @@ export const repair = {
     undo: (command: string, isBroken: boolean) =>
       `To roll back${isBroken ? " (calls then fail again)" : ""}: ${command}`,
     verify: (command: string) => `To check the cluster again: ${command}`,
+    secretLeft: (secret: string, command: string) =>
+      `The immutable Secret ${secret} still exists, but no workload uses it. Once your chart or manifest refers to the copy, save and delete it: ${command}`,
     failedRolledBack: "All objects were restored.",
     failedAbandoned: "Nothing in the cluster was changed.",
     rolledBack: (run: string) => `Run ${run} was rolled back. The objects that it changed were restored.`,

@@ -90,6 +90,8 @@ export const repair: typeof english = {
     approved: (run, count) => `完成：运行 ${run} 已批准 ${count} 个 CSR。`,
     undo: (command, isBroken) => `如需回滚${isBroken ? "（调用将再次失败）" : ""}：${command}`,
     verify: (command) => `再次检查集群：${command}`,
+    secretLeft: (secret, command) =>
+      `不可变的 Secret ${secret} 仍然存在，但已没有工作负载使用它。在 Chart 或清单改用副本之后，可备份并删除它：${command}`,
     failedRolledBack: "所有对象均已恢复。",
     failedAbandoned: "未对集群做任何更改。",
     rolledBack: (run) => `运行 ${run} 已回滚，它更改过的对象已恢复。`,

@@ -1,0 +1,17 @@
+// Relates an immutable Secret to the mutable copy that an operator creates so that it can be repaired. Pure.
+import { formatObjectName, type ObjectRef } from "../../model/api-object.ts";
+import type { InClusterFacts } from "../../policy/in-cluster/facts.ts";
+import { secretsIn } from "../../policy/in-cluster/serving-secret.ts";
+
+export function mutableCopyName({ name }: Pick<ObjectRef, "name">): string {
+  return `${name}-mutable`;
+}
+
+/** Returns the immutable Secret that `copy` has replaced; null if there is none, or if it may still be in use. */
+export function findReplacedSecret(copy: ObjectRef, facts: InClusterFacts): ObjectRef | null {
+  const original = secretsIn(facts.stored, copy.namespace ?? "").find(
+    ({ isImmutable, metadata }) => isImmutable && mutableCopyName(metadata.ref) === copy.name,
+  )?.metadata.ref;
+  if (original === undefined || !facts.hasAllUsers) return null;
+  return (facts.users.get(formatObjectName(original)) ?? []).length === 0 ? original : null;
+}
