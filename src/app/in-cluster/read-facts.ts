@@ -28,8 +28,6 @@ export interface InClusterReading {
   readonly server: string;
 }
 
-const readyDeadlineMs = 3000;
-
 /**
  * Reads the facts of the session's cluster. With the operator's kubeconfig, an API that cannot be queried is reported in
  * `facts.connection.failure`. Through a node, it is an error.
@@ -87,26 +85,22 @@ export async function readThroughNodes(
   nodes: ReadNodes,
   request: InClusterRequest,
 ): Promise<InClusterReading> {
-  const { openThroughNode } = await import("../session/cluster-apis.ts");
-  const servers = findServers({ ...nodes, replaced: new Set() });
-  let failure: AppError = new AppError("no-admin-kubeconfig", {
-    nodes: nodes.facts.inventory.nodes.map(({ node }) => node),
-  });
-  for (const server of servers) {
-    try {
-      const client = await openThroughNode(session, nodes.store, server);
+  const { tryServers } = await import("../session/cluster-apis.ts");
+  const place = { id: "cluster", servers: findServers({ ...nodes, replaced: new Set() }) } as const;
+  if (place.servers.length === 0)
+    throw new AppError("no-admin-kubeconfig", { nodes: nodes.facts.inventory.nodes.map(({ node }) => node) });
+  return tryServers(
+    session,
+    nodes.store,
+    { place, path: "/readyz", signal: request.signal },
+    async (client) => {
       try {
-        await client.text("/readyz", { signal: request.signal, deadlineMs: readyDeadlineMs });
         const facts = await tryReadInCluster(client, request);
         if (isAppError(facts)) throw facts;
-        return { facts, place: { id: "cluster", servers }, server: client.server };
+        return { facts, place, server: client.server };
       } finally {
         client.close();
       }
-    } catch (error) {
-      if (!isAppError(error) || isAppError(error, "value-invalid")) throw error;
-      failure = error;
-    }
-  }
-  throw failure;
+    },
+  );
 }

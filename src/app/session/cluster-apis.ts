@@ -38,16 +38,24 @@ export function openClusterApis(session: Session, store: Reader): ClusterApis {
   };
 }
 
+type PlaceRequest = KubeRequestOptions & { readonly place: ApiPlace; readonly path: string };
+
 /** Returns a client for the first server of `place` that is ready and serves `path`. @throws AppError the last server's error */
-export async function connectToPlace(
+export function connectToPlace(session: Session, store: Reader, request: PlaceRequest): Promise<KubeClient> {
+  return tryServers(session, store, request, (client) => Promise.resolve(client));
+}
+
+/**
+ * Calls `use` for each server of `place` that is ready and serves `path`, until a call succeeds. `use` has to close or return the
+ * client.
+ * @throws AppError the last server's error; `value-invalid` immediately, because every server would reject the value
+ */
+export async function tryServers<T>(
   session: Session,
   store: Reader,
-  {
-    place,
-    path,
-    ...requestOptions
-  }: KubeRequestOptions & { readonly place: ApiPlace; readonly path: string },
-): Promise<KubeClient> {
+  { place, path, ...requestOptions }: PlaceRequest,
+  use: (client: KubeClient) => Promise<T>,
+): Promise<T> {
   const candidates =
     place.id === "global"
       ? [() => openKubeClient({ ...place, environment: session.environment })]
@@ -55,9 +63,9 @@ export async function connectToPlace(
   let failure: unknown = new TypeError("a place without a server");
   for (const open of candidates) {
     try {
-      return await whenServed(await open(), path, requestOptions);
+      return await use(await whenServed(await open(), path, requestOptions));
     } catch (error) {
-      if (!isAppError(error)) throw error;
+      if (!isAppError(error) || isAppError(error, "value-invalid")) throw error;
       failure = error;
     }
   }

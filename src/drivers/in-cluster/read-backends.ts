@@ -10,6 +10,7 @@ import {
   podName,
   podUid,
   readContainerStatuses,
+  resolveTargetPort,
 } from "../shared/kubernetes/pods.ts";
 import type { ApiReader } from "./api-reader.ts";
 import { createLimit } from "./limit.ts";
@@ -117,19 +118,11 @@ function parseBackendPod(pod: Json, servicePort: Json | undefined): Omit<Backend
     isReady: isReady(pod),
     ...(starts.length > 0 && { startedAt: Math.min(...starts) }),
     port:
-      servicePort === undefined ? null : resolvePort(pod, servicePort["targetPort"] ?? servicePort["port"]),
+      servicePort === undefined
+        ? null
+        : resolveTargetPort(pod, servicePort["targetPort"] ?? servicePort["port"]),
     ...parseSecrets(pod),
   };
-}
-
-/** Resolves a Service's `targetPort`. A name can also refer to a port of a sidecar, which is an init container. */
-function resolvePort(pod: Json, targetPort: unknown): number | null {
-  if (typeof targetPort === "number") return targetPort;
-  const port = ["containers", "initContainers"]
-    .flatMap((list) => objectsOf(valueAt(pod, "spec", list)))
-    .flatMap(({ ports }) => objectsOf(ports))
-    .find(({ name }) => name === targetPort)?.["containerPort"];
-  return typeof port === "number" ? port : null;
 }
 
 function hasRunningContainer({ status }: Json): boolean {

@@ -6,7 +6,7 @@ import { parseCertificate } from "../../../core/pki/certificate.ts";
 import { anyCertificate, readPresentedChain } from "../network/presented-chain.ts";
 import { tlsOver } from "../network/dial.ts";
 import type { KubeRequestOptions, KubeClient } from "./client.ts";
-import { readContainerStatuses, podName, podUid, formatLabelSelector } from "./pods.ts";
+import { readContainerStatuses, podName, podUid, formatLabelSelector, resolveTargetPort } from "./pods.ts";
 import { timeoutSignal } from "../timeout-signal.ts";
 
 const serverName = "apiserver-loopback-client";
@@ -44,11 +44,9 @@ export async function readLoopbacks(
     ).items) {
       const startedAt = readStart(pod);
       if (startedAt === null) continue;
-      const served = await readServed(client, {
-        namespace,
-        name: podName(pod),
-        port: resolvePort(pod, target),
-      });
+      const podPort = resolveTargetPort(pod, target);
+      const served =
+        podPort === null ? null : await readServed(client, { namespace, name: podName(pod), port: podPort });
       dates.set(podUid(pod), served ?? startedAt + lifetimeMs);
     }
   }
@@ -62,13 +60,6 @@ function readStart({ status }: Json): number | null {
     )
     .filter((at) => !Number.isNaN(at));
   return starts.length === 0 ? null : Math.min(...starts);
-}
-
-function resolvePort({ spec }: Json, target: unknown): number {
-  const ports = arrayOrEmpty(objectOrEmpty(spec)["containers"]).flatMap((one) =>
-    arrayOrEmpty(objectOrEmpty(one)["ports"]).map(objectOrEmpty),
-  );
-  return Number(ports.find(({ name }) => name === target)?.["containerPort"] ?? target);
 }
 
 async function readServed(

@@ -86,3 +86,13 @@ export function podPath({ namespace }: ObjectPath, pod: Json): string {
 export function readTemplateSpec({ spec }: Json): Json {
   return objectOrEmpty(objectOrEmpty(objectOrEmpty(spec)["template"])["spec"]);
 }
+
+/** Resolves a Service's `targetPort` for one pod. A name can also refer to a port of a sidecar, which is an init container. */
+export function resolveTargetPort({ spec }: Json, targetPort: unknown): number | null {
+  if (typeof targetPort === "number") return targetPort;
+  const port = ["containers", "initContainers"]
+    .flatMap((list) => arrayOrEmpty(objectOrEmpty(spec)[list]))
+    .flatMap((container) => arrayOrEmpty(objectOrEmpty(container)["ports"]).map(objectOrEmpty))
+    .find(({ name }) => name === targetPort)?.["containerPort"];
+  return typeof port === "number" ? port : null;
+}
