@@ -23,9 +23,16 @@ export function nextStepLines(step: NextStep, context: FindingContext, lang: Lan
 
 export interface NextStepJson {
   readonly code: NextStep["code"];
+  /** Set if the step resolves a finding inside the cluster. */
+  readonly inCluster?: true;
   readonly actions: readonly LocalizedAction[];
 }
 
 export function nextStepToJson(step: NextStep, context: FindingContext): NextStepJson {
-  return { code: step.code, actions: localizeActions(adviseNextStep(step, toAdviceScope(context)), "en") };
+  const inCluster = step.code === "resolve-finding" && step.finding.isInCluster === true;
+  return {
+    code: step.code,
+    ...(inCluster && { inCluster }),
+    actions: localizeActions(adviseNextStep(step, toAdviceScope(context)), "en"),
+  };
 }

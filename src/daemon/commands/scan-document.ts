@@ -6,7 +6,6 @@ import { decodeReasons } from "../../core/model/decode-reason.ts";
 import type { AnyFinding, Finding, Severity } from "../../core/model/finding.ts";
 import type { Management } from "../../core/model/inventory.ts";
 import type { VerificationResult } from "../../core/model/verification.ts";
-import type { LocalizedAction } from "../../report/action-text.ts";
 import type { InClusterJson } from "../../report/in-cluster-json.ts";
 import type { NextStepJson } from "../../report/next-step-text.ts";
 import { isEmbedded } from "../../report/prometheus.ts";
@@ -33,7 +32,6 @@ export interface ScanDocument {
 interface DocumentFinding extends Omit<Finding, "address"> {
   readonly address: StoredAddress;
   readonly inCluster?: true;
-  readonly actions?: readonly LocalizedAction[];
 }
 
 interface DocumentDetail {
@@ -80,15 +78,6 @@ function parseTimestamp(text: string | null): number | null {
   return Number.isNaN(at) ? null : at;
 }
 
-/** Checks whether the next step is the advice of a finding inside the cluster. It must not replace the control plane's renewal. */
-function resolvesInCluster({ code, actions }: NextStepJson, findings: readonly DocumentFinding[]): boolean {
-  const first = JSON.stringify(actions[0]);
-  return (
-    code === "resolve-finding" &&
-    findings.some((one) => one.inCluster === true && JSON.stringify(one.actions?.[0]) === first)
-  );
-}
-
 export function parseScanDocument(document: ScanDocument): ScanResult {
   const { perennial, details, findings, inCluster, nextStep, proofs = [] } = document;
   const capabilities = decodeCapabilities(perennial);
@@ -114,7 +103,8 @@ export function parseScanDocument(document: ScanDocument): ScanResult {
     ...capabilities,
     nodes: perennial.nodes,
     worst: perennial.worst,
-    ...(nextStep && !resolvesInCluster(nextStep, findings) && { nextStep }),
+    // A step inside the cluster must not replace the control plane's renewal.
+    ...(nextStep && !nextStep.inCluster && { nextStep }),
     certificates: details.map((one) => ({
       slot: one.slot,
       kind: one.kind === "authority" ? ("authority" as const) : ("leaf" as const),
