@@ -17,6 +17,7 @@ const needOpenRun: ReadonlySet<ActionCode> = new Set<ActionCode>([
   "close-and-keep",
   "close-if-member-expired",
   "close-without-api",
+  "keep-current-content",
 ]);
 
 /** Removes the actions that only work while the run is unfinished. */

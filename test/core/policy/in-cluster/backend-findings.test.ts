@@ -446,7 +446,9 @@ describe("a certificate that the API server cannot use", () => {
     ],
     [notCa, ["serverAuth"], "(CN=other) is not allowed to sign certificates", "（CN=other）无权签发证书"],
   ])("is reported with the reason (%#)", (issuer, usages, english, chinese) => {
-    const facts = makeWebhookFacts(issuer, makeLeaf(issuer, { usages }));
+    // Only a CA can issue, so a CA with the same name and key signs for the certificate that is not one.
+    const signer = issuer === notCa ? makeCa({ name: "other", key: notCa.key }) : issuer;
+    const facts = makeWebhookFacts(issuer, makeLeaf(signer, { usages }));
     expect(render(facts).sentence).toContain(english);
     expect(render(facts, "zh").sentence).toContain(chinese);
   });
