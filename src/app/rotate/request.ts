@@ -1,0 +1,55 @@
+// The requests and results of the `rotate` commands.
+import type { ObjectName } from "../../core/model/api-object.ts";
+import type {
+  RotatedKeyName,
+  RotationEvent,
+  RotationRecord,
+  RotationStage,
+  RotationStatus,
+} from "../../core/model/key-rotation.ts";
+import type { Plan } from "../../core/model/plan.ts";
+import type { RunOptions, RunResult } from "../run/apply.ts";
+
+export interface RotateOptions {
+  /** Continues past the pause. */
+  readonly finishes: boolean;
+  /** Restarts the workloads of all namespaces that hold an old CA or token, and not only those of kube-system. */
+  readonly restartsWorkloads: boolean;
+  readonly namedWorkloads: readonly ObjectName[];
+  /** The names of the dependants that do not block a stage. An ignored node may be unreachable. */
+  readonly ignored: readonly string[];
+  readonly acceptOutage: boolean;
+  readonly noSnapshot: boolean;
+  readonly run: RunOptions;
+  readonly onEvent: (event: RotationEvent) => void;
+  /** Called with each stage's plan. Returns further options for its run, such as a progress display. */
+  readonly onPlan?: (plan: Plan) => RunOptions;
+}
+
+export interface StartRequest {
+  readonly keys: readonly RotatedKeyName[] | "all";
+  readonly revokesNow: boolean;
+  /** `--lost-key`: the operator confirms that a missing private key is lost, and not held by an external CA. */
+  readonly acceptsLostKey: boolean;
+  /** The files of a supplied CA on this machine. Valid only if one CA is rotated. */
+  readonly supplied?: { readonly certificate: string; readonly key: string };
+}
+
+/** What the operator approves. */
+export interface RotationPreview {
+  readonly record: RotationRecord;
+  /** The stages that this command runs. */
+  readonly stages: readonly RotationStage[];
+  /** The plan of the first of them. */
+  readonly plan: Plan;
+  /** The names of the workloads that will be restarted, and of those that need a restart but are not selected. */
+  readonly restarted: readonly string[];
+  readonly notSelected: readonly string[];
+  readonly isOutage: boolean;
+}
+
+export type RotationResult =
+  | { readonly outcome: "paused"; readonly status: RotationStatus }
+  | { readonly outcome: "finished" | "rolled-back"; readonly record: RotationRecord }
+  /** The run of a stage did not succeed. */
+  | { readonly outcome: "stopped"; readonly plan: Plan; readonly result: RunResult };

@@ -1,0 +1,146 @@
+// The replacement of CA keys and of the service account key: its record on the nodes, its stages and its status (ADR 0034).
+import type { NodeName } from "./address.ts";
+import type { ReasonOrText } from "./reason.ts";
+import type { RunId } from "./run.ts";
+
+export const rotatedKeyNames = ["ca", "etcd-ca", "front-proxy-ca", "sa"] as const;
+export type RotatedKeyName = (typeof rotatedKeyNames)[number];
+
+/**
+ * The stages in order. Each is one run.
+ * - `trust`: every file that trusts an old key also trusts the new one.
+ * - `signer`: the new keys sign.
+ * - `clients`, `servers`: the certificates that an old key signed are renewed.
+ * - `distrust`: the old keys are removed from every file that trusts them.
+ * - `close`: the cross-signed certificate, the old private keys and the record are removed.
+ */
+export const rotationStages = ["trust", "signer", "clients", "servers", "distrust", "close"] as const;
+export type RotationStage = (typeof rotationStages)[number];
+
+/** The public halves of one replaced key, as PEM: CA certificates, or public keys for `sa`. */
+export interface RotatedKey {
+  readonly name: RotatedKeyName;
+  readonly oldPem: string;
+  readonly newPem: string;
+  /** The new CA's name and key, signed by the old CA. Set for `ca` with `--revoke-now`. */
+  readonly crossPem?: string;
+  /** Set if no node has the old private key. */
+  readonly isLost?: true;
+}
+
+/** The file that marks an open rotation on each node that stores a rotated key. It holds no private key, and never changes. */
+export interface RotationRecord {
+  readonly format: "perennial/rotation/v1";
+  readonly id: string;
+  /** ms since the epoch. */
+  readonly startedAt: number;
+  readonly keys: readonly RotatedKey[];
+  /** Set by `--revoke-now`: the rotation pauses after `distrust` instead of before it. */
+  readonly revokesNow?: true;
+}
+
+export const rotationRecordName = "perennial-rotation.json";
+
+/** Returns the path of the private key that does not sign: the new key before the `signer` stage, and the old key afterwards. */
+export function standbyKeyPath(keyPath: string): string {
+  return `${keyPath}.standby`;
+}
+
+/** Marks a plan as one stage of a rotation. */
+export interface RotationMark {
+  readonly id: string;
+  readonly stage: RotationStage;
+  readonly keys: readonly RotatedKeyName[];
+}
+
+/** What the files on the nodes say about one key. The API and the running processes must agree before the next stage starts. */
+export interface KeyState {
+  readonly key: RotatedKey;
+  readonly signs: "old" | "new";
+  readonly trustsOld: boolean;
+  readonly trustsNew: boolean;
+}
+
+/** Something that stops working when the old key is no longer trusted. */
+export interface Dependant {
+  readonly kind: "node" | "certificate" | "workload" | "token-secret" | "copy";
+  /** The name for `--ignore`, such as `node/w1`, `deployment/shop/web` or `secret/ci/token`. */
+  readonly name: string;
+  readonly key: RotatedKeyName;
+  readonly why:
+    | "unreachable"
+    | "not-in-cluster-file"
+    | "signed-by-old-key"
+    | "trusts-only-old-ca"
+    | "holds-old-token";
+}
+
+/** What Perennial cannot see. */
+export type BlindSpot =
+  | { readonly code: "outside-kubeconfigs" | "outside-tokens" | "outside-etcd-clients" | "process-memory" }
+  | { readonly code: "not-read"; readonly what: string; readonly reason: ReasonOrText };
+
+/** One test of a running process with a credential of the old or the new key. */
+export interface ListenerProbe {
+  readonly node: NodeName;
+  readonly consumer: string;
+  /** `HOST:PORT`. */
+  readonly endpoint: string;
+  readonly key: RotatedKeyName;
+  readonly credential: "old" | "new";
+  readonly expected: "accepted" | "refused";
+  /** `not-tested` does not fail a gate. It is used if the credential cannot be created, or the listener checks none. */
+  readonly found: "accepted" | "refused" | "unreachable" | "not-tested";
+  readonly reason?: ReasonOrText;
+}
+
+export interface RotationStatus {
+  readonly record: RotationRecord;
+  /** The stage that runs next. */
+  readonly next: RotationStage;
+  /** True if only `rotate finish` starts that stage. */
+  readonly isPaused: boolean;
+  readonly dependants: readonly Dependant[];
+  readonly blindSpots: readonly BlindSpot[];
+}
+
+/** The progress of a rotation between its runs. */
+export type RotationEvent =
+  | { readonly type: "stage-started"; readonly stage: RotationStage }
+  | { readonly type: "stage-ended"; readonly stage: RotationStage; readonly run: RunId }
+  | { readonly type: "stage-rolled-back"; readonly stage: RotationStage; readonly run: RunId }
+  | { readonly type: "object-updated"; readonly name: string }
+  | { readonly type: "workload-restarted"; readonly name: string }
+  | { readonly type: "gate-passed"; readonly probes: readonly ListenerProbe[] };
+
+/** Why a rotation does not start or continue. These are the parameters of the error `rotation-refused`. */
+export type RotationRefusal =
+  | { readonly why: "profile"; readonly profile: string }
+  | { readonly why: "not-running" }
+  | { readonly why: "key-unknown"; readonly key: RotatedKeyName; readonly known: readonly RotatedKeyName[] }
+  | { readonly why: "other-nodes"; readonly nodes: readonly string[] }
+  | { readonly why: "already-open"; readonly keys: readonly RotatedKeyName[] }
+  | { readonly why: "not-open" }
+  | { readonly why: "record-invalid"; readonly address: string }
+  /** No node has the private key, and `--lost-key` was not given. */
+  | { readonly why: "key-missing"; readonly key: RotatedKeyName }
+  | { readonly why: "key-differs"; readonly key: RotatedKeyName; readonly nodes: readonly NodeName[] }
+  /** The key or its CA has a layout that a rotation would break, such as an intermediate CA or a key that has two roles. */
+  | { readonly why: "layout"; readonly key: RotatedKeyName; readonly address: string }
+  | { readonly why: "standby-missing"; readonly address: string }
+  | { readonly why: "cannot-cross-sign" }
+  | {
+      readonly why: "supplied-invalid";
+      readonly path: string;
+      readonly fault: "not-ca" | "not-self-signed" | "key-mismatch" | "same-key" | "same-name" | "not-valid-now";
+    }
+  /** Certificates have expired, and `--accept-outage` was not given. */
+  | { readonly why: "outage"; readonly certificates: readonly string[] }
+  | { readonly why: "dependants"; readonly stage: RotationStage; readonly dependants: readonly Dependant[] }
+  | { readonly why: "gate"; readonly probes: readonly ListenerProbe[] }
+  /** An object in the API or a workload did not reach the state of the files in time. */
+  | { readonly why: "api"; readonly what: string; readonly reason: ReasonOrText }
+  /** A stage ended, but the files still need it. */
+  | { readonly why: "no-progress"; readonly stage: RotationStage }
+  /** The rollback would trust a revoked key again, and `--trust-old-keys` was not given. */
+  | { readonly why: "revoked"; readonly keys: readonly RotatedKeyName[] };
