@@ -21,6 +21,7 @@ import type {
 import type { SupervisorRef } from "./live.ts";
 import type { Owner } from "./owner.ts";
 import type { Refusal } from "./refusal.ts";
+import type { RotationRefusal } from "./key-rotation.ts";
 import type { RepairRefusalErrors } from "./repair-errors.ts";
 import type { Reason, ReasonOrText } from "./reason.ts";
 import type { ConfigProblem } from "./cluster.ts";
@@ -432,6 +433,9 @@ export interface ErrorParams {
   "repair-other-cluster": RepairRefusalErrors["repair-other-cluster"];
   "repair-needs-api": RepairRefusalErrors["repair-needs-api"];
   "approval-needed": RepairRefusalErrors["approval-needed"];
+
+  // --- key rotations
+  "rotation-refused": RotationRefusal;
 
   // --- app, cli
   /** The plan has steps that `plan --script` cannot express in shell. */
