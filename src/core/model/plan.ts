@@ -24,6 +24,7 @@ import type { ManualStep } from "./platform.ts";
 import type { ObjectName } from "./api-object.ts";
 import type { CopiesMode, RestartWorkloadStep, Stage, Survey, UpdateObjectStep } from "./stage.ts";
 import type { Repair, RepairStep } from "./repair.ts";
+import type { RotationMark } from "./key-rotation.ts";
 import type { GuardedRecord, PlannedRecord } from "./file-record.ts";
 
 /** The lifetime of a new leaf certificate, as in kubeadm. */
@@ -285,6 +286,8 @@ export interface Plan {
   readonly preview?: readonly Survey[];
   /** Set if the plan repairs something inside the cluster. Its only phase is then `repair`, and it changes no file. */
   readonly repair?: Repair;
+  /** Set if the plan is one stage of a key rotation. Such a plan cannot be applied from a file. */
+  readonly rotation?: RotationMark;
   /** Set when the plan is for the nodes of a `cluster.yaml`. */
   readonly nodes?: PlanCluster;
   /** Manual steps to follow a successful run, in order; part of what is approved. Absent if there are none. */
@@ -292,8 +295,8 @@ export interface Plan {
   /** Whether each process of a live node is restarted. For display only. */
   readonly restarts?: readonly RestartDecision[];
   /**
-   * `sha256:` of the guards, phases, stages, repair, manual steps, profile id and root. Times, versions, decisions and notices are
-   * excluded.
+   * `sha256:` of the guards, phases, stages, repair, rotation, manual steps, profile id and root. Times, versions, decisions and
+   * notices are excluded.
    */
   readonly digest: string;
 }
