@@ -3,6 +3,7 @@
 // The displayed wording is in the language files.
 import type { ErrorCode } from "./errors.ts";
 import type { EndpointFault, HostFault, SnapshotFault, SudoFault } from "./faults.ts";
+import { probeReasons } from "./probe-reasons.ts";
 import { repairReasons } from "./repair-reasons.ts";
 
 export const faultReasons = {
@@ -488,6 +489,7 @@ export const reasonTemplates = [
   // --- unreachable hosts and servers
   "no answer in time",
   ...serverWords,
+  ...probeReasons,
   ...repairReasons,
 ] as const;
 

@@ -1,9 +1,11 @@
 // Chinese: one translation for each reason in core/model/reasons.ts; a missing one is a compile error. {1} and {2} are its
 // arguments.
 import type { ReasonTemplate } from "../../../core/model/reasons.ts";
+import { probeReasons } from "./probe-reasons.ts";
 import { repairReasons } from "./repair-reasons.ts";
 
 export const reasons: Readonly<Record<ReasonTemplate, string>> = {
+  ...probeReasons,
   ...repairReasons,
   "its end is missing": "内容被截断",
   truncated: "不完整",
