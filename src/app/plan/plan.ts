@@ -61,6 +61,14 @@ export interface PlanRequest {
  * @throws AppError `refused` if no node could be read; `profiles-differ`, `input-unreadable`, `name-unknown`, `value-invalid`
  */
 export async function planFor(session: Session, planRequest: PlanRequest): Promise<Plan> {
+  const { request } = planRequest;
+  const found = await readPlanInputs(session, planRequest);
+  planRequest.onNextStep?.(await nextStepOfPlan(session, found, planRequest));
+  return planFrom(session, { ...planRequest, request: withPathsResolved(found.facts, request) }, found);
+}
+
+/** Reads the files, processes, clocks and etcd members of the session's nodes. */
+export function readPlanInputs(session: Session, planRequest: PlanRequest): Promise<PlanInputs> {
   const { request, at } = planRequest;
   const readOptions = {
     at,
@@ -68,11 +76,9 @@ export async function planFor(session: Session, planRequest: PlanRequest): Promi
     names: request.names,
     onStored: (facts: Facts) => planRequest.keys?.expect(facts, request),
   };
-  const found = await readForPlan(session, readOptions, async (places, facts) =>
+  return readForPlan(session, readOptions, async (places, facts) =>
     session.cluster === null ? [] : readMembers({ request: planRequest, places, facts }),
   );
-  planRequest.onNextStep?.(await nextStepOfPlan(session, found, planRequest));
-  return planFrom(session, { ...planRequest, request: withPathsResolved(found.facts, request) }, found);
 }
 
 async function nextStepOfPlan(
@@ -85,7 +91,7 @@ async function nextStepOfPlan(
   return next ?? { code: "none" };
 }
 
-interface PlanInputs {
+export interface PlanInputs {
   readonly places: ReadPlaces<RunningPlace>;
   readonly facts: Facts;
   /** The state of the etcd members, for a cluster session. */
@@ -173,7 +179,7 @@ interface FrameInputs {
   readonly members: readonly MemberReading[];
 }
 
-async function frameOf(session: Session, framed: FrameInputs): Promise<PlanFrame> {
+export async function frameOf(session: Session, framed: FrameInputs): Promise<PlanFrame> {
   const { request: asked, places, facts, members } = framed;
   const readings = async (): Promise<readonly MemberReading[]> =>
     session.cluster === null ? readMembers(framed) : members;

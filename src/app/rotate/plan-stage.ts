@@ -1,0 +1,102 @@
+// Plans one stage of a rotation.
+import { formatAddress } from "../../core/model/address.ts";
+import { AppError } from "../../core/model/errors.ts";
+import type { RotatedKeyName, RotationRecord, RotationStage } from "../../core/model/key-rotation.ts";
+import type { Plan } from "../../core/model/plan.ts";
+import { isExpired } from "../../core/model/validity.ts";
+import type { PrivateKey } from "../../core/pki/keys.ts";
+import type { PlanFrame } from "../../core/plan/build.ts";
+import { digestOfPlan } from "../../core/plan/digest.ts";
+import { listOldLeaves } from "../../core/plan/rotation/progress.ts";
+import { composeStage } from "../../core/plan/rotation/stage-changes.ts";
+import { planSuppliedStage } from "../../core/plan/rotation/stage-plan.ts";
+import { frameOf, planFrom, type PlanRequest } from "../plan/plan.ts";
+import type { RotateOptions } from "./request.ts";
+import { type Snapshot, stageRequest } from "./snapshot.ts";
+
+export interface PlannedStage {
+  readonly plan: Plan;
+  /** The new content of the files, by formatted address. */
+  readonly supplied: ReadonlyMap<string, Uint8Array>;
+}
+
+export interface StageTask {
+  readonly record: RotationRecord;
+  readonly stage: RotationStage;
+  /** The new private keys, while no node has them yet. */
+  readonly newKeys: ReadonlyMap<RotatedKeyName, PrivateKey>;
+  readonly options: RotateOptions;
+}
+
+/** Returns the IDs of the expired certificates that the rotation renews. */
+export function listExpiredLeaves({ facts }: Snapshot, record: RotationRecord): readonly string[] {
+  return listOldLeaves(facts, record).flatMap(({ slot: { slot, certificate }, isRenewable }) =>
+    isRenewable &&
+    slot.management !== "copy" &&
+    certificate.state === "present" &&
+    isExpired(certificate.value.leaf, facts.at)
+      ? [slot.id]
+      : [],
+  );
+}
+
+/** Checks whether no process can become healthy before the leaves are renewed. */
+export function isOutage(snapshot: Snapshot, record: RotationRecord): boolean {
+  return listExpiredLeaves(snapshot, record).length > 0;
+}
+
+/** @throws AppError `refused` if the stage cannot run safely */
+export async function planRotationStage(snapshot: Snapshot, task: StageTask): Promise<PlannedStage> {
+  const planned = await draftStage(snapshot, task);
+  const { refusals } = planned.plan;
+  if (refusals.length > 0) throw new AppError("refused", { refusals });
+  return planned;
+}
+
+async function draftStage(
+  snapshot: Snapshot,
+  { record, stage, newKeys, options }: StageTask,
+): Promise<PlannedStage> {
+  const { session, facts, files, places, extraResult: members = [] } = snapshot;
+  const mark = { id: record.id, stage, keys: record.keys.map(({ name }) => name) };
+  const isDown = isOutage(snapshot, record);
+  const takesSnapshot = !options.noSnapshot && stage === (isDown ? "clients" : "trust");
+  const asked: PlanRequest = {
+    request: {
+      ...stageRequest,
+      ...(!takesSnapshot && { noSnapshot: true }),
+      ...(options.run.acceptClock === true && { acceptClock: true }),
+    },
+    at: facts.at,
+    acceptOutage: options.acceptOutage,
+    // The caller has checked that the operator ignores each of them by name.
+    skipsUnreachable: places.unread.length > 0,
+  };
+  if (stage === "clients" || stage === "servers") {
+    const leaves = listOldLeaves(facts, record).filter(
+      (leaf) => leaf.isRenewable && (isDown || leaf.stage === stage),
+    );
+    const request = { ...asked.request, names: leaves.map(({ slot }) => slot.slot.id) };
+    const marked = { ...(await planFrom(session, { ...asked, request }, snapshot)), rotation: mark };
+    return { plan: { ...marked, digest: digestOfPlan(marked) }, supplied: new Map() };
+  }
+  const changes = composeStage(facts, files, { record, stage, newKeys });
+  const frame = await frameOf(session, { request: asked, places, facts, members });
+  return {
+    plan: planSuppliedStage(facts, isDown ? withoutProcesses(frame) : frame, {
+      mark,
+      request: asked.request,
+      changes,
+    }),
+    supplied: new Map(changes.writes.map(({ object, bytes }) => [formatAddress(object.address), bytes])),
+  };
+}
+
+/** During an outage, the first stages change only files. The renewal of the leaves then restarts the processes. */
+function withoutProcesses({ toolVersion, root, clusterInput }: PlanFrame): PlanFrame {
+  return {
+    toolVersion,
+    root,
+    ...(clusterInput && { clusterInput: { ...clusterInput, live: [], members: [] } }),
+  };
+}

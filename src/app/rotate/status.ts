@@ -1,0 +1,85 @@
+// Implements `rotate status`: the next stage of the open rotation, and what still depends on the old keys.
+import { isAppError } from "../../core/model/errors.ts";
+import type { Dependant, RotationRecord, RotationStatus } from "../../core/model/key-rotation.ts";
+import { findNextStage, listOldLeaves } from "../../core/plan/rotation/progress.ts";
+import { findRotationRecord } from "../../core/plan/rotation/record.ts";
+import { needsFinish } from "../../core/plan/rotation/sequence.ts";
+import type { Session } from "../session/session.ts";
+import { surveyApi } from "./api.ts";
+import type { RotateOptions } from "./request.ts";
+import { listRotationRuns } from "./rotation-runs.ts";
+import { toApiTask } from "./settle.ts";
+import { type Snapshot, withSnapshot } from "./snapshot.ts";
+
+/** Returns null if no rotation is open. Changes nothing. */
+export function readRotationStatus(session: Session): Promise<RotationStatus | null> {
+  return withSnapshot(session, async (snapshot) => {
+    const record = findRotationRecord(snapshot.facts, snapshot.files);
+    return record === null ? null : surveyRotation(snapshot, record);
+  });
+}
+
+/** Checks the journals for a rotation that has started and not ended. Returns false if they cannot be read. */
+export async function hasOpenRotation(session: Session): Promise<boolean> {
+  try {
+    const newest = (await listRotationRuns(session)).find(({ view }) => view.state === "succeeded");
+    return newest !== undefined && newest.mark.stage !== "close";
+  } catch (error) {
+    if (isAppError(error)) return false;
+    throw error;
+  }
+}
+
+type Selection = Pick<RotateOptions, "restartsWorkloads" | "namedWorkloads">;
+
+export async function surveyRotation(
+  snapshot: Snapshot,
+  record: RotationRecord,
+  selection: Selection = { restartsWorkloads: false, namedWorkloads: [] },
+): Promise<
+  RotationStatus & { readonly restarted: readonly string[]; readonly notSelected: readonly string[] }
+> {
+  const next = findNextStage(snapshot.facts, snapshot.files, record);
+  const options = { ...selection, ignored: [], onEvent: () => {}, run: {} };
+  const { nodes, dependants, ...survey } = await surveyApi(toApiTask(snapshot, record, options));
+  return {
+    record,
+    next,
+    isPaused: needsFinish(record, next),
+    dependants: [
+      ...listAbsentNodes(snapshot, record, nodes),
+      ...listOldCertificates(snapshot, record),
+      ...dependants,
+    ],
+    ...survey,
+  };
+}
+
+/** Returns the nodes that could not be read, and the registered nodes that the session does not include. */
+function listAbsentNodes(
+  { places }: Snapshot,
+  { keys }: RotationRecord,
+  registered: readonly string[],
+): readonly Dependant[] {
+  const known = new Set([...places.read, ...places.unread].map(({ name }) => name));
+  const absent = [
+    ...places.unread.map(({ name }) => ({ name, why: "unreachable" as const })),
+    ...registered
+      .filter((name) => !known.has(name))
+      .map((name) => ({ name, why: "not-in-cluster-file" as const })),
+  ];
+  return keys
+    .slice(0, 1)
+    .flatMap(({ name: key }) =>
+      absent.map(({ name, why }): Dependant => ({ kind: "node", name: `node/${name}`, key, why })),
+    );
+}
+
+function listOldCertificates({ facts }: Snapshot, record: RotationRecord): readonly Dependant[] {
+  return listOldLeaves(facts, record).map(({ slot: { slot }, key }) => ({
+    kind: "certificate",
+    name: `certificate/${slot.id}`,
+    key,
+    why: "signed-by-old-key",
+  }));
+}
