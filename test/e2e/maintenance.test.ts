@@ -1,29 +1,13 @@
 // Planned renewals of a running cluster: under load, interrupted, and rolled back.
 import { describe, expect, it } from "vitest";
 import { needs } from "../support/prerequisites.ts";
-import { type Cluster, type LoadReport, startCluster } from "./cluster/cluster.ts";
-import { enterNewDirectory, followAdvice, type Step, transcript } from "./cluster/operator.ts";
+import { type Cluster, startCluster } from "./cluster/cluster.ts";
+import { followAdvice, type Step, transcript } from "./cluster/operator.ts";
+import { expectNoRequestLost, initOnM1 } from "./cluster/planned-change.ts";
 import { storedFiles } from "./cluster/stored-files.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 
-const maxGapMs = 2000;
 const renewAll = "perennial renew --all -f cluster.yaml --yes";
-
-/** Writes a cluster file on m1, and returns a shell command that changes into its directory. */
-async function initOnM1(cluster: Cluster): Promise<string> {
-  const enter = enterNewDirectory();
-  await cluster.exec("m1", `${enter} && perennial init`);
-  await cluster.mark();
-  return enter;
-}
-
-function expectNoRequestLost({ writers, errors }: LoadReport): void {
-  for (const { name, writes, failed, longestGapMs } of writers) {
-    expect(writes, name).toBeGreaterThan(0);
-    expect(failed, `${name}\n${errors}`).toBe(0);
-    expect(longestGapMs, name).toBeLessThanOrEqual(maxGapMs);
-  }
-}
 
 function expectRenewed(cluster: Cluster, before: ReturnType<typeof storedFiles>, file: string): void {
   const after = storedFiles(cluster);

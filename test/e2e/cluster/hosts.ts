@@ -36,8 +36,15 @@ export interface Hosts {
   expire(...flags: readonly ("-soon" | "-ca" | "-reboot")[]): Promise<void>;
   /** Records the state that `prove` compares with. */
   mark(): Promise<void>;
-  /** Throws with the failed checks unless all pass. `only` and `except` are regular expressions that select checks. */
-  prove(options?: { readonly only?: string; readonly except?: string }): Promise<void>;
+  /**
+   * Throws with the failed checks unless all pass. `only` and `except` are regular expressions that select checks.
+   * `rolled` lists the keys that must have been replaced. An empty list means all keys.
+   */
+  prove(options?: {
+    readonly only?: string;
+    readonly except?: string;
+    readonly rolled?: readonly string[];
+  }): Promise<void>;
   /** Installs `perennial` on all hosts: the package in PERENNIAL_E2E_PACKAGE, or else this checkout's build. */
   installCli(): Promise<void>;
   /** Removes the cluster, unless it is the caller's own (HA_DIR). */
@@ -78,8 +85,9 @@ export async function startHosts(script: string, env: Readonly<Record<string, st
     net: (argv, options) => start(["net", ...argv], options).result,
     expire: async (...flags) => void (await run(["expire", ...flags])),
     mark: async () => void (await run(["mark"])),
-    prove: async ({ only = ".", except = "" } = {}) => {
-      const { code, out, err } = await start(["prove"], { env: { ONLY: only, EXCEPT: except } }).result;
+    prove: async ({ only = ".", except = "", rolled } = {}) => {
+      const args = ["prove", ...(rolled ? ["-rolled", ...rolled] : [])];
+      const { code, out, err } = await start(args, { env: { ONLY: only, EXCEPT: except } }).result;
       if (code !== 0) throw new Error(`${script} prove failed\n${out.replace(/^ok .*\n/gm, "")}${err}`);
       if (!/^ok /m.test(out)) throw new Error(`no check of ${script} prove matches ${only}`);
     },

@@ -1,0 +1,49 @@
+import { describe, expect, it } from "vitest";
+import { type Dependant, rotationStages } from "../../../../src/core/model/key-rotation.ts";
+import { listStages, selectBlocking } from "../../../../src/core/plan/rotation/sequence.ts";
+
+const planned = {};
+const revoking = { revokesNow: true } as const;
+
+describe("the stages of a command", () => {
+  it("end before the old keys are distrusted", () => {
+    expect(listStages(planned, "trust", false)).toEqual(["trust", "signer", "clients", "servers"]);
+    expect(listStages(planned, "distrust", false)).toEqual([]);
+  });
+
+  it("include the revocation with --revoke-now", () => {
+    expect(listStages(revoking, "servers", false)).toEqual(["servers", "distrust"]);
+  });
+
+  it("continue to the end with --finish, or once the pause is over", () => {
+    expect(listStages(planned, "servers", true)).toEqual(["servers", "distrust", "close"]);
+    expect(listStages(planned, "close", false)).toEqual(["close"]);
+  });
+});
+
+describe("a dependant", () => {
+  const pod: Dependant = {
+    kind: "workload",
+    name: "deployment/shop/web",
+    key: "ca",
+    why: "trusts-only-old-ca",
+  };
+  const node: Dependant = { kind: "node", name: "node/w1", key: "ca", why: "unreachable" };
+  const token: Dependant = {
+    kind: "token-secret",
+    name: "secret/ci/token",
+    key: "sa",
+    why: "signed-by-old-key",
+  };
+
+  it.each([
+    ["a pod with only the old CA", pod, planned, ["servers", "distrust"]],
+    ["that pod behind a cross-signed chain", pod, revoking, ["close"]],
+    ["an old token", token, planned, ["distrust"]],
+    ["an offline node", node, planned, rotationStages],
+  ])("blocks the stages that would break it: %s", (_, dependant, record, stages) => {
+    expect(rotationStages.filter((stage) => selectBlocking(record, stage, [dependant]).length > 0)).toEqual(
+      stages,
+    );
+  });
+});
