@@ -17,6 +17,7 @@ import {
   liveSources,
   objectsOfTemplate,
   listInstallSources,
+  removeSteps,
   stageSteps,
   swapSteps,
   takeSteps,
@@ -50,6 +51,7 @@ export function checkSteps(plan: Plan): void {
   checkIds(plan);
   checkGuarded(plan);
   checkWritten(plan);
+  checkRemoved(plan);
 }
 
 /** Checks that every decision has a step: operators approve the decisions, but the steps are what runs. */
@@ -87,6 +89,7 @@ function checkGuarded(plan: Plan): void {
     ...installSteps(plan).flatMap((step) => [...readBy(step), ...listInstallSources(step)]),
     ...takeSteps(plan).flatMap(({ template }) => objectsOfTemplate(template)),
     ...stageSteps(plan).flatMap(({ object, content }) => [object, ...sourcesOfContent(content)]),
+    ...removeSteps(plan).map(({ object }) => object),
     ...allSteps(plan).flatMap(liveSources),
   ];
   const missing = used.find((address) => !guarded.has(address));
@@ -117,6 +120,15 @@ function checkWritten(plan: Plan): void {
       const exists = steps.some((step) => step.kind === kind && step.object === object);
       if (!exists) throw invalid(object, makeReason("it is swapped without a step {}", kind));
     }
+  }
+}
+
+/** Checks that every file that a `remove` step deletes has a backup step. */
+function checkRemoved(plan: Plan): void {
+  for (const { object } of removeSteps(plan)) {
+    checkPath(object);
+    if (!allSteps(plan).some((step) => step.kind === "back-up" && step.object === object))
+      throw invalid(object, makeReason("the plan removes this file but has no {} step for it", "back-up"));
   }
 }
 

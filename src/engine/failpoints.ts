@@ -28,6 +28,8 @@ export const fileFailpoints = [
   "run.after-swap",
   "run.after-effect",
   "run.between-pair",
+  "run.after-remove-intent",
+  "run.after-remove",
   "run.before-prove",
   "run.after-prove",
   "run.before-ended",

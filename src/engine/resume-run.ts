@@ -3,7 +3,7 @@
 // - Rollback started: the rollback is finished.
 // - Everything staged: the staged files are adopted, the remaining ones are swapped, and everything is verified.
 // - Not everything staged: nothing live was changed, and temporary files are removed. If the guards still hold, the run repeats
-//   its steps. Otherwise it is abandoned.
+//   its steps. Otherwise, or if its `supplied` content is no longer available, it is abandoned.
 import { AppError } from "../core/model/errors.ts";
 import type { RunId } from "../core/model/run.ts";
 import { hasLiveSteps } from "../core/plan/steps.ts";
@@ -27,6 +27,7 @@ import {
 import { asAppError, buildRunResult, type RunResult } from "./run-result.ts";
 import { readGuards } from "./guards.ts";
 import { unfinishedRun } from "./runs.ts";
+import { findMissingContent } from "./supplied-content.ts";
 import { sweepOlder } from "./sweep.ts";
 import { undoRun } from "./undo-run.ts";
 import { withLock } from "./with-lock.ts";
@@ -135,6 +136,8 @@ async function startAgain(ports: EnginePorts, context: RunContext, options: RunO
         ? buildRunResult(currentRunView(context), "interrupted", { error })
         : await abandon(context, error);
     }
+    const missing = findMissingContent(context);
+    if (missing !== null) return await abandon(context, missing);
     await ports.failpoints.hit("run.after-guards");
     const { window } = context;
     return await drive(

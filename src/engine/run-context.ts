@@ -19,6 +19,7 @@ import type { ClusterApi } from "./ports/cluster-api.ts";
 import type { Archives } from "./ports/archives.ts";
 import type { EtcdTarget, LiveNodePorts } from "./ports/live.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
+import type { ProcessInstance } from "./ports/node-processes.ts";
 import type { Observation } from "./ports/store.ts";
 import type { IssuedMaterial } from "../core/codec/codec.ts";
 
@@ -44,6 +45,8 @@ export interface RunOptions {
   readonly overruled?: readonly Refusal[];
   /** Keys whose generation has already started (see `startKeys`). */
   readonly keys?: RunMemory["keys"];
+  /** The bytes of the plan's `supplied` contents, keyed by `formatAddress`. The run copies them, and the caller zeroes them. */
+  readonly supplied?: ReadonlyMap<string, Uint8Array>;
   /** True if `--yes` was given. */
   readonly isYes?: boolean;
   /** Prompts whether to update the certificate copies that `--copies all` finds after the plan was approved. */
@@ -68,6 +71,8 @@ export interface RunContext {
   readonly emit: (event: RunEvent) => void;
   /** The guarded objects as read, keyed by `formatAddress`. Empty if the run was resumed after `all-staged`. */
   readonly found: ReadonlyMap<string, Observation>;
+  /** See `RunOptions.supplied`. */
+  readonly supplied: ReadonlyMap<string, Uint8Array>;
   /** The node of every step, by id. */
   readonly nodes: ReadonlyMap<string, NodeName>;
   readonly memory: RunMemory;
@@ -102,6 +107,8 @@ export interface RunMemory {
     string,
     { readonly instances: readonly string[]; readonly kubeletUpMs: number }
   >;
+  /** For each restart step whose manifest changes, by id: the containers just before this process replaced or restored it. */
+  readonly beforeManifest: Map<string, readonly ProcessInstance[]>;
   /** The heartbeat of each node when this process first saw it after the API servers were back. */
   readonly firstHeartbeats: Map<string, string>;
   /** True while a rollback restores expired etcd certificates. No quorum check could pass then, so they are skipped. */
@@ -141,6 +148,7 @@ export function createContext(
     suspended: new Map(),
     failedWorkers: [],
     beforeKubelet: new Map(),
+    beforeManifest: new Map(),
     firstHeartbeats: new Map(),
     revivesExpired: false,
     outlook: null,
@@ -159,6 +167,7 @@ export function createContext(
     minReady,
     begunAt,
     emit: tell,
+    supplied: options.supplied ?? new Map(),
     nodes,
     memory,
     approveCopies,

@@ -2,7 +2,7 @@
 import type { AnyStep, Phase } from "../core/model/plan.ts";
 import { verifySet } from "../core/plan/verify-set.ts";
 import { groupSteps, isByNode, type StepGroup } from "./phases.ts";
-import { roll, runWorkerBatch } from "./roll.ts";
+import { checkWorkers, roll, runWorkerBatch } from "./roll.ts";
 import {
   checkClock,
   checkSignal,
@@ -21,6 +21,8 @@ export async function runPhases(context: RunContext, mode: DriveMode): Promise<v
 }
 
 async function doPhase(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {
+  // A worker that failed may still need the files.
+  if (phase.id === "remove") checkWorkers(context);
   if (!isByNode(phase)) return runGroups(context, phase, mode);
   if (!currentRunView(context).allStaged) await seal(context);
   await (phase.id === "roll" ? roll : runWorkerBatch)(context, phase, mode);

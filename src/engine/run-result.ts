@@ -1,8 +1,10 @@
 // The result of a run, resume or rollback, from which the command line derives its message and exit code.
+import { parseAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { DownProcess } from "../core/model/rollback-impact.ts";
 import type { IssuedCertificateInfo, RunId, RunOutcome } from "../core/model/run.ts";
 import type { StageOutcome } from "../core/model/stage.ts";
+import { removeStepId } from "../core/plan/steps.ts";
 import type { RunView } from "./derive-run.ts";
 import { stageOutcomes } from "./stages/outcomes.ts";
 
@@ -77,10 +79,15 @@ export function withCause(error: AppError, second: unknown): AppError {
 }
 
 function changedObjects(view: RunView): readonly string[] {
-  const effects = [...view.staged.values()].filter(({ unchanged }) => !unchanged);
-  return view.allStaged && view.rollback === null
-    ? effects.filter((staged) => hasEffect(view, staged.sha256)).map(({ object }) => object)
-    : [];
+  if (!view.allStaged || view.rollback !== null) return [];
+  const written = [...view.staged.values()].filter(
+    ({ unchanged, sha256 }) => !unchanged && hasEffect(view, sha256),
+  );
+  const removed = [...view.images.keys()].filter(
+    (object) =>
+      !view.staged.has(object) && view.steps.get(removeStepId(parseAddress(object)))?.effect === "absent",
+  );
+  return [...written.map(({ object }) => object), ...removed];
 }
 
 function hasEffect(view: RunView, sha256: string): boolean {

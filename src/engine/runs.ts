@@ -7,6 +7,7 @@ import type { JournalEntry, RunId } from "../core/model/run.ts";
 import { isIntact } from "../core/plan/digest.ts";
 import { deriveRun, isOpen, type RunView } from "./derive-run.ts";
 import { journalFile, runDirectory } from "./journal.ts";
+import { findRunsOfOpenRotations, type RotationRun } from "./open-rotations.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
 import type { StateDirectory } from "./ports/state.ts";
 import { readJournal } from "./read-journal.ts";
@@ -121,21 +122,37 @@ export interface PruneOptions {
 const dayMs = 86_400_000;
 
 /**
- * Returns the runs that {@link pruneRuns} would remove: those older than `olderThanMs` and not among the newest `keep`. Open runs
- * and runs with a damaged journal are never included.
+ * Returns the runs that {@link pruneRuns} would remove: those older than `olderThanMs` and not among the newest `keep`. Open runs,
+ * runs with a damaged journal and the runs of an unfinished key rotation are never included.
  */
 export async function findPrunableRuns(
   state: ReadableState,
   { keep = 5, olderThanMs = 90 * dayMs, only }: PruneOptions,
   now: number,
 ): Promise<readonly RunView[]> {
-  const old = (await listRuns(state)).slice(keep).flatMap(({ view }) => view ?? []);
-  return old.filter(
+  const listings = await listRuns(state);
+  const old = listings.slice(keep).flatMap(({ view }) => view ?? []).filter(
     (view) =>
       !isOpen(view) &&
       now - (view.endedAt ?? view.startedAt) > olderThanMs &&
       (only === undefined || only.has(view.run)),
   );
+  if (old.length === 0) return [];
+  const rotationRuns = await Promise.all(listings.map(({ view }) => readRotationRun(state, view)));
+  const needed = findRunsOfOpenRotations(rotationRuns.filter((each) => each !== null));
+  return old.filter(({ run }) => !needed.has(run));
+}
+
+/** Returns null if the run is not part of a key rotation, or is too damaged to be rolled back. */
+async function readRotationRun(state: ReadableState, view: RunView | null): Promise<RotationRun | null> {
+  if (view === null) return null;
+  try {
+    const { rotation } = await readPlan(state, view);
+    return rotation ? { run: view.run, state: view.state, mark: rotation } : null;
+  } catch (error) {
+    if (isAppError(error, "plan-invalid")) return null;
+    throw error;
+  }
 }
 
 /** Removes the runs that {@link findPrunableRuns} selects, including their backups, and returns their ids. */
@@ -144,7 +161,8 @@ export async function pruneRuns(ports: EnginePorts, options: PruneOptions = {}):
   const tell = ports.audience.emit.bind(ports.audience);
   return withLock(ports, { what: "runs prune", breakLock, emit: tell }, async (lock) => {
     const old = await findPrunableRuns(ports.state, options, ports.clock.now());
-    for (const { run } of old) {
+    // Remove the oldest first. A rotation whose last run is missing would count as unfinished.
+    for (const { run } of old.toReversed()) {
       await lock.fence();
       await removeRun(ports.state, run);
     }

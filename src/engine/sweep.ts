@@ -1,6 +1,6 @@
 // Removes the temporary files that earlier lock holders left next to a plan's objects.
 import { parseAddress } from "../core/model/address.ts";
-import { stageSteps } from "../core/plan/steps.ts";
+import { removeSteps, stageSteps } from "../core/plan/steps.ts";
 import type { RunContext } from "./run-context.ts";
 
 /**
@@ -13,7 +13,8 @@ export async function sweepOlder({
   lock,
   emit: tell,
 }: Pick<RunContext, "ports" | "plan" | "lock" | "emit">): Promise<void> {
-  const addresses = stageSteps(plan).map(({ object }) => parseAddress(object));
+  // A rollback stages the backups of removed files.
+  const addresses = [...stageSteps(plan), ...removeSteps(plan)].map(({ object }) => parseAddress(object));
   const paths = await ports.store.sweep(addresses, lock.token);
   if (paths.length > 0) tell({ type: "swept", paths });
 }

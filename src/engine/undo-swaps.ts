@@ -1,4 +1,4 @@
-// Rolls back swaps: restores each object's bytes, mode, owner, time, labels and existence from its backup.
+// Rolls back swaps and removals: restores each object's bytes, mode, owner, time, labels and existence from its backup.
 //
 // - An object that matches its backup is skipped.
 // - An object that is as the run left it is restored.
@@ -8,7 +8,7 @@
 // All old bytes are staged before the first live change, so that a full disk fails the rollback before it starts.
 import { parseAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
-import type { SwapStep } from "../core/model/plan.ts";
+import type { RemoveStep, SwapStep } from "../core/model/plan.ts";
 import type { ObjectBackup, StagedFile } from "../core/model/run.ts";
 import { sha256Hex } from "../core/pki/fingerprints.ts";
 import { swapGroups } from "../core/plan/steps.ts";
@@ -20,11 +20,14 @@ import type { EnginePorts } from "./ports/engine-ports.ts";
 import type { Observation } from "./ports/store.ts";
 import { revisionOf } from "./revision.ts";
 import { currentRunView, type RunContext } from "./run-context.ts";
+import { recordPodsBeforeChange } from "./steps/changed-manifest.ts";
 import type { PreparedUndo, UndoCause } from "./steps/step-handler.ts";
 import { matchesBackupMetadata, fromBackupMetadata } from "../core/model/file-record.ts";
 
+type FileStep = SwapStep | RemoveStep;
+
 interface Undo {
-  readonly step: SwapStep;
+  readonly step: FileStep;
   readonly image: ObjectBackup;
   /** Revision of the live bytes that are replaced. */
   readonly live: string;
@@ -45,14 +48,12 @@ interface UndoPlan {
  */
 async function planUndo(
   context: RunContext,
-  steps: readonly SwapStep[],
+  stepGroups: readonly (readonly FileStep[])[],
   cause: UndoCause,
 ): Promise<UndoPlan> {
   const view = currentRunView(context);
   const assessments = await Promise.all(
-    swapGroups(context.plan, steps).map((group) =>
-      Promise.all(group.map((step) => assessUndo(context, view, step))),
-    ),
+    stepGroups.map((group) => Promise.all(group.map((step) => assessUndo(context, view, step)))),
   );
   // If the run wrote one half of a pair, treat the other as started too: restoring only one would leave a mismatched pair.
   const foreign = assessments.flatMap((group) => {
@@ -78,7 +79,7 @@ async function planUndo(
 }
 
 interface UndoAssessment {
-  readonly step: SwapStep;
+  readonly step: FileStep;
   /** `changed` means that another writer changed the object, and the adopted journal does not show whether the run reached it. */
   readonly verdict: "as-before" | "ours" | "foreign" | "changed";
   readonly undo: Undo | null;
@@ -87,23 +88,24 @@ interface UndoAssessment {
 async function assessUndo(
   { ports, run }: RunContext,
   view: RunView,
-  step: SwapStep,
+  step: FileStep,
 ): Promise<UndoAssessment> {
   const record = view.steps.get(step.id);
   const image = view.images.get(step.object);
-  const staged = view.staged.get(step.object);
-  if (step.isKept === true) return { step, verdict: "as-before", undo: null };
+  const written = step.kind === "remove" ? "absent" : view.staged.get(step.object)?.sha256;
+  if (step.kind === "swap" && step.isKept === true) return { step, verdict: "as-before", undo: null };
   // An object that was already restored is finished. Later changes to it do not belong to this run.
   const isSettled = record?.intent !== true || record.undone;
-  if (!image || !staged || (isSettled && !view.adopted)) return { step, verdict: "as-before", undo: null };
+  if (!image || written === undefined || (isSettled && !view.adopted))
+    return { step, verdict: "as-before", undo: null };
   const observation = await ports.store.read(parseAddress(step.object), { labels: true });
   if (isAsBefore(observation, image)) return { step, verdict: "as-before", undo: null };
   const live = revisionOf(observation);
   // The journal does not record this swap as started. It was started only if the object has the staged content.
-  if (isSettled && live !== staged.sha256)
+  if (isSettled && live !== written)
     return { step, verdict: live === image.sha256 ? "as-before" : "changed", undo: null };
-  const isOurs = live === staged.sha256 || live === image.sha256;
-  const isLinked = isOwnLink({ run }, step, observation);
+  const isOurs = live === written || live === image.sha256;
+  const isLinked = step.kind === "swap" && isOwnLink({ run }, step, observation);
   if (!isOurs || !(isLinked || sameLink(observation, image))) return { step, verdict: "foreign", undo: null };
   return { step, verdict: "ours", undo: { step, image, live, isLinked } };
 }
@@ -114,12 +116,29 @@ export async function prepareUndoSwaps(
   steps: readonly SwapStep[],
   cause: UndoCause,
 ): Promise<PreparedUndo> {
-  const { groups, leftAlone } = await planUndo(context, steps, cause);
+  return prepareRestore(context, await planUndo(context, swapGroups(context.plan, steps), cause));
+}
+
+/** Prepares to roll back `remove` steps: checks that the files were not recreated, and stages their backups for restoring. */
+export async function prepareUndoRemovals(
+  context: RunContext,
+  steps: readonly RemoveStep[],
+  cause: UndoCause,
+): Promise<PreparedUndo> {
+  const groups = steps.map((step) => [step]);
+  return prepareRestore(context, await planUndo(context, groups, cause));
+}
+
+async function prepareRestore(context: RunContext, { groups, leftAlone }: UndoPlan): Promise<PreparedUndo> {
   const staged = await stageUndo(context, groups);
   return {
     restored: groups.flat().map(({ step }) => step.object),
     leftAlone,
     run: async () => {
+      await recordPodsBeforeChange(
+        context,
+        groups.flat().map(({ step }) => step.object),
+      );
       for (const group of groups) await undoGroup(context, group, staged);
     },
     discard: () => discardStaged(context, staged),
@@ -197,14 +216,14 @@ async function restore(
   staged: StagedFile | undefined,
 ): Promise<void> {
   const { ports, lock } = context;
-  if (isLinked) await linkSwapped(context, step, true);
+  if (isLinked && step.kind === "swap") await linkSwapped(context, step, true);
   const { node } = parseAddress(step.object);
   const fence = (): Promise<void> => lock.fence(node);
   if (staged === undefined) return ports.store.remove(parseAddress(step.object), { expect: live, fence });
   if (!staged.unchanged) await ports.store.commit(staged, { fence });
 }
 
-function hasEffect(view: RunView, step: SwapStep): boolean {
+function hasEffect(view: RunView, step: FileStep): boolean {
   return (view.steps.get(step.id)?.effect ?? null) !== null;
 }
 

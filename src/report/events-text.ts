@@ -283,6 +283,8 @@ function phaseLine({ phase, run }: State, text: EventMessages, directory: string
       return [text.phases.stage(changed, done - changed)];
     case "swap":
       return [text.phases.swap(changed, done - changed)];
+    case "remove":
+      return [text.phases.remove(done)];
     case "prove":
     case "snapshot":
     case "archive":

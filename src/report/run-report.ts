@@ -121,7 +121,11 @@ function fileRows({ summary, plan, entries, messages: words }: Context): readonl
     const swap =
       staged?.type === "staged"
         ? summary.steps.find(({ id }) => id === staged.step)
-        : stepOf(summary.steps, plan, (step) => step.kind === "swap" && step.object === object);
+        : stepOf(
+            summary.steps,
+            plan,
+            (step) => (step.kind === "swap" || step.kind === "remove") && step.object === object,
+          );
     const when = (at: number | undefined): string => (at === undefined ? none : date(at));
     return [withoutStore(object), before, after ?? none, when(swap?.effectAt), when(swap?.undoneAt)];
   });

@@ -35,6 +35,7 @@ const summarizedPhases: ReadonlySet<string> = new Set([
   "issue",
   "stage",
   "swap",
+  "remove",
   "gate",
   "ready",
 ]);

@@ -119,6 +119,8 @@ const rows: { readonly [K in Step["kind"]]: Row<Extract<Step, { readonly kind: K
     byHand: swapCommands,
     script: ({ object }, place) => ofObject("swap", object, place),
   },
+  // Only `rotate` plans this step, and its plans have neither a runbook nor a script.
+  remove: { line: ({ object }) => object, byHand: () => ({ run: [], undo: [] }), script: notInScript },
   prove: { line: ({ name }) => name, byHand: verifyFileCommands, script: proofCalls },
   snapshot: {
     line: ({ access }, { plan, steps }) =>

@@ -1,5 +1,5 @@
 // Summarizes a run's journal and plan for `runs list` and `runs show`.
-import { allSteps } from "../../core/plan/steps.ts";
+import { allSteps, removeSteps } from "../../core/plan/steps.ts";
 import type { JournalEntry, RunStepSummary, RunSummary } from "../../core/model/run.ts";
 import { stepsOf } from "../../engine/phases.ts";
 import type { RunDetails } from "../../engine/runs.ts";
@@ -8,6 +8,7 @@ export function summarizeRun({ view, plan, entries }: RunDetails): RunSummary {
   const { run, startedAt, endedAt, state, actor, planDigest, ticket, reason } = view;
   const stages = [...view.stages.values()];
   const steps = [...allSteps(plan), ...stages.flatMap((stage) => stage.plan.phases.flatMap(stepsOf))];
+  const removed = new Set(removeSteps(plan).map(({ object }) => object));
   return {
     run,
     startedAt,
@@ -25,7 +26,7 @@ export function summarizeRun({ view, plan, entries }: RunDetails): RunSummary {
         object,
         // The backup of a repair is a patch, so its hash is not that of the old values.
         before: (plan.repair && view.staged.get(object)?.expect) ?? sha256,
-        after: view.staged.get(object)?.sha256 ?? null,
+        after: removed.has(object) ? "absent" : (view.staged.get(object)?.sha256 ?? null),
       })),
       ...stages
         .flatMap((stage) => [...stage.view.staged.values()])

@@ -31,6 +31,12 @@ const codecs: { readonly [Form in Exclude<Content["form"], "anchors">]: Codec<Co
     compose: ({ from }, { read }) => Uint8Array.from(read(from)),
     sources: ({ from }) => [from],
   },
+  supplied: {
+    name: "bytes",
+    compose: () => {
+      throw new TypeError("supplied content is passed to the run, not composed");
+    },
+  },
 };
 
 export function codecOf(content: Content): Codec {
@@ -79,6 +85,7 @@ export function listContentUsers(content: Content, slot?: SlotId): readonly stri
 
 /** Checks whether the file or Secret that `content` replaces may contain a private key. */
 export function replacesKey(content: Content): boolean {
+  if (content.form === "supplied") return content.hasKey;
   return codecOf(content).hidesKeys ?? listContentParts(content).some(({ kind }) => kind !== "certificate");
 }
 

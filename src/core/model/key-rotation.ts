@@ -132,7 +132,13 @@ export type RotationRefusal =
   | {
       readonly why: "supplied-invalid";
       readonly path: string;
-      readonly fault: "not-ca" | "not-self-signed" | "key-mismatch" | "same-key" | "same-name" | "not-valid-now";
+      readonly fault:
+        | "not-ca"
+        | "not-self-signed"
+        | "key-mismatch"
+        | "same-key"
+        | "same-name"
+        | "not-valid-now";
     }
   /** Certificates have expired, and `--accept-outage` was not given. */
   | { readonly why: "outage"; readonly certificates: readonly string[] }

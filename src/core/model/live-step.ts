@@ -46,6 +46,8 @@ export interface ServedExpectation {
 export interface RestartStep {
   readonly kind: "bounce";
   readonly id: string;
+  /** The formatted address of the pod's manifest, if the plan replaces it. */
+  readonly changedManifest?: string;
   readonly consumer: string;
   /** The systemd unit that runs the process. Absent for static pods and for the kubelet. */
   readonly unit?: string;

@@ -236,6 +236,8 @@ export type RestartReason =
   | { readonly code: "holds-authority"; readonly authorities: readonly string[]; readonly notAfter: number }
   | { readonly code: "started-before"; readonly slot: SlotId; readonly startedAt: number }
   | { readonly code: "serves-other"; readonly endpoint: string; readonly serialHex: string }
+  /** A key rotation changes the keys that the process trusts or signs with. */
+  | { readonly code: "key-rotation" }
   /** The only etcd member that this API server knows is restarted. */
   | { readonly code: "etcd-restarts" }
   /** The API server's loopback certificate has to be replaced. `notAfter` is absent in plans that earlier releases stored. */

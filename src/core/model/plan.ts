@@ -157,7 +157,9 @@ export type Content =
       readonly fields: readonly { readonly name: string; readonly from: string; readonly to: string }[];
     }
   /** An exact copy of another file or Secret. */
-  | { readonly form: "copy"; readonly from: string };
+  | { readonly form: "copy"; readonly from: string }
+  /** Bytes that the caller passes to the run. `hasKey` is true if they include a private key. */
+  | { readonly form: "supplied"; readonly sha256: string; readonly hasKey: boolean };
 
 export interface BackUpStep {
   readonly kind: "back-up";
@@ -180,6 +182,13 @@ export interface SwapStep {
   readonly becomesLink?: true;
   /** Set if a rollback keeps the file, because the file starts a process that the control plane needs. */
   readonly isKept?: true;
+}
+
+/** A step that deletes a file. A rollback restores the file from its backup. */
+export interface RemoveStep {
+  readonly kind: "remove";
+  readonly id: string;
+  readonly object: string;
 }
 
 export interface VerifyStoredStep {
@@ -217,6 +226,7 @@ export type Step =
   | ArchiveStep
   | StageStep
   | SwapStep
+  | RemoveStep
   | VerifyStoredStep
   | RemovePendingKeyStep
   | RestartStep
@@ -244,6 +254,7 @@ export type PhaseId =
   | "workers"
   | "ready"
   | "prove-live"
+  | "remove"
   | "repair";
 
 /**

@@ -77,7 +77,7 @@ interface Draft {
 }
 
 /** Returns the cluster input. A single node is treated as a cluster whose other nodes are unknown. */
-function toClusterInput({ live, clusterInput: many }: PlanFrame): ClusterPlanInput {
+export function toClusterInput({ live, clusterInput: many }: PlanFrame): ClusterPlanInput {
   return (
     many ?? {
       isSingleNode: true,

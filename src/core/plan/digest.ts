@@ -14,7 +14,7 @@ type Covered = Omit<Plan, "decisions" | "notices" | "refusals">;
  * with steps that an earlier version would misread must therefore have a new `format`.
  */
 export function digestOfPlan(plan: Omit<Covered, "digest">): string {
-  const { format, root, profile, guards, phases, stages, nodes, manual, repair } = plan;
+  const { format, root, profile, guards, phases, stages, nodes, manual, repair, rotation } = plan;
   const { id, definition } = profile;
   return digestOf({
     format,
@@ -26,6 +26,7 @@ export function digestOfPlan(plan: Omit<Covered, "digest">): string {
     nodes,
     manual,
     repair,
+    rotation,
   });
 }
 
@@ -37,7 +38,8 @@ export function digestOfPlan(plan: Omit<Covered, "digest">): string {
 export function isIntact(plan: Covered): boolean {
   if (plan.digest === digestOfPlan(plan)) return true;
   const { format, toolVersion, root, profile, guards, phases, nodes, manual } = plan;
-  if (typeof toolVersion !== "string" || plan.stages !== undefined || plan.repair !== undefined) return false;
+  const hasLaterFields = [plan.stages, plan.repair, plan.rotation].some((field) => field !== undefined);
+  if (typeof toolVersion !== "string" || hasLaterFields) return false;
   return plan.digest === digestOf({ format, toolVersion, root, profile, guards, phases, nodes, manual });
 }
 

@@ -17,7 +17,7 @@ import type {
   CertificateStep,
   ReuseCertificateStep,
 } from "../model/certificate-step.ts";
-import { type Facts, type SlotFacts, findSigningAuthority } from "../policy/facts.ts";
+import { type Facts, type ObjectFacts, type SlotFacts, findSigningAuthority } from "../policy/facts.ts";
 import { findUnlinkedKubeletClient, isRotatedName } from "../policy/kubeconfig-checks.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import { formatKeySpec, readKeySpec, parseKeySpec } from "../pki/keys.ts";
@@ -42,6 +42,8 @@ export interface FileParts {
   readonly renewed: readonly SlotFacts[];
   readonly following: readonly SlotFacts[];
   readonly written: readonly PlannedWrite[];
+  /** Files that a later phase deletes. They are backed up too. */
+  readonly removed?: readonly ObjectFacts[];
   readonly request: RenewRequest;
   readonly installs: readonly SignedInstall[];
   /** True if the nodes come from a `cluster.yaml`, even if it lists only one. */
@@ -49,8 +51,8 @@ export interface FileParts {
 }
 
 export function filePhases(facts: Facts, parts: FileParts): readonly Phase[] {
-  const { renewed, written, issues } = parts;
-  if (written.length === 0) return [];
+  const { renewed, written, issues, removed = [] } = parts;
+  if (written.length + removed.length === 0) return [];
   const reused = reusedSlots(facts, parts);
   const archived = archiveSteps(facts, parts);
   const plain = new Set(
@@ -66,10 +68,10 @@ export function filePhases(facts: Facts, parts: FileParts): readonly Phase[] {
       ...renewed.filter((slot) => !isLost(slot)).map((slot) => buildCertificateStep(facts, slot, parts)),
       ...reused.map(buildReuseStep),
     ],
-    "back-up": written.map((object): BackUpStep => ({
+    "back-up": [...written.map((object) => object.facts), ...removed].map(({ address }): BackUpStep => ({
       kind: "back-up",
-      id: stepId("back-up", object.facts.address),
-      object: object.address,
+      id: stepId("back-up", address),
+      object: formatAddress(address),
     })),
     archive: archived,
     stage: written.map((object): StageStep => ({
@@ -121,13 +123,15 @@ function nodeOfStep(id: string): NodeName {
  */
 function archiveSteps(
   { inventory }: Facts,
-  { written, request: { archive }, isCluster }: FileParts,
+  { written, removed = [], request: { archive }, isCluster }: FileParts,
 ): readonly ArchiveStep[] {
   if (!archive) return [];
-  const node = written[0]?.facts.address.node ?? "";
+  const node = (written[0]?.facts ?? removed[0])?.address.node ?? "";
   const step: ArchiveStep = { kind: "archive", id: `${node}/archive`, ...archive };
   if (!isCluster) return [step];
-  const left = new Set(written.filter(backsUpKey).map(({ facts }) => facts.address.node));
+  // A removed file may be a private key.
+  const keys = [...written.filter(backsUpKey).map(({ facts }) => facts), ...removed];
+  const left = new Set(keys.map(({ address }) => address.node));
   const keysOf = inventory.nodes.flatMap((each) => (left.has(each.node) ? [each.node] : []));
   return [{ ...step, cluster: { name: inventory.cluster, keysOf } }];
 }

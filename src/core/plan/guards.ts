@@ -16,14 +16,19 @@ export function buildGuards(
   {
     changed,
     written,
+    removed = [],
     read,
   }: {
     readonly changed: readonly SlotFacts[];
     readonly written: readonly PlannedWrite[];
+    readonly removed?: readonly ObjectFacts[];
     readonly read: readonly ObjectFacts[];
   },
 ): readonly Guard[] {
-  const isWritten = new Set(written.map((object) => object.address));
+  const isWritten = new Set([
+    ...written.map(({ address }) => address),
+    ...removed.map(({ address }) => formatAddress(address)),
+  ]);
   const originals = changed
     .filter(({ slot }) => slot.management === "copy")
     .flatMap((copy) => {
@@ -40,6 +45,7 @@ export function buildGuards(
     }),
     ...trustObjects(facts, changed),
     ...written.map((object) => object.facts),
+    ...removed,
   ];
   const byAddress = new Map(objects.map((object) => [formatAddress(object.address), object]));
   return [...byAddress]

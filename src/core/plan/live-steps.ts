@@ -81,6 +81,7 @@ export interface PlannedSlotChanges {
   readonly changed: ReadonlySet<SlotId>;
   readonly installs?: readonly SignedInstall[];
   readonly renewedUntil?: PlannedNodeState["renewedUntil"];
+  readonly forced?: PlannedNodeState["forced"];
 }
 
 /** The restart timeout in seconds for processes that are not Kubernetes components. */
@@ -92,10 +93,10 @@ const defaultTimeout = 90;
 export function liveSteps(
   facts: Facts,
   part: LiveNodeInput,
-  { changed, installs = [], renewedUntil }: PlannedSlotChanges,
+  { changed, installs = [], renewedUntil, forced }: PlannedSlotChanges,
 ): LiveSteps {
   const live = part.facts;
-  const outcome = { facts, live, changed, renewedUntil };
+  const outcome = { facts, live, changed, renewedUntil, forced };
   const restarts = decideRestarts(outcome, part.isGated ?? false).map((each) =>
     keepIfUnstartable(outcome, each),
   );
@@ -139,7 +140,9 @@ export function liveSteps(
     ],
     refusals: [
       ...(part.takesSnapshot && access !== null ? snapshotRefusals(outcome, access) : []),
-      ...(activeRestarts.some(({ consumer }) => consumer === "kube-controller-manager")
+      // A stage of a key rotation gives the controller-manager a valid signing file before the restart.
+      ...(forced === undefined &&
+      activeRestarts.some(({ consumer }) => consumer === "kube-controller-manager")
         ? signingRefusals(facts, node, live.processes.get("kube-controller-manager"))
         : []),
     ],

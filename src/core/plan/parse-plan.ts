@@ -33,6 +33,8 @@ export function parsePlan(path: string, bytes: Uint8Array): Plan {
   if (lacking !== undefined) fail(makeReason("{} is missing", lacking));
   const plan = data as unknown as StoredPlan;
   if (!isIntact(plan)) fail("the digest is not that of the content");
+  if (plan.rotation !== undefined)
+    fail("it is one stage of a key rotation, which only perennial rotate runs");
   const defect = findRepairDefect(plan);
   return defect === null ? decodePlan(plan) : fail(makeReason("{}: {}", defect.path, defect.reason));
 }

@@ -36,12 +36,14 @@ export interface NodesPlanInput {
   readonly changed: ReadonlySet<SlotId>;
   /** The externally signed certificates that the plan installs. */
   readonly installs: readonly SignedInstall[];
-  /** Expiry date of the new certificates, ms since the epoch. */
-  readonly renewedUntil: number;
+  /** Expiry date of the new certificates, ms since the epoch; absent if none is issued. */
+  readonly renewedUntil?: number;
   /** False if the plan is already refused, in which case no steps are built. */
   readonly isPossible: boolean;
   /** The operator's custom commands for controlling processes on every node. */
   readonly commands: CommandsByProcess;
+  /** The processes that a stage of a key rotation must restart. */
+  readonly forced?: readonly { readonly node: NodeName; readonly consumer: string }[];
 }
 
 /** The ordered phases of a plan, with the notices and refusals that the order causes. */
@@ -137,6 +139,7 @@ function liveByNode(
     installs,
     renewedUntil,
     commands,
+    forced,
   }: NodesPlanInput,
 ): ReadonlyMap<NodeName, LiveSteps> {
   return new Map(
@@ -144,7 +147,9 @@ function liveByNode(
       const { node } = each.inventory;
       const own = new Set([...changed].filter((slot) => slot.startsWith(`${node}/`)));
       const nodePart = { facts: each, takesSnapshot, isGated: isAlone !== true, commands };
-      return [node, liveSteps(facts, nodePart, { changed: own, installs, renewedUntil })];
+      const consumers =
+        forced && new Set(forced.filter((one) => one.node === node).map(({ consumer }) => consumer));
+      return [node, liveSteps(facts, nodePart, { changed: own, installs, renewedUntil, forced: consumers })];
     }),
   );
 }

@@ -192,11 +192,15 @@ function changedAt(facts: Facts, id: SlotId): number | undefined {
   return times.length === 0 ? undefined : Math.max(...times);
 }
 
-/** Returns a restart reason if the process holds a renewed CA. etcd never reloads CAs, nor does the API server's etcd client. */
+/**
+ * Returns a restart reason if the process holds a renewed CA or a rotated key. etcd never reloads CAs, nor does the API server's
+ * etcd client.
+ */
 function heldAuthorities(
-  { facts, changed }: PlannedNodeState,
+  { facts, changed, forced }: PlannedNodeState,
   component: ProcessSlot,
 ): readonly RestartReason[] {
+  if (forced?.has(component.consumer) === true) return [{ code: "key-rotation" }];
   const renewed = [...facts.authorities.values()].filter(
     ({ slot, plannedIssue }) =>
       plannedIssue?.isRenewed === true && slot.node === component.node && changed.has(slot.id),

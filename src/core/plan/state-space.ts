@@ -2,7 +2,7 @@
 import { encodePlan } from "../model/encode-records.ts";
 import { parseAddress } from "../model/address.ts";
 import type { Plan } from "../model/plan.ts";
-import { allSteps, swapSteps } from "./steps.ts";
+import { allSteps, removeSteps, swapSteps } from "./steps.ts";
 
 export interface StateSpace {
   readonly bytes: number;
@@ -39,7 +39,7 @@ export function estimateStateSpace(
   savedBytes = 0,
 ): StateSpace {
   const onDisk = (bytes: number): number => Math.ceil(bytes / blockBytes) * blockBytes;
-  const objects = swapSteps(plan).map(({ object }) => object);
+  const objects = [...swapSteps(plan), ...removeSteps(plan)].map(({ object }) => object);
   const files = objects.flatMap((object) => {
     const size = sizes.get(object) ?? 0;
     return [size, size + growthBytes];

@@ -1,8 +1,8 @@
 // Functions that select and group the steps of a plan.
-import { type NodeName, parseAddress } from "../model/address.ts";
+import { type Address, type NodeName, parseAddress } from "../model/address.ts";
 import type { CommandsByProcess } from "../model/live.ts";
 import type { RestartStep, EtcdAccess, SnapshotStep } from "../model/live-step.ts";
-import type { ArchiveStep, Plan, StageStep, Step, SwapStep } from "../model/plan.ts";
+import type { ArchiveStep, Plan, RemoveStep, StageStep, Step, SwapStep } from "../model/plan.ts";
 import type {
   RemovePendingKeyStep,
   InstallStep,
@@ -170,6 +170,15 @@ function identityOf({ authorityCertificate, authorityKey, client }: EtcdAccess):
 
 export function stageSteps(plan: Plan): readonly StageStep[] {
   return allSteps(plan).filter((step) => step.kind === "stage");
+}
+
+export function removeSteps(plan: Plan): readonly RemoveStep[] {
+  return allSteps(plan).filter((step) => step.kind === "remove");
+}
+
+/** Returns the ID of the step that deletes a file. */
+export function removeStepId({ node, path }: Pick<Address, "node" | "path">): string {
+  return `${node}/remove${path}`;
 }
 
 export function swapSteps(plan: Plan): readonly SwapStep[] {

@@ -26,6 +26,8 @@ export interface PlannedNodeState {
   readonly changed: ReadonlySet<SlotId>;
   /** Expiry date of the new certificates, ms since the epoch; absent where nothing is renewed. */
   readonly renewedUntil?: number | undefined;
+  /** The processes that must restart. Set only in a stage of a key rotation. */
+  readonly forced?: ReadonlySet<string> | undefined;
 }
 
 /** Checks whether a certificate has expired and the plan does not replace it. */

@@ -91,6 +91,7 @@ export function toRunColumn({ kind }: Pick<Step, "kind">): RunColumn {
     case "ready":
       return "gate";
     case "swap":
+    case "remove":
     case "edit-object":
     case "approve-csr":
       return "swap";

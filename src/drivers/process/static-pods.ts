@@ -68,7 +68,12 @@ export function createStaticPodDriver(options: StaticPodOptions): ConsumerDriver
     async observe({ signal } = {}) {
       const { runtime, listing } = await find(signal);
       const { through } = runtime;
-      const instances = newestFirst(selectContainers(listing).map(instanceOf));
+      const instances = newestFirst(
+        selectContainers(listing).map((container) => ({
+          ...instanceOf(container),
+          podUid: container.podUid,
+        })),
+      );
       return {
         through,
         instances,

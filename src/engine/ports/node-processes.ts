@@ -13,6 +13,8 @@ export interface ProcessInstance {
   readonly image: string | null;
   /** The process id on the node, not in the container; null if it has exited or the runtime does not report it. */
   readonly pid: number | null;
+  /** The UID of the container's pod. For a static pod, it changes with the manifest. */
+  readonly podUid?: string;
 }
 
 export interface ProcessObservation {

@@ -25,6 +25,7 @@ import {
   checkServedCertificate,
   pollUntilPassing,
 } from "./live-checks.ts";
+import { awaitChangedManifest } from "./changed-manifest.ts";
 import { whileDrained } from "./drain.ts";
 import { withStaticPodsRecorded } from "./kubelet-restart.ts";
 import { releasePredecessorLease } from "./leader-election.ts";
@@ -183,6 +184,7 @@ async function replace(
   const { consumer } = step;
   // First restore any manifest that an interrupted run moved away. Without it, the process cannot start.
   await live.processes.restore();
+  if (!isBegun(context, step)) await awaitChangedManifest(context, live, step);
   const found = await live.processes.observe(consumer);
   const record = currentRunView(context).steps.get(step.id);
   const known = record?.failed === null ? record.instances : null;

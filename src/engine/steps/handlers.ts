@@ -15,6 +15,7 @@ import { issue } from "./issue.ts";
 import { verifyLiveHandler } from "./prove-live.ts";
 import { verifyStoredHandler } from "./prove.ts";
 import { ready } from "./ready.ts";
+import { removeHandler } from "./remove.ts";
 import { restartWorkload } from "./restart-workload.ts";
 import { snapshot } from "./snapshot.ts";
 import { stage } from "./stage.ts";
@@ -35,6 +36,7 @@ const handlers: Handlers = {
   archive,
   stage,
   swap,
+  remove: removeHandler,
   prove: verifyStoredHandler,
   forget: removePendingKeyHandler,
   bounce: restartHandler,

@@ -18,6 +18,7 @@ import { linkSwapped } from "../linked-name.ts";
 import type { CommitReport } from "../ports/store.ts";
 import { checkSignal, currentRunView, type RunContext } from "../run-context.ts";
 import { prepareUndoSwaps } from "../undo-swaps.ts";
+import { recordPodsBeforeChange } from "./changed-manifest.ts";
 import type { StepHandler } from "./step-handler.ts";
 
 export const swap: StepHandler<SwapStep> = {
@@ -62,6 +63,10 @@ async function swapBatch(context: RunContext, groups: readonly (readonly OpenSwa
   const { ports, journal, memory } = context;
   const { failpoints } = ports;
   const open = groups.flat();
+  await recordPodsBeforeChange(
+    context,
+    open.map(({ step }) => step.object),
+  );
   await failpoints.hit("run.before-swap");
   await journal.append(...open.map(({ step }) => ({ type: "intent", step: step.id }) as const));
   await failpoints.hit("run.after-swap-intent");

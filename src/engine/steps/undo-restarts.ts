@@ -12,6 +12,7 @@ import { guardQuorum } from "../quorum-guard.ts";
 import { checkSignal, livePortsForStep, nodeOf, type RunContext, currentRunView } from "../run-context.ts";
 import { touchedNodes } from "../touched-nodes.ts";
 import { createBackOffClearer } from "./back-off.ts";
+import { awaitChangedManifest, isManifestChanged } from "./changed-manifest.ts";
 import { replaceProcess, isPodGone, restartWithoutRetry, reportProcessState } from "./replace-process.ts";
 import { checkServedCertificate, type FailedLiveCheck, pollUntilPassing } from "./live-checks.ts";
 import type { PreparedUndo } from "./step-handler.ts";
@@ -35,6 +36,7 @@ export async function prepareUndoRestarts(
     if (record?.undone === true) return false;
     return (
       touched.has(nodeOf(context, step.id)) ||
+      isManifestChanged(context, step) ||
       (wrote && (reloaded.has(step) || (record?.instances ?? null) !== null))
     );
   });
@@ -147,10 +149,11 @@ async function restartProcess(context: RunContext, step: RestartStep): Promise<v
     await journal.append({ type: "undone", step: step.id, sha256: noSuccessor });
     return;
   }
+  await awaitChangedManifest(context, live, step);
   const { instances } = await live.processes.observe(step.consumer);
   const { original = null } = currentRunView(context).steps.get(step.id) ?? {};
   const survivor = instances.find(({ id, state }) => state === "running" && original?.includes(id) === true);
-  if (survivor && step.when === "always" && original !== null) {
+  if (survivor && step.when === "always" && original !== null && !isManifestChanged(context, step)) {
     // The restart was recorded but never happened, so the running instance has only loaded the old files.
     await journal.append({ type: "undone", step: step.id, sha256: survivor.id });
     return;

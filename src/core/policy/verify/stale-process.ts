@@ -104,6 +104,7 @@ function subjectOfReason(reason: RestartReason): string {
     case "reads-once":
     case "mounts-secret":
     case "etcd-restarts":
+    case "key-rotation":
     case "in-place":
     case "loopback-certificate":
       return "";

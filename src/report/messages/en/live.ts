@@ -19,6 +19,7 @@ const restartReasons: MessagesOf<RestartReason> = {
     `it started on ${formatDate(r.startedAt)}, before ${r.slot} was renewed, and still uses the old certificate`,
   "serves-other": (r) =>
     `${r.endpoint} serves serial ${r.serialHex}, which differs from the certificate on disk`,
+  "key-rotation": () => "the key rotation changes the keys that it trusts or signs with",
   "etcd-restarts": () => "it connects only to this node's etcd, so it is stopped while etcd restarts",
   "loopback-certificate": (r) =>
     `its in-memory loopback certificate expires ${r.notAfter === undefined ? "soon" : `on ${formatDate(r.notAfter)}`}, and only a restart replaces it`,

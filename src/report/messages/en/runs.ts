@@ -77,6 +77,7 @@ export const runs = {
       stage: (count: number, unchanged: number) =>
         `${counted(count, "file")} staged and verified${equal(unchanged)}`,
       swap: (count: number, unchanged: number) => `${counted(count, "file")} replaced${equal(unchanged)}`,
+      remove: (count: number) => `${counted(count, "file")} deleted`,
     },
     archived: (file: string, bytes: number, recipients: number) =>
       `encrypted for ${counted(recipients, "recipient")} and verified: ${file}, ${bytes} bytes`,

@@ -47,6 +47,11 @@ export const phases = {
         ? "update each Secret and ConfigMap in a single write"
         : "rename the new files over the old ones in the order shown, each key before its certificate",
   },
+  remove: {
+    name: "remove",
+    title: "delete the files that are no longer needed",
+    line: ({ count }) => `delete ${counted(count, "file")} after everything else has succeeded`,
+  },
   prove: {
     name: "verify",
     title: "compare the stored certificates with the plan",
@@ -150,6 +155,11 @@ export const steps = {
     why: "a rename is atomic: readers see either the old file or the new one",
     expected: "sha256sum prints `OK`, and the remaining commands print nothing",
     stop: "sha256sum reports FAILED, which means that the file was modified. Roll back the files replaced so far",
+  },
+  remove: {
+    why: "the file is no longer needed, and its backup allows a rollback",
+    expected: "no output",
+    stop: "the file differs from its backup",
   },
   prove: {
     why: "confirms that the new certificate is stored",

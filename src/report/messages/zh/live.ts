@@ -23,6 +23,7 @@ export const live: typeof english = {
     "holds-expired": (r) => `${r.slot} 证书已过期，进程已经或即将不可用`,
     "started-before": (r) => `于 ${date(r.startedAt)} 启动，早于 ${r.slot} 的续期时间，内存中仍是旧证书`,
     "serves-other": (r) => `${r.endpoint} 使用的序列号是 ${r.serialHex}，与磁盘上的不同`,
+    "key-rotation": () => "密钥轮换会更改它信任的密钥或用于签名的密钥",
     "etcd-restarts": () => "它只连接本节点的 etcd，因此在 etcd 重启期间先将其停止",
     "loopback-certificate": (r) =>
       `其内存中的回环证书${r.notAfter === undefined ? "即将" : `将于 ${date(r.notAfter)} `}过期，只有重启才能更换`,

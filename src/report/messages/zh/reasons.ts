@@ -186,6 +186,12 @@ export const reasons: Readonly<Record<ReasonTemplate, string>> = {
   "a step uses it but there is no guard": "有步骤使用该文件或对象，但计划没有记录其预期状态",
   "nothing is issued for {}": "没有为 {} 签发证书",
   "it is decided without a step {}": "计划列出了该证书，但缺少 {} 步骤",
+  "the new content differs from the plan": "新内容与计划不符",
+  "the new content is no longer in memory, so this stage must be planned again":
+    "新内容已不在内存中，需要重新生成此阶段的计划",
+  "it is one stage of a key rotation, which only perennial rotate runs":
+    "这是密钥轮换的一个阶段，只能由 perennial rotate 执行",
+  "the plan removes this file but has no {} step for it": "计划要删除该文件，但缺少 {} 步骤",
   "it is swapped without a step {}": "计划要替换该文件或对象，但缺少 {} 步骤",
   "the path is not absolute and plain": "路径不是规范的绝对路径",
   "it was made for cluster {}, not {}": "该计划是为集群 {1} 生成的，而不是 {2}",

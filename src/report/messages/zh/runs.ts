@@ -66,6 +66,7 @@ export const runs: typeof english = {
       "back-up": (count, folder) => `${count} 个文件已备份到 ${folder}`,
       stage: (count, unchanged) => `${count} 个文件已暂存并通过验证${equal(unchanged)}`,
       swap: (count, unchanged) => `已替换 ${count} 个文件${equal(unchanged)}`,
+      remove: (count) => `已删除 ${count} 个文件`,
     },
     archived: (file, bytes, recipients) =>
       `已为 ${recipients} 个接收者加密并回读校验：${file}，${bytes} 字节`,

@@ -43,6 +43,11 @@ export const phases: typeof englishPhases = {
         ? "每个 Secret、ConfigMap 只写一次，写完其中全部变更"
         : "按所示顺序重命名替换，先私钥后证书",
   },
+  remove: {
+    name: "删除",
+    title: "删除不再需要的文件",
+    line: ({ count }) => `其余步骤全部成功后，删除 ${count} 个文件`,
+  },
   prove: {
     name: "验证",
     title: "重新读取并与计划比对",
@@ -137,6 +142,11 @@ export const steps: typeof englishSteps = {
     why: "重命名是原子操作：读取者看到的要么是旧文件，要么是新文件",
     expected: "哈希校验输出 `OK`，之后没有输出",
     stop: "sha256sum 报告 FAILED：文件已被他人改动；回滚已完成的替换",
+  },
+  remove: {
+    why: "该文件已不再需要，回滚时可从备份恢复",
+    expected: "没有输出",
+    stop: "文件与其备份不一致",
   },
   prove: {
     why: "确认新证书已写入",

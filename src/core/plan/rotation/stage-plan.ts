@@ -1,0 +1,119 @@
+// Builds the plan of a rotation stage whose file contents are already known. Pure.
+import { formatAddress, type NodeName } from "../../model/address.ts";
+import type { RotationMark } from "../../model/key-rotation.ts";
+import type { LiveFacts } from "../../model/live.ts";
+import type { Phase, Plan, RenewRequest, Step } from "../../model/plan.ts";
+import { sha256Hex } from "../../pki/fingerprints.ts";
+import type { Facts, ObjectFacts } from "../../policy/facts.ts";
+import { orderNodes } from "../arrange.ts";
+import { buildPhase } from "../build-phase.ts";
+import { type PlanFrame, toClusterInput } from "../build.ts";
+import { clockRefusals } from "../clock-refusals.ts";
+import { digestOfPlan } from "../digest.ts";
+import { filePhases } from "../file-phases.ts";
+import { buildGuards } from "../guards.ts";
+import { hardLinkNotices } from "../left-behind.ts";
+import { planNodePhases } from "../plan-nodes.ts";
+import type { PlannedWrite } from "../planned-write.ts";
+import { removeStepId } from "../steps.ts";
+import type { StageChanges, SuppliedWrite } from "./changes.ts";
+
+export interface SuppliedStage {
+  readonly mark: RotationMark;
+  readonly request: RenewRequest;
+  readonly changes: StageChanges;
+}
+
+/**
+ * Builds the plan that writes, restarts and removes what `changes` lists. The plan holds only the hashes of the new contents, so
+ * its run needs the bytes in `RunOptions.supplied`. A refused plan has no steps.
+ */
+export function planSuppliedStage(
+  facts: Facts,
+  frame: PlanFrame,
+  { mark, request, changes }: SuppliedStage,
+): Plan {
+  const part = toClusterInput(frame);
+  const written = changes.writes.map(toPlannedWrite);
+  const removed = changes.removals.filter(({ sha256 }) => sha256 !== "absent");
+  const noCertificates = { issues: [], renewed: [], following: [], installs: [] };
+  const isCluster = part.isSingleNode !== true;
+  const files = filePhases(facts, { ...noCertificates, written, removed, request, isCluster });
+  const whole = planNodePhases(facts, {
+    part,
+    files: [...files.filter(({ id }) => id !== "prove"), ...buildVerifyPhase(facts, written)],
+    changed: new Set(),
+    installs: [],
+    isPossible: true,
+    commands: request.processes ?? {},
+    forced: changes.restarts,
+  });
+  const { live, cluster } = whole;
+  const refusals = [...(request.acceptClock === true ? [] : clockRefusals(facts)), ...whole.refusals];
+  const phases = [
+    ...withChangedManifests(whole.phases, { live: part.live, written }),
+    ...buildRemovePhase(facts, removed),
+  ];
+  const base = {
+    format: "perennial/plan/v1" as const,
+    toolVersion: frame.toolVersion,
+    cluster: facts.inventory.cluster,
+    root: frame.root,
+    profile: facts.inventory.profile,
+    createdAt: new Date(facts.at).toISOString(),
+    request,
+    rotation: mark,
+    decisions: [],
+    notices: [...hardLinkNotices(written), ...whole.notices, ...live.notices],
+    refusals,
+    guards: buildGuards(facts, { changed: [], written, removed, read: live.reads }),
+    phases: refusals.length === 0 ? phases : [],
+    ...(cluster ? { nodes: cluster } : {}),
+    ...(refusals.length === 0 && (cluster || part.live.length > 0) ? { restarts: live.restarts } : {}),
+  };
+  return { ...base, digest: digestOfPlan(base) };
+}
+
+function toPlannedWrite({ object, bytes, isKey }: SuppliedWrite): PlannedWrite {
+  const content = { form: "supplied", sha256: sha256Hex(bytes), hasKey: isKey } as const;
+  return { address: formatAddress(object.address), facts: object, content, isKey };
+}
+
+/** Returns the phase that rereads the written files. They hold no issued certificate, so each step names its file. */
+function buildVerifyPhase(facts: Facts, written: readonly PlannedWrite[]): readonly Phase[] {
+  return buildPhase("prove", orderNodes(facts), (node) =>
+    written.flatMap(({ address, facts: { address: own } }): readonly Step[] =>
+      own.node === node
+        ? [{ kind: "prove", id: `${node}/prove${own.path}`, slot: address, name: own.path }]
+        : [],
+    ),
+  );
+}
+
+function buildRemovePhase(facts: Facts, removed: readonly ObjectFacts[]): readonly Phase[] {
+  return buildPhase("remove", orderNodes(facts), (node) =>
+    removed.flatMap(({ address }): readonly Step[] =>
+      address.node === node
+        ? [{ kind: "remove", id: removeStepId(address), object: formatAddress(address) }]
+        : [],
+    ),
+  );
+}
+
+/** Marks the restart steps of the static pods whose manifests the plan replaces. */
+function withChangedManifests(
+  phases: readonly Phase[],
+  { live, written }: { readonly live: readonly LiveFacts[]; readonly written: readonly PlannedWrite[] },
+): readonly Phase[] {
+  const processes = live.flatMap(({ inventory }) => inventory.processes);
+  const mark = (node: NodeName, step: Step): Step => {
+    if (step.kind !== "bounce") return step;
+    const path = processes.find((each) => each.node === node && each.consumer === step.consumer)?.manifest;
+    const write = written.find(({ facts: { address } }) => address.node === node && address.path === path);
+    return write ? { ...step, changedManifest: write.address } : step;
+  };
+  return phases.map(({ id, nodes }) => ({
+    id,
+    nodes: nodes.map(({ node, steps }) => ({ node, steps: steps.map((step) => mark(node, step)) })),
+  }));
+}
