@@ -131,12 +131,15 @@ export async function findPrunableRuns(
   now: number,
 ): Promise<readonly RunView[]> {
   const listings = await listRuns(state);
-  const old = listings.slice(keep).flatMap(({ view }) => view ?? []).filter(
-    (view) =>
-      !isOpen(view) &&
-      now - (view.endedAt ?? view.startedAt) > olderThanMs &&
-      (only === undefined || only.has(view.run)),
-  );
+  const old = listings
+    .slice(keep)
+    .flatMap(({ view }) => view ?? [])
+    .filter(
+      (view) =>
+        !isOpen(view) &&
+        now - (view.endedAt ?? view.startedAt) > olderThanMs &&
+        (only === undefined || only.has(view.run)),
+    );
   if (old.length === 0) return [];
   const rotationRuns = await Promise.all(listings.map(({ view }) => readRotationRun(state, view)));
   const needed = findRunsOfOpenRotations(rotationRuns.filter((each) => each !== null));

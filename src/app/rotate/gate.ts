@@ -6,8 +6,16 @@ import type { KeyState, ListenerProbe, RotatedKey } from "../../core/model/key-r
 import { hostPort, type ProcessSlot } from "../../core/model/live.ts";
 import type { PrivateKey } from "../../core/pki/keys.ts";
 import type { Facts } from "../../core/policy/facts.ts";
-import { isProbeFailing, type ProbeOutcome, toListenerProbes } from "../../core/policy/key-rotation/probe-results.ts";
-import { type ListenerTest, listListenerTests, type ProcessFlags } from "../../core/policy/key-rotation/probe-targets.ts";
+import {
+  isProbeFailing,
+  type ProbeOutcome,
+  toListenerProbes,
+} from "../../core/policy/key-rotation/probe-results.ts";
+import {
+  type ListenerTest,
+  listListenerTests,
+  type ProcessFlags,
+} from "../../core/policy/key-rotation/probe-targets.ts";
 import type { Dial } from "../../drivers/shared/network/dial.ts";
 import type { Timer } from "../../engine/ports/live.ts";
 import type { Store } from "../../engine/ports/store.ts";
@@ -52,11 +60,16 @@ export async function awaitListeners(request: GateRequest): Promise<ListenerProb
   return probes;
 }
 
-async function listTargets({ facts, store, states }: GateRequest, { place, live }: RunningPlace): Promise<Target[]> {
+async function listTargets(
+  { facts, store, states }: GateRequest,
+  { place, live }: RunningPlace,
+): Promise<Target[]> {
   if (live === null) return [];
   const { processes } = live.facts.inventory;
   const flags = new Map(
-    await Promise.all(processes.map(async (process) => [process.consumer, await readFlags(store, process)] as const)),
+    await Promise.all(
+      processes.map(async (process) => [process.consumer, await readFlags(store, process)] as const),
+    ),
   );
   const flagsOf = (consumer: string): ProcessFlags | null => flags.get(consumer) ?? null;
   return processes.flatMap((process) =>

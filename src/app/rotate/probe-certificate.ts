@@ -27,7 +27,10 @@ export interface CertificateProbe {
 }
 
 /** Tests whether a listener accepts a client certificate of one CA. */
-export async function probeCertificate(probe: CertificateProbe, access: ListenerAccess): Promise<ProbeOutcome> {
+export async function probeCertificate(
+  probe: CertificateProbe,
+  access: ListenerAccess,
+): Promise<ProbeOutcome> {
   const { test, key, credential, privateKey } = probe;
   const authority = parseAuthority(credential === "old" ? key.oldPem : key.newPem);
   if (privateKey === null) return probeByName(probe, authority, access);
@@ -53,10 +56,12 @@ async function probeByName(
 ): Promise<ProbeOutcome> {
   // The API server lists the cluster CA and the front proxy CA together, and old clusters give both the same name.
   const isAmbiguous = [...facts.authorities.values()].some(
-    ({ slot, signing }) => slot.name !== key.name && signing !== null && equalBytes(signing.subjectDer, subjectDer),
+    ({ slot, signing }) =>
+      slot.name !== key.name && signing !== null && equalBytes(signing.subjectDer, subjectDer),
   );
   // A kubelet before 1.36 does not update the names when it reloads its CA file.
-  const names = isAmbiguous || consumer === "kubelet" ? [] : await readRequestedCaNames(test.endpoint, access);
+  const names =
+    isAmbiguous || consumer === "kubelet" ? [] : await readRequestedCaNames(test.endpoint, access);
   if (names.length === 0) return { found: "not-tested", reason: "the private key is not available" };
   return {
     found: names.some((name) => equalBytes(name, subjectDer)) ? "accepted" : "refused",
@@ -69,7 +74,12 @@ function parseAuthority(pem: string): Certificate {
 }
 
 /** Issues a certificate without SANs, because etcd's peer port would compare them with the source address. */
-function issueClient(commonName: string, issuer: Certificate, issuerKey: PrivateKey, at: number): SecureContext {
+function issueClient(
+  commonName: string,
+  issuer: Certificate,
+  issuerKey: PrivateKey,
+  at: number,
+): SecureContext {
   const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const second = at - (at % 1000);
   const der = issueLeaf({

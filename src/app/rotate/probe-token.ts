@@ -26,14 +26,18 @@ export async function probeToken(
 ): Promise<ProbeOutcome> {
   if (privateKey === null) return { found: "not-tested", reason: "the private key is not available" };
   const admins = [...facts.slots.values()].filter(
-    ({ slot, key, cluster }) => slot.name === "admin.conf" && key.state === "present" && cluster?.isEmbedded === true,
+    ({ slot, key, cluster }) =>
+      slot.name === "admin.conf" && key.state === "present" && cluster?.isEmbedded === true,
   );
   const holder = (admins.find(({ slot }) => slot.node === node) ?? admins[0])?.slot.holder;
   if (holder?.form !== "kubeconfig") return withoutAdmin;
   try {
     const stored = await store.read(holder.file);
     if (stored.state !== "present") return withoutAdmin;
-    const send = createApiClient({ kubeconfig: stored.bytes, user: holder.user, endpoint: test.endpoint, dial }, signal);
+    const send = createApiClient(
+      { kubeconfig: stored.bytes, user: holder.user, endpoint: test.endpoint, dial },
+      signal,
+    );
     return await reviewProbeToken(send, privateKey, test.issuer);
   } catch (error) {
     // `createApiClient` throws a plain error for a kubeconfig that does not embed its credentials.

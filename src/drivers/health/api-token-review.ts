@@ -29,7 +29,8 @@ export async function reviewProbeToken(
 ): Promise<ProbeOutcome> {
   const call = async (path: string, body?: object): Promise<ResponseFields> => {
     const response = await send(body ? "POST" : "GET", path, body, bodyLimit);
-    if (response.status !== 200 && response.status !== 201) throw new ReasonError(describeApiFailure(path, response));
+    if (response.status !== 200 && response.status !== 201)
+      throw new ReasonError(describeApiFailure(path, response));
     return JSON.parse(response.body) as ResponseFields;
   };
   try {
@@ -40,7 +41,11 @@ export async function reviewProbeToken(
       at: Date.now(),
     });
     const spec = { token, audiences: [probeAudience] };
-    const { status } = await call(reviewPath, { apiVersion: "authentication.k8s.io/v1", kind: "TokenReview", spec });
+    const { status } = await call(reviewPath, {
+      apiVersion: "authentication.k8s.io/v1",
+      kind: "TokenReview",
+      spec,
+    });
     if (status?.authenticated === true) return { found: "accepted" };
     return { found: "refused", ...(status?.error !== undefined && { reason: status.error.slice(0, 200) }) };
   } catch (error) {

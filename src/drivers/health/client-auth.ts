@@ -18,7 +18,8 @@ import { buildConnectionOptions, describeRequestError, sendHttpRequest } from ".
 const deadlineMs = 15_000;
 /** A reset can overtake the TLS alert of a refusal. It counts as a refusal only if it happens this many times in a row. */
 const resetAttempts = 3;
-const certificateAlert = /alert (bad certificate|unknown ca|certificate (required|unknown)|handshake failure)/i;
+const certificateAlert =
+  /alert (bad certificate|unknown ca|certificate (required|unknown)|handshake failure)/i;
 
 export interface ListenerAccess {
   readonly dial: Dial | undefined;
@@ -41,7 +42,9 @@ export async function requestWithCertificate(
     const signal = AbortSignal.any([deadline, ...(caller ? [caller] : [])]);
     try {
       const connection = await buildConnectionOptions(endpoint, { dial, tls, signal });
-      const response = await sendHttpRequest(request({ host, port, path, headers, signal, ...tls, ...connection }));
+      const response = await sendHttpRequest(
+        request({ host, port, path, headers, signal, ...tls, ...connection }),
+      );
       return { form: "http", ...response };
     } catch (error) {
       const isReset = ["ECONNRESET", "EPIPE"].includes(errnoOf(error) ?? "");
@@ -61,7 +64,9 @@ export async function readRequestedCaNames(
   { dial, signal: caller }: ListenerAccess,
 ): Promise<readonly Uint8Array[]> {
   const signal = AbortSignal.any([timeoutSignal(deadlineMs), ...(caller ? [caller] : [])]);
-  const stream = dial ? await dial({ kind: "tcp", host, port }, signal).catch(() => null) : connect({ host, port });
+  const stream = dial
+    ? await dial({ kind: "tcp", host, port }, signal).catch(() => null)
+    : connect({ host, port });
   if (stream === null) return [];
   // Node.js does not expose the names, so the received bytes are recorded on their way to the TLS socket.
   const received: Buffer[] = [];

@@ -20,7 +20,7 @@ export function parseRequestedCaNames(received: Uint8Array): readonly Uint8Array
 /** Splits a series of items that each have `prefixBytes` of header, a length and a body. Omits a truncated item. */
 function split(bytes: Buffer, prefixBytes: number, lengthBytes: number): { type: number; body: Buffer }[] {
   const items = [];
-  for (let at = 0; at + prefixBytes + lengthBytes <= bytes.length; ) {
+  for (let at = 0; at + prefixBytes + lengthBytes <= bytes.length;) {
     const start = at + prefixBytes + lengthBytes;
     const end = start + bytes.readUIntBE(at + prefixBytes, lengthBytes);
     if (end > bytes.length) break;

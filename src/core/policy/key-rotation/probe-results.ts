@@ -25,7 +25,10 @@ export function evaluateResponse(
   const { status, body } = response;
   if (status === 200 || body.includes(probeUser)) return { found: "accepted" };
   const isRefusal = status === 401 || (status === 403 && body.includes("system:anonymous"));
-  return { found: isRefusal ? "refused" : "unreachable", reason: makeReason("{} is answered with {}", path, status) };
+  return {
+    found: isRefusal ? "refused" : "unreachable",
+    reason: makeReason("{} is answered with {}", path, status),
+  };
 }
 
 /** Compares the outcomes at one listener with the state of the files. A refusal counts only if the other key was accepted. */
@@ -39,7 +42,13 @@ export function toListenerProbes(
     const [own, other] = credential === "old" ? [outcomes.old, outcomes.new] : [outcomes.new, outcomes.old];
     const isInconclusive = !isTrusted && own.found === "refused" && other.found !== "accepted";
     const outcome = isInconclusive ? inconclusive : own;
-    return { ...listener, key: state.key.name, credential, expected: isTrusted ? "accepted" : "refused", ...outcome };
+    return {
+      ...listener,
+      key: state.key.name,
+      credential,
+      expected: isTrusted ? "accepted" : "refused",
+      ...outcome,
+    };
   });
 }
 

@@ -66,7 +66,8 @@ export function listListenerTests(key: RotatedKeyName, probed: ProbedProcess): r
   const isConfigured = flags === null || needed.length === 0 || needed.some((name) => flags.has(name));
   // The endpoint with a server name is the same listener again.
   const listeners = process.endpoints.filter(({ endpoint }) => endpoint.serverName === null);
-  if (listeners.length === 0) return [{ form: "none", endpoint: null, reason: "the process has no TLS listener" }];
+  if (listeners.length === 0)
+    return [{ form: "none", endpoint: null, reason: "the process has no TLS listener" }];
   const isRunning =
     live.processes.get(process.consumer)?.state === "running" ||
     listeners.some(({ id }) => live.served.get(id)?.state === "served");
@@ -75,7 +76,8 @@ export function listListenerTests(key: RotatedKeyName, probed: ProbedProcess): r
     if (!isRunning) return { form: "none", endpoint, reason: "the process is not running" };
     if (!isConfigured)
       return { form: "none", endpoint, reason: "the listener does not check this kind of credential" };
-    if (key === "sa") return { form: "token", endpoint, issuer: flags?.get("service-account-issuer")?.[0] ?? null };
+    if (key === "sa")
+      return { form: "token", endpoint, issuer: flags?.get("service-account-issuer")?.[0] ?? null };
     if (key === "etcd-ca") return etcdTest(endpoint, slot === `${process.node}/etcd-peer`, flags);
     return key === "ca" ? clientTest(endpoint, process.consumer) : frontProxyTest(endpoint, probed);
   });
@@ -90,7 +92,8 @@ function frontProxyTest(endpoint: Endpoint, { facts, process, flagsOf }: ProbedP
   // The controller-manager gets the API server's settings from extension-apiserver-authentication.
   const flags = flagsOf("kube-apiserver");
   const stored = facts.slots.get(`${process.node}/front-proxy-client`)?.certificate;
-  const storedName = stored?.state === "present" ? commonName(parseName(stored.value.leaf.subjectDer)) : undefined;
+  const storedName =
+    stored?.state === "present" ? commonName(parseName(stored.value.leaf.subjectDer)) : undefined;
   return {
     ...clientTest(endpoint, process.consumer),
     commonName: storedName ?? firstItem(flags, "requestheader-allowed-names") ?? "front-proxy-client",
@@ -100,7 +103,11 @@ function frontProxyTest(endpoint: Endpoint, { facts, process, flagsOf }: ProbedP
 
 function etcdTest(endpoint: Endpoint, isPeer: boolean, flags: ProcessFlags | null): ListenerTest {
   if (firstItem(flags, `${isPeer ? "peer" : "client"}-cert-allowed-hostname`) !== undefined)
-    return { form: "none", endpoint, reason: "the listener accepts only certificates for certain host names" };
+    return {
+      form: "none",
+      endpoint,
+      reason: "the listener accepts only certificates for certain host names",
+    };
   const name = (isPeer ? firstItem(flags, "peer-cert-allowed-cn") : undefined) ?? probeUser;
   return { form: "certificate", endpoint, commonName: name, path: "/version", headers: {}, refusesIn: "tls" };
 }

@@ -39,6 +39,9 @@ export function signProbeToken(key: PrivateKey, { issuer, uid, id, at }: ProbeTo
   const signed = [{ alg: `${family}${bits}` }, claims]
     .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
     .join(".");
-  const signature = sign(`sha${bits}`, Buffer.from(signed), { key: key.keyObject, dsaEncoding: "ieee-p1363" });
+  const signature = sign(`sha${bits}`, Buffer.from(signed), {
+    key: key.keyObject,
+    dsaEncoding: "ieee-p1363",
+  });
   return `${signed}.${signature.toString("base64url")}`;
 }
