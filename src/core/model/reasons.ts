@@ -5,6 +5,7 @@ import type { ErrorCode } from "./errors.ts";
 import type { EndpointFault, HostFault, SnapshotFault, SudoFault } from "./faults.ts";
 import { probeReasons } from "./probe-reasons.ts";
 import { repairReasons } from "./repair-reasons.ts";
+import { rotationApiReasons } from "./rotation-api-reasons.ts";
 
 export const faultReasons = {
   refused: "nothing listens there",
@@ -495,6 +496,7 @@ export const reasonTemplates = [
   ...serverWords,
   ...probeReasons,
   ...repairReasons,
+  ...rotationApiReasons,
 ] as const;
 
 export type ReasonTemplate = (typeof reasonTemplates)[number];

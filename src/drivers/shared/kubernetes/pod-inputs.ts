@@ -35,7 +35,7 @@ export async function listPodInputs(
   return { pods, published: configMaps.items.map(parsePublished) };
 }
 
-function isStatic({ metadata }: Json): boolean {
+export function isStatic({ metadata }: Json): boolean {
   return "kubernetes.io/config.mirror" in objectOrEmpty(objectOrEmpty(metadata)["annotations"]);
 }
 
@@ -57,7 +57,7 @@ function parsePublished(configMap: Json): PublishedCa {
  * Describes what a pod loads. `tokens` lists the service account token Secrets (`NAMESPACE/NAME`), which also contain the CA
  * certificate.
  */
-function parsePodInputs(pod: Json, tokens: ReadonlySet<string>): PodInputs {
+export function parsePodInputs(pod: Json, tokens: ReadonlySet<string>): PodInputs {
   const [metadata, spec, status] = [
     objectOrEmpty(pod["metadata"]),
     objectOrEmpty(pod["spec"]),
@@ -95,7 +95,7 @@ function parsePodInputs(pod: Json, tokens: ReadonlySet<string>): PodInputs {
   };
 }
 
-function containersIn(spec: Json): readonly Json[] {
+export function containersIn(spec: Json): readonly Json[] {
   return [...arrayOrEmpty(spec["initContainers"]), ...arrayOrEmpty(spec["containers"])].map(objectOrEmpty);
 }
 
@@ -139,12 +139,12 @@ export function findWorkload(pod: Json): Workload {
   return { ...common, kind: "pod", name: stringOrEmpty(metadata["name"]) };
 }
 
-function volumesIn(pod: Json): readonly Json[] {
+export function volumesIn(pod: Json): readonly Json[] {
   return arrayOrEmpty(objectOrEmpty(pod["spec"])["volumes"]).map(objectOrEmpty);
 }
 
 /** Returns the volume itself and the sources that it projects. */
-function sourcesIn(volume: Json): readonly Json[] {
+export function sourcesIn(volume: Json): readonly Json[] {
   return [volume, ...arrayOrEmpty(objectOrEmpty(volume["projected"])["sources"]).map(objectOrEmpty)];
 }
 

@@ -3,10 +3,12 @@
 import type { ReasonTemplate } from "../../../core/model/reasons.ts";
 import { probeReasons } from "./probe-reasons.ts";
 import { repairReasons } from "./repair-reasons.ts";
+import { rotationApiReasons } from "./rotation-api-reasons.ts";
 
 export const reasons: Readonly<Record<ReasonTemplate, string>> = {
   ...probeReasons,
   ...repairReasons,
+  ...rotationApiReasons,
   "its end is missing": "内容被截断",
   truncated: "不完整",
   "truncated length": "长度字段不完整",
