@@ -146,6 +146,10 @@ export const errorMeanings: Descriptions<ErrorCode> = {
     en: "The run was not rolled back, because files or other objects have changed since the run wrote them.",
     zh: "该运行写入的对象此后已被修改，因此未回滚。",
   },
+  "rotation-refused": {
+    en: "A key rotation cannot start, continue or be rolled back. The message names the cause, such as the nodes and workloads that still depend on an old key.",
+    zh: "密钥轮换无法开始、继续或回滚。消息中说明了原因，例如仍依赖旧密钥的节点和工作负载。",
+  },
   "repair-refused": {
     en: "A webhook or an aggregated API cannot be repaired, or a CSR must not be approved. The message lists the reason for each target.",
     zh: "无法修复某个 Webhook 或聚合 API，或者某个 CSR 不应批准。消息中列出了每个目标的原因。",

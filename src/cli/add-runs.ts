@@ -1,17 +1,20 @@
 // Defines the commands `resume`, `rollback` and `runs`.
 import { type Command, Option } from "commander";
+import { addStageOptions } from "./add-rotate.ts";
 import { type CommandContext, alwaysVerbose, liveCommand, output } from "./command-parts.ts";
 import type { PruneOptions, ResumeOptions, RunsOptions, RunsReportOptions } from "./commands/runs.ts";
 import { addClusterOption, addNodeOptions, addRunOptions } from "./options.ts";
 
 export function addRuns(program: Command, { io, messages: words, done }: CommandContext): void {
   const load = () => import("./commands/runs.ts");
-  addClusterOption(liveCommand(program, "resume", words), words)
+  addStageOptions(addClusterOption(liveCommand(program, "resume", words), words), words)
     .argument("[run]", words.args.run)
     .option("--break-lock", words.options.breakLock)
     .option("--break-lock-of <host:pid>", words.options.breakLockOf)
     .option("--window <start/end>", words.options.window)
     .option("--accept-clock", words.options.acceptClock)
+    .option("--accept-outage", words.options.acceptOutageOfRotation)
+    .option("--no-snapshot", words.options.noSnapshotOfRotation)
     .option("--min-ready <count|percent%>", words.options.minReady)
     .option("--verbose", words.options.verbose)
     // `resume` needs no confirmation, but accepts --yes because operators add it out of habit.
@@ -20,7 +23,8 @@ export function addRuns(program: Command, { io, messages: words, done }: Command
     .action(async (run: string | undefined, _: unknown, command: Command) => {
       await done((await load()).runResume(run, command.optsWithGlobals<ResumeOptions>(), io));
     });
-  addRunOptions(addClusterOption(liveCommand(program, "rollback", words), words), words)
+  addStageOptions(addRunOptions(addClusterOption(liveCommand(program, "rollback", words), words), words), words)
+    .option("--trust-old-keys", words.options.trustOldKeys)
     .argument("[run]", words.args.run, "last")
     .option("--break-lock-of <host:pid>", words.options.breakLockOf)
     .addOption(output(words, "table", "json"))

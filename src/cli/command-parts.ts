@@ -32,7 +32,7 @@ export function alwaysVerbose(): Option {
 /** Defines a command that can connect to a running node, with the node and probe options. */
 export function liveCommand(
   program: Command,
-  name: "verify" | "apply" | "resume" | "rollback",
+  name: "verify" | "apply" | "rotate" | "resume" | "rollback",
   messages: CommandMessages,
 ): Command {
   const restarts = name === "verify" ? "only-looks" : "restarts";

@@ -54,7 +54,8 @@ function parseCopy(value: string): ObjectName {
   return object;
 }
 
-function parseWorkload(value: string): ObjectName {
+/** Parses a value of `--restart`. @throws AppError `value-invalid` */
+export function parseWorkload(value: string): ObjectName {
   const object = tryParseObjectName(value);
   if (object?.namespace != null && (object.group === "apps" || object.resource === "pods")) return object;
   const expected =

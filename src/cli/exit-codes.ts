@@ -35,6 +35,7 @@ const special: Partial<Record<ErrorCode, number>> = {
   "repair-refused": exitCodes.refused,
   "repair-other-cluster": exitCodes.refused,
   "repair-needs-api": exitCodes.refused,
+  "rotation-refused": exitCodes.refused,
   "approval-needed": exitCodes.refused,
   "not-kubeadm": exitCodes.refused,
   "script-unsupported": exitCodes.refused,

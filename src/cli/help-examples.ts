@@ -39,6 +39,11 @@ function examplesByCommand(): Readonly<Record<string, Examples>> {
       renewWebhook: "renew webhook/policy --kubeconfig admin.conf",
     },
     apply: { apply: "apply plan.json", applyCluster: "apply plan.json -f cluster.yaml --ticket CHG-1234" },
+    rotate: {
+      rotateCa: "rotate ca -f cluster.yaml --restart-workloads",
+      rotateFinish: "rotate finish -f cluster.yaml",
+      rotateRevoke: "rotate ca --revoke-now --kubeconfig-out admin.conf",
+    },
     resume: { resume: "resume", resumeCluster: "resume -f cluster.yaml" },
     rollback: { rollback: "rollback", rollbackCluster: "rollback -f cluster.yaml" },
     runs: { runsList: "runs list", runsReport: "runs report last --format html --out report.html" },

@@ -8,7 +8,7 @@ type Groups<Key extends "commandGroups" | "optionGroups"> = Readonly<
 
 const commandGroups: Groups<"commandGroups"> = {
   check: ["check", "inspect", "verify", "copies", "diagnose", "collect"],
-  renew: ["plan", "renew", "apply"],
+  renew: ["plan", "renew", "apply", "rotate"],
   runs: ["resume", "rollback", "runs"],
   automation: ["job", "serve"],
   setup: ["init", "profile", "lab"],
@@ -18,8 +18,8 @@ const commandGroups: Groups<"commandGroups"> = {
 /** Options that are not listed here appear first, under the general heading. */
 const optionGroups: Groups<"optionGroups"> = {
   certificates: ["all", "within", "validity", "keep-key", "key-algorithm", "add-san"],
-  ca: ["authority", "authority-key", "authority-validity", "recreate-authority", "csr-dir", "signed"],
-  copies: ["copies", "copy", "restart-workloads", "restart"],
+  ca: ["authority", "authority-key", "authority-validity", "recreate-authority", "csr-dir", "signed", "revoke-now", "lost-key", "new-ca-cert", "new-ca-key"],
+  copies: ["copies", "copy", "restart-workloads", "restart", "ignore"],
   backup: ["no-snapshot", "backup-to", "backup-recipient", "ticket", "reason"],
   safety: [
     "approved",
@@ -27,6 +27,7 @@ const optionGroups: Groups<"optionGroups"> = {
     "accept-clock",
     "accept-outage",
     "suspend-webhooks",
+    "trust-old-keys",
     "allow-links-to",
     "break-lock",
     "break-lock-of",

@@ -53,6 +53,8 @@ async function withoutApiFile(args: readonly string[]): Promise<readonly string[
 const changing: Readonly<Record<string, "run" | "other">> = {
   renew: "run",
   apply: "run",
+  rotate: "run",
+  "rotate finish": "run",
   resume: "run",
   rollback: "run",
   "runs close": "run",

@@ -15,6 +15,7 @@ import {
   addCheckAndInspect,
   addVerify,
 } from "./add-read-commands.ts";
+import { addRotate } from "./add-rotate.ts";
 import { addRuns } from "./add-runs.ts";
 import { addServe } from "./add-serve.ts";
 import { output, type CommandContext, type CommandMessages } from "./command-parts.ts";
@@ -41,6 +42,7 @@ const groups = [
   { commands: ["diagnose"], add: addDiagnose },
   { commands: ["collect"], add: addCollect },
   { commands: ["plan", "renew", "apply"], add: addRenewCommands },
+  { commands: ["rotate"], add: addRotate },
   { commands: ["resume", "rollback", "runs"], add: addRuns },
   { commands: ["job"], add: addJob },
   { commands: ["serve"], add: addServe },

@@ -98,14 +98,37 @@ export async function withJsonErrors<T>(
  * first Ctrl-C is acknowledged immediately, although the run stops only at its next safe point.
  */
 export async function runWithProgress<T>(
-  { options, io, session }: RunOutputContext,
+  context: RunOutputContext,
   action: (options: RunOptions) => Promise<T>,
 ): Promise<T> {
+  return withJsonErrors(context, async () => {
+    const display = openRunDisplay(context);
+    try {
+      return await action(display.runOptions);
+    } finally {
+      display.close();
+    }
+  });
+}
+
+export interface RunDisplay {
+  /** The options of the run, including the callbacks that print its progress. */
+  readonly runOptions: RunOptions;
+  close(): void;
+}
+
+/** Opens the progress display of one run; see {@link runWithProgress}. `label` marks the lines about the run as a whole. */
+export function openRunDisplay({ options, io, session }: RunOutputContext, label = "renew"): RunDisplay {
+  const limits = {
+    ...(options.breakLockOf === undefined ? {} : { breakLockOf: parseLockHolder(options.breakLockOf) }),
+    ...(options.window === undefined ? {} : { window: parseWindow(options.window) }),
+  };
   const isData = options.output === "json";
   const line = isData ? null : openStatusLine(io);
   const print = (write: () => void): void => (line ? line.print(write) : write());
   const show = (lines: readonly ProgressLine[]): void => {
-    if (lines.length > 0) print(() => io.out(lines.map((one) => `${formatProgressLine(one)}\n`).join("")));
+    const labeled = lines.map((one) => (one.phase === "renew" ? { ...one, phase: label } : one));
+    if (lines.length > 0) print(() => io.out(labeled.map((one) => `${formatProgressLine(one)}\n`).join("")));
   };
   const layout = { lang: io.lang, ...runDirectories(session) };
   const isVerbose = options.verbose === true;
@@ -123,15 +146,13 @@ export async function runWithProgress<T>(
     show(progress.linesFor(event));
     line?.emit(event);
   };
-  try {
-    return await withJsonErrors({ options, io }, () =>
-      action({
+  return {
+    runOptions: {
         ticket: options.ticket ?? null,
         reason: options.reason ?? null,
         breakLock: options.breakLock === true,
-        ...(options.breakLockOf === undefined ? {} : { breakLockOf: parseLockHolder(options.breakLockOf) }),
         acceptClock: options.acceptClock === true,
-        ...(options.window === undefined ? {} : { window: parseWindow(options.window) }),
+        ...limits,
         signal: io.signal,
         onEvent,
         // This prompt appears between phases, when the status line is not being redrawn.
@@ -144,13 +165,13 @@ export async function runWithProgress<T>(
           }
         },
         isYes: options.yes === true,
-      }),
-    );
-  } finally {
+      },
+  close() {
     io.signal.removeEventListener("abort", stopping);
     clearInterval(waitTimer);
     line?.close();
-  }
+  },
+  };
 }
 
 interface ReportContext {

@@ -11,7 +11,21 @@ export function writeOut(path: string, content: string | Uint8Array, mode = 0o60
     writeFileSync(path, content, { mode });
     if (mode === 0o700) chmodSync(path, mode);
   } catch (cause) {
-    const code = cause instanceof Error && "code" in cause ? String(cause.code) : "unknown";
-    throw new AppError("out-failed", { path: resolve(path), cause: code }, { cause });
+    throw outFailed(path, cause);
   }
+}
+
+/** Creates a file that only its owner can read. It never overwrites a file or follows a symlink. @throws AppError `out-failed` */
+export function writeNewFile(path: string, content: Uint8Array): void {
+  try {
+    writeFileSync(path, content, { mode: 0o600, flag: "wx" });
+  } catch (cause) {
+    throw outFailed(path, cause);
+  }
+}
+
+/** Converts a system error about an output file into `out-failed`. */
+export function outFailed(path: string, cause: unknown): AppError<"out-failed"> {
+  const code = cause instanceof Error && "code" in cause ? String(cause.code) : "unknown";
+  return new AppError("out-failed", { path: resolve(path), cause: code }, { cause });
 }

@@ -238,6 +238,7 @@ export function errorSamples(text: string) {
   // Text that a parser quotes may be malicious.
   const reason: Reason = makeReason("there is no user {}", text);
   return {
+    "rotation-refused": { why: "api", what: text, reason: text },
     "repair-refused": { refusals: repairRefusalSamples(text) },
     "repair-other-cluster": { run: text, server: text, objects: [text] },
     "repair-needs-api": { targets: [text] },

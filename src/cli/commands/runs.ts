@@ -71,9 +71,17 @@ export async function runResume(
     const resumed = await runWithProgress({ options, io, session }, (runOptions) =>
       resume(session, run ?? null, { ...runOptions, ...overrides }),
     );
+    const isRotating = resumed === null ? await isRotationOpen(session) : resumed.plan.rotation !== undefined;
+    if (isRotating) return (await loadRotation()).resumeRotation(resumed, { options, io, session });
     return reportResume(resumed, options, io);
   };
   return withJsonErrors({ options, io }, () => withRunSession(options, io, action));
+}
+
+const loadRotation = () => import("./rotate-runs.ts");
+
+async function isRotationOpen(session: Session): Promise<boolean> {
+  return (await import("../../app/rotate/status.ts")).hasOpenRotation(session);
 }
 
 /** Resumes an interrupted run before a new run starts, and returns the exit code. Prints nothing if no run was interrupted. */
@@ -115,6 +123,8 @@ async function undoRun(run: string, options: ResumeOptions, io: Io): Promise<num
     const id = await undoableRun(session, run);
     const record = await readRunRecord(session, id);
     const { plan } = record;
+    if (plan.rotation !== undefined)
+      return (await loadRotation()).undoRotation(plan.rotation, { options, io, session });
     const impact = await rollbackOutlook(session, id);
     if (plan.repair === undefined) await confirmRollback(impact, options, io);
     else await confirmRepairRollback({ record, impact }, options, io);

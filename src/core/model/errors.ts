@@ -435,7 +435,8 @@ export interface ErrorParams {
   "approval-needed": RepairRefusalErrors["approval-needed"];
 
   // --- key rotations
-  "rotation-refused": RotationRefusal;
+  /** `retry` is the command line that continues the refused work. */
+  "rotation-refused": RotationRefusal & { readonly retry?: string };
 
   // --- app, cli
   /** The plan has steps that `plan --script` cannot express in shell. */

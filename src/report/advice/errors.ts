@@ -6,6 +6,7 @@ import { atAddress } from "./at-address.ts";
 import { daemonAdvisers } from "./errors-daemon.ts";
 import { hostAdvisers } from "./errors-hosts.ts";
 import { repairAdvisers } from "./repair-refusals.ts";
+import { rotationAdvisers } from "./rotation.ts";
 import { inputAdvisers } from "./errors-input.ts";
 import { runAdvisers } from "./errors-runs.ts";
 import { serverAdvisers } from "./errors-servers.ts";
@@ -31,6 +32,7 @@ export function adviseCodedError<C extends ErrorCode>(
   const advisers: ErrorAdvisers = {
     ...inputAdvisers,
     ...repairAdvisers,
+    ...rotationAdvisers,
     ...storeAdvisers,
     ...runAdvisers,
     ...serverAdvisers,

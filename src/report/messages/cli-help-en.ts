@@ -54,6 +54,7 @@ export const cliHelpEn = {
     manual: "Print the man page",
     serve: "Run the daemon and dashboard that monitor clusters and renew their certificates",
     lab: "Run a local control plane to practice recovery (requires etcd)",
+    rotate: "Replace CA keys or the service account key on a running cluster, in stages",
   },
   sub: {
     "runs list": "List runs, newest first",
@@ -69,6 +70,8 @@ export const cliHelpEn = {
     "lab expire": "Expire the lab's certificates, then restart its processes",
     "lab status": "Show the lab's processes and their health",
     "lab down": "Stop the lab's processes and delete its files",
+    "rotate status": "Show the next stage of the open rotation and what still depends on an old key (read-only)",
+    "rotate finish": "Stop trusting the old keys and close the open rotation",
   },
   args: {
     names:
@@ -83,6 +86,7 @@ export const cliHelpEn = {
     shell: "bash, zsh or fish",
     clusterFolder:
       "Directory of cluster files (default: the directory of --web-config, or the current directory)",
+    rotatedKeys: "Keys to replace: ca, etcd-ca, front-proxy-ca, sa, or all",
   },
   options: {
     root: "Use DIR as the node's root file system (default: /)",
@@ -216,6 +220,19 @@ export const cliHelpEn = {
     testNotify: "Send a test message to every receiver of --notify, and exit",
     simulate: "Simulate COUNT clusters to try the dashboard",
     printRules: "Print alerting rules and exit: prometheus or kubernetes",
+    finishRotation: "Run all stages without the pause, including the removal of the old keys",
+    revokeNow: "Reject client certificates of the old ca before the pause; a cross-signed chain keeps old pods working",
+    lostKey: "Confirm that a missing private key is lost, and is not held by an external CA",
+    newCaCert: "Use this self-signed certificate as the new CA instead of generating one",
+    newCaKey: "Read the private key for --new-ca-cert from this file",
+    kubeconfigOut: "Save the current admin.conf of a control-plane node to this new file (mode 0600)",
+    restartForRotation: "In a key rotation, also restart workloads outside kube-system that use an old CA or token",
+    restartOneForRotation: "In a key rotation, restart this workload, such as deployment/shop/web (repeatable)",
+    ignoreDependant: "Continue a key rotation although this depends on an old key, such as node/w1 (repeatable)",
+    dryRunRotation: "Show the stages, or the status of an open rotation, without changing anything",
+    acceptOutageOfRotation: "Continue a key rotation even if it needs an outage",
+    noSnapshotOfRotation: "Skip the etcd snapshots in the remaining stages of a key rotation",
+    trustOldKeys: "Roll back a key rotation even if revoked keys become trusted again; --yes does not imply this",
   },
   /** The captions of the command lines in src/cli/help-examples.ts. */
   examples: {
@@ -260,6 +277,9 @@ export const cliHelpEn = {
     labUp: "Start a lab",
     labExpire: "Expire the lab's certificates",
     labDown: "Delete the lab",
+    rotateCa: "Replace the cluster CA, and pause before the old one is removed",
+    rotateFinish: "Remove the old keys after all clients have new credentials",
+    rotateRevoke: "Revoke a leaked kubeconfig on a single node, and save a new one",
   },
   stateFiles: "Lock, journals and backups of runs",
   exits: {

@@ -52,6 +52,7 @@ export const cliHelpZh: typeof cliHelpEn = {
     manual: "输出 man 手册页",
     serve: "运行守护进程和仪表板，监控集群并续期证书",
     lab: "在本机运行控制平面，用于练习故障恢复（需要 etcd）",
+    rotate: "在运行中的集群上分阶段更换 CA 密钥或 ServiceAccount 密钥",
   },
   sub: {
     "runs list": "列出运行记录，最新的在前",
@@ -66,6 +67,8 @@ export const cliHelpZh: typeof cliHelpEn = {
     "lab expire": "使实验环境的证书过期，然后重启其进程",
     "lab status": "显示实验环境的进程及其健康状态",
     "lab down": "停止实验环境的进程并删除其文件",
+    "rotate status": "查看进行中轮换的下一阶段，以及仍依赖旧密钥的对象（只读）",
+    "rotate finish": "不再信任旧密钥，并结束进行中的轮换",
   },
   args: {
     names:
@@ -79,6 +82,7 @@ export const cliHelpZh: typeof cliHelpEn = {
     profileFile: "profile.yaml 的路径",
     shell: "bash、zsh 或 fish",
     clusterFolder: "集群文件所在目录（默认：--web-config 文件所在目录，否则为当前目录）",
+    rotatedKeys: "要更换的密钥：ca、etcd-ca、front-proxy-ca、sa 或 all",
   },
   options: {
     root: "将 DIR 用作节点的根文件系统（默认：/）",
@@ -198,6 +202,19 @@ export const cliHelpZh: typeof cliHelpEn = {
     testNotify: "向 --notify 的每个接收端发送测试消息后退出",
     simulate: "模拟 COUNT 个集群以试用仪表板",
     printRules: "输出告警规则后退出：prometheus 或 kubernetes",
+    finishRotation: "不暂停，执行全部阶段，包括移除旧密钥",
+    revokeNow: "在暂停之前即拒绝旧 ca 签发的客户端证书；旧 Pod 依靠交叉签名证书链继续工作",
+    lostKey: "确认缺失的私钥已丢失，而不是由外部 CA 保管",
+    newCaCert: "使用此自签名证书作为新 CA，而不是自动生成",
+    newCaKey: "从此文件读取 --new-ca-cert 的私钥",
+    kubeconfigOut: "将控制平面节点当前的 admin.conf 保存到此新文件（权限 0600）",
+    restartForRotation: "密钥轮换时，同时重启 kube-system 之外使用旧 CA 或旧令牌的工作负载",
+    restartOneForRotation: "密钥轮换时重启该工作负载，如 deployment/shop/web（可重复）",
+    ignoreDependant: "即使该对象仍依赖旧密钥也继续轮换，如 node/w1（可重复）",
+    dryRunRotation: "显示各阶段或进行中轮换的状态，不做任何更改",
+    acceptOutageOfRotation: "即使需要中断服务也继续密钥轮换",
+    noSnapshotOfRotation: "在密钥轮换的剩余阶段跳过 etcd 快照",
+    trustOldKeys: "即使已吊销的密钥会重新受信任也回滚密钥轮换；--yes 不包含此选项",
   },
   examples: {
     overview: "查看本节点的概况",
@@ -241,6 +258,9 @@ export const cliHelpZh: typeof cliHelpEn = {
     labUp: "启动实验环境",
     labExpire: "使实验环境的证书过期",
     labDown: "删除实验环境",
+    rotateCa: "更换集群 CA，并在移除旧 CA 之前暂停",
+    rotateFinish: "所有客户端都换用新凭据后移除旧密钥",
+    rotateRevoke: "在单节点上吊销泄露的 kubeconfig，并保存新的 kubeconfig",
   },
   stateFiles: "运行的锁、操作日志和备份",
   exits: {

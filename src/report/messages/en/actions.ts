@@ -2,6 +2,7 @@
 import { backendActions } from "./findings-backends.ts";
 import { commonActions } from "./actions-common.ts";
 import { repairActions } from "./repair-errors.ts";
+import { rotationErrorActions } from "./rotation-errors.ts";
 import { errorActions } from "./actions-errors.ts";
 import { findingActions } from "./actions-findings.ts";
 import { storedActions } from "./findings-stored.ts";
@@ -17,6 +18,7 @@ export const actions = {
   ...backendActions,
   ...errorActions,
   ...repairActions,
+  ...rotationErrorActions,
   ...planActions,
   ...nextActions,
   ...ownerActions,

@@ -8,6 +8,7 @@ import { errorsDaemon } from "./errors-daemon.ts";
 import { errorsContent } from "./errors-content.ts";
 import { errorsKubeconfigs } from "./errors-kubeconfigs.ts";
 import { repairErrors } from "./repair-errors.ts";
+import { rotationErrors } from "./rotation-errors.ts";
 import { errorsStore } from "./errors-store.ts";
 import { errorsMany } from "./errors-many.ts";
 import { errorsProfiles } from "./errors-profiles.ts";
@@ -50,6 +51,7 @@ export const errors: ErrorMessages = {
   ...errorsDaemon,
   ...errorsStore,
   ...repairErrors,
+  ...rotationErrors,
   ...errorsMany,
   ...errorsRuns,
   ...errorsServers,

@@ -3,6 +3,7 @@ import { backendActions } from "./findings-backends.ts";
 import type { ActionWords, nextStep as englishNextStep, places as english } from "../en/actions.ts";
 import { commonActions } from "./actions-common.ts";
 import { repairActions } from "./repair-errors.ts";
+import { rotationErrorActions } from "./rotation-errors.ts";
 import { errorActions } from "./actions-errors.ts";
 import { findingActions } from "./actions-findings.ts";
 import { storedActions } from "./findings-stored.ts";
@@ -18,6 +19,7 @@ export const actions: ActionWords = {
   ...backendActions,
   ...errorActions,
   ...repairActions,
+  ...rotationErrorActions,
   ...planActions,
   ...nextActions,
   ...ownerActions,

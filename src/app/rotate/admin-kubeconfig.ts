@@ -1,0 +1,29 @@
+// Reads the admin kubeconfig of a control-plane node, for `--kubeconfig-out`.
+import { fileAddress } from "../../core/model/address.ts";
+import { AppError } from "../../core/model/errors.ts";
+import { gather } from "../read/gather.ts";
+import { readPlaces } from "../read/read-places.ts";
+import type { Session } from "../session/session.ts";
+
+/**
+ * Returns the current `admin.conf` of the first reachable control-plane node that has one. It contains a private key.
+ * @throws AppError `no-admin-kubeconfig`
+ */
+export async function readAdminKubeconfig(session: Session, at: number): Promise<Uint8Array> {
+  const { read, unread } = await readPlaces(session, async (place) => {
+    const { facts } = await gather(place, session.choice, at, { wipe: true });
+    return { place, name: facts.inventory.nodes[0]?.node ?? "", facts };
+  });
+  for (const { place, name, facts } of read) {
+    const admin = [...facts.slots.values()].find(({ slot }) => slot.name === "admin.conf");
+    if (admin === undefined || facts.inventory.nodes[0]?.isWorker === true) continue;
+    const store = place.openStore(name);
+    try {
+      const found = await store.read(fileAddress(name, admin.slot.certificate.path));
+      if (found.state !== "absent") return Uint8Array.from(found.bytes);
+    } finally {
+      store.close();
+    }
+  }
+  throw new AppError("no-admin-kubeconfig", { nodes: [...read, ...unread].map(({ name }) => name) });
+}

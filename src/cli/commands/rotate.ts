@@ -1,0 +1,112 @@
+// `perennial rotate`, `rotate status` and `rotate finish`.
+import type { RotationPreview } from "../../app/rotate/request.ts";
+import { continueRotation, startRotation } from "../../app/rotate/rotate.ts";
+import { hasOpenRotation, readRotationStatus } from "../../app/rotate/status.ts";
+import { AppError } from "../../core/model/errors.ts";
+import { renderJson } from "../../report/data-text.ts";
+import { statusToJson } from "../../report/rotation-json.ts";
+import { nextLines, rotationMessages, statusLines } from "../../report/rotation-text.ts";
+import { typedCommandLine } from "../command-line.ts";
+import { confirm, confirmClock } from "../confirm.ts";
+import { exitCodes } from "../exit-codes.ts";
+import type { Io } from "../io.ts";
+import {
+  checkKubeconfigOut,
+  parseStageOptions,
+  parseStartRequest,
+  type RotateCommandOptions,
+} from "../rotate-options.ts";
+import {
+  print,
+  printPreview,
+  reportRotation,
+  type RotationContext,
+  runStages,
+  toolFor,
+  writeKubeconfig,
+} from "../rotate-output.ts";
+import { withJsonErrors } from "../run-output.ts";
+import { withSession } from "../sessions.ts";
+
+/** Ends a dry run at the point of approval. */
+class DryRunEnd extends Error {}
+
+export function runRotate(names: readonly string[], options: RotateCommandOptions, io: Io): Promise<number> {
+  return withJsonErrors({ options, io }, () => {
+    const request = parseStartRequest(names, options, io);
+    return withRotationContext(options, io, async (context) => {
+      const { session } = context;
+      // Continuing an open rotation can update the API before there is a stage to approve.
+      if (options.dryRun === true && (await hasOpenRotation(session))) return printStatus(context);
+      const own = { finishes: options.finish === true, approve: createApproval("rotate", context) };
+      try {
+        return await runStages(
+          context,
+          (stageOptions) => startRotation(session, request, { ...stageOptions, ...own }),
+          (result) => reportRotation(result, context),
+        );
+      } catch (error) {
+        if (!(error instanceof DryRunEnd)) throw error;
+        print(context, [rotationMessages(io.lang).dryRun(typedCommandLine(io.args, "--dry-run"))]);
+        return exitCodes.ok;
+      }
+    });
+  });
+}
+
+export function runRotateFinish(options: RotateCommandOptions, io: Io): Promise<number> {
+  return withJsonErrors({ options, io }, () =>
+    withRotationContext(options, io, (context) => {
+      if (options.dryRun === true) return printStatus(context);
+      const own = { finishes: true, approve: createApproval("rotate finish", context) };
+      return runStages(
+        context,
+        (stageOptions) => continueRotation(context.session, { ...stageOptions, ...own }),
+        (result) => {
+          if (result === null) throw new AppError("rotation-refused", { why: "not-open" });
+          return reportRotation(result, context);
+        },
+      );
+    }),
+  );
+}
+
+export function runRotateStatus(options: RotateCommandOptions, io: Io): Promise<number> {
+  return withJsonErrors({ options, io }, () => withRotationContext(options, io, printStatus));
+}
+
+/** Validates the options before any node is contacted, and runs `action` in a session. */
+function withRotationContext(
+  options: RotateCommandOptions,
+  io: Io,
+  action: (context: RotationContext) => Promise<number>,
+): Promise<number> {
+  parseStageOptions(options);
+  checkKubeconfigOut(options, io);
+  return withSession(options, io, (session) => action({ options, io, session, retry: typedCommandLine(io.args) }));
+}
+
+function createApproval(command: string, context: RotationContext): (preview: RotationPreview) => Promise<void> {
+  const { options, io } = context;
+  return async (preview) => {
+    const { plan } = preview;
+    if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
+    printPreview(preview, context);
+    if (options.dryRun === true) throw new DryRunEnd();
+    const confirmOptions = { isYes: options.yes === true, command, io };
+    await confirmClock(plan, confirmOptions);
+    await confirm(rotationMessages(io.lang).ask.rotate, confirmOptions);
+  };
+}
+
+async function printStatus(context: RotationContext): Promise<number> {
+  const { options, io, session } = context;
+  const tool = toolFor(context);
+  const status = await readRotationStatus(session);
+  print(context, status === null ? [rotationMessages(io.lang).noneOpen] : statusLines(status, io.lang));
+  if (options.dryRun !== true) await writeKubeconfig(context);
+  if (status !== null) print(context, nextLines(status, tool, io.lang));
+  if (options.output === "json")
+    io.out(renderJson({ isOpen: status !== null, ...(status && statusToJson(status, tool)) }));
+  return exitCodes.ok;
+}

@@ -1,0 +1,144 @@
+// Prints the preview, the progress and the result of a key rotation, and chooses the exit code.
+import type { RotateOptions, RotationPreview, RotationResult } from "../app/rotate/request.ts";
+import { readAdminKubeconfig } from "../app/rotate/admin-kubeconfig.ts";
+import { hasOpenRotation } from "../app/rotate/status.ts";
+import type { Session } from "../app/session/session.ts";
+import { encodeError } from "../core/model/encode-records.ts";
+import { AppError, isAppError } from "../core/model/errors.ts";
+import type { RotationEvent } from "../core/model/key-rotation.ts";
+import { formatError } from "../report/error-text.ts";
+import { safeText } from "../report/escape.ts";
+import { recordToJson, statusToJson } from "../report/rotation-json.ts";
+import {
+  closingLines,
+  eventLine,
+  nextLines,
+  previewLines,
+  rotationMessages,
+  statusLines,
+} from "../report/rotation-text.ts";
+import { type Tool, toolCommand } from "../report/tool-command.ts";
+import { exitCodeOfError, exitCodes } from "./exit-codes.ts";
+import type { Io } from "./io.ts";
+import { parseMinReadyOption } from "./min-ready.ts";
+import { nodeArguments } from "./options.ts";
+import { planText } from "./plan-output.ts";
+import { parseStageOptions, type RotateCommandOptions } from "./rotate-options.ts";
+import { openRunDisplay, reportRun } from "./run-output.ts";
+import { writeNewFile } from "./write-out.ts";
+
+export interface RotationContext {
+  readonly options: RotateCommandOptions;
+  readonly io: Io;
+  readonly session: Session;
+  /** The command line that continues the work after the cause of a failure is fixed. */
+  readonly retry: string;
+}
+
+export function toolFor({ options }: Pick<RotationContext, "options">): Tool {
+  return toolCommand(nodeArguments(options));
+}
+
+/** Prints `lines`, or with `-o json` prints `data` as one line. */
+export function print({ options, io }: RotationContext, lines: readonly string[], data?: object): void {
+  if (options.output !== "json") io.out(lines.map((line) => `${line}\n`).join(""));
+  else if (data !== undefined) io.out(`${JSON.stringify(data)}\n`);
+}
+
+export function printPreview(preview: RotationPreview, context: RotationContext): void {
+  const { options, io } = context;
+  const { record, plan, ...rest } = preview;
+  const lines = previewLines(preview, io.lang);
+  const details = options.verbose === true ? [planText(plan, context, { isAsked: true })] : [];
+  print(context, [...details, ...lines, ""], { type: "rotation-preview", ...recordToJson(record), ...rest });
+  if (options.output === "json" && options.yes !== true && io.isInteractive) io.err(`${lines.join("\n")}\n`);
+}
+
+/**
+ * Runs `action` with a progress display, and returns the exit code that `report` chooses for its result. An error after the first
+ * stage has started is printed here, because the advice of most errors assumes that nothing has changed.
+ */
+export async function runStages<T>(
+  context: RotationContext,
+  action: (options: Omit<RotateOptions, "finishes">) => Promise<T>,
+  report: (result: T) => Promise<number>,
+): Promise<number> {
+  const { options, io, retry } = context;
+  const stageOptions = parseStageOptions(options);
+  const overrides = parseMinReadyOption(options);
+  const progress = { display: openRunDisplay(context, "rotate"), hasStarted: false };
+  const onEvent = (event: RotationEvent): void => {
+    progress.hasStarted = true;
+    // A display counts the steps of one run, and its status line must not be overwritten.
+    progress.display.close();
+    const line = eventLine(event, io.lang);
+    print(context, line === null ? [] : [line], { ...event, type: `rotation-${event.type}`, at: io.now() });
+    progress.display = openRunDisplay(context, "rotate");
+  };
+  const run = { ...progress.display.runOptions, ...overrides };
+  run.onEvent = (event) => progress.display.runOptions.onEvent?.(event);
+  let result: T;
+  try {
+    result = await action({ ...stageOptions, run, onEvent }).finally(() => progress.display.close());
+  } catch (error) {
+    if (isAppError(error, "rotation-refused"))
+      throw new AppError("rotation-refused", { ...error.params, retry }, { cause: error });
+    if (!progress.hasStarted) throw error;
+    return reportError(error, context);
+  }
+  return report(result);
+}
+
+function reportError(thrown: unknown, context: RotationContext): number {
+  const { options, io, retry } = context;
+  const words = rotationMessages(io.lang);
+  const error = io.signal.aborted ? new AppError("interrupted", { signal: String(io.signal.reason) }) : thrown;
+  if (!isAppError(error)) throw error;
+  const isInterrupted = error.code === "interrupted";
+  print(context, [], { type: "error", ...encodeError(error) });
+  io.err(isInterrupted ? `error: ${words.interrupted}\n` : formatError(error, io.lang, nodeArguments(options)));
+  io.err(`hint: ${words.stillOpen(safeText(retry))}\n`);
+  return isInterrupted ? exitCodes.interrupted : exitCodeOfError(error.code);
+}
+
+/** Prints the result of a rotation's stages and returns the exit code. */
+export async function reportRotation(result: RotationResult, context: RotationContext): Promise<number> {
+  const { options, io, session, retry } = context;
+  const words = rotationMessages(io.lang);
+  const tool = toolFor(context);
+  if (result.outcome === "stopped") {
+    const code = reportRun(result.result, { plan: result.plan, options, io });
+    // The hints of an unfinished run already name `resume` and `rollback`.
+    if (result.result.outcome !== "interrupted" && (await hasOpenRotation(session)))
+      io.err(`hint: ${words.stillOpen(safeText(retry))}\n`);
+    return code;
+  }
+  const header = { type: "rotation-result", outcome: result.outcome };
+  if (result.outcome === "paused") {
+    const { status } = result;
+    print(context, ["", ...statusLines(status, io.lang)], { ...header, ...statusToJson(status, tool) });
+    await writeKubeconfig(context);
+    print(context, nextLines(status, tool, io.lang));
+    return exitCodes.ok;
+  }
+  const { record, outcome } = result;
+  const lines = outcome === "finished" ? closingLines(record, io.lang) : [words.rolledBack(safeText(record.id))];
+  print(context, ["", ...lines], { ...header, ...recordToJson(record, outcome === "finished") });
+  await writeKubeconfig(context);
+  print(context, [words.verify(tool("verify"))]);
+  return exitCodes.ok;
+}
+
+/** Copies a control-plane node's `admin.conf` to `--kubeconfig-out`, if that was given. */
+export async function writeKubeconfig(context: RotationContext): Promise<void> {
+  const { options, io, session } = context;
+  const { kubeconfigOut: path } = options;
+  if (path === undefined) return;
+  const bytes = await readAdminKubeconfig(session, io.now());
+  try {
+    writeNewFile(path, bytes);
+  } finally {
+    bytes.fill(0);
+  }
+  print(context, [rotationMessages(io.lang).kubeconfigSaved(safeText(path))]);
+}

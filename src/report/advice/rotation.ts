@@ -1,0 +1,86 @@
+// Advice for a key rotation that is open, or that cannot start or continue.
+import { assertNever, type ErrorParams } from "../../core/model/errors.ts";
+import type { Dependant, RotationStatus } from "../../core/model/key-rotation.ts";
+import { flags } from "../flags.ts";
+import { shellQuote } from "../shell.ts";
+import { plainTool, type Tool } from "../tool-command.ts";
+import { type Action, note, run, when } from "./action.ts";
+import type { ErrorAdvisers } from "./errors.ts";
+
+/** Returns the command that continues an open rotation. */
+export function nextRotationCommand({ isPaused, dependants }: RotationStatus, tool: Tool): string {
+  const restart = dependants.some(({ kind }) => kind === "workload") ? ` ${flags.restartWorkloads}` : "";
+  return tool(`${isPaused ? "rotate finish" : "resume"}${restart}`);
+}
+
+function withFlag(command: string, flag: string): string {
+  return command.split(" ").includes(flag) ? command : `${command} ${flag}`;
+}
+
+/** The override comes first, because operators tend to run the last line. */
+function adviseDependants(dependants: readonly Dependant[], retry: string): readonly Action[] {
+  const has = (kind: Dependant["kind"]): boolean => dependants.some((one) => one.kind === kind);
+  const restart = withFlag(retry, flags.restartWorkloads);
+  return [
+    run("rotation-ignore", `${retry} ${flags.ignore} NAME`),
+    ...when(has("node"), note("rotation-reach-nodes")),
+    ...when(has("certificate") || has("token-secret") || has("copy"), note("rotation-replace-copies")),
+    ...when(has("workload") && restart === retry, note("rotation-restart-by-name")),
+    has("workload") && restart !== retry ? run("rotation-restart", restart) : run("rotation-retry", retry),
+  ];
+}
+
+function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): readonly Action[] {
+  const retry = (fallback = "resume"): string => refusal.retry ?? tool(fallback);
+  const status = run("rotation-status", tool("rotate status"));
+  switch (refusal.why) {
+    case "profile":
+      return [run("rotation-renew-instead", tool("plan"))];
+    case "not-running":
+      return [run("rotation-needs-processes", tool("verify"))];
+    case "key-unknown":
+      return refusal.known.length === 0
+        ? [run("rotation-check", tool("check"))]
+        : [run("rotation-known-keys", tool(`rotate ${refusal.known.join(" ")} --dry-run`))];
+    case "other-nodes":
+      return tool.isCluster
+        ? [run("rotation-add-nodes", retry("rotate KEY"))]
+        : [run("rotation-cluster-file", `${tool("init")} && ${plainTool("rotate KEY -f cluster.yaml")}`)];
+    case "already-open":
+      return [note("rotation-finish-first"), status];
+    case "not-open":
+      return [run("rotation-start", tool("rotate KEY"))];
+    case "record-invalid":
+      return [run("rotation-restore-record", tool("rotate status"))];
+    case "key-missing":
+      return [
+        note("rotation-find-key"),
+        note("rotation-external-ca"),
+        run("rotation-lost-key", withFlag(retry(`rotate ${refusal.key}`), flags.lostKey)),
+      ];
+    case "key-differs":
+    case "layout":
+      return [run("rotation-check", tool("check"))];
+    case "standby-missing":
+      return [run("rotation-roll-back", tool("rollback")), run("rotation-restore-standby", retry())];
+    case "cannot-cross-sign":
+      return [run("rotation-without-chain", tool(`rotate ca ${flags.lostKey} --finish ${flags.restartWorkloads}`))];
+    case "supplied-invalid":
+      return [note("rotation-supply-root"), run("rotation-inspect", plainTool(`inspect ${shellQuote(refusal.path)}`))];
+    case "outage":
+      return [run("rotation-accept-outage", withFlag(retry(), flags.acceptOutage))];
+    case "dependants":
+      return adviseDependants(refusal.dependants, retry("rotate finish"));
+    case "gate":
+    case "api":
+      return [run("rotation-diagnose", tool("diagnose")), run("rotation-retry", retry())];
+    case "no-progress":
+      return [note("rotation-other-writer"), status];
+    case "revoked":
+      return [run("rotation-trust-old-keys", withFlag(retry("rollback"), flags.trustOldKeys))];
+    default:
+      return assertNever(refusal);
+  }
+}
+
+export const rotationAdvisers = { "rotation-refused": adviseRefusal } satisfies Partial<ErrorAdvisers>;

@@ -1,0 +1,116 @@
+// English: why a key rotation does not start or continue, and the actions for these errors.
+import { assertNever } from "../../../core/model/errors.ts";
+import type { ListenerProbe, RotationRefusal } from "../../../core/model/key-rotation.ts";
+import type { Worded } from "../../display-data.ts";
+import { flags } from "../../flags.ts";
+import type { ErrorMessages } from "../types.ts";
+
+export const dependence = {
+  unreachable: "is unreachable",
+  "not-in-cluster-file": "is not in the cluster file",
+  "signed-by-old-key": "is signed by the old key",
+  "trusts-only-old-ca": "trusts only the old CA",
+  "holds-old-token": "has a token that the old key signed",
+};
+
+const suppliedFaults = {
+  "not-ca": "it is not a CA certificate",
+  "not-self-signed": "it is not self-signed",
+  "key-mismatch": "the private key does not match the certificate",
+  "same-key": "it has the same key as the current CA",
+  "same-name": "it has the same subject as the current CA",
+  "not-valid-now": "it has expired or is not yet valid",
+};
+
+function probeLine({ node, consumer, endpoint, key, credential, found, reason }: Worded<ListenerProbe>): string {
+  const subject = `the ${credential} ${key} credential`;
+  const result = {
+    accepted: `accepts ${subject}`,
+    refused: `rejects ${subject}`,
+    unreachable: "is unreachable",
+    "not-tested": `was not tested with ${subject}`,
+  }[found];
+  return `  ${node}: ${consumer} at ${endpoint} ${result}${reason === undefined ? "" : `: ${reason}`}`;
+}
+
+function describe(p: Worded<RotationRefusal>): string {
+  switch (p.why) {
+    case "profile":
+      return `the profile ${p.profile} does not support key rotation; nothing was changed`;
+    case "not-running":
+      return "a key rotation restarts and tests the running control plane, but only its files are available";
+    case "key-unknown":
+      return `this cluster has no key ${p.key} that can be rotated (available: ${p.known.join(", ") || "none"})`;
+    case "other-nodes":
+      return `a key rotation must include every node, but these are missing: ${p.nodes.join(", ")}`;
+    case "already-open":
+      return `a rotation of ${p.keys.join(", ")} is already open, and only one can be open at a time`;
+    case "not-open":
+      return "no key rotation is open; nothing was changed";
+    case "record-invalid":
+      return `the rotation record ${p.address} is damaged, or differs from that on another node`;
+    case "key-missing":
+      return `no node has the private key of ${p.key}; nothing was changed`;
+    case "key-differs":
+      return `the nodes do not have the same ${p.key} key (${p.nodes.join(", ")}); nothing was changed`;
+    case "layout":
+      return `${p.key} cannot be rotated, because ${p.address} has an unsupported layout, such as an intermediate CA or a key with two roles`;
+    case "standby-missing":
+      return `the rotation cannot continue, because the private key ${p.address} is missing or is not the recorded key`;
+    case "cannot-cross-sign":
+      return "--revoke-now needs a valid old CA and its private key to cross-sign the new CA; nothing was changed";
+    case "supplied-invalid":
+      return `${p.path} cannot be the new CA: ${suppliedFaults[p.fault]}`;
+    case "outage":
+      return `the rotation needs an outage, because these certificates have expired: ${p.certificates.join(", ")}`;
+    case "dependants":
+      return [
+        `the rotation stopped before the stage ${p.stage}, because these still depend on an old key:`,
+        ...p.dependants.map(({ name, key, why }) => `  ${name} ${dependence[why]} (${key})`),
+      ].join("\n");
+    case "gate":
+      return ["the rotation stopped, because running processes do not match their files:", ...new Set(p.probes.map(probeLine))].join("\n");
+    case "api":
+      return `the rotation stopped, because ${p.what} did not reach the expected state: ${p.reason}`;
+    case "no-progress":
+      return `the stage ${p.stage} has run, but its result is missing from the files`;
+    case "revoked":
+      return `the rollback would trust revoked keys again (${p.keys.join(", ")}), which ${flags.yes} does not allow; nothing was changed`;
+    default:
+      return assertNever(p);
+  }
+}
+
+export const rotationErrors = { "rotation-refused": describe } satisfies Partial<ErrorMessages>;
+
+export const rotationErrorActions = {
+  "rotation-status": "show the state of the rotation",
+  "rotation-renew-instead": "replace the keys with the distribution's own tools. To preview a renewal with the current CAs",
+  "rotation-needs-processes":
+    "run the command on a control-plane node, or with -f and a cluster file, and without --no-probe. To check the processes",
+  "rotation-check": "check the CAs and their keys",
+  "rotation-known-keys": "to preview a rotation of the available keys",
+  "rotation-add-nodes": `add the nodes to the cluster file, or skip one with ${flags.ignore} node/NAME. Then repeat the command`,
+  "rotation-cluster-file": "generate a cluster file, and rotate the key on all nodes",
+  "rotation-finish-first": "finish the open rotation, or roll it back, before you start another one",
+  "rotation-start": "to start a rotation of ca, etcd-ca, front-proxy-ca, sa or all",
+  "rotation-restore-record": "copy the record from another control-plane node or from a backup. Then show the state of the rotation",
+  "rotation-find-key": "if another control-plane node has the key, include that node with -f; if a backup has it, restore it",
+  "rotation-external-ca": `if an external CA has the key, do not rotate it; renew the certificates with ${flags.csrDir}`,
+  "rotation-lost-key": "if the key is lost, replace it",
+  "rotation-roll-back": "if no copy of the key exists, roll back the rotation",
+  "rotation-restore-standby": "otherwise, copy the file from another control-plane node, then continue",
+  "rotation-without-chain": "to revoke the old CA without a cross-signed chain, restart the workloads and finish the rotation",
+  "rotation-supply-root": "supply a valid self-signed CA with a new key and a new subject, or omit both files to generate one",
+  "rotation-inspect": "show the file",
+  "rotation-accept-outage": "to proceed although the control plane is unavailable until its certificates are replaced",
+  "rotation-ignore": "to continue although one of them will stop working, name it (repeatable)",
+  "rotation-reach-nodes": `make the nodes reachable and list them in the cluster file, or delete the Node objects that are no longer used`,
+  "rotation-replace-copies": "replace or delete the listed certificates, Secrets and copies",
+  "rotation-restart-by-name": `restart the listed workloads yourself, or select each with ${flags.restart} NAME`,
+  "rotation-restart": "to restart the workloads and continue",
+  "rotation-retry": "after you have fixed the cause, continue",
+  "rotation-diagnose": "find the cause",
+  "rotation-other-writer": "check whether another tool, such as a configuration manager, restores the old files",
+  "rotation-trust-old-keys": "to roll back although every old credential, including a leaked one, becomes valid again",
+};

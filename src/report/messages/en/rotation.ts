@@ -1,0 +1,79 @@
+// English: the output of the `rotate` commands.
+import { formatDate } from "../../time.ts";
+import { dependence } from "./rotation-errors.ts";
+
+export const rotationEn = {
+  usage: {
+    unknownKey: (name: string, known: string) => `unknown key ${name}; expected one of ${known}`,
+    revokeNeedsCa: "--revoke-now applies only to a rotation that includes ca",
+    suppliedNeedsBoth: "--new-ca-cert and --new-ca-key must be specified together",
+    suppliedNeedsOneCa: "--new-ca-cert and --new-ca-key require a rotation of exactly one CA",
+    kubeconfigExists: (path: string) => `${path} already exists; --kubeconfig-out never overwrites a file`,
+  },
+  title: (keys: string) => `Key rotation: ${keys}`,
+  stagesHeading: "Stages (each is a run with its own backup):",
+  stages: {
+    trust: "Trust the new keys in addition to the old ones",
+    signer: "Sign with the new keys",
+    clients: "Replace the client certificates",
+    servers: "Replace the serving certificates",
+    distrust: "Stop trusting the old keys",
+    close: "Remove the old private keys and the rotation's files",
+  },
+  pausesAfter: "The rotation then pauses until you run rotate finish.",
+  restarted: "Workloads to restart:",
+  notSelected: "Workloads that need a restart but are not selected (use --restart-workloads or --restart NAME):",
+  warnings: "Warnings:",
+  outage: "Certificates have expired. The control plane is unavailable until they are replaced.",
+  lostKey: (key: string) => `No node has the old private key of ${key}. It is treated as lost.`,
+  distrustWarning: "After the distrust stage, credentials that an old key signed are rejected, including those outside the cluster.",
+  revocation: {
+    chain: "Do not run kubeadm certs renew or kubeadm upgrade before rotate finish. They drop the cross-signed chain that old pods need.",
+    tokens: "Anyone who had the leaked kubeconfig may have created service account tokens. To revoke them, run rotate sa after this rotation.",
+    leakedKey: "--revoke-now is not enough for a leaked CA key: old pods trust that key until they are restarted and the rotation is finished.",
+  },
+  ask: {
+    rotate: "Run these stages? Only 'yes' will be accepted to continue: ",
+    rollBack: (id: string, keys: string) => `Roll back all stages of rotation ${id} (${keys})? Only 'yes' will be accepted to continue: `,
+  },
+  dryRun: (command: string) => `Nothing was changed. To start the rotation: ${command}`,
+  events: {
+    started: (position: string, stage: string, text: string) => `Stage ${position}, ${stage}: ${text}`,
+    rolledBack: (stage: string, run: string) => `Rolled back the stage ${stage} (run ${run})`,
+    updated: (name: string) => `Updated ${name}`,
+    restarted: (name: string) => `Restarted ${name}`,
+    gate: (accepted: number, refused: number, untested: number) =>
+      `Credential tests on running processes: ${accepted} accepted and ${refused} rejected as expected${untested === 0 ? "" : `, ${untested} not tested`}`,
+  },
+  noneOpen: "No key rotation is open.",
+  open: (id: string, keys: string, startedAt: number, isPaused: boolean) =>
+    `Rotation ${id} of ${keys}, started on ${formatDate(startedAt)}, is ${isPaused ? "paused" : "unfinished"}.`,
+  nextStage: (stage: string, text: string) => `Next stage: ${stage} (${text})`,
+  dependants: "These still depend on an old key:",
+  noDependants: "Nothing was found that depends on an old key.",
+  dependence,
+  blindSpotsHeading: "Perennial cannot see:",
+  blindSpots: {
+    "outside-kubeconfigs": "kubeconfigs and client certificates outside the nodes, such as on workstations and in CI systems",
+    "outside-tokens": "service account tokens that were copied out of the cluster",
+    "outside-etcd-clients": "other etcd clients, such as backup jobs and monitoring",
+    "process-memory": "CAs and tokens that a process keeps only in memory",
+  },
+  notRead: (what: string, reason: string) => `${what} (failed to read: ${reason})`,
+  joinHash: "New CA hash for kubeadm join:",
+  kubeconfigSaved: (path: string) => `Saved the current admin kubeconfig to ${path}.`,
+  next: {
+    distribute: "Replace the kubeconfigs outside the nodes. rotate status --kubeconfig-out FILE saves a new admin kubeconfig.",
+    finish: (command: string) => `When all clients have new credentials, finish the rotation: ${command}`,
+    resume: (command: string) => `To continue the rotation: ${command}`,
+  },
+  finished: (keys: string) => `Rotated ${keys}. The old keys are no longer trusted.`,
+  backups: "The backups of the rotation's runs contain the old private keys until runs prune deletes them.",
+  rolledBack: (id: string) => `Rolled back rotation ${id}. The old keys are in use again.`,
+  verify: (command: string) => `To verify the cluster: ${command}`,
+  interrupted: "the rotation was interrupted between two runs",
+  stillOpen: (command: string) => `the rotation is unfinished, and its completed stages remain in effect. To continue: ${command}`,
+  notStarted: (command: string) => `The rotation was interrupted before it changed anything. To start it again, with its original options: ${command}`,
+  rollbackContinues: (run: string, command: string) =>
+    `Rolled back run ${run}, which is one stage of a key rotation. To continue the rollback of the rotation: ${command}`,
+};

@@ -1,0 +1,116 @@
+// Chinese: why a key rotation does not start or continue, and the actions for these errors.
+import { assertNever } from "../../../core/model/errors.ts";
+import type { ListenerProbe, RotationRefusal } from "../../../core/model/key-rotation.ts";
+import type { Worded } from "../../display-data.ts";
+import { flags } from "../../flags.ts";
+import type { rotationErrorActions as english } from "../en/rotation-errors.ts";
+import type { ErrorMessages } from "../types.ts";
+
+export const dependence = {
+  unreachable: "无法连接",
+  "not-in-cluster-file": "不在集群文件中",
+  "signed-by-old-key": "由旧密钥签发",
+  "trusts-only-old-ca": "只信任旧 CA",
+  "holds-old-token": "持有旧密钥签发的令牌",
+};
+
+const suppliedFaults = {
+  "not-ca": "它不是 CA 证书",
+  "not-self-signed": "它不是自签名证书",
+  "key-mismatch": "私钥与证书不匹配",
+  "same-key": "它的密钥与当前 CA 相同",
+  "same-name": "它的主题与当前 CA 相同",
+  "not-valid-now": "它已过期或尚未生效",
+};
+
+function probeLine({ node, consumer, endpoint, key, credential, found, reason }: Worded<ListenerProbe>): string {
+  const subject = `${credential === "old" ? "旧" : "新"}的 ${key} 凭据`;
+  const result = {
+    accepted: `接受了${subject}`,
+    refused: `拒绝了${subject}`,
+    unreachable: "无法连接",
+    "not-tested": `未使用${subject}测试`,
+  }[found];
+  return `  ${node}：${consumer}（${endpoint}）${result}${reason === undefined ? "" : `：${reason}`}`;
+}
+
+function describe(p: Worded<RotationRefusal>): string {
+  switch (p.why) {
+    case "profile":
+      return `发行版 ${p.profile} 不支持密钥轮换；未做任何更改`;
+    case "not-running":
+      return "密钥轮换需要重启并测试正在运行的控制平面，但当前只能访问其文件";
+    case "key-unknown":
+      return `该集群没有可轮换的密钥 ${p.key}（可轮换：${p.known.join("、") || "无"}）`;
+    case "other-nodes":
+      return `密钥轮换必须包含所有节点，但缺少以下节点：${p.nodes.join("、")}`;
+    case "already-open":
+      return `${p.keys.join("、")} 的轮换尚未完成，同一时间只能进行一次轮换`;
+    case "not-open":
+      return "没有进行中的密钥轮换；未做任何更改";
+    case "record-invalid":
+      return `轮换记录 ${p.address} 已损坏，或与其他节点上的记录不一致`;
+    case "key-missing":
+      return `所有节点上都没有 ${p.key} 的私钥；未做任何更改`;
+    case "key-differs":
+      return `各节点的 ${p.key} 密钥不一致（${p.nodes.join("、")}）；未做任何更改`;
+    case "layout":
+      return `无法轮换 ${p.key}：不支持 ${p.address} 的结构，例如中间 CA 或一个密钥兼作两种用途`;
+    case "standby-missing":
+      return `轮换无法继续：私钥 ${p.address} 不存在，或不是记录中的密钥`;
+    case "cannot-cross-sign":
+      return "--revoke-now 需要有效的旧 CA 及其私钥，才能对新 CA 进行交叉签名；未做任何更改";
+    case "supplied-invalid":
+      return `${p.path} 不能用作新 CA：${suppliedFaults[p.fault]}`;
+    case "outage":
+      return `以下证书已过期，轮换期间服务会中断：${p.certificates.join("、")}`;
+    case "dependants":
+      return [
+        `轮换在 ${p.stage} 阶段之前停止，以下对象仍依赖旧密钥：`,
+        ...p.dependants.map(({ name, key, why }) => `  ${name} ${dependence[why]}（${key}）`),
+      ].join("\n");
+    case "gate":
+      return ["轮换已停止，运行中的进程与其文件不一致：", ...new Set(p.probes.map(probeLine))].join("\n");
+    case "api":
+      return `轮换已停止，${p.what} 未达到预期状态：${p.reason}`;
+    case "no-progress":
+      return `${p.stage} 阶段已执行，但文件中没有它的结果`;
+    case "revoked":
+      return `回滚会重新信任已吊销的密钥（${p.keys.join("、")}），${flags.yes} 不包含此授权；未做任何更改`;
+    default:
+      return assertNever(p);
+  }
+}
+
+export const rotationErrors = { "rotation-refused": describe } satisfies Partial<ErrorMessages>;
+
+export const rotationErrorActions: typeof english = {
+  "rotation-status": "查看轮换状态",
+  "rotation-renew-instead": "请使用发行版自带的工具更换密钥。预览使用当前 CA 的续期",
+  "rotation-needs-processes": "请在控制平面节点上执行，或用 -f 指定集群文件，且不要使用 --no-probe。检查进程",
+  "rotation-check": "检查 CA 及其密钥",
+  "rotation-known-keys": "预览可轮换密钥的轮换",
+  "rotation-add-nodes": `将这些节点加入集群文件，或用 ${flags.ignore} node/NAME 跳过某个节点，然后重新执行`,
+  "rotation-cluster-file": "生成集群文件，并在所有节点上轮换密钥",
+  "rotation-finish-first": "请先完成或回滚进行中的轮换，再开始新的轮换",
+  "rotation-start": "开始轮换 ca、etcd-ca、front-proxy-ca、sa 或 all",
+  "rotation-restore-record": "从其他控制平面节点或备份中复制该记录，然后查看轮换状态",
+  "rotation-find-key": "如果其他控制平面节点上有该私钥，请用 -f 包含该节点；如果备份中有，请恢复它",
+  "rotation-external-ca": `如果私钥由外部 CA 保管，请勿轮换；请用 ${flags.csrDir} 续期证书`,
+  "rotation-lost-key": "如果私钥已丢失，请更换它",
+  "rotation-roll-back": "如果该私钥没有任何副本，请回滚轮换",
+  "rotation-restore-standby": "否则，从其他控制平面节点复制该文件，然后继续",
+  "rotation-without-chain": "如需在没有交叉签名证书链的情况下吊销旧 CA，请重启工作负载并完成轮换",
+  "rotation-supply-root": "请提供使用新密钥和新主题的有效自签名 CA，或省略这两个文件以自动生成",
+  "rotation-inspect": "查看该文件",
+  "rotation-accept-outage": "如果可以接受控制平面在证书替换完成前不可用",
+  "rotation-ignore": "如果可以接受某个对象停止工作，请指定其名称后继续（可重复）",
+  "rotation-reach-nodes": "恢复这些节点的连接并将其列入集群文件，或删除不再使用的 Node 对象",
+  "rotation-replace-copies": "替换或删除列出的证书、Secret 和副本",
+  "rotation-restart-by-name": `自行重启列出的工作负载，或用 ${flags.restart} NAME 逐个指定`,
+  "rotation-restart": "重启工作负载并继续",
+  "rotation-retry": "排除原因后继续",
+  "rotation-diagnose": "查找原因",
+  "rotation-other-writer": "检查是否有其他工具（如配置管理工具）恢复了旧文件",
+  "rotation-trust-old-keys": "如果可以接受所有旧凭据（包括已泄露的）重新生效，请这样回滚",
+};

@@ -1,0 +1,79 @@
+// Chinese: the output of the `rotate` commands.
+import { formatDateIso } from "../../time.ts";
+import type { rotationEn } from "../en/rotation.ts";
+import { dependence } from "./rotation-errors.ts";
+
+export const rotationZh: typeof rotationEn = {
+  usage: {
+    unknownKey: (name, known) => `未知的密钥 ${name}；可选值：${known}`,
+    revokeNeedsCa: "--revoke-now 仅适用于包含 ca 的轮换",
+    suppliedNeedsBoth: "--new-ca-cert 和 --new-ca-key 必须同时指定",
+    suppliedNeedsOneCa: "使用 --new-ca-cert 和 --new-ca-key 时，必须恰好轮换一个 CA",
+    kubeconfigExists: (path) => `${path} 已存在；--kubeconfig-out 不会覆盖文件`,
+  },
+  title: (keys) => `密钥轮换：${keys}`,
+  stagesHeading: "阶段（每个阶段是一次运行，各有备份）：",
+  stages: {
+    trust: "同时信任新旧密钥",
+    signer: "改用新密钥签名",
+    clients: "替换客户端证书",
+    servers: "替换服务端证书",
+    distrust: "不再信任旧密钥",
+    close: "删除旧私钥和轮换所用的文件",
+  },
+  pausesAfter: "之后轮换将暂停，直到执行 rotate finish。",
+  restarted: "将重启的工作负载：",
+  notSelected: "需要重启但未被选中的工作负载（请使用 --restart-workloads 或 --restart NAME）：",
+  warnings: "警告：",
+  outage: "有证书已过期。在替换完成之前，控制平面不可用。",
+  lostKey: (key) => `所有节点上都没有 ${key} 的旧私钥，按已丢失处理。`,
+  distrustWarning: "distrust 阶段之后，旧密钥签发的凭据都会被拒绝，包括集群之外的凭据。",
+  revocation: {
+    chain: "在 rotate finish 之前，请勿执行 kubeadm certs renew 或 kubeadm upgrade：它们会丢弃旧 Pod 所需的交叉签名证书链。",
+    tokens: "得到泄露的 kubeconfig 的人可能已创建 ServiceAccount 令牌。如需吊销，请在本次轮换之后执行 rotate sa。",
+    leakedKey: "如果泄露的是 CA 私钥，--revoke-now 并不足够：在重启旧 Pod 并完成轮换之前，它们仍信任该密钥。",
+  },
+  ask: {
+    rotate: "执行这些阶段？只有输入 yes 才会继续：",
+    rollBack: (id, keys) => `回滚轮换 ${id}（${keys}）的所有阶段？只有输入 yes 才会继续：`,
+  },
+  dryRun: (command) => `未做任何更改。开始轮换：${command}`,
+  events: {
+    started: (position, stage, text) => `阶段 ${position}，${stage}：${text}`,
+    rolledBack: (stage, run) => `已回滚 ${stage} 阶段（运行 ${run}）`,
+    updated: (name) => `已更新 ${name}`,
+    restarted: (name) => `已重启 ${name}`,
+    gate: (accepted, refused, untested) =>
+      `对运行中进程的凭据测试符合预期：${accepted} 项被接受，${refused} 项被拒绝${untested === 0 ? "" : `；${untested} 项未测试`}`,
+  },
+  noneOpen: "没有进行中的密钥轮换。",
+  open: (id, keys, startedAt, isPaused) =>
+    `${keys} 的轮换 ${id} 开始于 ${formatDateIso(startedAt)}，${isPaused ? "现已暂停" : "尚未完成"}。`,
+  nextStage: (stage, text) => `下一阶段：${stage}（${text}）`,
+  dependants: "以下对象仍依赖旧密钥：",
+  noDependants: "未发现依赖旧密钥的对象。",
+  dependence,
+  blindSpotsHeading: "Perennial 无法检查：",
+  blindSpots: {
+    "outside-kubeconfigs": "节点之外的 kubeconfig 和客户端证书，例如工作站和 CI 系统中的",
+    "outside-tokens": "已复制到集群之外的 ServiceAccount 令牌",
+    "outside-etcd-clients": "其他 etcd 客户端，例如备份任务和监控",
+    "process-memory": "进程仅保存在内存中的 CA 和令牌",
+  },
+  notRead: (what, reason) => `${what}（读取失败：${reason}）`,
+  joinHash: "kubeadm join 所需的新 CA 哈希：",
+  kubeconfigSaved: (path) => `已将当前的管理员 kubeconfig 保存到 ${path}。`,
+  next: {
+    distribute: "请替换节点之外的 kubeconfig。rotate status --kubeconfig-out FILE 可保存新的管理员 kubeconfig。",
+    finish: (command) => `所有客户端都换用新凭据后，完成轮换：${command}`,
+    resume: (command) => `继续轮换：${command}`,
+  },
+  finished: (keys) => `已轮换 ${keys}。旧密钥不再受信任。`,
+  backups: "在用 runs prune 删除之前，本次轮换各次运行的备份中仍含有旧私钥。",
+  rolledBack: (id) => `已回滚轮换 ${id}，恢复使用旧密钥。`,
+  verify: (command) => `验证集群：${command}`,
+  interrupted: "轮换在两次运行之间被中断",
+  stillOpen: (command) => `轮换尚未完成，已完成的阶段仍然有效。继续：${command}`,
+  notStarted: (command) => `轮换在做出任何更改之前被中断。请带上原来的选项重新开始：${command}`,
+  rollbackContinues: (run, command) => `已回滚运行 ${run}，它是密钥轮换的一个阶段。继续回滚整个轮换：${command}`,
+};
