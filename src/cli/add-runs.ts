@@ -23,7 +23,10 @@ export function addRuns(program: Command, { io, messages: words, done }: Command
     .action(async (run: string | undefined, _: unknown, command: Command) => {
       await done((await load()).runResume(run, command.optsWithGlobals<ResumeOptions>(), io));
     });
-  addStageOptions(addRunOptions(addClusterOption(liveCommand(program, "rollback", words), words), words), words)
+  addStageOptions(
+    addRunOptions(addClusterOption(liveCommand(program, "rollback", words), words), words),
+    words,
+  )
     .option("--trust-old-keys", words.options.trustOldKeys)
     .argument("[run]", words.args.run, "last")
     .option("--break-lock-of <host:pid>", words.options.breakLockOf)

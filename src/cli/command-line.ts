@@ -12,5 +12,8 @@ export function commandLine(args: readonly string[], targetArgs: readonly string
 
 /** Returns the command line that the operator typed, quoted for the shell and without the flag `omitted`. */
 export function typedCommandLine(args: readonly string[], omitted?: string): string {
-  return commandLine(args.filter((word) => word !== omitted), []);
+  return commandLine(
+    args.filter((word) => word !== omitted),
+    [],
+  );
 }

@@ -18,7 +18,18 @@ const commandGroups: Groups<"commandGroups"> = {
 /** Options that are not listed here appear first, under the general heading. */
 const optionGroups: Groups<"optionGroups"> = {
   certificates: ["all", "within", "validity", "keep-key", "key-algorithm", "add-san"],
-  ca: ["authority", "authority-key", "authority-validity", "recreate-authority", "csr-dir", "signed", "revoke-now", "lost-key", "new-ca-cert", "new-ca-key"],
+  ca: [
+    "authority",
+    "authority-key",
+    "authority-validity",
+    "recreate-authority",
+    "csr-dir",
+    "signed",
+    "revoke-now",
+    "lost-key",
+    "new-ca-cert",
+    "new-ca-key",
+  ],
   copies: ["copies", "copy", "restart-workloads", "restart", "ignore"],
   backup: ["no-snapshot", "backup-to", "backup-recipient", "ticket", "reason"],
   safety: [

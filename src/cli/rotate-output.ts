@@ -54,13 +54,16 @@ export function printPreview(preview: RotationPreview, context: RotationContext)
   if (options.output === "json" && options.yes !== true && io.isInteractive) io.err(`${lines.join("\n")}\n`);
 }
 
+/** Runs `prompt` while the status line is hidden, because that would overwrite the question. */
+export type PauseDisplay = (prompt: () => Promise<void>) => Promise<void>;
+
 /**
  * Runs `action` with a progress display, and returns the exit code that `report` chooses for its result. An error after the first
  * stage has started is printed here, because the advice of most errors assumes that nothing has changed.
  */
 export async function runStages<T>(
   context: RotationContext,
-  action: (options: Omit<RotateOptions, "finishes">) => Promise<T>,
+  action: (options: Omit<RotateOptions, "finishes">, pauseDisplay: PauseDisplay) => Promise<T>,
   report: (result: T) => Promise<number>,
 ): Promise<number> {
   const { options, io, retry } = context;
@@ -75,11 +78,16 @@ export async function runStages<T>(
     print(context, line === null ? [] : [line], { ...event, type: `rotation-${event.type}`, at: io.now() });
     progress.display = openRunDisplay(context, "rotate");
   };
+  const pauseDisplay: PauseDisplay = async (prompt) => {
+    progress.display.close();
+    await prompt();
+    progress.display = openRunDisplay(context, "rotate");
+  };
   const run = { ...progress.display.runOptions, ...overrides };
   run.onEvent = (event) => progress.display.runOptions.onEvent?.(event);
   let result: T;
   try {
-    result = await action({ ...stageOptions, run, onEvent }).finally(() => progress.display.close());
+    result = await action({ ...stageOptions, run, onEvent }, pauseDisplay).finally(() => progress.display.close());
   } catch (error) {
     if (isAppError(error, "rotation-refused"))
       throw new AppError("rotation-refused", { ...error.params, retry }, { cause: error });
@@ -92,11 +100,15 @@ export async function runStages<T>(
 function reportError(thrown: unknown, context: RotationContext): number {
   const { options, io, retry } = context;
   const words = rotationMessages(io.lang);
-  const error = io.signal.aborted ? new AppError("interrupted", { signal: String(io.signal.reason) }) : thrown;
+  const error = io.signal.aborted
+    ? new AppError("interrupted", { signal: String(io.signal.reason) })
+    : thrown;
   if (!isAppError(error)) throw error;
   const isInterrupted = error.code === "interrupted";
   print(context, [], { type: "error", ...encodeError(error) });
-  io.err(isInterrupted ? `error: ${words.interrupted}\n` : formatError(error, io.lang, nodeArguments(options)));
+  io.err(
+    isInterrupted ? `error: ${words.interrupted}\n` : formatError(error, io.lang, nodeArguments(options)),
+  );
   io.err(`hint: ${words.stillOpen(safeText(retry))}\n`);
   return isInterrupted ? exitCodes.interrupted : exitCodeOfError(error.code);
 }
@@ -122,7 +134,8 @@ export async function reportRotation(result: RotationResult, context: RotationCo
     return exitCodes.ok;
   }
   const { record, outcome } = result;
-  const lines = outcome === "finished" ? closingLines(record, io.lang) : [words.rolledBack(safeText(record.id))];
+  const lines =
+    outcome === "finished" ? closingLines(record, io.lang) : [words.rolledBack(safeText(record.id))];
   print(context, ["", ...lines], { ...header, ...recordToJson(record, outcome === "finished") });
   await writeKubeconfig(context);
   print(context, [words.verify(tool("verify"))]);

@@ -148,29 +148,29 @@ export function openRunDisplay({ options, io, session }: RunOutputContext, label
   };
   return {
     runOptions: {
-        ticket: options.ticket ?? null,
-        reason: options.reason ?? null,
-        breakLock: options.breakLock === true,
-        acceptClock: options.acceptClock === true,
-        ...limits,
-        signal: io.signal,
-        onEvent,
-        // This prompt appears between phases, when the status line is not being redrawn.
-        approveCopies: async (copies, isApproved) => {
-          isPrompting = true;
-          try {
-            return await approveCopies(copies, { isApproved, output: options.output }, io);
-          } finally {
-            isPrompting = false;
-          }
-        },
-        isYes: options.yes === true,
+      ticket: options.ticket ?? null,
+      reason: options.reason ?? null,
+      breakLock: options.breakLock === true,
+      acceptClock: options.acceptClock === true,
+      ...limits,
+      signal: io.signal,
+      onEvent,
+      // This prompt appears between phases, when the status line is not being redrawn.
+      approveCopies: async (copies, isApproved) => {
+        isPrompting = true;
+        try {
+          return await approveCopies(copies, { isApproved, output: options.output }, io);
+        } finally {
+          isPrompting = false;
+        }
       },
-  close() {
-    io.signal.removeEventListener("abort", stopping);
-    clearInterval(waitTimer);
-    line?.close();
-  },
+      isYes: options.yes === true,
+    },
+    close() {
+      io.signal.removeEventListener("abort", stopping);
+      clearInterval(waitTimer);
+      line?.close();
+    },
   };
 }
 

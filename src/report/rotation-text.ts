@@ -43,7 +43,10 @@ function tableLines(rows: readonly (readonly string[])[]): readonly string[] {
 
 function joinLines(record: RotationRecord, lang: Language): readonly string[] {
   const hash = findJoinHash(record);
-  return section(rotationMessages(lang).joinHash, hash === null ? [] : [`--discovery-token-ca-cert-hash ${hash}`]);
+  return section(
+    rotationMessages(lang).joinHash,
+    hash === null ? [] : [`--discovery-token-ca-cert-hash ${hash}`],
+  );
 }
 
 function revocationWarnings({ revokesNow, keys }: RotationRecord, lang: Language): readonly string[] {
@@ -99,7 +102,11 @@ export function eventLine(event: RotationEvent, lang: Language): string | null {
 export function statusLines(status: RotationStatus, lang: Language): readonly string[] {
   const { record, next, isPaused } = status;
   const words = rotationMessages(lang);
-  const dependants = status.dependants.map(({ name, key, why }) => [safeText(name), key, words.dependence[why]]);
+  const dependants = status.dependants.map(({ name, key, why }) => [
+    safeText(name),
+    key,
+    words.dependence[why],
+  ]);
   const blindSpots = prepareForDisplay(status.blindSpots, lang).map((spot) =>
     spot.code === "not-read" ? words.notRead(spot.what, spot.reason) : words.blindSpots[spot.code],
   );
@@ -107,7 +114,9 @@ export function statusLines(status: RotationStatus, lang: Language): readonly st
   return [
     words.open(safeText(record.id), listKeys(record), record.startedAt, isPaused),
     words.nextStage(next, words.stages[next]),
-    ...(dependants.length === 0 ? ["", words.noDependants] : section(words.dependants, tableLines(dependants))),
+    ...(dependants.length === 0
+      ? ["", words.noDependants]
+      : section(words.dependants, tableLines(dependants))),
     ...section(words.blindSpotsHeading, blindSpots),
     ...section(words.warnings, revocationWarnings(record, lang)),
     ...(isSigning ? joinLines(record, lang) : []),

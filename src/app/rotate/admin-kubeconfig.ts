@@ -1,5 +1,4 @@
 // Reads the admin kubeconfig of a control-plane node, for `--kubeconfig-out`.
-import { fileAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { gather } from "../read/gather.ts";
 import { readPlaces } from "../read/read-places.ts";
@@ -16,10 +15,11 @@ export async function readAdminKubeconfig(session: Session, at: number): Promise
   });
   for (const { place, name, facts } of read) {
     const admin = [...facts.slots.values()].find(({ slot }) => slot.name === "admin.conf");
-    if (admin === undefined || facts.inventory.nodes[0]?.isWorker === true) continue;
+    const file = admin?.objects[0]?.address;
+ if (file === undefined || facts.inventory.nodes[0]?.isWorker === true) continue;
     const store = place.openStore(name);
     try {
-      const found = await store.read(fileAddress(name, admin.slot.certificate.path));
+      const found = await store.read(file);
       if (found.state !== "absent") return Uint8Array.from(found.bytes);
     } finally {
       store.close();

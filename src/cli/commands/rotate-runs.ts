@@ -16,7 +16,7 @@ import { typedCommandLine } from "../command-line.ts";
 import { confirm } from "../confirm.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { nodeArguments } from "../options.ts";
-import { print, reportRotation, type RotationContext, runStages, toolFor } from "../rotate-output.ts";
+import { type PauseDisplay, print, reportRotation, type RotationContext, runStages, toolFor } from "../rotate-output.ts";
 import { formatRunError, runResultToJson } from "../run-output.ts";
 
 type Call = Omit<RotationContext, "retry">;
@@ -31,7 +31,8 @@ export async function resumeRotation(resumed: Resumed | null, call: Call): Promi
   if (resumed !== null) {
     const { result, plan } = resumed;
     const isRollback = result.outcome === "rolled-back" && result.error === null;
-    const canContinue = result.outcome === "succeeded" || (result.outcome === "abandoned" && !io.signal.aborted);
+    const canContinue =
+      result.outcome === "succeeded" || (result.outcome === "abandoned" && !io.signal.aborted);
     if (!isRollback && !canContinue) return reportRotation({ outcome: "stopped", plan, result }, context);
     const lines = isRollback ? [words.rollbackContinues(result.run, tool("rollback"))] : [];
     print(context, lines, { type: "result", ...runResultToJson(result) });
@@ -71,15 +72,17 @@ export async function undoRotation(mark: RotationMark, call: Call): Promise<numb
   const trustsOldKeys = options.trustOldKeys === true;
   const confirmOptions = { isYes, command: "rollback", look: "runs list", io };
   await confirm(words.ask.rollBack(safeText(mark.id), mark.keys.join(", ")), confirmOptions);
-  const undo = async (stageOptions: Omit<RotateOptions, "finishes">): Promise<RotationResult> => {
+  const undo = async (stageOptions: Omit<RotateOptions, "finishes">, pauseDisplay: PauseDisplay): Promise<RotationResult> => {
     const attempt = (acceptExpired: boolean): Promise<RotationResult> =>
       rollBackRotation(session, mark, { ...stageOptions, finishes: false, trustsOldKeys, acceptExpired });
     try {
       return await attempt(isYes);
     } catch (error) {
       if (isYes || !isAppError(error, "rollback-expired")) throw error;
+await pauseDisplay(() => {
       io.err(`${renderError(error, io.lang).error}\n`);
-      await confirm(outlookMessages[io.lang].ask, { ...confirmOptions, word: wordForExpired });
+      return confirm(outlookMessages[io.lang].ask, { ...confirmOptions, word: wordForExpired });
+});
       return attempt(true);
     }
   };

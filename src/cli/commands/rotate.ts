@@ -1,8 +1,9 @@
 // `perennial rotate`, `rotate status` and `rotate finish`.
 import type { RotationPreview } from "../../app/rotate/request.ts";
 import { continueRotation, startRotation } from "../../app/rotate/rotate.ts";
-import { hasOpenRotation, readRotationStatus } from "../../app/rotate/status.ts";
+import { readRotationStatus } from "../../app/rotate/status.ts";
 import { AppError } from "../../core/model/errors.ts";
+import type { RotationStatus } from "../../core/model/key-rotation.ts";
 import { renderJson } from "../../report/data-text.ts";
 import { statusToJson } from "../../report/rotation-json.ts";
 import { nextLines, rotationMessages, statusLines } from "../../report/rotation-text.ts";
@@ -37,12 +38,13 @@ export function runRotate(names: readonly string[], options: RotateCommandOption
     return withRotationContext(options, io, async (context) => {
       const { session } = context;
       // Continuing an open rotation can update the API before there is a stage to approve.
-      if (options.dryRun === true && (await hasOpenRotation(session))) return printStatus(context);
-      const own = { finishes: options.finish === true, approve: createApproval("rotate", context) };
+      const open = options.dryRun === true ? await readRotationStatus(session) : null;
+ if (open !== null) return printStatus(open, context);
+      const finishes = options.finish === true;
       try {
         return await runStages(
           context,
-          (stageOptions) => startRotation(session, request, { ...stageOptions, ...own }),
+          (stageOptions, pauseDisplay) => startRotation(session, request, { ...stageOptions, finishes, approve: (preview) => pauseDisplay(() => approve(preview, "rotate", context)) }),
           (result) => reportRotation(result, context),
         );
       } catch (error) {
@@ -57,11 +59,10 @@ export function runRotate(names: readonly string[], options: RotateCommandOption
 export function runRotateFinish(options: RotateCommandOptions, io: Io): Promise<number> {
   return withJsonErrors({ options, io }, () =>
     withRotationContext(options, io, (context) => {
-      if (options.dryRun === true) return printStatus(context);
-      const own = { finishes: true, approve: createApproval("rotate finish", context) };
+      if (options.dryRun === true) return showStatus(context);
       return runStages(
         context,
-        (stageOptions) => continueRotation(context.session, { ...stageOptions, ...own }),
+        (stageOptions, pauseDisplay) => continueRotation(context.session, { ...stageOptions, finishes: true, approve: (preview) => pauseDisplay(() => approve(preview, "rotate finish", context)) }),
         (result) => {
           if (result === null) throw new AppError("rotation-refused", { why: "not-open" });
           return reportRotation(result, context);
@@ -72,7 +73,7 @@ export function runRotateFinish(options: RotateCommandOptions, io: Io): Promise<
 }
 
 export function runRotateStatus(options: RotateCommandOptions, io: Io): Promise<number> {
-  return withJsonErrors({ options, io }, () => withRotationContext(options, io, printStatus));
+  return withJsonErrors({ options, io }, () => withRotationContext(options, io, showStatus));
 }
 
 /** Validates the options before any node is contacted, and runs `action` in a session. */
@@ -83,12 +84,13 @@ function withRotationContext(
 ): Promise<number> {
   parseStageOptions(options);
   checkKubeconfigOut(options, io);
-  return withSession(options, io, (session) => action({ options, io, session, retry: typedCommandLine(io.args) }));
+  return withSession(options, io, (session) =>
+    action({ options, io, session, retry: typedCommandLine(io.args) }),
+  );
 }
 
-function createApproval(command: string, context: RotationContext): (preview: RotationPreview) => Promise<void> {
-  const { options, io } = context;
-  return async (preview) => {
+async function approve(preview: RotationPreview, command: string, context: RotationContext): Promise<void> {
+ const { options, io } = context;
     const { plan } = preview;
     if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
     printPreview(preview, context);
@@ -96,13 +98,15 @@ function createApproval(command: string, context: RotationContext): (preview: Ro
     const confirmOptions = { isYes: options.yes === true, command, io };
     await confirmClock(plan, confirmOptions);
     await confirm(rotationMessages(io.lang).ask.rotate, confirmOptions);
-  };
 }
 
-async function printStatus(context: RotationContext): Promise<number> {
-  const { options, io, session } = context;
+async function showStatus(context: RotationContext): Promise<number> {
+  return printStatus(await readRotationStatus(context.session), context);
+}
+
+async function printStatus(status: RotationStatus | null, context: RotationContext): Promise<number> {
+  const { options, io } = context;
   const tool = toolFor(context);
-  const status = await readRotationStatus(session);
   print(context, status === null ? [rotationMessages(io.lang).noneOpen] : statusLines(status, io.lang));
   if (options.dryRun !== true) await writeKubeconfig(context);
   if (status !== null) print(context, nextLines(status, tool, io.lang));

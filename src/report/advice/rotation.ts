@@ -64,9 +64,14 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
     case "standby-missing":
       return [run("rotation-roll-back", tool("rollback")), run("rotation-restore-standby", retry())];
     case "cannot-cross-sign":
-      return [run("rotation-without-chain", tool(`rotate ca ${flags.lostKey} --finish ${flags.restartWorkloads}`))];
+      return [
+        run("rotation-without-chain", tool(`rotate ca ${flags.lostKey} --finish ${flags.restartWorkloads}`)),
+      ];
     case "supplied-invalid":
-      return [note("rotation-supply-root"), run("rotation-inspect", plainTool(`inspect ${shellQuote(refusal.path)}`))];
+      return [
+        note("rotation-supply-root"),
+        run("rotation-inspect", plainTool(`inspect ${shellQuote(refusal.path)}`)),
+      ];
     case "outage":
       return [run("rotation-accept-outage", withFlag(retry(), flags.acceptOutage))];
     case "dependants":

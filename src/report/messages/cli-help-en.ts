@@ -70,7 +70,8 @@ export const cliHelpEn = {
     "lab expire": "Expire the lab's certificates, then restart its processes",
     "lab status": "Show the lab's processes and their health",
     "lab down": "Stop the lab's processes and delete its files",
-    "rotate status": "Show the next stage of the open rotation and what still depends on an old key (read-only)",
+    "rotate status":
+      "Show the next stage of the open rotation and what still depends on an old key (read-only)",
     "rotate finish": "Stop trusting the old keys and close the open rotation",
   },
   args: {
@@ -221,18 +222,23 @@ export const cliHelpEn = {
     simulate: "Simulate COUNT clusters to try the dashboard",
     printRules: "Print alerting rules and exit: prometheus or kubernetes",
     finishRotation: "Run all stages without the pause, including the removal of the old keys",
-    revokeNow: "Reject client certificates of the old ca before the pause; a cross-signed chain keeps old pods working",
+    revokeNow:
+      "Reject client certificates of the old ca before the pause; a cross-signed chain keeps old pods working",
     lostKey: "Confirm that a missing private key is lost, and is not held by an external CA",
     newCaCert: "Use this self-signed certificate as the new CA instead of generating one",
     newCaKey: "Read the private key for --new-ca-cert from this file",
     kubeconfigOut: "Save the current admin.conf of a control-plane node to this new file (mode 0600)",
-    restartForRotation: "In a key rotation, also restart workloads outside kube-system that use an old CA or token",
-    restartOneForRotation: "In a key rotation, restart this workload, such as deployment/shop/web (repeatable)",
-    ignoreDependant: "Continue a key rotation although this depends on an old key, such as node/w1 (repeatable)",
+    restartForRotation:
+      "In a key rotation, also restart workloads outside kube-system that use an old CA or token",
+    restartOneForRotation:
+      "In a key rotation, restart this workload, such as deployment/shop/web (repeatable)",
+    ignoreDependant:
+      "Continue a key rotation although this depends on an old key, such as node/w1 (repeatable)",
     dryRunRotation: "Show the stages, or the status of an open rotation, without changing anything",
     acceptOutageOfRotation: "Continue a key rotation even if it needs an outage",
     noSnapshotOfRotation: "Skip the etcd snapshots in the remaining stages of a key rotation",
-    trustOldKeys: "Roll back a key rotation even if revoked keys become trusted again; --yes does not imply this",
+    trustOldKeys:
+      "Roll back a key rotation even if revoked keys become trusted again; --yes does not imply this",
   },
   /** The captions of the command lines in src/cli/help-examples.ts. */
   examples: {

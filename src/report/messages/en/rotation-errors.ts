@@ -22,7 +22,15 @@ const suppliedFaults = {
   "not-valid-now": "it has expired or is not yet valid",
 };
 
-function probeLine({ node, consumer, endpoint, key, credential, found, reason }: Worded<ListenerProbe>): string {
+function probeLine({
+  node,
+  consumer,
+  endpoint,
+  key,
+  credential,
+  found,
+  reason,
+}: Worded<ListenerProbe>): string {
   const subject = `the ${credential} ${key} credential`;
   const result = {
     accepted: `accepts ${subject}`,
@@ -69,7 +77,10 @@ function describe(p: Worded<RotationRefusal>): string {
         ...p.dependants.map(({ name, key, why }) => `  ${name} ${dependence[why]} (${key})`),
       ].join("\n");
     case "gate":
-      return ["the rotation stopped, because running processes do not match their files:", ...new Set(p.probes.map(probeLine))].join("\n");
+      return [
+        "the rotation stopped, because running processes do not match their files:",
+        ...new Set(p.probes.map(probeLine)),
+      ].join("\n");
     case "api":
       return `the rotation stopped, because ${p.what} did not reach the expected state: ${p.reason}`;
     case "no-progress":
@@ -85,7 +96,8 @@ export const rotationErrors = { "rotation-refused": describe } satisfies Partial
 
 export const rotationErrorActions = {
   "rotation-status": "show the state of the rotation",
-  "rotation-renew-instead": "replace the keys with the distribution's own tools. To preview a renewal with the current CAs",
+  "rotation-renew-instead":
+    "replace the keys with the distribution's own tools. To preview a renewal with the current CAs",
   "rotation-needs-processes":
     "run the command on a control-plane node, or with -f and a cluster file, and without --no-probe. To check the processes",
   "rotation-check": "check the CAs and their keys",
@@ -94,16 +106,21 @@ export const rotationErrorActions = {
   "rotation-cluster-file": "generate a cluster file, and rotate the key on all nodes",
   "rotation-finish-first": "finish the open rotation, or roll it back, before you start another one",
   "rotation-start": "to start a rotation of ca, etcd-ca, front-proxy-ca, sa or all",
-  "rotation-restore-record": "copy the record from another control-plane node or from a backup. Then show the state of the rotation",
-  "rotation-find-key": "if another control-plane node has the key, include that node with -f; if a backup has it, restore it",
+  "rotation-restore-record":
+    "copy the record from another control-plane node or from a backup. Then show the state of the rotation",
+  "rotation-find-key":
+    "if another control-plane node has the key, include that node with -f; if a backup has it, restore it",
   "rotation-external-ca": `if an external CA has the key, do not rotate it; renew the certificates with ${flags.csrDir}`,
   "rotation-lost-key": "if the key is lost, replace it",
   "rotation-roll-back": "if no copy of the key exists, roll back the rotation",
   "rotation-restore-standby": "otherwise, copy the file from another control-plane node, then continue",
-  "rotation-without-chain": "to revoke the old CA without a cross-signed chain, restart the workloads and finish the rotation",
-  "rotation-supply-root": "supply a valid self-signed CA with a new key and a new subject, or omit both files to generate one",
+  "rotation-without-chain":
+    "to revoke the old CA without a cross-signed chain, restart the workloads and finish the rotation",
+  "rotation-supply-root":
+    "supply a valid self-signed CA with a new key and a new subject, or omit both files to generate one",
   "rotation-inspect": "show the file",
-  "rotation-accept-outage": "to proceed although the control plane is unavailable until its certificates are replaced",
+  "rotation-accept-outage":
+    "to proceed although the control plane is unavailable until its certificates are replaced",
   "rotation-ignore": "to continue although one of them will stop working, name it (repeatable)",
   "rotation-reach-nodes": `make the nodes reachable and list them in the cluster file, or delete the Node objects that are no longer used`,
   "rotation-replace-copies": "replace or delete the listed certificates, Secrets and copies",
@@ -111,6 +128,8 @@ export const rotationErrorActions = {
   "rotation-restart": "to restart the workloads and continue",
   "rotation-retry": "after you have fixed the cause, continue",
   "rotation-diagnose": "find the cause",
-  "rotation-other-writer": "check whether another tool, such as a configuration manager, restores the old files",
-  "rotation-trust-old-keys": "to roll back although every old credential, including a leaked one, becomes valid again",
+  "rotation-other-writer":
+    "check whether another tool, such as a configuration manager, restores the old files",
+  "rotation-trust-old-keys":
+    "to roll back although every old credential, including a leaked one, becomes valid again",
 };

@@ -22,19 +22,25 @@ export const rotationEn = {
   },
   pausesAfter: "The rotation then pauses until you run rotate finish.",
   restarted: "Workloads to restart:",
-  notSelected: "Workloads that need a restart but are not selected (use --restart-workloads or --restart NAME):",
+  notSelected:
+    "Workloads that need a restart but are not selected (use --restart-workloads or --restart NAME):",
   warnings: "Warnings:",
   outage: "Certificates have expired. The control plane is unavailable until they are replaced.",
   lostKey: (key: string) => `No node has the old private key of ${key}. It is treated as lost.`,
-  distrustWarning: "After the distrust stage, credentials that an old key signed are rejected, including those outside the cluster.",
+  distrustWarning:
+    "After the distrust stage, credentials that an old key signed are rejected, including those outside the cluster.",
   revocation: {
-    chain: "Do not run kubeadm certs renew or kubeadm upgrade before rotate finish. They drop the cross-signed chain that old pods need.",
-    tokens: "Anyone who had the leaked kubeconfig may have created service account tokens. To revoke them, run rotate sa after this rotation.",
-    leakedKey: "--revoke-now is not enough for a leaked CA key: old pods trust that key until they are restarted and the rotation is finished.",
+    chain:
+      "Do not run kubeadm certs renew or kubeadm upgrade before rotate finish. They drop the cross-signed chain that old pods need.",
+    tokens:
+      "Anyone who had the leaked kubeconfig may have created service account tokens. To revoke them, run rotate sa after this rotation.",
+    leakedKey:
+      "--revoke-now is not enough for a leaked CA key: old pods trust that key until they are restarted and the rotation is finished.",
   },
   ask: {
     rotate: "Run these stages? Only 'yes' will be accepted to continue: ",
-    rollBack: (id: string, keys: string) => `Roll back all stages of rotation ${id} (${keys})? Only 'yes' will be accepted to continue: `,
+    rollBack: (id: string, keys: string) =>
+      `Roll back all stages of rotation ${id} (${keys})? Only 'yes' will be accepted to continue: `,
   },
   dryRun: (command: string) => `Nothing was changed. To start the rotation: ${command}`,
   events: {
@@ -54,7 +60,8 @@ export const rotationEn = {
   dependence,
   blindSpotsHeading: "Perennial cannot see:",
   blindSpots: {
-    "outside-kubeconfigs": "kubeconfigs and client certificates outside the nodes, such as on workstations and in CI systems",
+    "outside-kubeconfigs":
+      "kubeconfigs and client certificates outside the nodes, such as on workstations and in CI systems",
     "outside-tokens": "service account tokens that were copied out of the cluster",
     "outside-etcd-clients": "other etcd clients, such as backup jobs and monitoring",
     "process-memory": "CAs and tokens that a process keeps only in memory",
@@ -63,7 +70,8 @@ export const rotationEn = {
   joinHash: "New CA hash for kubeadm join:",
   kubeconfigSaved: (path: string) => `Saved the current admin kubeconfig to ${path}.`,
   next: {
-    distribute: "Replace the kubeconfigs outside the nodes. rotate status --kubeconfig-out FILE saves a new admin kubeconfig.",
+    distribute:
+      "Replace the kubeconfigs outside the nodes. rotate status --kubeconfig-out FILE saves a new admin kubeconfig.",
     finish: (command: string) => `When all clients have new credentials, finish the rotation: ${command}`,
     resume: (command: string) => `To continue the rotation: ${command}`,
   },
@@ -72,8 +80,10 @@ export const rotationEn = {
   rolledBack: (id: string) => `Rolled back rotation ${id}. The old keys are in use again.`,
   verify: (command: string) => `To verify the cluster: ${command}`,
   interrupted: "the rotation was interrupted between two runs",
-  stillOpen: (command: string) => `the rotation is unfinished, and its completed stages remain in effect. To continue: ${command}`,
-  notStarted: (command: string) => `The rotation was interrupted before it changed anything. To start it again, with its original options: ${command}`,
+  stillOpen: (command: string) =>
+    `the rotation is unfinished, and its completed stages remain in effect. To continue: ${command}`,
+  notStarted: (command: string) =>
+    `The rotation was interrupted before it changed anything. To start it again, with its original options: ${command}`,
   rollbackContinues: (run: string, command: string) =>
     `Rolled back run ${run}, which is one stage of a key rotation. To continue the rollback of the rotation: ${command}`,
 };

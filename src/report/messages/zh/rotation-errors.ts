@@ -23,7 +23,15 @@ const suppliedFaults = {
   "not-valid-now": "它已过期或尚未生效",
 };
 
-function probeLine({ node, consumer, endpoint, key, credential, found, reason }: Worded<ListenerProbe>): string {
+function probeLine({
+  node,
+  consumer,
+  endpoint,
+  key,
+  credential,
+  found,
+  reason,
+}: Worded<ListenerProbe>): string {
   const subject = `${credential === "old" ? "旧" : "新"}的 ${key} 凭据`;
   const result = {
     accepted: `接受了${subject}`,

@@ -29,8 +29,10 @@ export const rotationZh: typeof rotationEn = {
   lostKey: (key) => `所有节点上都没有 ${key} 的旧私钥，按已丢失处理。`,
   distrustWarning: "distrust 阶段之后，旧密钥签发的凭据都会被拒绝，包括集群之外的凭据。",
   revocation: {
-    chain: "在 rotate finish 之前，请勿执行 kubeadm certs renew 或 kubeadm upgrade：它们会丢弃旧 Pod 所需的交叉签名证书链。",
-    tokens: "得到泄露的 kubeconfig 的人可能已创建 ServiceAccount 令牌。如需吊销，请在本次轮换之后执行 rotate sa。",
+    chain:
+      "在 rotate finish 之前，请勿执行 kubeadm certs renew 或 kubeadm upgrade：它们会丢弃旧 Pod 所需的交叉签名证书链。",
+    tokens:
+      "得到泄露的 kubeconfig 的人可能已创建 ServiceAccount 令牌。如需吊销，请在本次轮换之后执行 rotate sa。",
     leakedKey: "如果泄露的是 CA 私钥，--revoke-now 并不足够：在重启旧 Pod 并完成轮换之前，它们仍信任该密钥。",
   },
   ask: {
@@ -64,7 +66,8 @@ export const rotationZh: typeof rotationEn = {
   joinHash: "kubeadm join 所需的新 CA 哈希：",
   kubeconfigSaved: (path) => `已将当前的管理员 kubeconfig 保存到 ${path}。`,
   next: {
-    distribute: "请替换节点之外的 kubeconfig。rotate status --kubeconfig-out FILE 可保存新的管理员 kubeconfig。",
+    distribute:
+      "请替换节点之外的 kubeconfig。rotate status --kubeconfig-out FILE 可保存新的管理员 kubeconfig。",
     finish: (command) => `所有客户端都换用新凭据后，完成轮换：${command}`,
     resume: (command) => `继续轮换：${command}`,
   },
@@ -75,5 +78,6 @@ export const rotationZh: typeof rotationEn = {
   interrupted: "轮换在两次运行之间被中断",
   stillOpen: (command) => `轮换尚未完成，已完成的阶段仍然有效。继续：${command}`,
   notStarted: (command) => `轮换在做出任何更改之前被中断。请带上原来的选项重新开始：${command}`,
-  rollbackContinues: (run, command) => `已回滚运行 ${run}，它是密钥轮换的一个阶段。继续回滚整个轮换：${command}`,
+  rollbackContinues: (run, command) =>
+    `已回滚运行 ${run}，它是密钥轮换的一个阶段。继续回滚整个轮换：${command}`,
 };
