@@ -87,7 +87,9 @@ export async function runStages<T>(
   run.onEvent = (event) => progress.display.runOptions.onEvent?.(event);
   let result: T;
   try {
-    result = await action({ ...stageOptions, run, onEvent }, pauseDisplay).finally(() => progress.display.close());
+    result = await action({ ...stageOptions, run, onEvent }, pauseDisplay).finally(() =>
+      progress.display.close(),
+    );
   } catch (error) {
     if (isAppError(error, "rotation-refused"))
       throw new AppError("rotation-refused", { ...error.params, retry }, { cause: error });

@@ -16,7 +16,7 @@ export async function readAdminKubeconfig(session: Session, at: number): Promise
   for (const { place, name, facts } of read) {
     const admin = [...facts.slots.values()].find(({ slot }) => slot.name === "admin.conf");
     const file = admin?.objects[0]?.address;
- if (file === undefined || facts.inventory.nodes[0]?.isWorker === true) continue;
+    if (file === undefined || facts.inventory.nodes[0]?.isWorker === true) continue;
     const store = place.openStore(name);
     try {
       const found = await store.read(file);

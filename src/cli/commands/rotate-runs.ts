@@ -16,7 +16,14 @@ import { typedCommandLine } from "../command-line.ts";
 import { confirm } from "../confirm.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { nodeArguments } from "../options.ts";
-import { type PauseDisplay, print, reportRotation, type RotationContext, runStages, toolFor } from "../rotate-output.ts";
+import {
+  type PauseDisplay,
+  print,
+  reportRotation,
+  type RotationContext,
+  runStages,
+  toolFor,
+} from "../rotate-output.ts";
 import { formatRunError, runResultToJson } from "../run-output.ts";
 
 type Call = Omit<RotationContext, "retry">;
@@ -72,17 +79,20 @@ export async function undoRotation(mark: RotationMark, call: Call): Promise<numb
   const trustsOldKeys = options.trustOldKeys === true;
   const confirmOptions = { isYes, command: "rollback", look: "runs list", io };
   await confirm(words.ask.rollBack(safeText(mark.id), mark.keys.join(", ")), confirmOptions);
-  const undo = async (stageOptions: Omit<RotateOptions, "finishes">, pauseDisplay: PauseDisplay): Promise<RotationResult> => {
+  const undo = async (
+    stageOptions: Omit<RotateOptions, "finishes">,
+    pauseDisplay: PauseDisplay,
+  ): Promise<RotationResult> => {
     const attempt = (acceptExpired: boolean): Promise<RotationResult> =>
       rollBackRotation(session, mark, { ...stageOptions, finishes: false, trustsOldKeys, acceptExpired });
     try {
       return await attempt(isYes);
     } catch (error) {
       if (isYes || !isAppError(error, "rollback-expired")) throw error;
-await pauseDisplay(() => {
-      io.err(`${renderError(error, io.lang).error}\n`);
-      return confirm(outlookMessages[io.lang].ask, { ...confirmOptions, word: wordForExpired });
-});
+      await pauseDisplay(() => {
+        io.err(`${renderError(error, io.lang).error}\n`);
+        return confirm(outlookMessages[io.lang].ask, { ...confirmOptions, word: wordForExpired });
+      });
       return attempt(true);
     }
   };

@@ -39,12 +39,17 @@ export function runRotate(names: readonly string[], options: RotateCommandOption
       const { session } = context;
       // Continuing an open rotation can update the API before there is a stage to approve.
       const open = options.dryRun === true ? await readRotationStatus(session) : null;
- if (open !== null) return printStatus(open, context);
+      if (open !== null) return printStatus(open, context);
       const finishes = options.finish === true;
       try {
         return await runStages(
           context,
-          (stageOptions, pauseDisplay) => startRotation(session, request, { ...stageOptions, finishes, approve: (preview) => pauseDisplay(() => approve(preview, "rotate", context)) }),
+          (stageOptions, pauseDisplay) =>
+            startRotation(session, request, {
+              ...stageOptions,
+              finishes,
+              approve: (preview) => pauseDisplay(() => approve(preview, "rotate", context)),
+            }),
           (result) => reportRotation(result, context),
         );
       } catch (error) {
@@ -62,7 +67,12 @@ export function runRotateFinish(options: RotateCommandOptions, io: Io): Promise<
       if (options.dryRun === true) return showStatus(context);
       return runStages(
         context,
-        (stageOptions, pauseDisplay) => continueRotation(context.session, { ...stageOptions, finishes: true, approve: (preview) => pauseDisplay(() => approve(preview, "rotate finish", context)) }),
+        (stageOptions, pauseDisplay) =>
+          continueRotation(context.session, {
+            ...stageOptions,
+            finishes: true,
+            approve: (preview) => pauseDisplay(() => approve(preview, "rotate finish", context)),
+          }),
         (result) => {
           if (result === null) throw new AppError("rotation-refused", { why: "not-open" });
           return reportRotation(result, context);
@@ -90,14 +100,14 @@ function withRotationContext(
 }
 
 async function approve(preview: RotationPreview, command: string, context: RotationContext): Promise<void> {
- const { options, io } = context;
-    const { plan } = preview;
-    if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
-    printPreview(preview, context);
-    if (options.dryRun === true) throw new DryRunEnd();
-    const confirmOptions = { isYes: options.yes === true, command, io };
-    await confirmClock(plan, confirmOptions);
-    await confirm(rotationMessages(io.lang).ask.rotate, confirmOptions);
+  const { options, io } = context;
+  const { plan } = preview;
+  if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
+  printPreview(preview, context);
+  if (options.dryRun === true) throw new DryRunEnd();
+  const confirmOptions = { isYes: options.yes === true, command, io };
+  await confirmClock(plan, confirmOptions);
+  await confirm(rotationMessages(io.lang).ask.rotate, confirmOptions);
 }
 
 async function showStatus(context: RotationContext): Promise<number> {
