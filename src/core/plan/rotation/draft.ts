@@ -1,0 +1,49 @@
+// Collects the edits of one stage, so that a file that holds several rotated keys is written once.
+import type { NodeName } from "../../model/address.ts";
+import type { RotatedKey } from "../../model/key-rotation.ts";
+import { equalBytes } from "../../pki/der.ts";
+import type { ObjectFacts } from "../../policy/facts.ts";
+import { realPath, type RotationFile } from "./files.ts";
+
+export interface DraftWrite {
+  readonly object: ObjectFacts;
+  /** The bytes, or the key whose new private half is written. That half is looked up only if the stage runs. */
+  readonly content: Uint8Array | RotatedKey;
+  /** The keys that cause this write. */
+  readonly keys: readonly RotatedKey[];
+}
+
+export class Draft {
+  readonly #writes = new Map<string, DraftWrite>();
+  readonly removals: ObjectFacts[] = [];
+
+  /** The writes in the order of their first edit. */
+  get writes(): readonly DraftWrite[] {
+    return [...this.#writes.values()];
+  }
+
+  /** Returns the content of a file with the edits so far. */
+  read({ object, bytes }: RotationFile): Uint8Array {
+    const content = this.#writes.get(realPath(object))?.content;
+    return content instanceof Uint8Array ? content : bytes;
+  }
+
+  write(key: RotatedKey, object: ObjectFacts, content: DraftWrite["content"]): void {
+    const known = this.#writes.get(realPath(object));
+    const keys = [...(known?.keys ?? []), key];
+    this.#writes.set(realPath(object), { object: known?.object ?? object, content, keys });
+  }
+
+  /** Records a write only if `change` alters the content. */
+  edit(key: RotatedKey, file: RotationFile, change: (bytes: Uint8Array) => Uint8Array): void {
+    const before = this.read(file);
+    const after = change(before);
+    if (!equalBytes(before, after)) this.write(key, file.object, after);
+  }
+
+  listWritten(key: RotatedKey, node: NodeName): readonly ObjectFacts[] {
+    return this.writes.flatMap(({ object, keys }) =>
+      object.address.node === node && keys.includes(key) ? [object] : [],
+    );
+  }
+}

@@ -1,0 +1,88 @@
+// Determines the processes that a stage of a key rotation restarts. Pure.
+import { distinct } from "../../model/distinct.ts";
+import type { Consumer, NodeInventory } from "../../model/inventory.ts";
+import type { RotatedKey, RotatedKeyName, RotationRecord } from "../../model/key-rotation.ts";
+import { holdsAuthority } from "../../policy/authority-holders.ts";
+import { controllerManagerConsumer as controllerManager, findConsumerKind } from "../../policy/consumers.ts";
+import type { Facts, ObjectFacts } from "../../policy/facts.ts";
+import { isAtLeast } from "../../policy/reloads.ts";
+import type { StageChanges } from "./changes.ts";
+import type { Draft } from "./draft.ts";
+import type { ComposedStage } from "./stage-drafts.ts";
+
+const apiServer = "kube-apiserver";
+
+/** The components that verify peers or tokens with each key, even if discovery found no flag for it. */
+const verifiers: Readonly<Record<RotatedKeyName, readonly string[]>> = {
+  ca: ["kubelet", apiServer, controllerManager, "kube-scheduler"],
+  "front-proxy-ca": [apiServer, controllerManager],
+  "etcd-ca": ["etcd", apiServer],
+  sa: [apiServer],
+};
+
+/** The components that sign with each key. */
+const signers: Readonly<Record<RotatedKeyName, readonly string[]>> = {
+  ca: [controllerManager],
+  "front-proxy-ca": [],
+  "etcd-ca": [],
+  sa: [apiServer, controllerManager],
+};
+
+interface NodeChange {
+  readonly node: NodeInventory;
+  readonly key: RotatedKey;
+  readonly written: readonly ObjectFacts[];
+}
+
+export function listStageRestarts(
+  facts: Facts,
+  draft: Draft,
+  { record, stage }: { readonly record: RotationRecord; readonly stage: ComposedStage },
+): StageChanges["restarts"] {
+  return facts.inventory.nodes.flatMap((node) => {
+    const names = record.keys.flatMap((key) => {
+      const written = draft.listWritten(key, node.node);
+      return written.length === 0 ? [] : listAffected(facts, { node, key, written }, stage);
+    });
+    return distinct(names)
+      .filter((name) => name === "kubelet" || node.consumers.some((one) => one.name === name))
+      .map((consumer) => ({ node: node.node, consumer }));
+  });
+}
+
+function listAffected(facts: Facts, change: NodeChange, stage: ComposedStage): readonly string[] {
+  const { node, key } = change;
+  if (stage === "signer") return signers[key.name];
+  if (stage === "close") return hasReloadingApiServer(node) ? [] : [apiServer];
+  const found = node.consumers.filter((consumer) => holdsTrust(facts, consumer, change));
+  const holders = [...verifiers[key.name], ...found.map(({ name }) => name)];
+  // Even an API server that reloads is restarted, which closes the connections that the old key authenticated.
+  if (stage === "distrust") return [...holders, ...signers[key.name]];
+  return reloadsTrust(change) ? holders.filter((name) => name !== apiServer) : holders;
+}
+
+function holdsTrust(facts: Facts, consumer: Consumer, { key, written }: NodeChange): boolean {
+  const holder = { node: consumer.node, consumer: consumer.name, reads: consumer.slots };
+  const authority = facts.authorities.get(`${consumer.node}/${key.name}`);
+  if (authority && holdsAuthority(facts, holder, authority)) return true;
+  if (findConsumerKind(consumer.name) !== undefined) return false;
+  // The flags of other programs are not always known. One that has a certificate of this CA verifies its peer with the CA.
+  return consumer.slots.some((id) => {
+    const { slot, objects = [] } = facts.slots.get(id) ?? {};
+    const isWritten = objects.some((one) => written.some(({ address }) => address.path === one.address.path));
+    return isWritten || slot?.authority === key.name;
+  });
+}
+
+/** Checks whether the API server reloads all changed files. It does not reload `--kubelet-certificate-authority`, for example. */
+function reloadsTrust({ node, key, written }: NodeChange): boolean {
+  if ((key.name !== "ca" && key.name !== "front-proxy-ca") || !hasReloadingApiServer(node)) return false;
+  const paths = new Set(written.flatMap(({ address, link }) => [address.path, link]));
+  return (node.processes ?? [])
+    .flatMap(({ component, files }) => (component === apiServer ? files : []))
+    .every(({ path, field }) => !paths.has(path) || /(?:client-ca|tls-cert)-file$/.test(field));
+}
+
+function hasReloadingApiServer({ consumers }: NodeInventory): boolean {
+  return isAtLeast(consumers.find(({ name }) => name === apiServer)?.version ?? null, 1, 19);
+}
