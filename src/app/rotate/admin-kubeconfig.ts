@@ -15,11 +15,11 @@ export async function readAdminKubeconfig(session: Session, at: number): Promise
   });
   for (const { place, name, facts } of read) {
     const admin = [...facts.slots.values()].find(({ slot }) => slot.name === "admin.conf");
-    const file = admin?.objects[0]?.address;
-    if (file === undefined || facts.inventory.nodes[0]?.isWorker === true) continue;
+    const holder = admin?.slot.holder;
+    if (holder?.form !== "kubeconfig" || facts.inventory.nodes[0]?.isWorker === true) continue;
     const store = place.openStore(name);
     try {
-      const found = await store.read(file);
+      const found = await store.read(holder.file);
       if (found.state !== "absent") return Uint8Array.from(found.bytes);
     } finally {
       store.close();
