@@ -72,6 +72,13 @@ groups:
         annotations:
           summary: "Critical finding {{ $labels.code }}{{ with $labels.node }} on {{ . }}{{ end }} in cluster {{ $labels.cluster }}"
           description: "For details and next steps, run:\nperennial check"
+      - alert: PerennialRotationOpen
+        expr: max by (cluster, instance) (perennial_findings{code="rotation-open"}) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "A key rotation in cluster {{ $labels.cluster }} is not finished"
+          description: "To see its stage and what still depends on the old keys, run:\nperennial rotate status"
       - alert: PerennialCopiesDiffer
         expr: perennial_findings{code=~"replica-differs|outlives-authority",severity!="critical"} > 0
         for: 1h

@@ -238,6 +238,10 @@ export const findingMeanings: Descriptions<FindingCode> = {
     en: "The kubelet does not rotate its client certificate, because `rotateCertificates` is not enabled.",
     zh: "未启用 `rotateCertificates`，kubelet 不会轮换其客户端证书。",
   },
+  "rotation-open": {
+    en: "A rotation of CA keys or of the service account key is not finished.",
+    zh: "CA 私钥或服务账号密钥的轮换尚未结束。",
+  },
   "rotation-overdue": {
     en: "The kubelet has not rotated its certificate, although less than 10% of the certificate's lifetime remains.",
     zh: "证书的剩余有效期已不足 10%，但 kubelet 尚未轮换。",

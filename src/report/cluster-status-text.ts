@@ -74,6 +74,7 @@ export type ClusterStatusDetail =
   /** The plan is approved for a future maintenance window. */
   | { readonly code: "starts"; readonly at: number }
   | { readonly code: "warnings"; readonly count: number }
+  | { readonly code: "rotation-open" }
   | { readonly code: "resume-or-undo" }
   | { readonly code: "run-first"; readonly run: string };
 

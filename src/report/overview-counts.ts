@@ -10,6 +10,7 @@ const noCertificate: ReadonlySet<AnyFinding["code"]> = new Set([
   "api-inaccessible",
   "clock-ahead",
   "in-cluster-not-checked",
+  "rotation-open",
   "run-unfinished",
   "run-locked",
   "runs-unreadable",

@@ -57,6 +57,15 @@ it("lists an interrupted run before other findings", () => {
   ).toEqual(["run-unfinished", "api-not-writable"]);
 });
 
+it("shows an open key rotation, and keeps the cluster healthy", () => {
+  const open = finding("rotation-open", { keys: ["ca"], startedAt: now }, { severity: "warning" });
+  const scan = { ...emptyScan, findings: [open] };
+  expect(overview({ scan }).clusters).toMatchObject([
+    { status: "healthy", detail: "A key rotation is not finished." },
+  ]);
+  expect(toClusterView(assess({ scan }), now, "en").findings).toMatchObject([{ code: "rotation-open" }]);
+});
+
 it("offers to resume an interrupted run instead of a plan", () => {
   const findings = [finding("run-unfinished", { run: "r1" }), finding("api-not-writable", { reason: "" })];
   const { clusters } = overview({ scan: { ...emptyScan, findings } });

@@ -95,6 +95,7 @@ const cases: readonly (readonly [series: Series, ...alerts: string[]])[] = [
     onNodes('perennial_findings{code="replica-differs",severity="critical"} 1'),
     ...times(6, "PerennialFinding"),
   ],
+  [onNodes('perennial_findings{code="rotation-open",severity="warning"} 1'), "PerennialRotationOpen"],
   [
     onNodes('perennial_findings{code="replica-differs",severity="warning"} 2'),
     ...times(6, "PerennialCopiesDiffer"),
@@ -266,6 +267,8 @@ describe("promtool", needs("promtool"), () => {
     const tests = [
       unread,
       expectAlerts(['perennial_findings{code="replica-differs"} 1'], ["PerennialCopiesDiffer"]),
+      expectAlerts(['perennial_findings{code="rotation-open"} 1'], ["PerennialRotationOpen"]),
+      expectAlerts(['perennial_findings{code="rotation-open"} 1'], [], 50),
       expectAlerts(expiring(10), times(3, "CertificateExpiration")),
     ];
     expect(runPromtool("check", tests)).toBe("passed");

@@ -29,6 +29,7 @@ const ofNodes = new Set([
   "etcd-cluster-unwell",
   "node-not-ready",
   "renewed-elsewhere",
+  "rotation-open",
   "run-unfinished",
   "run-locked",
   "runs-unreadable",

@@ -12,6 +12,11 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
     "finding kubelet-csr-pending: perennial renew",
     "finding webhook-suspended: perennial resume",
   ],
+  "It starts a key rotation, which needs a running cluster": [
+    "refusal authority-key-absent: perennial rotate",
+    "refusal authority-not-renewable: perennial rotate",
+    "refusal externally-managed: perennial rotate",
+  ],
   "It is another distribution's; test/cli/other-distributions.test.ts holds its source": [
     "error not-kubeadm: systemctl",
     "finding renewed-elsewhere: systemctl",

@@ -33,6 +33,7 @@ import type { FoundOwner } from "../../drivers/discovery/owned.ts";
 import type { discoverRemains } from "../../drivers/discovery/remains.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { type CachingView, openNodeView } from "./node-view.ts";
+import { expectedRecordPaths, withOpenRotation } from "./open-rotation.ts";
 import type { ReadableNode } from "../session/place.ts";
 
 export interface Gathered {
@@ -257,11 +258,8 @@ async function observed(
   if (profile.place === undefined && isEmpty(found)) throw new AppError("not-a-node", { root });
   const inventory: Inventory = { cluster, profile: reference, nodes: [found] };
   if (isRemote)
-    await view.prefetch(
-      objectsOf(inventory).map(({ path }) => path),
-      [],
-    );
-  const facts = { ...(await factsOf(view, inventory, at)).facts, profile };
+    await view.prefetch([...objectsOf(inventory).map(({ path }) => path), ...expectedRecordPaths(found)], []);
+  const facts = await withOpenRotation(view, { ...(await factsOf(view, inventory, at)).facts, profile });
   const remains =
     given ??
     (recreationSourcesOnlyIfLost === true && hasLostFiles(facts)

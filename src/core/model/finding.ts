@@ -5,6 +5,7 @@ import type { InactivityWitness } from "./clock.ts";
 import type { NodeRole, NodeConnection } from "./cluster.ts";
 import type { CodedError } from "./errors.ts";
 import type { SlotId } from "./inventory.ts";
+import type { RotatedKeyName } from "./key-rotation.ts";
 import type { StaleProcessReason, SupervisorRef } from "./live.ts";
 import type { Owner } from "./owner.ts";
 import type { EtcdClient, EtcdGateProblem } from "./quorum.ts";
@@ -448,6 +449,8 @@ export interface FindingParams extends StoredFindingParams, BackendFindingParams
   };
   /** The stored runs could not be read, so an interrupted run may be hidden. `node` is empty for the operator's machine. */
   "runs-unreadable": { readonly error: CodedError };
+  /** A key rotation is not finished. `keys` is empty and `startedAt` is null if its record is damaged. */
+  "rotation-open": { readonly keys: readonly RotatedKeyName[]; readonly startedAt: number | null };
   /** A run's journal is unreadable or damaged. `isEnded`: intact copies of it show that the run has finished. */
   "journal-unreadable": {
     readonly run: string;

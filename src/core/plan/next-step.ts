@@ -40,8 +40,11 @@ export function nextStep(situation: Situation): NextStep {
   const { facts } = situation;
   const onNodes = facts === null ? firstCritical(findings) : recoveryStep({ ...situation, facts, findings });
   // A repair inside the cluster needs a working control plane.
-  const step =
+  const repair =
     onNodes.code === "none" ? inClusterStep(urgent.filter(({ isInCluster }) => isInCluster)) : onNodes;
+  // An open rotation comes last, because it can be paused for weeks and must not delay a renewal.
+  const rotation = resolve(findings.find(({ code }) => code === "rotation-open"));
+  const step = repair.code === "none" ? (rotation ?? repair) : repair;
   return situation.findings.some(({ code }) => code === "clock-ahead")
     ? { ...step, isClockInDoubt: true }
     : step;

@@ -66,7 +66,10 @@ function chooseNextStep({ next, worst, outage }: CheckResult, own: readonly AnyF
   const step = next ?? { code: "none" };
   const urgent = own.filter(({ severity }) => severity !== "info");
   if (urgent.length === 0 || outage !== undefined) return step;
-  const isIdle = step.code === "none" || (step.code === "use-control-plane" && !step.isDue);
+  const isIdle =
+    step.code === "none" ||
+    (step.code === "resolve-finding" && step.finding.code === "rotation-open") ||
+    (step.code === "use-control-plane" && !step.isDue);
   const canWait =
     (step.code === "renew" || step.code === "update-copies") &&
     worst !== "critical" &&

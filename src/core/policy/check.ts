@@ -14,6 +14,7 @@ import { formerAddresses } from "./kubeconfig-checks.ts";
 import { nodeDifferences } from "./node-differences.ts";
 import { fileFindings, objectFindings } from "./object-checks.ts";
 import { isForbidden, isPermissionFinding } from "./unreadable.ts";
+import { openRotationFindings } from "./open-rotation.ts";
 import { platformFindings, managerFindings } from "./platform-checks.ts";
 
 const rank: Readonly<Record<Severity, number>> = { critical: 0, warning: 1, info: 2 };
@@ -32,6 +33,7 @@ export function check(facts: Facts, options: CheckOptions): readonly AnyFinding[
     ...formerAddresses(facts),
     ...externallyManaged(facts),
     ...managerFindings(facts),
+    ...openRotationFindings(facts),
     ...facts.inventory.nodes.flatMap((node) => [
       ...notesWithoutTokenKubeconfigs(node).flatMap(noteFinding),
       ...platformFindings(node),

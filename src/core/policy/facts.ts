@@ -11,6 +11,7 @@ import type {
   SlotId,
   ExpectedSan,
 } from "../model/inventory.ts";
+import type { RotationRecord } from "../model/key-rotation.ts";
 import type { ConfiguredValidity } from "../model/plan.ts";
 import { isExpired } from "../model/validity.ts";
 import type { Certificate } from "../pki/certificate.ts";
@@ -158,12 +159,20 @@ export interface Facts {
   readonly settings?: readonly SettingFacts[];
   /** The static pod manifests that were moved away, and where each was found. */
   readonly movedManifests?: readonly MovedManifest[];
+  /** The records of unfinished key rotations, at most one per node. */
+  readonly openRotations?: readonly OpenRotation[];
   /** The backups and defaults from which missing files can be recreated. Collected only for planning. */
   readonly recreationSources?: RecreationSources;
   /** Independent evidence of the current time. Absent if the clock was not checked. */
   readonly clock?: readonly ClockWitness[];
   /** The CA key that the operator supplied as a file. */
   readonly authorityKey?: SuppliedAuthorityKey;
+}
+
+export interface OpenRotation {
+  readonly address: Address;
+  /** Null if the file is damaged. */
+  readonly record: RotationRecord | null;
 }
 
 export interface MovedManifest {

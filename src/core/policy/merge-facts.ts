@@ -22,6 +22,7 @@ export function mergeFacts(cluster: string, parts: readonly Facts[]): Facts {
   const slots = new Map(parts.flatMap((part) => [...part.slots]));
   const settings = parts.flatMap((part) => part.settings ?? []);
   const movedManifests = parts.flatMap((part) => part.movedManifests ?? []);
+  const openRotations = parts.flatMap((part) => part.openRotations ?? []);
   return adoptAcrossNodes({
     at,
     inventory: { cluster, profile, nodes },
@@ -31,6 +32,7 @@ export function mergeFacts(cluster: string, parts: readonly Facts[]): Facts {
     keyPairs: parts.flatMap(({ keyPairs }) => keyPairs),
     ...(settings.length === 0 ? {} : { settings }),
     ...(movedManifests.length === 0 ? {} : { movedManifests }),
+    ...(openRotations.length === 0 ? {} : { openRotations }),
     ...(remains === null ? {} : { recreationSources: remains }),
   });
 }

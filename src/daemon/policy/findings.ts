@@ -128,7 +128,8 @@ export function findResumableRun(scan: ScanResult): string | null {
 
 /** Returns the next step that `check` advised, if the daemon cannot perform it. */
 export function findManualStep({ nextStep }: ScanResult): NonNullable<ScanResult["nextStep"]> | null {
-  if (nextStep === undefined) return null;
+  // `check` advises the status of an open rotation if it finds nothing due, but the policy can renew earlier.
+  if (nextStep === undefined || nextStep.actions[0]?.code === "show-open-rotation") return null;
   return ["none", "renew", "resume", "update-copies"].includes(nextStep.code) ? null : nextStep;
 }
 

@@ -266,15 +266,16 @@ function describeInCluster(record: ClusterRecord, scan: ScanResult): Verdict | n
   };
 }
 
+function describeWarnings(scan: ScanResult): ClusterStatusDetail | null {
+  if (listFindings(scan, "rotation-open").length > 0) return { code: "rotation-open" };
+  const count = scan.findings.filter(({ severity }) => severity === "warning").length;
+  return count > 0 ? { code: "warnings", count } : null;
+}
+
 function describeHealthy(record: ClusterRecord, scan: ScanResult, now: number): Verdict {
   const { policy } = record.file;
-  const warnings = scan.findings.filter(({ severity }) => severity === "warning").length;
   const hold = findOpenPlan(record)?.hold;
-  const detail: ClusterStatusDetail | null = hold
-    ? { code: "held", hold }
-    : warnings > 0
-      ? { code: "warnings", count: warnings }
-      : null;
+  const detail: ClusterStatusDetail | null = hold ? { code: "held", hold } : describeWarnings(scan);
   const base = { status: "healthy", severity: null, detail, command: null, action: null } as const;
   const leaves = scan.certificates.filter(isRenewable);
   if (leaves.length === 0) {

@@ -82,6 +82,7 @@ export const clusterAdvisers = {
       ]),
     ];
   },
+  "rotation-open": ({ tool }) => [run("show-open-rotation", tool("rotate status"))],
   "runs-unreadable": ({ params, tool }) => [...adviseCodedError(params.error, tool), checkAgain(tool)],
   "journal-unreadable": ({ params: { run: id, own, error, isEnded }, node, path, tool }) => [
     ...(isEnded ? [] : adviseCodedError(error, toolForRun(own === undefined ? {} : { own }, tool))),

@@ -1,6 +1,7 @@
 // Chooses the actions for a refusal of the planner.
 import { decodeCapabilities } from "../../core/model/capabilities.ts";
 import { decodeAddress, parseObjectPath } from "../../core/model/address.ts";
+import { rotatedKeyNames } from "../../core/model/key-rotation.ts";
 import {
   callForRefusal,
   type Refusal,
@@ -106,6 +107,21 @@ function nameCaKey({ slots }: SlotsAt, tool: Tool): Action {
   );
 }
 
+function isOnNode(refusal: Refusal & SlotsAt): boolean {
+  return decodeAddress(refusal.address, decodeCapabilities(refusal)).kind !== "object";
+}
+
+/** Returns the last resort for a missing CA key. A CA that is stored in the API, or that `rotate` does not know, has none. */
+function rotateLostKey(
+  refusal: Refusal<"authority-key-absent" | "externally-managed">,
+  tool: Tool,
+): readonly Action[] {
+  return when(
+    isOnNode(refusal) && rotatedKeyNames.some((name) => name === refusal.authority),
+    run("rotate-lost-key", tool(`rotate ${refusal.authority} --lost-key`)),
+  );
+}
+
 /** Returns the advice for restoring a CA. `found` is the path of an old certificate of the CA that has its key next to it. */
 function restoreCa(address: string, found: string | null, tool: Tool): readonly Action[] {
   const { fromOtherNode: far, fromBackup: near } = restoreCaCommands(
@@ -182,14 +198,22 @@ export const refusalAdvisers: RefusalTable<readonly Action[], [tool: Tool]> = {
   "subject-differs": signAgain,
   "answer-is-authority": signAgain,
   "link-leaves-tree": ({ target }) => [allowLink(target)],
-  "externally-managed": (refusal, tool) => requestFromExternalCa(tool, targets(refusal, tool)),
-  "authority-not-renewable": ({ name, isServiceAccountKey }, tool) =>
-    isServiceAccountKey ? [run("list-names", tool("check"))] : renewCas([name], tool),
+  "externally-managed": (refusal, tool) => [
+    ...requestFromExternalCa(tool, targets(refusal, tool)),
+    ...rotateLostKey(refusal, tool),
+  ],
+  "authority-not-renewable": (refusal, tool) => {
+    if (!refusal.isServiceAccountKey) return renewCas([refusal.name], tool);
+    return [
+      run("list-names", tool("check")),
+      ...when(isOnNode(refusal), run("rotate-service-account-key", tool("rotate sa"))),
+    ];
+  },
   "authority-key-absent": (refusal, tool) => {
     if (refusal.lacksManager === true) return [note("add-manager-with-key"), nameCaKey(refusal, tool)];
     return refusal.isWorker === true && !tool.isCluster
       ? renewFromControlPlane(tool, [refusal.authority])
-      : [nameCaKey(refusal, tool)];
+      : [nameCaKey(refusal, tool), ...rotateLostKey(refusal, tool)];
   },
   "authority-key-other": (refusal, tool) => [nameCaKey(refusal, tool)],
   "authority-not-self-signed": () => [note("resign-intermediate")],

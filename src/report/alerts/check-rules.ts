@@ -67,8 +67,8 @@ export function listExpiryRules({ target }: RuleScope): readonly AlertRule[] {
   ];
 }
 
-/** These rules do not aggregate, so that an alert keeps the label `node`. */
-export function listFindingRules({ target }: RuleScope): readonly AlertRule[] {
+/** The rules for problems on a node do not aggregate, so that an alert keeps the label `node`. */
+export function listFindingRules({ by, target }: RuleScope): readonly AlertRule[] {
   return [
     {
       alert: "PerennialFinding",
@@ -80,6 +80,23 @@ export function listFindingRules({ target }: RuleScope): readonly AlertRule[] {
         zh: "集群 {{ $labels.cluster }}{{ with $labels.node }} 的 {{ . }}{{ end }} 存在严重问题 {{ $labels.code }}",
       },
       description: [showDetails, `perennial check${target}`],
+    },
+    {
+      alert: "PerennialRotationOpen",
+      expr: `max by (${by}) (perennial_findings{code="rotation-open"}) > 0`,
+      for: "1h",
+      severity: "warning",
+      summary: {
+        en: "A key rotation in cluster {{ $labels.cluster }} is not finished",
+        zh: "集群 {{ $labels.cluster }} 的密钥轮换尚未结束",
+      },
+      description: [
+        {
+          en: "To see its stage and what still depends on the old keys, run:",
+          zh: "查看轮换所处的阶段，以及仍依赖旧密钥的对象：",
+        },
+        `perennial rotate status${target}`,
+      ],
     },
     {
       alert: "PerennialCopiesDiffer",

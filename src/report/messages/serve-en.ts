@@ -86,6 +86,7 @@ const details = (now: number): MessagesOf<ClusterStatusDetail> => ({
     `${failures === 1 ? "The last run" : `The last ${failures} runs`} failed. Automatic renewal is paused until you approve a plan.`,
   starts: ({ at }) => `Approved. Scheduled start: ${localTime(now, "en").moment(at)}.`,
   warnings: ({ count }) => (count === 1 ? "1 warning." : `${count} warnings.`),
+  "rotation-open": () => "A key rotation is not finished.",
   "run-first": ({ run }) => `Run ${run} was interrupted. Resume it or roll it back first.`,
   "resume-or-undo": () => "Resume or roll back the interrupted run first.",
 });

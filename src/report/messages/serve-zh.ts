@@ -70,6 +70,7 @@ export const serveZh: typeof serveEn = {
     paused: ({ failures }) => `最近 ${failures} 次运行失败。自动续期已暂停，批准计划后恢复。`,
     starts: ({ at }) => `已批准：${localTime(now, "zh").moment(at)} 开始续期。`,
     warnings: ({ count }) => `${count} 条警告。`,
+    "rotation-open": () => "密钥轮换尚未结束。",
     "run-first": ({ run }) => `运行 ${run} 已中断。请先继续或回滚该运行。`,
     "resume-or-undo": () => "请先继续或回滚中断的运行。",
   }),

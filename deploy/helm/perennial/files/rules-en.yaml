@@ -72,6 +72,13 @@ groups:
         annotations:
           summary: "Critical finding {{ $labels.code }}{{ with $labels.node }} on {{ . }}{{ end }} in cluster {{ $labels.cluster }}"
           description: "For details and next steps, run:\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+      - alert: PerennialRotationOpen
+        expr: max by (cluster) (perennial_findings{code="rotation-open"}) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "A key rotation in cluster {{ $labels.cluster }} is not finished"
+          description: "To see its stage and what still depends on the old keys, run:\nperennial rotate status{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialCopiesDiffer
         expr: perennial_findings{code=~"replica-differs|outlives-authority",severity!="critical"} > 0
         for: 1h

@@ -72,6 +72,13 @@ groups:
         annotations:
           summary: "集群 {{ $labels.cluster }}{{ with $labels.node }} 的 {{ . }}{{ end }} 存在严重问题 {{ $labels.code }}"
           description: "查看详情和后续步骤：\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+      - alert: PerennialRotationOpen
+        expr: max by (cluster) (perennial_findings{code="rotation-open"}) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "集群 {{ $labels.cluster }} 的密钥轮换尚未结束"
+          description: "查看轮换所处的阶段，以及仍依赖旧密钥的对象：\nperennial rotate status{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialCopiesDiffer
         expr: perennial_findings{code=~"replica-differs|outlives-authority",severity!="critical"} > 0
         for: 1h

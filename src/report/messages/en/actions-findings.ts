@@ -38,7 +38,7 @@ export const findingActions = {
   "compare-service-account-keys":
     "copy sa.key and sa.pub from the node whose tokens are accepted. To compare the keys, run on every control-plane node",
   "keep-service-account-keys":
-    "never create a new service account key pair: all service account tokens would become invalid",
+    "never create a new service account key pair manually: all service account tokens would become invalid. The rotate command replaces it safely",
   "set-trusted-ca": (p: Texts<"wanted" | "path">) =>
     `if the API server's certificate is signed by this node's CA, set certificate-authority to ${p.wanted} in ${p.path}, and restart the process that reads the kubeconfig`,
   "renew-once-expired": "renew the certificate that is embedded in the kubelet's kubeconfig if it expires",
@@ -51,8 +51,11 @@ export const findingActions = {
     "if the application supports Secrets, move the key to a Secret. While the key is in a ConfigMap, restrict who can read ConfigMaps in this namespace",
   "restrict-table":
     "restrict who can read the database table that holds the private key, and the backups of the database",
-  "separate-cas":
-    "give each cluster a separate CA when you next install the cluster; a running cluster can change its CA only by temporarily trusting both CAs",
+  "show-open-rotation": "show the rotation's stage and what still depends on the old keys",
+  "rotate-lost-key":
+    "only if no other control-plane node or backup has the key, and no external CA holds it, replace the CA with a new one",
+  "rotate-service-account-key": "to replace the key pair, rotate it",
+  "separate-cas": "give each cluster a separate CA; the rotate command replaces the CA of a running cluster",
   "nothing-until-due": "no action is needed until the certificates that this CA signed are due for renewal",
   "set-etcd-ca-key":
     "if etcd's CA key is on this node under another file name, add --set etcdCaKey=FILE (in a cluster file, use the set field)",
@@ -94,7 +97,7 @@ export const findingActions = {
   "decrypt-key": "decrypt the private key with its password",
   "do-not-create-ca": "do not create a new CA: all certificates in the cluster depend on the existing one",
   "copy-service-account-keys":
-    "or copy sa.key and sa.pub from another control-plane node; never create a new service account key pair: all service account tokens would become invalid",
+    "or copy sa.key and sa.pub from another control-plane node; never create a new service account key pair manually: all service account tokens would become invalid",
   "add-ca-key": (p: Texts<"option">) =>
     `the CA's private key was not found: specify the key file with ${p.option}`,
   "compare-clock":

@@ -5,7 +5,7 @@ import { saidError } from "../said-error.ts";
 import type { FindingMessages } from "../types.ts";
 import { errors } from "./errors.ts";
 
-type Codes = "run-unfinished" | "run-locked" | "runs-unreadable" | "journal-unreadable";
+type Codes = "run-unfinished" | "run-locked" | "runs-unreadable" | "journal-unreadable" | "rotation-open";
 
 /** Names a run as `run R`, and adds its owner if it does not belong to this cluster. */
 function named({ run, own, cluster }: FindingParams["run-unfinished"], node: string): string {
@@ -42,4 +42,8 @@ export const findingsRuns = {
   "journal-unreadable": ({ params, node }) =>
     `failed to determine the changes made by ${named(params, node).replace(/,$/, "")}: ${saidError(params.error, errors)}` +
     (params.isEnded ? "; the run's records on other nodes show that the run has finished" : ""),
+  "rotation-open": ({ params: { keys, startedAt } }) =>
+    startedAt === null
+      ? "a key rotation is not finished, and its record is damaged"
+      : `the key rotation of ${keys.join(", ")} started on ${formatDate(startedAt)} and is not finished`,
 } satisfies FindingMessages<Codes>;

@@ -33,7 +33,8 @@ export const findingActions: typeof english = {
     `如果还需要该证书，请由其签发方续期；否则从 ${p.path} 中删除对应的用户条目`,
   "compare-service-account-keys":
     "请从所签令牌能通过认证的节点复制 sa.key 和 sa.pub；如需比较密钥，请在每个控制平面节点上执行",
-  "keep-service-account-keys": "切勿生成新的服务账号密钥对：所有服务账号令牌都会失效",
+  "keep-service-account-keys":
+    "切勿手动生成新的服务账号密钥对：所有服务账号令牌都会失效。rotate 命令可以安全地更换它",
   "set-trusted-ca": (p) =>
     `如果 API 服务器的证书由本节点的 CA 签发，请把 ${p.path} 中的 certificate-authority 设为 ${p.wanted}，并重启读取它的进程`,
   "renew-once-expired": "如果 kubelet 的 kubeconfig 中内嵌的证书过期，请续期",
@@ -44,7 +45,10 @@ export const findingActions: typeof english = {
   "restrict-config-maps":
     "如果应用支持，请把私钥移到 Secret 中；在此之前请限制该命名空间中 ConfigMap 的读取权限",
   "restrict-table": "请限制存放私钥的数据库表及数据库备份的读取权限",
-  "separate-cas": "下次安装时请为每个集群使用独立的 CA；运行中的集群只有在一段时间内同时信任新旧 CA 才能更换",
+  "show-open-rotation": "查看轮换所处的阶段，以及仍依赖旧密钥的对象",
+  "rotate-lost-key": "仅当其他控制平面节点和备份中都没有该私钥，且它不由外部 CA 保管时，才更换为新的 CA",
+  "rotate-service-account-key": "若要更换该密钥对，请执行轮换",
+  "separate-cas": "请为每个集群使用独立的 CA；运行中的集群可以用 rotate 命令更换 CA",
   "nothing-until-due": "在该 CA 签发的证书临近到期之前无需操作",
   "set-etcd-ca-key":
     "如果 etcd 的 CA 私钥以其他文件名存放在本节点，请加上 --set etcdCaKey=FILE（集群文件中为 set）",
@@ -80,7 +84,7 @@ export const findingActions: typeof english = {
   "decrypt-key": "用密码解密私钥",
   "do-not-create-ca": "不要新建 CA：集群的所有证书都由原来的 CA 签发",
   "copy-service-account-keys":
-    "或从其他控制平面节点复制 sa.key 和 sa.pub；切勿生成新的服务账号密钥对：所有服务账号令牌都会失效",
+    "或从其他控制平面节点复制 sa.key 和 sa.pub；切勿手动生成新的服务账号密钥对：所有服务账号令牌都会失效",
   "add-ca-key": (p) => `未找到 CA 的私钥：请用 ${p.option} 指定私钥文件`,
   "compare-clock": "请将系统时钟与可靠的时间源核对；如有偏差，先校准再续期",
   "plan-maintenance": "请在过期之前安排维护窗口",

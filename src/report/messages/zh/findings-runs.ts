@@ -38,6 +38,10 @@ export const findingsRuns: typeof english = {
       heard: `${named(params, node)}仍持有锁，应该还在进行：${holderOf(params)}，最近一次活动于 ${date(params.heardAt)}`,
       silent: `${named(params, node)}尚未结束，可能已中断：它的锁仍被持有（${holderOf(params)}），而 ${date(params.heardAt)} 之后没有任何活动`,
     })[params.life],
+  "rotation-open": ({ params: { keys, startedAt } }) =>
+    startedAt === null
+      ? "密钥轮换尚未结束，且其记录文件已损坏"
+      : `${keys.join("、")} 的密钥轮换始于 ${date(startedAt)}，尚未结束`,
   "runs-unreadable": ({ params: { error } }) =>
     `无法读取运行记录，因此无法判断是否有中断的运行：${saidError(error, errors)}`,
   "journal-unreadable": ({ params, node }) =>

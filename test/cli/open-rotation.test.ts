@@ -1,0 +1,86 @@
+// An open key rotation is reported by `check`, and does not delay a renewal.
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { expect, it } from "vitest";
+import { rotationRecordName } from "../../src/core/model/key-rotation.ts";
+import { encodeRotationRecord } from "../../src/core/plan/rotation/record.ts";
+import { mergeFacts } from "../../src/core/policy/merge-facts.ts";
+import { openRotationFindings } from "../../src/core/policy/open-rotation.ts";
+import { gather } from "../../src/app/read/gather.ts";
+import { openLocalPlace } from "../../src/app/session/place.ts";
+import { checkFindings } from "../support/advice.ts";
+import { runCli } from "../support/cli.ts";
+import { controlPlane, day, issuedAt, pki, today } from "../support/control-plane.ts";
+import { typeAdvice } from "../support/type-advice.ts";
+
+/** Leaves the record of a rotation of `ca` that has changed no other file yet. */
+async function openRotation(root: string): Promise<string> {
+  const oldPem = readFileSync(pki(root, "ca.crt"), "utf8");
+  const newPem = readFileSync(pki(await controlPlane({ issuedAt: issuedAt - day }), "ca.crt"), "utf8");
+  const record = encodeRotationRecord({
+    format: "perennial/rotation/v1",
+    id: "r1",
+    startedAt: issuedAt,
+    keys: [{ name: "ca", oldPem, newPem }],
+  });
+  writeFileSync(pki(root, rotationRecordName), record);
+  return root;
+}
+
+async function checkLastLine(root: string): Promise<string | undefined> {
+  return (await runCli(["check", "--root", root])).out.trimEnd().split("\n").at(-1);
+}
+
+it("adds one warning with the keys and the start time, and advises the rotation's status", async () => {
+  const root = await controlPlane();
+  const before = await checkFindings(root);
+  await openRotation(root);
+  const [first, ...others] = await checkFindings(root);
+  expect(first).toMatchObject({ code: "rotation-open", severity: "warning", params: { keys: ["ca"] } });
+  expect(first).toHaveProperty("params.startedAt", expect.anything());
+  expect(others).toEqual(before);
+  expect(await checkLastLine(root)).toContain(`perennial rotate status --root ${root}`);
+  const checked = await runCli(["check", "--root", root, "-o", "json"]);
+  expect(await typeAdvice("finding rotation-open: perennial rotate", checked)).toContain("trust");
+  const { out } = await runCli(["check", "--root", root, "-o", "prometheus"]);
+  expect(out).toMatch(/^perennial_findings\{.*code="rotation-open".*\} 1$/m);
+});
+
+it("reports a damaged record", async () => {
+  const root = await controlPlane();
+  writeFileSync(pki(root, rotationRecordName), "{");
+  const [first] = await checkFindings(root);
+  expect(first).toMatchObject({ code: "rotation-open", params: { keys: [], startedAt: null } });
+});
+
+it("reports a rotation once, although several nodes have its record", async () => {
+  const parts = await Promise.all(
+    ["m1", "m2"].map(async (node) => {
+      const root = await openRotation(await controlPlane({ node }));
+      const place = openLocalPlace({ root, node: null, allowLinksTo: [], environment: {}, live: null });
+      return (await gather(place, { id: null, params: {} }, today)).facts;
+    }),
+  );
+  const facts = mergeFacts("prod", parts);
+  expect(facts.openRotations).toHaveLength(2);
+  expect(openRotationFindings(facts)).toMatchObject([{ node: "m1" }]);
+});
+
+it("advises and performs a due renewal first", async () => {
+  const root = await openRotation(await controlPlane({ issuedAt: today - 350 * day }));
+  expect(await checkLastLine(root)).toContain("perennial renew");
+  expect(await runCli(["renew", "--root", root, "--yes"])).toMatchObject({ code: 0 });
+  expect(await checkLastLine(root)).toContain("perennial rotate status");
+});
+
+it.each([[["--authority", "ca"]], [["apiserver"]]])(
+  "renew %j without the CA's key advises a rotation last",
+  async (args) => {
+    const root = await controlPlane();
+    rmSync(pki(root, "ca.key"));
+    const { out, err } = await runCli(["renew", ...args, "--root", root, "--yes"]);
+    // The general hint to select other certificates is not part of the refusal.
+    const commands = `${out}${err}`.match(/perennial (?:renew (?!NAME)|rotate ).*/g) ?? [];
+    expect(commands.length).toBeGreaterThan(1);
+    expect(commands.at(-1)).toBe(`perennial rotate ca --lost-key --root ${root}`);
+  },
+);
