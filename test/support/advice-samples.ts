@@ -22,6 +22,7 @@ import { otherFaultsEn } from "../../src/report/messages/other-faults.ts";
 import { messageForCode } from "../../src/report/message-for-code.ts";
 import { toolCommand } from "../../src/report/tool-command.ts";
 import { finding, validAt } from "../report/check-samples.ts";
+import { rotationRefusalSamples } from "../report/rotation-samples.ts";
 import { errorSamples, findingSamples, planSamples, refusalCodes } from "../report/samples.ts";
 import { advisedIn, headOf } from "./advised-commands.ts";
 import { renewalOfDue } from "../../src/core/plan/trial-renewal.ts";
@@ -41,6 +42,7 @@ const errorBranches: { readonly [C in ErrorCode]?: readonly Partial<ErrorParams[
   "recipient-invalid": [{ problem: "identity" }],
   "request-refused": [{ fault: "not-signed-in" }, { fault: "host" }],
   "rollback-refused": [{ later: ["x"], isOpen: true }],
+  "rotation-refused": rotationRefusalSamples("x"),
   "run-unknown": [{ run: "last" }],
   "snapshot-failed": [{ isAlone: true }],
   "store-write-failed": [{ cause: "EPERM" }, { operation: "open-directory", cause: "ENOENT" }],

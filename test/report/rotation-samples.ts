@@ -1,0 +1,39 @@
+// One sample of every reason why a key rotation is refused.
+import type { RotationRefusal } from "../../src/core/model/key-rotation.ts";
+
+type Samples = { readonly [W in RotationRefusal["why"]]: Extract<RotationRefusal, { why: W }> };
+
+export function rotationRefusalSamples(text: string): readonly RotationRefusal[] {
+  const samples: Samples = {
+    profile: { why: "profile", profile: text },
+    "not-running": { why: "not-running" },
+    "key-unknown": { why: "key-unknown", key: "etcd-ca", known: ["ca", "sa"] },
+    "other-nodes": { why: "other-nodes", nodes: [text] },
+    "already-open": { why: "already-open", keys: ["ca"] },
+    "not-open": { why: "not-open" },
+    "record-invalid": { why: "record-invalid", address: text },
+    "key-missing": { why: "key-missing", key: "ca" },
+    "key-differs": { why: "key-differs", key: "ca", nodes: [text] },
+    layout: { why: "layout", key: "ca", address: text },
+    "standby-missing": { why: "standby-missing", address: text },
+    "cannot-cross-sign": { why: "cannot-cross-sign" },
+    "supplied-invalid": { why: "supplied-invalid", path: text, fault: "not-ca" },
+    outage: { why: "outage", certificates: [text] },
+    dependants: {
+      why: "dependants",
+      stage: "distrust",
+      dependants: [
+        { kind: "node", name: text, key: "ca", why: "unreachable" },
+        { kind: "workload", name: text, key: "sa", why: "holds-old-token" },
+      ],
+    },
+    gate: {
+      why: "gate",
+      probes: [{ node: text, consumer: text, endpoint: text, key: "ca", credential: "old", expected: "refused", found: "accepted" }],
+    },
+    api: { why: "api", what: text, reason: text },
+    "no-progress": { why: "no-progress", stage: "signer" },
+    revoked: { why: "revoked", keys: ["ca"] },
+  };
+  return Object.values(samples);
+}
