@@ -45,7 +45,7 @@ export function addStageOptions(command: Command, { options }: CommandMessages):
 function addChangeOptions(command: Command, words: CommandMessages): Command {
   const { options } = words;
   return addStageOptions(addRunOptions(command, words), words)
-    .option("--dry-run", options.dryRunRotation)
+    .option("--dry-run [client|server]", options.dryRunRotation)
     .option("--kubeconfig-out <file>", options.kubeconfigOut)
     .option("--accept-outage", options.acceptOutage)
     .option("--accept-clock", options.acceptClock)

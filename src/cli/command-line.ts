@@ -9,11 +9,3 @@ import { toolCommand } from "../report/tool-command.ts";
 export function commandLine(args: readonly string[], targetArgs: readonly string[]): string {
   return toolCommand(targetArgs)(args.map(shellQuote).join(" "));
 }
-
-/** Returns the command line that the operator typed, quoted for the shell and without the flag `omitted`. */
-export function typedCommandLine(args: readonly string[], omitted?: string): string {
-  return commandLine(
-    args.filter((word) => word !== omitted),
-    [],
-  );
-}

@@ -15,7 +15,7 @@ import { outFailed } from "./write-out.ts";
 export interface RotateCommandOptions extends NodeOptions, RunCommandOptions, PlanningOptions {
   readonly output: string;
   readonly finish?: boolean;
-  readonly dryRun?: boolean;
+  readonly dryRun?: string | true;
   readonly revokeNow?: boolean;
   readonly lostKey?: boolean;
   readonly newCaCert?: string;

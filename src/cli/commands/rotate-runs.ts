@@ -12,7 +12,7 @@ import { safeText } from "../../report/escape.ts";
 import { outlookMessages } from "../../report/messages/outlook.ts";
 import { wordForExpired } from "../../report/rollback-preview-text.ts";
 import { rotationMessages } from "../../report/rotation-text.ts";
-import { typedCommandLine } from "../command-line.ts";
+import { commandLine } from "../command-line.ts";
 import { confirm } from "../confirm.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { nodeArguments } from "../options.ts";
@@ -74,7 +74,7 @@ async function isPastPause(resumed: Resumed | null, { session, io }: Call): Prom
 export async function undoRotation(mark: RotationMark, call: Call): Promise<number> {
   const { options, io, session } = call;
   const words = rotationMessages(io.lang);
-  const context = { ...call, retry: typedCommandLine(io.args) };
+  const context = { ...call, retry: commandLine(io.args, []) };
   const isYes = options.yes === true;
   const trustsOldKeys = options.trustOldKeys === true;
   const confirmOptions = { isYes, command: "rollback", look: "runs list", io };

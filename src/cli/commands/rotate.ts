@@ -7,10 +7,12 @@ import type { RotationStatus } from "../../core/model/key-rotation.ts";
 import { renderJson } from "../../report/data-text.ts";
 import { statusToJson } from "../../report/rotation-json.ts";
 import { nextLines, rotationMessages, statusLines } from "../../report/rotation-text.ts";
-import { typedCommandLine } from "../command-line.ts";
+import { commandLine } from "../command-line.ts";
 import { confirm, confirmClock } from "../confirm.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
+import { translateKubeadmArgs } from "../kubeadm-syntax.ts";
+import { isDryRun } from "../options.ts";
 import {
   checkKubeconfigOut,
   parseStageOptions,
@@ -38,7 +40,7 @@ export function runRotate(names: readonly string[], options: RotateCommandOption
     return withRotationContext(options, io, async (context) => {
       const { session } = context;
       // Continuing an open rotation can update the API before there is a stage to approve.
-      const open = options.dryRun === true ? await readRotationStatus(session) : null;
+      const open = isDryRun(options) ? await readRotationStatus(session) : null;
       if (open !== null) return printStatus(open, context);
       const finishes = options.finish === true;
       try {
@@ -54,7 +56,8 @@ export function runRotate(names: readonly string[], options: RotateCommandOption
         );
       } catch (error) {
         if (!(error instanceof DryRunEnd)) throw error;
-        print(context, [rotationMessages(io.lang).dryRun(typedCommandLine(io.args, "--dry-run"))]);
+        const args = translateKubeadmArgs(io.args).filter((word) => !word.startsWith("--dry-run="));
+        print(context, [rotationMessages(io.lang).dryRun(commandLine(args, []))]);
         return exitCodes.ok;
       }
     });
@@ -64,7 +67,7 @@ export function runRotate(names: readonly string[], options: RotateCommandOption
 export function runRotateFinish(options: RotateCommandOptions, io: Io): Promise<number> {
   return withJsonErrors({ options, io }, () =>
     withRotationContext(options, io, (context) => {
-      if (options.dryRun === true) return showStatus(context);
+      if (isDryRun(options)) return showStatus(context);
       return runStages(
         context,
         (stageOptions, pauseDisplay) =>
@@ -95,7 +98,7 @@ function withRotationContext(
   parseStageOptions(options);
   checkKubeconfigOut(options, io);
   return withSession(options, io, (session) =>
-    action({ options, io, session, retry: typedCommandLine(io.args) }),
+    action({ options, io, session, retry: commandLine(io.args, []) }),
   );
 }
 
@@ -104,7 +107,7 @@ async function approve(preview: RotationPreview, command: string, context: Rotat
   const { plan } = preview;
   if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
   printPreview(preview, context);
-  if (options.dryRun === true) throw new DryRunEnd();
+  if (isDryRun(options)) throw new DryRunEnd();
   const confirmOptions = { isYes: options.yes === true, command, io };
   await confirmClock(plan, confirmOptions);
   await confirm(rotationMessages(io.lang).ask.rotate, confirmOptions);
@@ -118,7 +121,7 @@ async function printStatus(status: RotationStatus | null, context: RotationConte
   const { options, io } = context;
   const tool = toolFor(context);
   print(context, status === null ? [rotationMessages(io.lang).noneOpen] : statusLines(status, io.lang));
-  if (options.dryRun !== true) await writeKubeconfig(context);
+  if (!isDryRun(options)) await writeKubeconfig(context);
   if (status !== null) print(context, nextLines(status, tool, io.lang));
   if (options.output === "json")
     io.out(renderJson({ isOpen: status !== null, ...(status && statusToJson(status, tool)) }));
