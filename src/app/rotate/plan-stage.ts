@@ -16,7 +16,7 @@ import { type Snapshot, stageRequest } from "./snapshot.ts";
 
 export interface PlannedStage {
   readonly plan: Plan;
-  /** The new content of the files, by formatted address. */
+  /** The new content of the files, by formatted address. These are copies, because the snapshot is zeroed before the run. */
   readonly supplied: ReadonlyMap<string, Uint8Array>;
 }
 
@@ -88,7 +88,9 @@ async function draftStage(
       request: asked.request,
       changes,
     }),
-    supplied: new Map(changes.writes.map(({ object, bytes }) => [formatAddress(object.address), bytes])),
+    supplied: new Map(
+      changes.writes.map(({ object, bytes }) => [formatAddress(object.address), Uint8Array.from(bytes)]),
+    ),
   };
 }
 
