@@ -28,8 +28,6 @@ export const fileFailpoints = [
   "run.after-swap",
   "run.after-effect",
   "run.between-pair",
-  "run.after-remove-intent",
-  "run.after-remove",
   "run.before-prove",
   "run.after-prove",
   "run.before-ended",
@@ -134,8 +132,12 @@ export const handoverFailpoints = [
   "handover.after-delete",
 ] as const;
 
+/** The failpoints of the step that deletes a file. */
+const removalFailpoints = ["run.after-remove-intent", "run.after-remove"] as const;
+
 export const failpoints = [
   ...fileFailpoints,
+  ...removalFailpoints,
   ...pendingFailpoints,
   ...archiveFailpoints,
   ...liveFailpoints,

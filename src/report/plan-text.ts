@@ -5,7 +5,7 @@ import type { Decision } from "../core/model/decision.ts";
 import type { IssueStep } from "../core/model/certificate-step.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { findSkippedCertificates } from "../core/plan/skipped-certificates.ts";
-import { allSteps, commandsInPlan, hasChanges } from "../core/plan/steps.ts";
+import { allSteps, removeSteps, swapSteps, commandsInPlan, hasChanges } from "../core/plan/steps.ts";
 import { painter, type Paint } from "./color.ts";
 import { renderRefusal } from "./error-text.ts";
 import { prepareForDisplay } from "./display-data.ts";
@@ -340,7 +340,11 @@ export function closingLines({ plan, text, paint, lang }: PlanTextContext): read
     plan.decisions.filter((decision) => decision.action === action).length;
   const missed = findSkippedCertificates(plan).length;
   const kept = keptOf(plan).length - missed;
-  const summary = paint("bold", text.summary(count("renew"), count("follow"), kept, missed));
+  const totals =
+    plan.rotation && plan.decisions.length === 0
+      ? text.rotationSummary(plan.rotation.stage, swapSteps(plan).length, removeSteps(plan).length)
+      : text.summary(count("renew"), count("follow"), kept, missed);
+  const summary = paint("bold", totals);
   if (plan.refusals.length > 0) return [text.refused(plan.refusals.length), summary];
   const leftOut = missed === 0 ? [] : [paint("red", text.leftOut(missed))];
   const nothing = plan.preview?.some(hasDueCertificates) === true ? text.nothingOnNodes : text.nothing;

@@ -246,6 +246,7 @@ export function describePhase(
     folder: before,
     processes: restartedProcessNames(filterRestartSteps(steps), text).join(text.comma),
     needed: steps.flatMap((step) => (step.kind === "ready" && step.need !== null ? [step.need] : []))[0],
+    verifiesFiles: steps.some((step) => step.kind === "prove" && step.isFile === true),
     readsEtcd: steps.some((step) => step.kind === "prove-live" && step.access !== null),
     writesApi: steps.some((step) => step.kind === "prove-live" && step.api !== null),
     archives: archives.map(text.archiveLine).join(text.joiner),

@@ -196,6 +196,8 @@ export interface VerifyStoredStep {
   readonly id: string;
   readonly slot: SlotId;
   readonly name: string;
+  /** Set if the step verifies a file with `supplied` content. `slot` is then the file's formatted address. */
+  readonly isFile?: true;
 }
 
 /**

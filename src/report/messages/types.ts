@@ -94,6 +94,7 @@ export interface PhaseFacts {
   readonly needed: MinReady | undefined;
   readonly archives: string;
   /** Whether verification also reads from etcd, in addition to checking the listeners. */
+  readonly verifiesFiles?: boolean;
   readonly readsEtcd: boolean;
   readonly writesApi: boolean;
 }

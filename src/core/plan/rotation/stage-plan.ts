@@ -84,7 +84,7 @@ function buildVerifyPhase(facts: Facts, written: readonly PlannedWrite[]): reado
   return buildPhase("prove", orderNodes(facts), (node) =>
     written.flatMap(({ address, facts: { address: own } }): readonly Step[] =>
       own.node === node
-        ? [{ kind: "prove", id: `${node}/prove${own.path}`, slot: address, name: own.path }]
+        ? [{ kind: "prove", id: `${node}/prove${own.path}`, slot: address, name: own.path, isFile: true }]
         : [],
     ),
   );

@@ -282,6 +282,8 @@ export const plan = {
   /** Precedes the description of a phase. */
   phaseLabel: (name: string, _id: string) => `${name}: `,
   forget: "clean up",
+  rotationSummary: (stage: string, written: number, removed: number) =>
+    `Key rotation, stage ${stage}: ${counted(written, "file")} to write, ${removed} to delete.`,
   forgetLine: (count: number) =>
     `remove the saved ${count === 1 ? "copy of the CSR's private key, which is" : `copies of the ${count} CSR private keys, which are`} now installed`,
   takeAnswers: (count: number) =>
