@@ -19,7 +19,12 @@ import { renewRequest } from "../support/renew-request.ts";
 import { address, sealed } from "../support/tiny-cluster.ts";
 import { bounceOf, liveScene } from "../support/tiny-live.ts";
 
-const [bundle, standby, record, manifest] = ["/pki/ca.crt", "/pki/ca.key.standby", "/pki/record", "/manifests/a.yaml"];
+const [bundle, standby, record, manifest] = [
+  "/pki/ca.crt",
+  "/pki/ca.key.standby",
+  "/pki/record",
+  "/manifests/a.yaml",
+];
 const base = {} as { facts: Facts };
 
 beforeAll(async () => {
@@ -28,7 +33,8 @@ beforeAll(async () => {
 
 function withFiles(world = new MemoryWorld()): MemoryWorld {
   const attributes = { uid: 7, gid: 8, mtimeMs: 1000, xattrs: { "user.a": "YQ==" }, link: null, mode: 0o640 };
-  for (const path of [bundle, record, manifest]) world.put(path, { ...attributes, bytes: Buffer.from("old") });
+  for (const path of [bundle, record, manifest])
+    world.put(path, { ...attributes, bytes: Buffer.from("old") });
   return world;
 }
 
@@ -36,7 +42,11 @@ function objectAt({ files }: MemoryWorld, path: string): ObjectFacts {
   const absent = absentObject(fileAddress("m1", path), 0o600);
   const file = files.get(path);
   if (!file) return absent;
-  return { ...absent, sha256: sha256(file.bytes), permissions: { mode: file.mode, uid: file.uid, gid: file.gid } };
+  return {
+    ...absent,
+    sha256: sha256(file.bytes),
+    permissions: { mode: file.mode, uid: file.uid, gid: file.gid },
+  };
 }
 
 const textAt = ({ files }: MemoryWorld, path: string) => {
@@ -49,7 +59,12 @@ interface Stage {
   readonly supplied: ReadonlyMap<string, Uint8Array>;
 }
 
-function stageOf(world: MemoryWorld, written = [standby, bundle], removed = [record], stage: RotationStage = "trust"): Stage {
+function stageOf(
+  world: MemoryWorld,
+  written = [standby, bundle],
+  removed = [record],
+  stage: RotationStage = "trust",
+): Stage {
   const writes = written.map((path) => ({
     object: objectAt(world, path),
     bytes: Buffer.from(`new ${path}`),
@@ -58,13 +73,18 @@ function stageOf(world: MemoryWorld, written = [standby, bundle], removed = [rec
   const changes = { writes, removals: removed.map((path) => objectAt(world, path)), restarts: [] };
   const mark = { id: "r1", stage, keys: ["ca"] } as const;
   return {
-    plan: planSuppliedStage(base.facts, { toolVersion: "0.1.0", root: "/" }, { mark, request: renewRequest, changes }),
+    plan: planSuppliedStage(
+      base.facts,
+      { toolVersion: "0.1.0", root: "/" },
+      { mark, request: renewRequest, changes },
+    ),
     supplied: new Map(writes.map(({ object, bytes }) => [address(object.address.path), bytes])),
   };
 }
 
-const run = (world: MemoryWorld, { plan, supplied }: Stage) => runPlan(world.spawn().ports, plan, { supplied });
-const rollBack = (world: MemoryWorld) => rollbackRun(world.spawn().ports, "last", {});
+const run = (world: MemoryWorld, { plan, supplied }: Stage) =>
+  runPlan(world.spawn().ports, plan, { supplied });
+const rollBack = (world: MemoryWorld) => rollbackRun(world.spawn().ports, "last", { acceptExpired: false });
 const contents = (world: MemoryWorld) => [standby, bundle, record].map((path) => textAt(world, path));
 const changed = [`new ${standby}`, `new ${bundle}`, undefined];
 
@@ -101,11 +121,15 @@ describe("a run with supplied content and removals", () => {
     const world = withFiles();
     const { ports } = world.spawn({
       onHit: (point) => {
-        if (point === "run.after-remove-intent") world.put(record, { ...world.files.get(record)!, bytes: Buffer.from("foreign") });
+        if (point === "run.after-remove-intent")
+          world.put(record, { ...world.files.get(record)!, bytes: Buffer.from("foreign") });
       },
     });
     const { plan, supplied } = stageOf(world);
-    expect(await runPlan(ports, plan, { supplied })).toMatchObject({ outcome: "rolled-back", leftAlone: [address(record)] });
+    expect(await runPlan(ports, plan, { supplied })).toMatchObject({
+      outcome: "rolled-back",
+      leftAlone: [address(record)],
+    });
     expect(contents(world)).toEqual([undefined, "old", "foreign"]);
   });
 
@@ -116,25 +140,32 @@ describe("a run with supplied content and removals", () => {
     await expect(rollBack(world)).rejects.toMatchObject({ code: "rollback-refused" });
   });
 
-  it.each(["resume", "rollback"] as const)("survives a crash at every failpoint, followed by %s", async (command) => {
-    const outcomes = new Set<string>();
-    for (let dieAt = 0; ; dieAt++) {
-      const world = withFiles();
-      const [before, { plan, supplied }, process] = [world.tree(), stageOf(world), world.spawn({ dieAt })];
-      await runPlan(process.ports, plan, { supplied }).catch(() => {});
-      if (!process.isDead) break;
-      world.reboot(true);
-      const { ports } = world.spawn();
-      const open = await unfinishedRun(ports.state);
-      if (open === null) continue;
-      const { outcome } = await (command === "resume" ? resumeRun(ports, open.run) : rollbackRun(ports, open.run, {}));
-      outcomes.add(outcome);
-      expect(outcome === "succeeded").toBe(command === "resume" && open.allStaged);
-      expect(outcome === "succeeded" ? contents(world) : world.tree()).toEqual(outcome === "succeeded" ? changed : before);
-      expect(world.temporaries.size).toBe(0);
-    }
-    expect([...outcomes]).toEqual(command === "resume" ? ["abandoned", "succeeded"] : ["rolled-back"]);
-  });
+  it.each(["resume", "rollback"] as const)(
+    "survives a crash at every failpoint, followed by %s",
+    async (command) => {
+      const outcomes = new Set<string>();
+      for (let dieAt = 0; ; dieAt++) {
+        const world = withFiles();
+        const [before, { plan, supplied }, process] = [world.tree(), stageOf(world), world.spawn({ dieAt })];
+        await runPlan(process.ports, plan, { supplied }).catch(() => {});
+        if (!process.isDead) break;
+        world.reboot(true);
+        const { ports } = world.spawn();
+        const open = await unfinishedRun(ports.state);
+        if (open === null) continue;
+        const { outcome } = await (command === "resume"
+          ? resumeRun(ports, open.run)
+          : rollbackRun(ports, open.run, { acceptExpired: false }));
+        outcomes.add(outcome);
+        expect(outcome === "succeeded").toBe(command === "resume" && open.allStaged);
+        expect(outcome === "succeeded" ? contents(world) : world.tree()).toEqual(
+          outcome === "succeeded" ? changed : before,
+        );
+        expect(world.temporaries.size).toBe(0);
+      }
+      expect([...outcomes]).toEqual(command === "resume" ? ["abandoned", "succeeded"] : ["rolled-back"]);
+    },
+  );
 });
 
 describe("the restart of a static pod whose manifest changes", () => {
@@ -149,14 +180,18 @@ describe("the restart of a static pod whose manifest changes", () => {
       const port = live.openPort(guard);
       const observe: LiveNodePorts["processes"]["observe"] = async (name) => {
         const found = await port.processes.observe(name);
-        for (const { id } of found.instances) if (!kubelet.uids.has(id)) kubelet.uids.set(id, kubelet.manifest);
+        for (const { id } of found.instances)
+          if (!kubelet.uids.has(id)) kubelet.uids.set(id, kubelet.manifest);
         const isStale = kubelet.manifest !== textAt(world, manifest);
         kubelet.readsAt = isStale ? Math.min(kubelet.readsAt, live.elapsedMs + delayMs) : Infinity;
         if (kubelet.readsAt <= live.elapsedMs) {
           kubelet.manifest = textAt(world, manifest)!;
           if (found.instances.length > 0) await port.processes.stop(consumer, { graceSeconds: 0 });
         }
-        return { ...found, instances: found.instances.map((each) => ({ ...each, podUid: kubelet.uids.get(each.id)! })) };
+        return {
+          ...found,
+          instances: found.instances.map((each) => ({ ...each, podUid: kubelet.uids.get(each.id)! })),
+        };
       };
       const revive: LiveNodePorts["processes"]["revive"] = (name, options) => {
         kubelet.manifest = textAt(world, manifest)!;
@@ -167,9 +202,14 @@ describe("the restart of a static pod whose manifest changes", () => {
     world.live = { openPort };
     const { plan, supplied } = stageOf(world, [manifest], []);
     const steps = [{ ...bounceOf(world, consumer), changedManifest: address(manifest) }];
-    const stage = { plan: sealed({ ...plan, phases: [...plan.phases, { id: "restart", nodes: [{ node: "m1", steps }] }] }), supplied };
+    const stage = {
+      plan: sealed({ ...plan, phases: [...plan.phases, { id: "restart", nodes: [{ node: "m1", steps }] }] }),
+      supplied,
+    };
     const runningUids = async () =>
-      (await openPort(() => {}).processes.observe(consumer)).instances.flatMap(({ state, podUid }) => (state === "running" ? [podUid] : []));
+      (await openPort(() => {}).processes.observe(consumer)).instances.flatMap(({ state, podUid }) =>
+        state === "running" ? [podUid] : [],
+      );
     return { world, live, stage, runningUids };
   }
 
@@ -177,21 +217,26 @@ describe("the restart of a static pod whose manifest changes", () => {
     [0, false],
     [20_000, false],
     [600_000, true],
-  ])("uses the current manifest if the kubelet needs %i ms, also in a rollback", async (delayMs, isForced) => {
-    const { world, live, stage, runningUids } = sceneWithKubelet(delayMs);
-    expect(await run(world, stage)).toMatchObject({ outcome: "succeeded" });
-    expect(await runningUids()).toEqual([`new ${manifest}`]);
-    expect(await rollBack(world)).toMatchObject({ outcome: "rolled-back" });
-    expect(await runningUids()).toEqual(["old"]);
-    expect(live.log.includes(`revive ${consumer}`)).toBe(isForced);
-  });
+  ])(
+    "uses the current manifest if the kubelet needs %i ms, also in a rollback",
+    async (delayMs, isForced) => {
+      const { world, live, stage, runningUids } = sceneWithKubelet(delayMs);
+      expect(await run(world, stage)).toMatchObject({ outcome: "succeeded" });
+      expect(await runningUids()).toEqual([`new ${manifest}`]);
+      expect(await rollBack(world)).toMatchObject({ outcome: "rolled-back" });
+      expect(await runningUids()).toEqual(["old"]);
+      expect(live.log.includes(`revive ${consumer}`)).toBe(isForced);
+    },
+  );
 
   it.each([
     ["resume", `new ${manifest}`],
     ["rollback", "old"],
   ])("uses the current manifest after a crash before the restart and a %s", async (command, uid) => {
     const { world, stage, runningUids } = sceneWithKubelet(20_000);
-    const process = world.spawn({ onHit: (point) => (point === "run.before-bounce" ? world.kill(process) : undefined) });
+    const process = world.spawn({
+      onHit: (point) => (point === "run.before-bounce" ? world.kill(process) : undefined),
+    });
     await runPlan(process.ports, stage.plan, { supplied: stage.supplied }).catch(() => {});
     const result = await (command === "resume" ? resumeRun(world.spawn().ports, undefined) : rollBack(world));
     expect(result).toMatchObject({ error: null });

@@ -80,11 +80,17 @@ describe("the plan of a supplied stage", () => {
 
   it("restarts the listed processes that the node has, and marks the one whose manifest changes", () => {
     const made = plan(trust);
-    expect(listRestartSteps(made).map(({ consumer, changedManifest }) => [consumer, changedManifest])).toEqual([
+    expect(
+      listRestartSteps(made).map(({ consumer, changedManifest }) => [consumer, changedManifest]),
+    ).toEqual([
       ["kube-scheduler", undefined],
       [manager, `file:m1:${manifest}`],
     ]);
-    expect(made.restarts).toContainEqual({ consumer: manager, action: "bounce", reasons: [{ code: "key-rotation" }] });
+    expect(made.restarts).toContainEqual({
+      consumer: manager,
+      action: "bounce",
+      reasons: [{ code: "key-rotation" }],
+    });
   });
 
   it("changes only files without live facts", () => {
@@ -106,7 +112,7 @@ describe("the plan of a supplied stage", () => {
   it("is rendered with its restarts and removals", () => {
     const text = renderPlan(plan(trust), { lang: "en", color: false });
     for (const part of ["verify 3 files", "delete 1 file", "stage trust: 3 files to write, 1 to delete"])
- expect(text).toContain(part);
+      expect(text).toContain(part);
   });
 });
 
@@ -139,7 +145,10 @@ describe("a supplied stage on three nodes", () => {
   });
 
   it("is refused, and has no steps, if a restart would cost etcd its quorum", () => {
-    expect(clusterPlan(["m1", "m2"])).toMatchObject({ refusals: [{ code: "outage-not-accepted" }], phases: [] });
+    expect(clusterPlan(["m1", "m2"])).toMatchObject({
+      refusals: [{ code: "outage-not-accepted" }],
+      phases: [],
+    });
   });
 });
 
@@ -154,7 +163,8 @@ describe("a CA file with two certificates", () => {
     writeFileSync(join(root, manifest), text.replace(/^( *- )--kubeconfig=/m, `$1${flag}\n$&`));
     return fakeLiveScan(root);
   }
-  const renewal = (scan: FakeLiveScan): Plan => buildPlan(scan.facts, { ...renewRequest, all: true }, liveFrame(scan));
+  const renewal = (scan: FakeLiveScan): Plan =>
+    buildPlan(scan.facts, { ...renewRequest, all: true }, liveFrame(scan));
 
   it("blocks a renewal, but not the stage that gives the controller-manager its signing file", async () => {
     const scan = await scanWithSigningFile("ca.crt");

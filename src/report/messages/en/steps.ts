@@ -55,7 +55,8 @@ export const phases = {
   prove: {
     name: "verify",
     title: "compare the stored certificates with the plan",
-    line: ({ count, verifiesFiles }) => `read back and verify ${counted(count, verifiesFiles === true ? "file" : "certificate")}`,
+    line: ({ count, verifiesFiles }) =>
+      `read back and verify ${counted(count, verifiesFiles === true ? "file" : "certificate")}`,
   },
   roll: {
     name: "roll",

@@ -253,7 +253,8 @@ export const plan: typeof english = {
   kept: (names, reason) => `不变：${names}（${reason}）`,
   phaseLabel: (name, id) => `${name}（${id}）：`,
   forget: "清理",
-  rotationSummary: (stage, written, removed) => `密钥轮换的 ${stage} 阶段：写入 ${written} 个文件，删除 ${removed} 个。`,
+  rotationSummary: (stage, written, removed) =>
+    `密钥轮换的 ${stage} 阶段：写入 ${written} 个文件，删除 ${removed} 个。`,
   forgetLine: (count) => `私钥已安装，删除随 CSR 保存的 ${count} 个私钥副本`,
   takeAnswers: (count) => `加载 ${count} 个已签发的证书及对应的 CSR 私钥`,
   archiveLine: ({ place, recipients, keysOf }) =>

@@ -51,7 +51,8 @@ export const phases: typeof englishPhases = {
   prove: {
     name: "验证",
     title: "重新读取并与计划比对",
-    line: ({ count, verifiesFiles }) => `重新读取 ${count} 个${verifiesFiles === true ? "文件" : "证书"}，与签发的比对`,
+    line: ({ count, verifiesFiles }) =>
+      `重新读取 ${count} 个${verifiesFiles === true ? "文件，与计划比对" : "证书，与签发的比对"}`,
   },
   roll: {
     name: "滚动",
