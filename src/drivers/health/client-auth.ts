@@ -8,7 +8,6 @@ import type { Endpoint } from "../../core/model/live.ts";
 import { parseRequestedCaNames } from "../../core/policy/key-rotation/probe-handshake.ts";
 import type { ListenerResponse } from "../../core/policy/key-rotation/probe-results.ts";
 import type { CertificateTest } from "../../core/policy/key-rotation/probe-targets.ts";
-import { errnoOf } from "../shared/files/directory-handles.ts";
 import { type Dial, tlsOver } from "../shared/network/dial.ts";
 import { anyCertificate } from "../shared/network/presented-chain.ts";
 import { timeoutSignal } from "../shared/timeout-signal.ts";
@@ -47,10 +46,12 @@ export async function requestWithCertificate(
       );
       return { form: "http", ...response };
     } catch (error) {
-      const isReset = ["ECONNRESET", "EPIPE"].includes(errnoOf(error) ?? "");
+      const code = error instanceof Error && "code" in error ? error.code : null;
+      const isReset = code === "ECONNRESET" || code === "EPIPE";
       if (isReset && attempt < resetAttempts) continue;
-      const isClosed = isReset || (error instanceof Error && certificateAlert.test(error.message));
-      return { form: isClosed ? "closed" : "failed", reason: describeRequestError(error, deadline) };
+      const alert = error instanceof Error ? certificateAlert.exec(error.message)?.[0] : undefined;
+      if (alert !== undefined) return { form: "closed", reason: `TLS ${alert}` };
+      return { form: isReset ? "closed" : "failed", reason: describeRequestError(error, deadline) };
     }
   }
 }

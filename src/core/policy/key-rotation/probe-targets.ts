@@ -89,8 +89,9 @@ function clientTest(endpoint: Endpoint, consumer: string): CertificateTest {
 }
 
 function frontProxyTest(endpoint: Endpoint, { facts, process, flagsOf }: ProbedProcess): CertificateTest {
-  // The controller-manager gets the API server's settings from extension-apiserver-authentication.
-  const flags = flagsOf("kube-apiserver");
+  // Without a CA file, the controller-manager gets the API server's settings from extension-apiserver-authentication.
+  const own = flagsOf(process.consumer);
+  const flags = own?.has("requestheader-client-ca-file") === true ? own : flagsOf("kube-apiserver");
   const stored = facts.slots.get(`${process.node}/front-proxy-client`)?.certificate;
   const storedName =
     stored?.state === "present" ? commonName(parseName(stored.value.leaf.subjectDer)) : undefined;
