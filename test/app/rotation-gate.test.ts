@@ -5,17 +5,20 @@ import { connect } from "node:net";
 import { dirname, join } from "node:path";
 import type { TLSSocket } from "node:tls";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { gatherLive } from "../../src/app/read/gather.ts";
 import { awaitListeners, type GateRequest } from "../../src/app/rotate/gate.ts";
 import { systemTimer } from "../../src/app/session/live.ts";
 import { fileAddress } from "../../src/core/model/address.ts";
 import { isAppError } from "../../src/core/model/errors.ts";
-import type { ListenerProbe, RotatedKeyName } from "../../src/core/model/key-rotation.ts";
+import { type ListenerProbe, type RotatedKeyName, rotatedKeyNames } from "../../src/core/model/key-rotation.ts";
 import { encodePem } from "../../src/core/pki/pem.ts";
+import { discoverLive } from "../../src/drivers/discovery/live.ts";
 import { createApiClient } from "../../src/drivers/health/api-server.ts";
 import type { Dial } from "../../src/drivers/shared/network/dial.ts";
 import type { Timer } from "../../src/engine/ports/live.ts";
 import { certificatePem, type LabPair, makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
+import { choice, controlPlane, nodeAt, today } from "../support/control-plane.ts";
 import { type EtcdProcess, freePorts, serverPair, startEtcd, writeTls } from "../support/etcd-server.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { expired, valid, years } from "../support/machine-time.ts";
@@ -74,18 +77,41 @@ function toRequest(scenario: Scenario): GateRequest {
     slot: `m1/${slot}`,
     endpoint: { scheme: "https", host: "127.0.0.1", port, serverName: null },
   }));
-  const pod = { kind: "Pod", metadata: { name: consumer }, spec: { containers: [{ name: consumer, command: flags }] } };
-  const process = { node: "m1", consumer, endpoints, manifest: flags ? writeFile(JSON.stringify(pod)) : null };
-  const live = { inventory: { processes: [process] }, processes: new Map([[consumer, { state: "running" }]]) };
+  const pod = {
+    kind: "Pod",
+    metadata: { name: consumer },
+    spec: { containers: [{ name: consumer, command: flags }] },
+  };
+  const process = {
+    node: "m1",
+    consumer,
+    endpoints,
+    manifest: flags ? writeFile(JSON.stringify(pod)) : null,
+  };
+  const live = {
+    inventory: { processes: [process] },
+    processes: new Map([[consumer, { state: "running" }]]),
+  };
   const holder = { form: "kubeconfig", file: fileAddress("m1", kubeconfig ?? ""), user: "admin" };
-  const admin = { slot: { name: "admin.conf", node: "m1", holder }, key: { state: "present" }, cluster: { isEmbedded: true } };
+  const admin = {
+    slot: { name: "admin.conf", node: "m1", holder },
+    key: { state: "present" },
+    cluster: { isEmbedded: true },
+  };
   const key = { name: scenario.key, oldPem: pem(scenario.old), newPem: pem(scenario.new) };
   return {
     places: { read: [{ place: { dial }, live: { facts: live, port: { timer } } }], unread: [] },
-    facts: { slots: new Map(kubeconfig === undefined ? [] : [["m1/admin.conf", admin]]), authorities: new Map() },
-    store: { read: async ({ path }: { path: string }) => Promise.resolve({ state: "present", bytes: readFileSync(path) }) },
+    facts: {
+      slots: new Map(kubeconfig === undefined ? [] : [["m1/admin.conf", admin]]),
+      authorities: new Map(),
+    },
+    store: {
+      read: async ({ path }: { path: string }) =>
+        Promise.resolve({ state: "present", bytes: readFileSync(path) }),
+    },
     states: [{ key, signs: "old", trustsOld: trusts !== "new", trustsNew: trusts !== "old" }],
-    privateKey: (_: unknown, which: "old" | "new") => (which === "old" && scenario.isLost ? null : scenario[which].key),
+    privateKey: (_: unknown, which: "old" | "new") =>
+      which === "old" && scenario.isLost ? null : scenario[which].key,
   } as unknown as GateRequest;
 }
 
@@ -100,6 +126,8 @@ async function gate(scenario: Scenario): Promise<string> {
     return `failed: ${format(error.params.probes)}`;
   }
 }
+
+afterEach(closeServers);
 
 const transports = [
   { name: "directly", dial: undefined },
@@ -133,22 +161,31 @@ describe("the gate at a real API server", needs("api-server"), () => {
     appendFileSync(join(dirname(server.kubeconfig), "ca.crt"), pem(first) + pem(second));
     expect(await waiting).toBe("passed: old accepted, new accepted");
     expect(await gate({ ...scenario, trusts: "new" })).toBe("failed: old accepted");
-    expect(await gate({ ...scenario, old: stranger, trusts: "new" })).toBe("passed: old refused, new accepted");
+    expect(await gate({ ...scenario, old: stranger, trusts: "new" })).toBe(
+      "passed: old refused, new accepted",
+    );
     expect(await gate({ ...scenario, trusts: "new", isLost: true })).toBe("failed: old accepted");
-    expect(await gate({ ...scenario, old: stranger, trusts: "new", isLost: true })).toBe("passed: old refused, new accepted");
+    expect(await gate({ ...scenario, old: stranger, trusts: "new", isLost: true })).toBe(
+      "passed: old refused, new accepted",
+    );
   });
 
-  it.each(transports)("tests the front proxy CA with the configured name and header, $name", async ({ dial }) => {
-    const flags = [
-      "--requestheader-client-ca-file=ca.crt",
-      "--requestheader-allowed-names=aggregator",
-      "--requestheader-username-headers=X-User",
-    ];
-    const scenario = { ...base, dial, flags, key: "front-proxy-ca", old: stranger, new: proxy } as const;
-    expect(await gate({ ...scenario, trusts: "new" })).toBe("passed: old refused, new accepted");
-    expect(await gate({ ...scenario, trusts: "both" })).toBe("failed: old refused");
-    expect(await gate({ ...scenario, trusts: "new", flags: [] })).toBe("passed: old not-tested, new not-tested");
-  });
+  it.each(transports)(
+    "tests the front proxy CA with the configured name and header, $name",
+    async ({ dial }) => {
+      const flags = [
+        "--requestheader-client-ca-file=ca.crt",
+        "--requestheader-allowed-names=aggregator",
+        "--requestheader-username-headers=X-User",
+      ];
+      const scenario = { ...base, dial, flags, key: "front-proxy-ca", old: stranger, new: proxy } as const;
+      expect(await gate({ ...scenario, trusts: "new" })).toBe("passed: old refused, new accepted");
+      expect(await gate({ ...scenario, trusts: "both" })).toBe("failed: old refused");
+      expect(await gate({ ...scenario, trusts: "new", flags: [] })).toBe(
+        "passed: old not-tested, new not-tested",
+      );
+    },
+  );
 
   it.each(transports)("tests RSA and ECDSA service account keys, $name", async ({ dial }) => {
     const flags = ["--service-account-issuer=https://kubernetes.default.svc"];
@@ -157,7 +194,9 @@ describe("the gate at a real API server", needs("api-server"), () => {
     expect(await gate({ ...scenario, new: p384 })).toBe("passed: old accepted, new accepted");
     expect(await gate({ ...scenario, trusts: "new" })).toBe("failed: old accepted");
     expect(await gate({ ...scenario, new: stranger })).toBe("failed: new refused");
-    expect(await gate({ ...scenario, old: stranger, trusts: "new" })).toBe("passed: old refused, new accepted");
+    expect(await gate({ ...scenario, old: stranger, trusts: "new" })).toBe(
+      "passed: old refused, new accepted",
+    );
     expect(await gate({ ...scenario, isLost: true })).toBe("passed: old not-tested, new accepted");
   });
 
@@ -167,7 +206,14 @@ describe("the gate at a real API server", needs("api-server"), () => {
       requests += 1;
       response.end("{}");
     });
-    const result = await gate({ ...base, ports: { apiserver: port }, key: "sa", old: first, new: second, trusts: "both" });
+    const result = await gate({
+      ...base,
+      ports: { apiserver: port },
+      key: "sa",
+      old: first,
+      new: second,
+      trusts: "both",
+    });
     expect([result, requests]).toEqual(["failed: old unreachable, new unreachable", 0]);
   });
 });
@@ -177,7 +223,10 @@ describe("the gate at a real etcd", needs("etcd"), () => {
   let ports: Scenario["ports"];
 
   beforeAll(async () => {
-    const tls = { ...writeTls(first, await serverPair(first, valid)), ca: writeFile(pem(first) + pem(second)) };
+    const tls = {
+      ...writeTls(first, await serverPair(first, valid)),
+      ca: writeFile(pem(first) + pem(second)),
+    };
     const [port = 0, peerPort = 0] = await freePorts(2);
     const peer = `https://127.0.0.1:${peerPort}`;
     const more = [
@@ -195,9 +244,19 @@ describe("the gate at a real etcd", needs("etcd"), () => {
   afterAll(() => etcd.remove());
 
   it.each(transports)("tests the client and the peer port, $name", async ({ dial }) => {
-    const scenario = { consumer: "etcd", ports, dial, key: "etcd-ca", old: first, new: second, trusts: "new" } as const;
+    const scenario = {
+      consumer: "etcd",
+      ports,
+      dial,
+      key: "etcd-ca",
+      old: first,
+      new: second,
+      trusts: "new",
+    } as const;
     const revoked = "passed: old refused, new accepted, old refused, new accepted";
-    expect(await gate({ ...scenario, trusts: "both" })).toBe("passed: old accepted, new accepted, old accepted, new accepted");
+    expect(await gate({ ...scenario, trusts: "both" })).toBe(
+      "passed: old accepted, new accepted, old accepted, new accepted",
+    );
     expect(await gate(scenario)).toBe("failed: old accepted, old accepted");
     expect(await gate({ ...scenario, old: stranger })).toBe(revoked);
     expect(await gate({ ...scenario, isLost: true })).toBe("failed: old accepted, old accepted");
@@ -207,15 +266,18 @@ describe("the gate at a real etcd", needs("etcd"), () => {
 
 describe("the gate at a fake kubelet", () => {
   const scenario = { consumer: "kubelet", key: "ca", old: first, new: second, trusts: "new" } as const;
-  afterEach(closeServers);
 
   /** Starts a server that trusts the new CA. `respond` gets the authenticated user, or null. */
-  async function kubelet(respond: (user: string | null) => readonly [number, string]): Promise<Scenario["ports"]> {
+  async function kubelet(
+    respond: (user: string | null) => readonly [number, string],
+  ): Promise<Scenario["ports"]> {
     const { port } = await https(
       await servingPair(stranger, valid),
       (request, response) => {
         const socket = request.socket as TLSSocket;
-        const [status, body] = respond(socket.authorized ? String(socket.getPeerCertificate().subject.CN) : null);
+        const [status, body] = respond(
+          socket.authorized ? socket.getPeerCertificate().subject.CN : null,
+        );
         response.writeHead(status).end(body);
       },
       { requestCert: true, rejectUnauthorized: false, ca: pem(second) },
@@ -236,17 +298,56 @@ describe("the gate at a fake kubelet", () => {
   it("does not count a refusal unless the other key is accepted", async () => {
     const ports = await kubelet(() => [401, "Unauthorized"]);
     expect(await gate({ ...scenario, ports })).toBe("failed: new refused");
-    expect(await gate({ ...scenario, ports, trusts: "old", isLost: true })).toBe("passed: old not-tested, new not-tested");
+    expect(await gate({ ...scenario, ports, trusts: "old", isLost: true })).toBe(
+      "passed: old not-tested, new not-tested",
+    );
   });
 
   it("does not test an expired CA", async () => {
     const ports = await kubelet((user) => [user === null ? 401 : 200, ""]);
     const old = await makeAuthority("expired", "ECDSA-P256", expired);
-    expect(await gate({ ...scenario, ports, old, trusts: "both" })).toBe("passed: old not-tested, new accepted");
+    expect(await gate({ ...scenario, ports, old, trusts: "both" })).toBe(
+      "passed: old not-tested, new accepted",
+    );
   });
 
   it("does not mistake a closed port for a refusal", async () => {
     const [port = 0] = await freePorts(1);
-    expect(await gate({ ...scenario, ports: { "kubelet-server": port } })).toBe("failed: old unreachable, new unreachable");
+    expect(await gate({ ...scenario, ports: { "kubelet-server": port } })).toBe(
+      "failed: old unreachable, new unreachable",
+    );
+  });
+});
+
+describe("the gate on a kubeadm node", () => {
+  it("tests each key at the processes that verify it, through the node's connection", async () => {
+    const place = nodeAt(await controlPlane());
+    const { facts, live: inventory } = await gatherLive(place, choice, { at: today, discover: discoverLive });
+    const processes = new Map(inventory.processes.map(({ consumer }) => [consumer, { state: "running" }]));
+    const dial: Dial = () => Promise.reject(new Error("no tunnel"));
+    const store = place.openStore(inventory.node);
+    const error: unknown = await awaitListeners({
+      places: { read: [{ place: { dial }, live: { facts: { inventory, processes }, port: { timer: fastTimer() } } }] },
+      facts,
+      store,
+      states: rotatedKeyNames.map((name) => ({ key: { name, oldPem: pem(first), newPem: pem(second) }, trustsNew: true })),
+      privateKey: (_: unknown, which: string) => (which === "new" ? second.key : null),
+    } as unknown as GateRequest).catch((thrown: unknown) => thrown);
+    store.close();
+    if (!isAppError(error, "rotation-refused") || error.params.why !== "gate") throw error;
+    const { probes } = error.params;
+    expect(new Set(probes.map(({ reason }) => reason))).toEqual(new Set(["no tunnel"]));
+    expect(probes.map(({ key, consumer, endpoint }) => `${key} ${consumer} ${endpoint.split(":")[1]}`).sort()).toEqual([
+      "ca kube-apiserver 6443",
+      "ca kube-controller-manager 10257",
+      "ca kube-scheduler 10259",
+      "ca kubelet 10250",
+      "etcd-ca etcd 2379",
+      "etcd-ca etcd 2379",
+      "etcd-ca etcd 2380",
+      "front-proxy-ca kube-apiserver 6443",
+      "front-proxy-ca kube-controller-manager 10257",
+      "sa kube-apiserver 6443",
+    ]);
   });
 });

@@ -1,11 +1,11 @@
 // Tests one listener with client certificates of the old and the new CA. The certificates and their keys exist only in memory.
-import { generateKeyPairSync, randomBytes } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import { createSecureContext, type SecureContext } from "node:tls";
 import type { ListenerProbe, RotatedKey } from "../../core/model/key-rotation.ts";
 import { type Certificate, parseCertificate } from "../../core/pki/certificate.ts";
 import { equalBytes } from "../../core/pki/der.ts";
 import { issueLeaf } from "../../core/pki/issue-from-scratch.ts";
-import { asPrivateKey, type PrivateKey } from "../../core/pki/keys.ts";
+import type { PrivateKey } from "../../core/pki/keys.ts";
 import { encodePem, parsePem } from "../../core/pki/pem.ts";
 import type { Facts } from "../../core/policy/facts.ts";
 import { evaluateResponse, type ProbeOutcome } from "../../core/policy/key-rotation/probe-results.ts";
@@ -16,6 +16,7 @@ import {
   readRequestedCaNames,
   requestWithCertificate,
 } from "../../drivers/health/client-auth.ts";
+import { threadPoolKeyGenerator } from "../../drivers/shared/system-ports.ts";
 
 export interface CertificateProbe {
   readonly facts: Facts;
@@ -37,7 +38,7 @@ export async function probeCertificate(
   const at = Date.now();
   if (at < authority.notBefore || at > authority.notAfter)
     return { found: "not-tested", reason: "the CA certificate is not valid at this time" };
-  const client = issueClient(test.commonName, authority, privateKey, at);
+  const client = await issueClient(test.commonName, authority, privateKey, at);
   const response = await requestWithCertificate(test, client, access);
   if (response.form !== "http" || response.status !== 200) return evaluateResponse(test, response);
   // Status 200 names no user, so it shows authentication only if an anonymous request fails.
@@ -74,13 +75,13 @@ function parseAuthority(pem: string): Certificate {
 }
 
 /** Issues a certificate without SANs, because etcd's peer port would compare them with the source address. */
-function issueClient(
+async function issueClient(
   commonName: string,
   issuer: Certificate,
   issuerKey: PrivateKey,
   at: number,
-): SecureContext {
-  const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+): Promise<SecureContext> {
+  const { keyObject, spkiDer } = await threadPoolKeyGenerator().generate({ kind: "ecdsa", curve: "P-256" });
   const second = at - (at % 1000);
   const der = issueLeaf({
     commonName,
@@ -89,11 +90,11 @@ function issueClient(
     sans: [],
     issuer,
     issuerKey,
-    publicKeySpki: asPrivateKey(privateKey).spkiDer,
+    publicKeySpki: spkiDer,
     serial: Uint8Array.of(1, ...randomBytes(15)),
     notBefore: second - probeValidityMs,
     notAfter: second + probeValidityMs,
   });
-  const key = privateKey.export({ type: "pkcs8", format: "pem" });
+  const key = keyObject.export({ type: "pkcs8", format: "pem" });
   return createSecureContext({ cert: Buffer.from(encodePem("CERTIFICATE", der)), key, ca: [] });
 }
