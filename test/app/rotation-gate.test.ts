@@ -10,7 +10,11 @@ import { awaitListeners, type GateRequest } from "../../src/app/rotate/gate.ts";
 import { systemTimer } from "../../src/app/session/live.ts";
 import { fileAddress } from "../../src/core/model/address.ts";
 import { isAppError } from "../../src/core/model/errors.ts";
-import { type ListenerProbe, type RotatedKeyName, rotatedKeyNames } from "../../src/core/model/key-rotation.ts";
+import {
+  type ListenerProbe,
+  type RotatedKeyName,
+  rotatedKeyNames,
+} from "../../src/core/model/key-rotation.ts";
 import { encodePem } from "../../src/core/pki/pem.ts";
 import { discoverLive } from "../../src/drivers/discovery/live.ts";
 import { createApiClient } from "../../src/drivers/health/api-server.ts";
@@ -275,9 +279,7 @@ describe("the gate at a fake kubelet", () => {
       await servingPair(stranger, valid),
       (request, response) => {
         const socket = request.socket as TLSSocket;
-        const [status, body] = respond(
-          socket.authorized ? socket.getPeerCertificate().subject.CN : null,
-        );
+        const [status, body] = respond(socket.authorized ? socket.getPeerCertificate().subject.CN : null);
         response.writeHead(status).end(body);
       },
       { requestCert: true, rejectUnauthorized: false, ca: pem(second) },
@@ -321,23 +323,39 @@ describe("the gate at a fake kubelet", () => {
 
 describe("the gate on a kubeadm node", () => {
   it("tests each key at the processes that verify it, through the node's connection", async () => {
-    const place = nodeAt(await controlPlane());
+    const root = await controlPlane();
+    // kubeadm sets this flag, and the lab's manifests omit it.
+    for (const name of ["kube-controller-manager", "kube-scheduler"]) {
+      const path = join(root, `etc/kubernetes/manifests/${name}.yaml`);
+      writeFileSync(
+        path,
+        readFileSync(path, "utf8").replace(/^(.*--)(kubeconfig=.*)$/m, "$&\n$1authentication-$2"),
+      );
+    }
+    const place = nodeAt(root);
     const { facts, live: inventory } = await gatherLive(place, choice, { at: today, discover: discoverLive });
     const processes = new Map(inventory.processes.map(({ consumer }) => [consumer, { state: "running" }]));
     const dial: Dial = () => Promise.reject(new Error("no tunnel"));
     const store = place.openStore(inventory.node);
     const error: unknown = await awaitListeners({
-      places: { read: [{ place: { dial }, live: { facts: { inventory, processes }, port: { timer: fastTimer() } } }] },
+      places: {
+        read: [{ place: { dial }, live: { facts: { inventory, processes }, port: { timer: fastTimer() } } }],
+      },
       facts,
       store,
-      states: rotatedKeyNames.map((name) => ({ key: { name, oldPem: pem(first), newPem: pem(second) }, trustsNew: true })),
+      states: rotatedKeyNames.map((name) => ({
+        key: { name, oldPem: pem(first), newPem: pem(second) },
+        trustsNew: true,
+      })),
       privateKey: (_: unknown, which: string) => (which === "new" ? second.key : null),
     } as unknown as GateRequest).catch((thrown: unknown) => thrown);
     store.close();
     if (!isAppError(error, "rotation-refused") || error.params.why !== "gate") throw error;
     const { probes } = error.params;
     expect(new Set(probes.map(({ reason }) => reason))).toEqual(new Set(["no tunnel"]));
-    expect(probes.map(({ key, consumer, endpoint }) => `${key} ${consumer} ${endpoint.split(":")[1]}`).sort()).toEqual([
+    expect(
+      probes.map(({ key, consumer, endpoint }) => `${key} ${consumer} ${endpoint.split(":")[1]}`).sort(),
+    ).toEqual([
       "ca kube-apiserver 6443",
       "ca kube-controller-manager 10257",
       "ca kube-scheduler 10259",

@@ -74,13 +74,15 @@ async function listTargets(
   const flagsOf = (consumer: string): ProcessFlags | null => flags.get(consumer) ?? null;
   return processes.flatMap((process) =>
     states.flatMap((state) =>
-      listListenerTests(state.key.name, { facts, live: live.facts, process, flagsOf }).map((test) => ({
-        process,
-        test,
-        state,
-        dial: place.dial,
-        timer: live.port.timer,
-      })),
+      listListenerTests(state.key.name, { facts, live: live.facts, component: process, flagsOf }).map(
+        (test) => ({
+          process,
+          test,
+          state,
+          dial: place.dial,
+          timer: live.port.timer,
+        }),
+      ),
     ),
   );
 }

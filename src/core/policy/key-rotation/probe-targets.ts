@@ -36,7 +36,7 @@ export type ListenerTest =
 export interface ProbedProcess {
   readonly facts: Facts;
   readonly live: LiveFacts;
-  readonly process: ProcessSlot;
+  readonly component: ProcessSlot;
   /** Returns the flags of a process on the same node, or null if it has no readable manifest. */
   readonly flagsOf: (consumer: string) => ProcessFlags | null;
 }
@@ -59,17 +59,17 @@ const verifiers: Readonly<Record<RotatedKeyName, Readonly<Record<string, readonl
 
 /** Lists the tests of one process for one key. The list is empty if the process does not verify that key. */
 export function listListenerTests(key: RotatedKeyName, probed: ProbedProcess): readonly ListenerTest[] {
-  const { process, live, flagsOf } = probed;
-  const needed = verifiers[key][process.consumer];
-  if (needed === undefined || process.isOther) return [];
-  const flags = flagsOf(process.consumer);
+  const { component, live, flagsOf } = probed;
+  const needed = verifiers[key][component.consumer];
+  if (needed === undefined || component.isOther) return [];
+  const flags = flagsOf(component.consumer);
   const isConfigured = flags === null || needed.length === 0 || needed.some((name) => flags.has(name));
   // The endpoint with a server name is the same listener again.
-  const listeners = process.endpoints.filter(({ endpoint }) => endpoint.serverName === null);
+  const listeners = component.endpoints.filter(({ endpoint }) => endpoint.serverName === null);
   if (listeners.length === 0)
     return [{ form: "none", endpoint: null, reason: "the process has no TLS listener" }];
   const isRunning =
-    live.processes.get(process.consumer)?.state === "running" ||
+    live.processes.get(component.consumer)?.state === "running" ||
     listeners.some(({ id }) => live.served.get(id)?.state === "served");
   const distinct = new Map(listeners.map((listener) => [hostPort(listener.endpoint), listener]));
   return [...distinct.values()].map(({ endpoint, slot }): ListenerTest => {
@@ -78,8 +78,8 @@ export function listListenerTests(key: RotatedKeyName, probed: ProbedProcess): r
       return { form: "none", endpoint, reason: "the listener does not check this kind of credential" };
     if (key === "sa")
       return { form: "token", endpoint, issuer: flags?.get("service-account-issuer")?.[0] ?? null };
-    if (key === "etcd-ca") return etcdTest(endpoint, slot === `${process.node}/etcd-peer`, flags);
-    return key === "ca" ? clientTest(endpoint, process.consumer) : frontProxyTest(endpoint, probed);
+    if (key === "etcd-ca") return etcdTest(endpoint, slot === `${component.node}/etcd-peer`, flags);
+    return key === "ca" ? clientTest(endpoint, component.consumer) : frontProxyTest(endpoint, probed);
   });
 }
 
@@ -88,15 +88,15 @@ function clientTest(endpoint: Endpoint, consumer: string): CertificateTest {
   return { form: "certificate", endpoint, commonName: probeUser, path, headers: {}, refusesIn: "http" };
 }
 
-function frontProxyTest(endpoint: Endpoint, { facts, process, flagsOf }: ProbedProcess): CertificateTest {
+function frontProxyTest(endpoint: Endpoint, { facts, component, flagsOf }: ProbedProcess): CertificateTest {
   // Without a CA file, the controller-manager gets the API server's settings from extension-apiserver-authentication.
-  const own = flagsOf(process.consumer);
+  const own = flagsOf(component.consumer);
   const flags = own?.has("requestheader-client-ca-file") === true ? own : flagsOf("kube-apiserver");
-  const stored = facts.slots.get(`${process.node}/front-proxy-client`)?.certificate;
+  const stored = facts.slots.get(`${component.node}/front-proxy-client`)?.certificate;
   const storedName =
     stored?.state === "present" ? commonName(parseName(stored.value.leaf.subjectDer)) : undefined;
   return {
-    ...clientTest(endpoint, process.consumer),
+    ...clientTest(endpoint, component.consumer),
     commonName: storedName ?? firstItem(flags, "requestheader-allowed-names") ?? "front-proxy-client",
     headers: { [firstItem(flags, "requestheader-username-headers") ?? "X-Remote-User"]: probeUser },
   };
