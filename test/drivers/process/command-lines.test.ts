@@ -105,8 +105,8 @@ describe("crictl", () => {
       through: "crictl /s",
       container: { through: "crictl /s", name: "etcd", id: "c2" },
       instances: [
-        { id: "c2", state: "running", startedAt: 1795375469799, image: "sha256:aa", pid: null },
-        { id: "c1", state: "exited", startedAt: 1795375460000, image: null, pid: null },
+        { id: "c2", state: "running", startedAt: 1795375469799, image: "sha256:aa", pid: null, podUid: "u1" },
+        { id: "c1", state: "exited", startedAt: 1795375460000, image: null, pid: null, podUid: "u1" },
       ],
     });
     expect(await driver.stop({ graceSeconds: 60 })).toEqual(["c2", "c1"]);
@@ -180,6 +180,7 @@ describe("nerdctl", () => {
         startedAt: Date.parse("2026-11-22T19:00:00Z"),
         image: "registry.k8s.io/etcd:3.5.0",
         pid: 7,
+        podUid: "u1",
       },
     ]);
     await driver.stop({ graceSeconds: 60 });

@@ -58,6 +58,7 @@ describe("a real docker", needs("root", "dockerd", "docker", "containerd", "ctr"
         startedAt: Date.parse(docker.docker("inspect", "-f", "{{.State.StartedAt}}", made.container)),
         image: "localhost/perennial-test:1",
         pid: Number(docker.docker("inspect", "-f", "{{.State.Pid}}", made.container)),
+        podUid: expect.any(String),
       },
     ]);
     expect(await open().stop("etcd", { graceSeconds: 20 })).toEqual([made.container]);

@@ -210,7 +210,14 @@ esac
         through: `docker ${join(directory, "docker.sock")}`,
         container: { through: `docker ${join(directory, "docker.sock")}`, name: "etcd", id: "c1" },
         instances: [
-          { id: "c1", state: "running", startedAt: Date.UTC(2026, 0, 1), image: "etcd:3.5", pid: 4711 },
+          {
+            id: "c1",
+            state: "running",
+            startedAt: Date.UTC(2026, 0, 1),
+            image: "etcd:3.5",
+            pid: 4711,
+            podUid: "u1",
+          },
         ],
       });
       const { ino, mode } = statSync(manifest);

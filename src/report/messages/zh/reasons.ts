@@ -192,7 +192,7 @@ export const reasons: Readonly<Record<ReasonTemplate, string>> = {
   "the new content is no longer in memory, so this stage must be planned again":
     "新内容已不在内存中，需要重新生成此阶段的计划",
   "it is one stage of a key rotation, which only perennial rotate runs":
-    "这是密钥轮换的一个阶段，只能由 perennial rotate 执行",
+    "这是密钥轮换的一个阶段，只能通过密钥轮换命令执行",
   "the plan removes this file but has no {} step for it": "计划要删除该文件，但缺少 {} 步骤",
   "it is swapped without a step {}": "计划要替换该文件或对象，但缺少 {} 步骤",
   "the path is not absolute and plain": "路径不是规范的绝对路径",
