@@ -31,7 +31,11 @@ export interface KeyPlace extends KeyFile {
   readonly standby: KeyFile;
 }
 
-export function listTrustHolders(facts: Facts, files: RotationFiles, key: RotatedKey): readonly TrustHolder[] {
+export function listTrustHolders(
+  facts: Facts,
+  files: RotationFiles,
+  key: RotatedKey,
+): readonly TrustHolder[] {
   const holders = listTrustCandidates(facts).flatMap(({ address, codec }) => {
     const file = fileAt(files, address);
     if (file === undefined) return [];
@@ -72,7 +76,8 @@ export function listKeyPlaces(facts: Facts, files: RotationFiles, key: RotatedKe
   const expected = new Map(key.isLost ? listExpectedKeyFiles(facts, key) : []);
   const read = (address: Address, neighbor: ObjectFacts | undefined): KeyFile => {
     const file = fileAt(files, address);
-    if (file === undefined) return { object: absentObject(address, 0o600, neighbor), bytes: null, holds: null };
+    if (file === undefined)
+      return { object: absentObject(address, 0o600, neighbor), bytes: null, holds: null };
     return { ...file, holds: identifyPrivateKey(file.bytes, key) };
   };
   const places = listKeyCandidates(facts).flatMap((address) => {
@@ -88,7 +93,10 @@ export function listKeyPlaces(facts: Facts, files: RotationFiles, key: RotatedKe
  * Returns the addresses at which a lost key belongs, each with the file of its public half. If a node distributes the
  * certificates to the others, only that node gets the key.
  */
-function listExpectedKeyFiles(facts: Facts, { name }: RotatedKey): readonly (readonly [string, ObjectFacts])[] {
+function listExpectedKeyFiles(
+  facts: Facts,
+  { name }: RotatedKey,
+): readonly (readonly [string, ObjectFacts])[] {
   const { nodes } = facts.inventory;
   const distributors = nodes.filter(({ handsOut }) => handsOut);
   const owners = distributors.length > 0 ? distributors : nodes.filter(({ isWorker }) => !isWorker);
@@ -106,5 +114,7 @@ function listExpectedKeyFiles(facts: Facts, { name }: RotatedKey): readonly (rea
 function identifyPrivateKey(bytes: Uint8Array, key: RotatedKey): KeyAge | null {
   const found = attempt(() => derivePublicKey(bytes));
   if (isAppError(found)) return null;
-  return (["old", "new"] as const).find((which) => isSamePublicKey(found.spkiDer, readSpki(key, which))) ?? null;
+  return (
+    (["old", "new"] as const).find((which) => isSamePublicKey(found.spkiDer, readSpki(key, which))) ?? null
+  );
 }

@@ -31,7 +31,9 @@ export function listStoredKeys({ authorities, keyPairs }: Facts): readonly Store
     if (signing === null || certificate.state !== "present") return [];
     const trusted = [signing, ...certificate.value.certificates].map(({ spkiDer }) => spkiDer);
     const { name, node, certificate: address } = slot;
-    return [{ name, node, address, spkiDer: signing.spkiDer, certificate: signing, trusted, privateKey: key }];
+    return [
+      { name, node, address, spkiDer: signing.spkiDer, certificate: signing, trusted, privateKey: key },
+    ];
   });
   const pairs = keyPairs.flatMap(({ slot: { name, node, publicKey: address }, publicKeys, privateKey }) => {
     const trusted = publicKeys.state === "present" ? publicKeys.value : [];
@@ -43,7 +45,9 @@ export function listStoredKeys({ authorities, keyPairs }: Facts): readonly Store
 
 /** Returns the keys that this cluster has. The CA of an external etcd counts only if an etcd member is among the nodes. */
 export function listRotatableKeys(facts: Facts): RotatedKeyName[] {
-  const hasEtcd = facts.inventory.nodes.some(({ consumers }) => consumers.some(({ name }) => name === "etcd"));
+  const hasEtcd = facts.inventory.nodes.some(({ consumers }) =>
+    consumers.some(({ name }) => name === "etcd"),
+  );
   const stored = listStoredKeys(facts).filter(
     ({ name, node }) =>
       !workerFlag(facts, node).isWorker &&
@@ -116,7 +120,9 @@ function listUneditableSigningFiles(facts: Facts, files: RotationFiles, key: Rot
   return facts.inventory.nodes
     .filter(({ node }) => !signers.some((signer) => signer.node === node))
     .flatMap((node) =>
-      listProcessFiles(node).flatMap((file) => (isSigningFile(file) ? [fileAddress(node.node, file.path)] : [])),
+      listProcessFiles(node).flatMap((file) =>
+        isSigningFile(file) ? [fileAddress(node.node, file.path)] : [],
+      ),
     )
     .filter((address) => holdsKey(fileAt(files, address)?.bytes ?? new Uint8Array(), key, "old"));
 }

@@ -29,7 +29,8 @@ export interface OldLeaf {
 
 /** Returns the first stage whose result is missing from a file, or `close` if there is none. */
 export function findNextStage(facts: Facts, files: RotationFiles, record: RotationRecord): RotationStage {
-  const isNeeded = (stage: ComposedStage): boolean => draftStage(facts, files, record, stage).writes.length > 0;
+  const isNeeded = (stage: ComposedStage): boolean =>
+    draftStage(facts, files, record, stage).writes.length > 0;
   if (draftRecords(facts, files, record).length > 0 || isNeeded("trust")) return "trust";
   if (isNeeded("signer")) return "signer";
   const leaves = listOldLeaves(facts, record).filter(({ isRenewable }) => isRenewable);

@@ -20,7 +20,8 @@ export function encodeRotationRecord(record: RotationRecord): Uint8Array {
 export function parseRotationRecord(address: string, bytes: Uint8Array): RotationRecord {
   const { format, id, startedAt, keys: listed, revokesNow } = objectOrEmpty(tryParseJsonBytes(bytes));
   const keys = arrayOrEmpty(listed).flatMap((value) => parseRotatedKey(value) ?? []);
-  const hasKeys = keys.length > 0 && new Set(keys.map(({ name }) => name)).size === arrayOrEmpty(listed).length;
+  const hasKeys =
+    keys.length > 0 && new Set(keys.map(({ name }) => name)).size === arrayOrEmpty(listed).length;
   const hasId = typeof id === "string" && /^[\w.:-]+$/.test(id);
   const hasTime = typeof startedAt === "number" && !Number.isNaN(new Date(startedAt).getTime());
   if (format !== "perennial/rotation/v1" || !hasId || !hasTime || !hasKeys)

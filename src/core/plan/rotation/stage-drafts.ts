@@ -34,12 +34,19 @@ export function draftStage(
 }
 
 /** Returns the writes of the record. A node that trusts no old key needs none, so that an interrupted `close` is not undone. */
-export function draftRecords(facts: Facts, files: RotationFiles, record: RotationRecord): readonly DraftWrite[] {
+export function draftRecords(
+  facts: Facts,
+  files: RotationFiles,
+  record: RotationRecord,
+): readonly DraftWrite[] {
   const holders = record.keys.flatMap((key) => listTrustHolders(facts, files, key));
   return listRecordAddresses(facts).flatMap((address) => {
-    const neighbor = holders.find(({ object, trustsOld }) => trustsOld && object.address.node === address.node);
+    const neighbor = holders.find(
+      ({ object, trustsOld }) => trustsOld && object.address.node === address.node,
+    );
     const existing = fileAt(files, address);
-    if (!neighbor || (existing && parseRotationRecord(address.path, existing.bytes).id === record.id)) return [];
+    if (!neighbor || (existing && parseRotationRecord(address.path, existing.bytes).id === record.id))
+      return [];
     const object = existing?.object ?? absentObject(address, 0o600, neighbor.object);
     return [{ object, content: encodeRotationRecord(record), keys: [] }];
   });

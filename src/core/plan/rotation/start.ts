@@ -40,10 +40,21 @@ export function beginRotation(facts: Facts, files: RotationFiles, request: Begin
   const keys = rotatedKeyNames
     .filter((name) => request.keys.includes(name))
     .map((name) => beginKey(facts, files, request, name));
-  return { format: "perennial/rotation/v1", id, startedAt: facts.at, keys, ...(revokesNow && { revokesNow }) };
+  return {
+    format: "perennial/rotation/v1",
+    id,
+    startedAt: facts.at,
+    keys,
+    ...(revokesNow && { revokesNow }),
+  };
 }
 
-function beginKey(facts: Facts, files: RotationFiles, request: BeginRequest, name: RotatedKeyName): RotatedKey {
+function beginKey(
+  facts: Facts,
+  files: RotationFiles,
+  request: BeginRequest,
+  name: RotatedKeyName,
+): RotatedKey {
   const { supplied, newSerial } = request;
   const old = findOldKey(facts, name);
   const key = request.newKeys.get(name);
