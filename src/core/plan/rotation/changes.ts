@@ -1,5 +1,6 @@
 // The file changes and restarts of one stage of a key rotation.
 import type { NodeName } from "../../model/address.ts";
+import type { SlotId } from "../../model/inventory.ts";
 import type { ObjectFacts } from "../../policy/facts.ts";
 
 /** The complete new content of one file. If the file does not exist yet, `object` describes it as absent. */
@@ -17,4 +18,6 @@ export interface StageChanges {
   readonly removals: readonly ObjectFacts[];
   /** Processes to restart. A consumer that the node lacks is ignored. */
   readonly restarts: readonly { readonly node: NodeName; readonly consumer: string }[];
+  /** Pods that only a live scan finds, such as flannel on TOS, are restarted if they read one of these certificates. */
+  readonly readers?: readonly SlotId[];
 }

@@ -2,7 +2,7 @@
 import { formatAddress } from "../../model/address.ts";
 import { AppError } from "../../model/errors.ts";
 import type { RotatedKey } from "../../model/key-rotation.ts";
-import { type Facts } from "../../policy/facts.ts";
+import type { Facts } from "../../policy/facts.ts";
 import { certificatesIn } from "../../policy/observe.ts";
 import { absentObject } from "../planned-write.ts";
 import { encodePublicHalf, holdsKey, type KeyAge } from "./bundle.ts";

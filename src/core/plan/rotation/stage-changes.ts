@@ -11,7 +11,7 @@ import type { StageChanges } from "./changes.ts";
 import type { RotationFiles } from "./files.ts";
 import { findPrivateKey } from "./progress.ts";
 import { type ComposedStage, draftRecords, draftStage } from "./stage-drafts.ts";
-import { listStageRestarts } from "./stage-restarts.ts";
+import { listReaderSlots, listStageRestarts } from "./stage-restarts.ts";
 
 export interface StageRequest {
   readonly record: RotationRecord;
@@ -39,7 +39,12 @@ export function composeStage(facts: Facts, files: RotationFiles, request: StageR
     const bytes = content instanceof Uint8Array ? content : encodeNewKey(content, object);
     return { object, bytes, isKey: hasPrivateKey(bytes) };
   });
-  return { writes, removals: draft.removals, restarts: listStageRestarts(facts, draft, request) };
+  return {
+    writes,
+    removals: draft.removals,
+    restarts: listStageRestarts(facts, draft, request),
+    readers: listReaderSlots(facts, draft, request),
+  };
 }
 
 function hasPrivateKey(bytes: Uint8Array): boolean {

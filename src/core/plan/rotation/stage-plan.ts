@@ -46,7 +46,7 @@ export function planSuppliedStage(
     installs: [],
     isPossible: true,
     commands: request.processes ?? {},
-    forced: changes.restarts,
+    forced: [...changes.restarts, ...listReadingPods(part.live ?? [], changes)],
   });
   const { live, cluster } = whole;
   const refusals = [...(request.acceptClock === true ? [] : clockRefusals(facts)), ...whole.refusals];
@@ -116,4 +116,14 @@ function withChangedManifests(
     id,
     nodes: nodes.map(({ node, steps }) => ({ node, steps: steps.map((step) => mark(node, step)) })),
   }));
+}
+
+function listReadingPods(
+  live: readonly LiveFacts[],
+  { readers = [] }: StageChanges,
+): StageChanges["restarts"] {
+  return live
+    .flatMap(({ inventory }) => inventory.processes)
+    .filter(({ isFromApi, reads }) => isFromApi === true && reads.some((id) => readers.includes(id)))
+    .map(({ node, consumer }) => ({ node, consumer }));
 }

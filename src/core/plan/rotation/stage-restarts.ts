@@ -1,13 +1,14 @@
 // Determines the processes that a stage of a key rotation restarts. Pure.
 import { distinct } from "../../model/distinct.ts";
-import type { Consumer, NodeInventory } from "../../model/inventory.ts";
+import type { Consumer, NodeInventory, SlotId } from "../../model/inventory.ts";
 import type { RotatedKey, RotatedKeyName, RotationRecord } from "../../model/key-rotation.ts";
 import { holdsAuthority } from "../../policy/authority-holders.ts";
 import { controllerManagerConsumer as controllerManager, findConsumerKind } from "../../policy/consumers.ts";
-import type { Facts, ObjectFacts } from "../../policy/facts.ts";
+import type { Facts, ObjectFacts, SlotFacts } from "../../policy/facts.ts";
 import { isAtLeast } from "../../policy/reloads.ts";
 import type { StageChanges } from "./changes.ts";
 import type { Draft } from "./draft.ts";
+import { realPath } from "./files.ts";
 import type { ComposedStage } from "./stage-drafts.ts";
 
 const apiServer = "kube-apiserver";
@@ -28,6 +29,11 @@ const signers: Readonly<Record<RotatedKeyName, readonly string[]>> = {
   sa: [apiServer, controllerManager],
 };
 
+interface StageOfRecord {
+  readonly record: RotationRecord;
+  readonly stage: ComposedStage;
+}
+
 interface NodeChange {
   readonly node: NodeInventory;
   readonly key: RotatedKey;
@@ -37,7 +43,7 @@ interface NodeChange {
 export function listStageRestarts(
   facts: Facts,
   draft: Draft,
-  { record, stage }: { readonly record: RotationRecord; readonly stage: ComposedStage },
+  { record, stage }: StageOfRecord,
 ): StageChanges["restarts"] {
   return facts.inventory.nodes.flatMap((node) => {
     const names = record.keys.flatMap((key) => {
@@ -48,6 +54,29 @@ export function listStageRestarts(
       .filter((name) => name === "kubelet" || node.consumers.some((one) => one.name === name))
       .map((consumer) => ({ node: node.node, consumer }));
   });
+}
+
+/** Returns the certificates of a rotated CA, and the copies of the CA's own, on the nodes whose trust changes. */
+export function listReaderSlots(
+  facts: Facts,
+  draft: Draft,
+  { record, stage }: StageOfRecord,
+): readonly SlotId[] {
+  if (stage !== "trust" && stage !== "distrust") return [];
+  const slots = [...facts.slots.values()].filter((found) =>
+    record.keys.some((key) => impliesTrust(found, key, draft.listWritten(key, found.slot.node))),
+  );
+  return slots.map(({ slot }) => slot.id);
+}
+
+/** Checks whether a program that reads this certificate is affected by the writes. It verifies its peer with its own CA. */
+function impliesTrust(
+  { slot, objects }: SlotFacts,
+  key: RotatedKey,
+  written: readonly ObjectFacts[],
+): boolean {
+  if (slot.authority === key.name) return written.length > 0;
+  return objects.some((one) => written.some((other) => realPath(one) === realPath(other)));
 }
 
 function listAffected(facts: Facts, change: NodeChange, stage: ComposedStage): readonly string[] {
@@ -66,12 +95,10 @@ function holdsTrust(facts: Facts, consumer: Consumer, { key, written }: NodeChan
   const authority = facts.authorities.get(`${consumer.node}/${key.name}`);
   if (authority && holdsAuthority(facts, holder, authority)) return true;
   if (findConsumerKind(consumer.name) !== undefined) return false;
-  // The flags of other programs are not always known. One that has a certificate of this CA verifies its peer with the CA.
-  return consumer.slots.some((id) => {
-    const { slot, objects = [] } = facts.slots.get(id) ?? {};
-    const isWritten = objects.some((one) => written.some(({ address }) => address.path === one.address.path));
-    return isWritten || slot?.authority === key.name;
-  });
+  // The flags of other programs are not always known.
+  return consumer.slots
+    .flatMap((id) => facts.slots.get(id) ?? [])
+    .some((one) => impliesTrust(one, key, written));
 }
 
 /** Checks whether the API server reloads all changed files. It does not reload `--kubelet-certificate-authority`, for example. */
