@@ -65,7 +65,9 @@ function runnableCommands(command: Command): readonly Command[] {
 }
 
 function withSubcommands(command: Command): readonly Command[] {
-  return subcommands(command).length > 0 ? runnableCommands(command) : [command];
+  // `rotate` has subcommands, and also runs with its own arguments.
+  const isRunnable = subcommands(command).length === 0 || command.registeredArguments.length > 0;
+  return [...(isRunnable ? [command] : []), ...runnableCommands(command)];
 }
 
 /** Returns the command as it is typed, such as `perennial runs list`. */

@@ -23,7 +23,8 @@ async function parse(args: readonly string[]): Promise<string | undefined> {
   const program = newProgram();
   let selected: string | undefined;
   const replaceActions = (command: Command, name: string): void => {
-    if (command.commands.length === 0 || command.registeredArguments.length > 0) command.action(() => void (selected = name));
+    if (command.commands.length === 0 || command.registeredArguments.length > 0)
+      command.action(() => void (selected = name));
     for (const child of command.commands) replaceActions(child, name);
   };
   for (const command of program.commands) replaceActions(command, command.name());

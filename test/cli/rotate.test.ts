@@ -30,7 +30,13 @@ beforeAll(async () => {
   const keys = [{ name: "ca", oldPem: pem("front-proxy-ca.crt"), newPem: pem("ca.crt") }] as const;
   record = { format: "perennial/rotation/v1", id: "r1", startedAt: 0, keys };
   expect((await cli(["renew", "apiserver", "--yes"])).code).toBe(0);
-  const options = { environment: {}, allowLinksTo: [], live: null, stateDirectory: null, isMachineClock: true };
+  const options = {
+    environment: {},
+    allowLinksTo: [],
+    live: null,
+    stateDirectory: null,
+    isMachineClock: true,
+  };
   const session = openNode(root, { ...options, choice });
   renewal = await runs.readRunRecord(session, "last");
   await closeSession(session);
@@ -51,7 +57,14 @@ function planFor(stage: RotationStage): Plan {
 }
 
 function paused(overrides: Partial<RotationStatus> = {}): RotationStatus {
-  return { record, next: "distrust", isPaused: true, dependants: [], blindSpots: [{ code: "outside-kubeconfigs" }], ...overrides };
+  return {
+    record,
+    next: "distrust",
+    isPaused: true,
+    dependants: [],
+    blindSpots: [{ code: "outside-kubeconfigs" }],
+    ...overrides,
+  };
 }
 
 /** Replaces `startRotation`. The returned function is called when the first stage would run. */
@@ -60,7 +73,13 @@ function fakeStart(runStage: () => void = () => {}) {
   vi.spyOn(rotate, "startRotation").mockImplementation(async (_, { revokesNow }, options) => {
     const started = revokesNow ? ({ ...record, revokesNow } as const) : record;
     const workloads = { restarted: ["deployment/kube-system/coredns"], notSelected: ["deployment/shop/web"] };
-    await options.approve({ record: started, stages: ["trust"], plan: planFor("trust"), ...workloads, isOutage: false });
+    await options.approve({
+      record: started,
+      stages: ["trust"],
+      plan: planFor("trust"),
+      ...workloads,
+      isOutage: false,
+    });
     options.onEvent({ type: "stage-started", stage: "trust" });
     firstStage();
     return { outcome: "paused", status: paused({ record: started }) };
@@ -105,7 +124,10 @@ describe("rotate", () => {
 
   it("prints the join hash of the new CA at the pause, and the next command last", async () => {
     fakeStart();
-    const spki = new X509Certificate(readFileSync(pki(root, "ca.crt"))).publicKey.export({ type: "spki", format: "der" });
+    const spki = new X509Certificate(readFileSync(pki(root, "ca.crt"))).publicKey.export({
+      type: "spki",
+      format: "der",
+    });
     const { code, out } = await cli(["rotate", "ca"], { answer: "yes" });
     expect(out).toContain(`sha256:${createHash("sha256").update(spki).digest("hex")}`);
     expect(lastLine(out)).toContain(`: perennial rotate finish --root ${root}`);
@@ -121,7 +143,12 @@ describe("rotate", () => {
   it("prints one object per line with -o json", async () => {
     fakeStart();
     const { out } = await cli(["rotate", "ca", "--yes", "-o", "json"]);
-    expect(out.trimEnd().split("\n").map((line): unknown => JSON.parse(line))).toMatchObject([
+    expect(
+      out
+        .trimEnd()
+        .split("\n")
+        .map((line): unknown => JSON.parse(line)),
+    ).toMatchObject([
       { type: "rotation-preview", keys: ["ca"] },
       { type: "rotation-stage-started", stage: "trust" },
       { type: "rotation-result", outcome: "paused", nextStage: "distrust" },
@@ -148,7 +175,9 @@ describe("rotate status and finish", () => {
   });
 
   it("lists dependants and blind spots", async () => {
-    const dependants = [{ kind: "workload", name: "deployment/shop/web", key: "ca", why: "trusts-only-old-ca" }] as const;
+    const dependants = [
+      { kind: "workload", name: "deployment/shop/web", key: "ca", why: "trusts-only-old-ca" },
+    ] as const;
     vi.spyOn(status, "readRotationStatus").mockResolvedValue(paused({ dependants }));
     const { out } = await cli(["rotate", "status"]);
     expect(out).toMatch(/deployment\/shop\/web +ca +trusts only the old CA/);
@@ -158,8 +187,20 @@ describe("rotate status and finish", () => {
 
   it("passes the options of finish on, although rotate declares them too", async () => {
     const spy = vi.spyOn(rotate, "continueRotation").mockResolvedValue({ outcome: "finished", record });
-    const { out } = await cli(["rotate", "finish", "--ignore", "node/w1", "--ignore", "node/w2", "--no-snapshot"]);
-    expect(spy.mock.calls[0]?.[1]).toMatchObject({ finishes: true, ignored: ["node/w1", "node/w2"], noSnapshot: true });
+    const { out } = await cli([
+      "rotate",
+      "finish",
+      "--ignore",
+      "node/w1",
+      "--ignore",
+      "node/w2",
+      "--no-snapshot",
+    ]);
+    expect(spy.mock.calls[0]?.[1]).toMatchObject({
+      finishes: true,
+      ignored: ["node/w1", "node/w2"],
+      noSnapshot: true,
+    });
     expect(out).toContain("contain the old private keys");
   });
 });
@@ -179,7 +220,9 @@ describe("--kubeconfig-out", () => {
     const path = newPath();
     symlinkSync(`${path}.absent`, path);
     expect((await cli(["rotate", "ca", "--yes", "--kubeconfig-out", path])).err).toContain("already exists");
-    expect((await cli(["rotate", "ca", "--yes", "--kubeconfig-out", `${path}.d/x`])).err).toContain("admin.conf.d/x");
+    expect((await cli(["rotate", "ca", "--yes", "--kubeconfig-out", `${path}.d/x`])).err).toContain(
+      "admin.conf.d/x",
+    );
     expect(rotate.startRotation).not.toHaveBeenCalled();
   });
 });
@@ -187,7 +230,13 @@ describe("--kubeconfig-out", () => {
 describe("resume during a rotation", () => {
   function fakeResume(stage: RotationStage, outcome: RunResult["outcome"]) {
     const empty = { issued: [], changed: [], leftAlone: [], stages: [], restarted: null, down: null };
-    const result = { ...empty, run: renewal.summary.run, outcome, error: null, rolledBack: outcome === "rolled-back" };
+    const result = {
+      ...empty,
+      run: renewal.summary.run,
+      outcome,
+      error: null,
+      rolledBack: outcome === "rolled-back",
+    };
     vi.spyOn(runs, "resume").mockResolvedValue({ plan: planFor(stage), result });
     return vi.spyOn(rotate, "continueRotation").mockResolvedValue({ outcome: "paused", status: paused() });
   }
@@ -198,16 +247,23 @@ describe("resume during a rotation", () => {
     ["distrust", "succeeded", false, true],
     ["distrust", "succeeded", true, false],
     ["close", "abandoned", true, true],
-  ] as const)("continues after %s %s (--revoke-now: %s, past the pause: %s)", async (stage, outcome, revokes, finishes) => {
-    const spy = fakeResume(stage, outcome);
-    vi.spyOn(status, "readRotationStatus").mockResolvedValue(paused(revokes ? { record: { ...record, revokesNow: true } } : {}));
-    expect((await cli(["resume", "--restart-workloads"])).code).toBe(0);
-    expect(spy.mock.calls[0]?.[1]).toMatchObject({ finishes, restartsWorkloads: true });
-  });
+  ] as const)(
+    "continues after %s %s (--revoke-now: %s, past the pause: %s)",
+    async (stage, outcome, revokes, finishes) => {
+      const spy = fakeResume(stage, outcome);
+      vi.spyOn(status, "readRotationStatus").mockResolvedValue(
+        paused(revokes ? { record: { ...record, revokesNow: true } } : {}),
+      );
+      expect((await cli(["resume", "--restart-workloads"])).code).toBe(0);
+      expect(spy.mock.calls[0]?.[1]).toMatchObject({ finishes, restartsWorkloads: true });
+    },
+  );
 
   it("continues up to the pause if no run is unfinished", async () => {
     vi.spyOn(status, "hasOpenRotation").mockResolvedValue(true);
-    const spy = vi.spyOn(rotate, "continueRotation").mockResolvedValue({ outcome: "paused", status: paused() });
+    const spy = vi
+      .spyOn(rotate, "continueRotation")
+      .mockResolvedValue({ outcome: "paused", status: paused() });
     expect(lastLine((await cli(["resume"])).out)).toContain("perennial rotate finish");
     expect(spy.mock.calls[0]?.[1]).toMatchObject({ finishes: false });
   });
@@ -235,11 +291,14 @@ describe("rollback of a rotation", () => {
 });
 
 describe("rotation-refused", () => {
-  it.each(rotationRefusalSamples("x\u001b[2J"))("explains $why in both languages and ends with a command", (refusal) => {
-    const error = new AppError("rotation-refused", refusal);
-    const [en, zh] = [renderError(error, "en"), renderError(error, "zh")];
-    expect(en.actions.at(-1)?.command).toMatch(/^perennial /);
-    expect(zh.error).toMatch(/\p{Script=Han}/u);
-    expect([en.error, zh.error, ...en.hint, ...zh.hint].join("")).not.toContain("\u001b");
-  });
+  it.each(rotationRefusalSamples("x\u001b[2J"))(
+    "explains $why in both languages and ends with a command",
+    (refusal) => {
+      const error = new AppError("rotation-refused", refusal);
+      const [en, zh] = [renderError(error, "en"), renderError(error, "zh")];
+      expect(en.actions.at(-1)?.command).toMatch(/^perennial /);
+      expect(zh.error).toMatch(/\p{Script=Han}/u);
+      expect([en.error, zh.error, ...en.hint, ...zh.hint].join("")).not.toContain("\u001b");
+    },
+  );
 });

@@ -29,7 +29,17 @@ export function rotationRefusalSamples(text: string): readonly RotationRefusal[]
     },
     gate: {
       why: "gate",
-      probes: [{ node: text, consumer: text, endpoint: text, key: "ca", credential: "old", expected: "refused", found: "accepted" }],
+      probes: [
+        {
+          node: text,
+          consumer: text,
+          endpoint: text,
+          key: "ca",
+          credential: "old",
+          expected: "refused",
+          found: "accepted",
+        },
+      ],
     },
     api: { why: "api", what: text, reason: text },
     "no-progress": { why: "no-progress", stage: "signer" },
