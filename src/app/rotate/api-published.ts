@@ -67,10 +67,24 @@ async function awaitNextSecond({ timer, signal }: ApiContext, call: KubeCall): P
   return next;
 }
 
+/**
+ * Returns the Secrets to clear now. A cleared token stays empty until a controller-manager with the right key leads, so one
+ * Secret is tried first, if possible one that no pod mounts.
+ */
+function limitToProbe(
+  due: readonly TokenSecret[],
+  { signers }: PodSurvey,
+  { cleared, selected, mounted }: Readonly<Record<"cleared" | "selected" | "mounted", ReadonlySet<string>>>,
+): readonly TokenSecret[] {
+  const [probe] = cleared;
+  if (probe === undefined) return due.toSorted((a, b) => Number(mounted.has(a.name)) - Number(mounted.has(b.name))).slice(0, 1);
+  return selected.has(probe) || signers.get(probe) === "none" ? due.filter(({ name }) => name === probe) : due;
+}
+
 /** Aligns the CAs and tokens that pods load. Afterwards, the stored timeline identifies the pods that started too early. */
 export function alignPublished(context: ApiContext): Promise<void> {
   const { id, policy } = context;
-  const reported = new Set<string>();
+  const cleared = new Set<string>();
   return retryUntilDone(context, "namespace/kube-system", async (call) => {
     const survey = await readPodSurvey(context, call);
     const store = (timeline: Timeline): Promise<void> => writeTimelineText(call, JSON.stringify(timeline));
@@ -86,11 +100,10 @@ export function alignPublished(context: ApiContext): Promise<void> {
     });
     if (timeline !== null && JSON.stringify(timeline) !== JSON.stringify(survey.timeline))
       await store(timeline);
-    // The published CAs show that a controller-manager leads. Without one, a cleared token would stay empty.
     if (unpublished !== null) return unpublished;
-    await inParallel(due, concurrentWrites, async (secret) => {
-      if (!(await clearToken(call, secret)) || reported.has(secret.name)) return;
-      reported.add(secret.name);
+    await inParallel(limitToProbe(due, survey, { cleared, selected, mounted }), concurrentWrites, async (secret) => {
+      if (!(await clearToken(call, secret)) || cleared.has(secret.name)) return;
+      cleared.add(secret.name);
       context.onEvent({ type: "object-updated", name: secret.name });
     });
     const unsigned =

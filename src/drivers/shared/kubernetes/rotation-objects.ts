@@ -165,11 +165,19 @@ function parseCredentialPod(pod: Json, tokens: ReadonlySet<string>): CredentialP
   };
 }
 
-/** Returns the API server's time in whole seconds, as ms since the epoch. It comes from a dry run, which stores nothing. */
+/**
+ * Returns the API server's time in whole seconds, as ms since the epoch. It comes from a dry run, which stores nothing. If an
+ * admission policy denies the dry run, returns the time of this machine.
+ */
 export async function readServerTime({ client, options }: KubeCall): Promise<number> {
   const probe = { apiVersion: "v1", kind: "ConfigMap", metadata: { generateName: "perennial-clock-" } };
-  const { metadata } = await client.create(`${timelinePath}/configmaps`, probe, { ...options, dryRun: true });
-  return parseTime(objectOrEmpty(metadata)["creationTimestamp"]) ?? Date.now();
+  let created: Json = {};
+  try {
+    created = await client.create(`${timelinePath}/configmaps`, probe, { ...options, dryRun: true });
+  } catch (error) {
+    if (!isAppError(error, "api-refused") || ![400, 403, 422].includes(error.params.status)) throw error;
+  }
+  return parseTime(objectOrEmpty(created["metadata"])["creationTimestamp"]) ?? Math.floor(Date.now() / 1000) * 1000;
 }
 
 /** Returns the stored timeline of a key rotation, or the empty string. */
