@@ -15,13 +15,27 @@ import { certificatePem, keyPem, type LabPair, makeAuthority, makeLeaf } from ".
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
 import { valid, years } from "../support/machine-time.ts";
 import { needs } from "../support/prerequisites.ts";
-import { bootstrapToken, type ControllerSettings, signDiscovery, signToken, startControllers, toBase64 } from "../support/rotation-controllers.ts";
+import {
+  bootstrapToken,
+  type ControllerSettings,
+  signDiscovery,
+  signToken,
+  startControllers,
+  toBase64,
+} from "../support/rotation-controllers.ts";
 
-const [oldCa, newCa] = await Promise.all([makeAuthority("old", "RSA-2048", years), makeAuthority("new", "RSA-2048", years)]);
+const [oldCa, newCa] = await Promise.all([
+  makeAuthority("old", "RSA-2048", years),
+  makeAuthority("new", "RSA-2048", years),
+]);
 const toPem = (pair: LabPair): string => Buffer.from(certificatePem(pair)).toString();
-const toPublicPem = ({ key }: LabPair): string => String(createPublicKey(key.keyObject).export({ type: "spki", format: "pem" }));
+const toPublicPem = ({ key }: LabPair): string =>
+  String(createPublicKey(key.keyObject).export({ type: "spki", format: "pem" }));
 const [oldPem, newPem] = [toPem(oldCa), toPem(newCa)];
-const keys = [{ name: "ca", oldPem, newPem }, { name: "sa", oldPem: toPublicPem(oldCa), newPem: toPublicPem(newCa) }] as const;
+const keys = [
+  { name: "ca", oldPem, newPem },
+  { name: "sa", oldPem: toPublicPem(oldCa), newPem: toPublicPem(newCa) },
+] as const;
 const stages = {
   before: { signs: "old", trustsOld: true, trustsNew: false },
   trust: { signs: "old", trustsOld: true, trustsNew: true },
@@ -35,22 +49,45 @@ let server: RealApiServer;
 let kube: KubeClient;
 let stopControllers: () => Promise<void>;
 const settings: ControllerSettings = { rootCa: oldPem, tokenKey: oldCa.key.keyObject };
-const connect = (): Promise<KubeClient> => openKubeClient({ environment: {}, kubeconfig: server.kubeconfig, context: null });
-const create = (path: string, name: string, body: Json, metadata: Json = {}): Promise<Json> => kube.create(`/api/v1/namespaces/${path}`, { metadata: { name, ...metadata }, ...body });
-const readData = async (path: string): Promise<Json> => objectOrEmpty((await kube.get(`/api/v1/namespaces/${path}`))?.["data"]);
+const connect = (): Promise<KubeClient> =>
+  openKubeClient({ environment: {}, kubeconfig: server.kubeconfig, context: null });
+const create = (path: string, name: string, body: Json, metadata: Json = {}): Promise<Json> =>
+  kube.create(`/api/v1/namespaces/${path}`, { metadata: { name, ...metadata }, ...body });
+const readData = async (path: string): Promise<Json> =>
+  objectOrEmpty((await kube.get(`/api/v1/namespaces/${path}`))?.["data"]);
 const readTimeline = (): Promise<string> => readTimelineText({ client: kube, options: {} });
 
-function createContext(stage: Stage, policy: Partial<WorkloadPolicy> = {}, more: Partial<ApiContext> = {}): ApiContext {
+function createContext(
+  stage: Stage,
+  policy: Partial<WorkloadPolicy> = {},
+  more: Partial<ApiContext> = {},
+): ApiContext {
   const states = keys.map((key) => ({ key, ...stages[stage] }));
   return {
-    id: "r1", connect, timer: systemTimer, timeoutMs: 20_000, signal: undefined, onEvent: () => {},
-    policy: { states, revokesNow: false, restartsWorkloads: false, namedWorkloads: [], ignored: [], ...policy },
+    id: "r1",
+    connect,
+    timer: systemTimer,
+    timeoutMs: 20_000,
+    signal: undefined,
+    onEvent: () => {},
+    policy: {
+      states,
+      revokesNow: false,
+      restartsWorkloads: false,
+      namedWorkloads: [],
+      ignored: [],
+      ...policy,
+    },
     ...more,
   };
 }
 
 /** Aligns the API and returns the restarted workloads. */
-async function align(stage: Stage, policy: Partial<WorkloadPolicy> = {}, more: Partial<ApiContext> = {}): Promise<string[]> {
+async function align(
+  stage: Stage,
+  policy: Partial<WorkloadPolicy> = {},
+  more: Partial<ApiContext> = {},
+): Promise<string[]> {
   const restarted: string[] = [];
   const onEvent: ApiContext["onEvent"] = (event) => {
     if (event.type === "workload-restarted") restarted.push(event.name);
@@ -65,8 +102,16 @@ async function listDependants(stage: Stage): Promise<string[]> {
 }
 
 function deploy(namespace: string, app: string, volume: Json | null): Promise<Json> {
-  const container = { name: "main", image: "app", volumeMounts: volume ? [{ name: "api", mountPath: "/api" }] : [] };
-  const spec = { containers: [container], volumes: volume ? [{ name: "api", ...volume }] : [] };
+  const container = {
+    name: "main",
+    image: "app",
+    volumeMounts: volume ? [{ name: "api", mountPath: "/api" }] : [],
+  };
+  const spec = {
+    serviceAccountName: "default",
+    containers: [container],
+    volumes: volume ? [{ name: "api", ...volume }] : [],
+  };
   return kube.create(`/apis/apps/v1/namespaces/${namespace}/deployments`, {
     metadata: { name: app },
     spec: { selector: { matchLabels: { app } }, template: { metadata: { labels: { app } }, spec } },
@@ -78,23 +123,32 @@ async function populate(): Promise<void> {
   for (const namespace of ["kube-system", "shop"]) {
     await create(`${namespace}/configmaps`, "kube-root-ca.crt", {});
     const annotations = { "kubernetes.io/service-account.name": "default" };
-    await create(`${namespace}/secrets`, "token", { type: "kubernetes.io/service-account-token" }, { annotations });
+    await create(
+      `${namespace}/secrets`,
+      "token",
+      { type: "kubernetes.io/service-account-token" },
+      { annotations },
+    );
   }
   const stringData = { "token-id": bootstrapToken.id, "token-secret": bootstrapToken.secret };
   await create("kube-system/secrets", "bootstrap", { type: "bootstrap.kubernetes.io/token", stringData });
-  await create("kube-public/configmaps", "cluster-info", { data: { kubeconfig: `certificate-authority-data: ${toBase64(oldPem)}\n` } });
+  await create("kube-public/configmaps", "cluster-info", {
+    data: { kubeconfig: `certificate-authority-data: ${toBase64(oldPem)}\n` },
+  });
   await create("shop/configmaps", "bundle", { data: { ca: `# cluster\n${oldPem}` } });
   await create("shop/secrets", "issuer", { data: { crt: toBase64(oldPem), key: toBase64(keyPem(oldCa)) } });
   const leaf = await makeLeaf(oldCa, "ECDSA-P256", { ...valid, commonName: "web", usages: ["serverAuth"] });
   await create("shop/secrets", "leaf", { data: { crt: toBase64(toPem(leaf)) } });
-  const projected = { sources: [{ serviceAccountToken: { path: "token" } }, { configMap: { name: "kube-root-ca.crt" } }] };
+  const projected = {
+    sources: [{ serviceAccountToken: { path: "token" } }, { configMap: { name: "kube-root-ca.crt" } }],
+  };
   await deploy("kube-system", "dns", { projected });
   await deploy("shop", "client", { projected });
   await deploy("shop", "legacy", { secret: { secretName: "token" } });
   await deploy("shop", "business", null);
 }
 
-describe.runIf(needs("kubernetes", "etcd"))("the API during a rotation of ca and sa", { timeout: 60_000 }, () => {
+describe("the API during a rotation of ca and sa", { ...needs("api-server"), timeout: 60_000 }, () => {
   const copies = ["secret/shop/issuer trusts-only-old-ca", "secret/shop/leaf signed-by-old-key"];
   const all = ["deployment/kube-system/dns", "deployment/shop/client", "deployment/shop/legacy"];
 
@@ -116,7 +170,10 @@ describe.runIf(needs("kubernetes", "etcd"))("the API during a rotation of ca and
   });
 
   it("previews the restarts, and changes nothing before the rotation", async () => {
-    expect(await surveyObjectsAndPods(createContext("before"))).toMatchObject({ restarted: all.slice(0, 1), notSelected: all.slice(1) });
+    expect(await surveyObjectsAndPods(createContext("before"))).toMatchObject({
+      restarted: all.slice(0, 1),
+      notSelected: all.slice(1),
+    });
     expect(await align("before")).toEqual([]);
     expect(await readTimeline()).toBe("");
   });
@@ -124,7 +181,12 @@ describe.runIf(needs("kubernetes", "etcd"))("the API during a rotation of ca and
   it("reports an unreachable API as a blind spot", async () => {
     const refuse = (): Promise<never> => Promise.reject(new AppError("kubeconfig-missing", { tried: [] }));
     const { blindSpots } = await surveyObjectsAndPods(createContext("before", {}, { connect: refuse }));
-    expect(blindSpots.map(({ code }) => code)).toEqual(["outside-kubeconfigs", "outside-tokens", "process-memory", "not-read"]);
+    expect(blindSpots.map(({ code }) => code)).toEqual([
+      "outside-kubeconfigs",
+      "outside-tokens",
+      "process-memory",
+      "not-read",
+    ]);
   });
 
   it("names the object that is not published in time", async () => {
@@ -140,14 +202,18 @@ describe.runIf(needs("kubernetes", "etcd"))("the API during a rotation of ca and
     expect(await align("trust", {}, { connect: flaky })).toEqual([]);
     const info = await readData("kube-public/configmaps/cluster-info");
     expect(info["kubeconfig"]).toBe(`certificate-authority-data: ${toBase64(oldPem + newPem)}\n`);
-    expect(info[`jws-kubeconfig-${bootstrapToken.id}`]).toBe(signDiscovery(stringOrEmpty(info["kubeconfig"])));
+    expect(info[`jws-kubeconfig-${bootstrapToken.id}`]).toBe(
+      signDiscovery(stringOrEmpty(info["kubeconfig"])),
+    );
     expect(await readData("shop/configmaps/bundle")).toEqual({ ca: `# cluster\n${oldPem}${newPem}` });
     expect((await readData("shop/secrets/issuer"))["crt"]).toBe(toBase64(oldPem));
   });
 
   it("clears only one token while the old key still signs", async () => {
     const uncleared = await kube.get("/api/v1/namespaces/shop/secrets/token");
-    await expect(align("signer", { restartsWorkloads: true }, { timeoutMs: 2000 })).rejects.toMatchObject({ params: { what: "secret/kube-system/token" } });
+    await expect(align("signer", { restartsWorkloads: true }, { timeoutMs: 2000 })).rejects.toMatchObject({
+      params: { what: "secret/kube-system/token" },
+    });
     expect(await kube.get("/api/v1/namespaces/shop/secrets/token")).toEqual(uncleared);
   });
 
@@ -155,7 +221,9 @@ describe.runIf(needs("kubernetes", "etcd"))("the API during a rotation of ca and
     Object.assign(settings, { rootCa: newPem + oldPem, tokenKey: newCa.key.keyObject });
     expect(await align("signer")).toEqual(all.slice(0, 1));
     expect(await align("signer")).toEqual([]);
-    expect((await readData("kube-system/secrets/token"))["token"]).toBe(toBase64(signToken(newCa.key.keyObject)));
+    expect((await readData("kube-system/secrets/token"))["token"]).toBe(
+      toBase64(signToken(newCa.key.keyObject)),
+    );
     expect(await listDependants("signer")).toEqual([
       ...all.slice(1).flatMap((name) => [`${name} holds-old-token`, `${name} trusts-only-old-ca`]),
       ...copies,
@@ -170,7 +238,9 @@ describe.runIf(needs("kubernetes", "etcd"))("the API during a rotation of ca and
 
   it("removes the old CA everywhere, restarts again and leaves no timeline", async () => {
     const own = stringOrEmpty((await readData(authentication))["client-ca-file"]);
-    await kube.patch(`/api/v1/namespaces/${authentication}`, { data: { "client-ca-file": own + oldPem + newPem } });
+    await kube.patch(`/api/v1/namespaces/${authentication}`, {
+      data: { "client-ca-file": own + oldPem + newPem },
+    });
     settings.rootCa = newPem;
     expect(await align("distrust", { restartsWorkloads: true })).toEqual(all);
     expect((await readData(authentication))["client-ca-file"]).toBe(own + newPem);

@@ -22,7 +22,9 @@ export function signToken(key: KeyObject): string {
 
 export function signDiscovery(kubeconfig: string): string {
   const header = toBase64Url('{"alg":"HS256"}');
-  return `${header}..${createHmac("sha256", bootstrapToken.secret).update(`${header}.${toBase64Url(kubeconfig)}`).digest("base64url")}`;
+  return `${header}..${createHmac("sha256", bootstrapToken.secret)
+    .update(`${header}.${toBase64Url(kubeconfig)}`)
+    .digest("base64url")}`;
 }
 
 /** Starts the control loop, and returns a function that stops it. */
@@ -47,18 +49,30 @@ export function startControllers(kube: KubeClient, settings: ControllerSettings)
 
 async function publish(kube: KubeClient, { rootCa, tokenKey }: ControllerSettings): Promise<void> {
   if (tokenKey === null) return;
-  const update = async (resource: string, fieldSelector: string, change: (data: Json) => Json): Promise<void> => {
+  const update = async (
+    resource: string,
+    fieldSelector: string,
+    change: (data: Json) => Json,
+  ): Promise<void> => {
     for (const item of (await kube.list(`/api/v1/${resource}`, { fieldSelector })).items) {
       const { namespace, name, resourceVersion } = objectOrEmpty(item["metadata"]);
       const current = objectOrEmpty(item["data"]);
       const data = change(current);
       if (Object.entries(data).every(([key, value]) => current[key] === value)) continue;
-      await kube.patch(`/api/v1/namespaces/${stringOrEmpty(namespace)}/${resource}/${stringOrEmpty(name)}`, { metadata: { resourceVersion }, data });
+      await kube.patch(`/api/v1/namespaces/${stringOrEmpty(namespace)}/${resource}/${stringOrEmpty(name)}`, {
+        metadata: { resourceVersion },
+        data,
+      });
     }
   };
   await update("configmaps", "metadata.name=kube-root-ca.crt", () => ({ "ca.crt": rootCa }));
-  await update("secrets", "type=kubernetes.io/service-account-token", ({ token }) => ({ "ca.crt": toBase64(rootCa), token: token ?? toBase64(signToken(tokenKey)) }));
-  await update("configmaps", "metadata.name=cluster-info", ({ kubeconfig }) => ({ [`jws-kubeconfig-${bootstrapToken.id}`]: signDiscovery(stringOrEmpty(kubeconfig)) }));
+  await update("secrets", "type=kubernetes.io/service-account-token", ({ token }) => ({
+    "ca.crt": toBase64(rootCa),
+    token: token ?? toBase64(signToken(tokenKey)),
+  }));
+  await update("configmaps", "metadata.name=cluster-info", ({ kubeconfig }) => ({
+    [`jws-kubeconfig-${bootstrapToken.id}`]: signDiscovery(stringOrEmpty(kubeconfig)),
+  }));
 }
 
 /** Gives each Deployment one running pod of its current generation. */
@@ -66,21 +80,41 @@ async function rollOut(kube: KubeClient): Promise<void> {
   for (const item of (await kube.list("/apis/apps/v1/deployments")).items) {
     const { namespace, name, generation, uid } = objectOrEmpty(item["metadata"]);
     if (objectOrEmpty(item["status"])["observedGeneration"] === generation) continue;
-    const [scope, app, hash] = [`namespaces/${stringOrEmpty(namespace)}`, stringOrEmpty(name), `g${Number(generation)}`];
+    const [scope, app, hash] = [
+      `namespaces/${stringOrEmpty(namespace)}`,
+      stringOrEmpty(name),
+      `g${Number(generation)}`,
+    ];
     const pods = `/api/v1/${scope}/pods`;
     for (const { metadata } of (await kube.list(pods, { labelSelector: `app=${app}` })).items)
       await kube.remove(`${pods}/${stringOrEmpty(objectOrEmpty(metadata)["name"])}`, { graceSeconds: 0 });
-    const owner = { apiVersion: "apps/v1", kind: "ReplicaSet", name: `${app}-${hash}`, uid, controller: true };
+    const owner = {
+      apiVersion: "apps/v1",
+      kind: "ReplicaSet",
+      name: `${app}-${hash}`,
+      uid,
+      controller: true,
+    };
     const pod = await kube.create(pods, {
       metadata: { name: owner.name, labels: { app, "pod-template-hash": hash }, ownerReferences: [owner] },
       spec: objectOrEmpty(objectOrEmpty(item["spec"])["template"])["spec"],
     });
     const state = { running: { startedAt: objectOrEmpty(pod["metadata"])["creationTimestamp"] } };
     await kube.patch(`${pods}/${owner.name}/status`, {
-      status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }], containerStatuses: [{ name: "main", image: "app", ready: true, state }] },
+      status: {
+        phase: "Running",
+        conditions: [{ type: "Ready", status: "True" }],
+        containerStatuses: [{ name: "main", image: "app", ready: true, state }],
+      },
     });
     await kube.patch(`/apis/apps/v1/${scope}/deployments/${app}/status`, {
-      status: { observedGeneration: generation, replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1 },
+      status: {
+        observedGeneration: generation,
+        replicas: 1,
+        updatedReplicas: 1,
+        readyReplicas: 1,
+        availableReplicas: 1,
+      },
     });
   }
 }

@@ -77,8 +77,11 @@ function limitToProbe(
   { cleared, selected, mounted }: Readonly<Record<"cleared" | "selected" | "mounted", ReadonlySet<string>>>,
 ): readonly TokenSecret[] {
   const [probe] = cleared;
-  if (probe === undefined) return due.toSorted((a, b) => Number(mounted.has(a.name)) - Number(mounted.has(b.name))).slice(0, 1);
-  return selected.has(probe) || signers.get(probe) === "none" ? due.filter(({ name }) => name === probe) : due;
+  if (probe === undefined)
+    return due.toSorted((a, b) => Number(mounted.has(a.name)) - Number(mounted.has(b.name))).slice(0, 1);
+  return selected.has(probe) || signers.get(probe) === "none"
+    ? due.filter(({ name }) => name === probe)
+    : due;
 }
 
 /** Aligns the CAs and tokens that pods load. Afterwards, the stored timeline identifies the pods that started too early. */
@@ -101,17 +104,20 @@ export function alignPublished(context: ApiContext): Promise<void> {
     if (timeline !== null && JSON.stringify(timeline) !== JSON.stringify(survey.timeline))
       await store(timeline);
     if (unpublished !== null) return unpublished;
-    await inParallel(limitToProbe(due, survey, { cleared, selected, mounted }), concurrentWrites, async (secret) => {
-      if (!(await clearToken(call, secret)) || cleared.has(secret.name)) return;
-      cleared.add(secret.name);
-      context.onEvent({ type: "object-updated", name: secret.name });
-    });
+    await inParallel(
+      limitToProbe(due, survey, { cleared, selected, mounted }),
+      concurrentWrites,
+      async (secret) => {
+        if (!(await clearToken(call, secret)) || cleared.has(secret.name)) return;
+        cleared.add(secret.name);
+        context.onEvent({ type: "object-updated", name: secret.name });
+      },
+    );
     const unsigned =
-      due[0] ??
       survey.secrets.find(
         ({ name, isImmutable }) =>
           survey.signers.get(name) === "none" && !isImmutable && !policy.ignored.includes(name),
-      );
+      ) ?? due[0];
     if (unsigned !== undefined)
       return { what: unsigned.name, reason: "kube-controller-manager has not signed it" satisfies Reason };
     if (timeline !== null && hasOpenChanges(timeline))

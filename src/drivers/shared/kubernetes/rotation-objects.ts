@@ -177,7 +177,9 @@ export async function readServerTime({ client, options }: KubeCall): Promise<num
   } catch (error) {
     if (!isAppError(error, "api-refused") || ![400, 403, 422].includes(error.params.status)) throw error;
   }
-  return parseTime(objectOrEmpty(created["metadata"])["creationTimestamp"]) ?? Math.floor(Date.now() / 1000) * 1000;
+  return (
+    parseTime(objectOrEmpty(created["metadata"])["creationTimestamp"]) ?? Math.floor(Date.now() / 1000) * 1000
+  );
 }
 
 /** Returns the stored timeline of a key rotation, or the empty string. */

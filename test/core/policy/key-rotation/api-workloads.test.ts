@@ -2,8 +2,18 @@
 import { describe, expect, it } from "vitest";
 import { workloadObject } from "../../../../src/core/model/ca-copies.ts";
 import type { KeyState } from "../../../../src/core/model/key-rotation.ts";
-import { beginChanges, completeChanges, parseTimeline, type Timeline } from "../../../../src/core/policy/key-rotation/api-timeline.ts";
-import { type CredentialPod, listPodDependants, selectRestarts, type WorkloadPolicy } from "../../../../src/core/policy/key-rotation/api-workloads.ts";
+import {
+  beginChanges,
+  completeChanges,
+  parseTimeline,
+  type Timeline,
+} from "../../../../src/core/policy/key-rotation/api-timeline.ts";
+import {
+  type CredentialPod,
+  listPodDependants,
+  selectRestarts,
+  type WorkloadPolicy,
+} from "../../../../src/core/policy/key-rotation/api-workloads.ts";
 
 const minute = 60_000;
 const since = 100 * minute;
@@ -15,10 +25,36 @@ function state(name: "ca" | "sa", more: Partial<KeyState> = {}): KeyState {
   return { key: { name, oldPem: "", newPem: "" }, signs: "new", trustsOld: true, trustsNew: true, ...more };
 }
 
-function decide(timeline: Timeline, pod: Partial<CredentialPod>, options: Partial<WorkloadPolicy> = {}, now = since): [isRestarted: boolean, isDependant: boolean] {
-  const pods = [{ workload, name: "dns-1", uid: "1", node: "w1", isReady: true, createdAt: 0, loadedAt: 0, mountsCa: true, tokenSecrets: [], projectedSeconds: 3600, ...pod }];
+function decide(
+  timeline: Timeline,
+  pod: Partial<CredentialPod>,
+  options: Partial<WorkloadPolicy> = {},
+  now = since,
+): [isRestarted: boolean, isDependant: boolean] {
+  const pods = [
+    {
+      workload,
+      name: "dns-1",
+      uid: "1",
+      node: "w1",
+      isReady: true,
+      createdAt: 0,
+      loadedAt: 0,
+      mountsCa: true,
+      tokenSecrets: [],
+      projectedSeconds: 3600,
+      ...pod,
+    },
+  ];
   const survey = { pods, signers: new Map(), timeline, now };
-  const policy = { states: [state("ca")], revokesNow: false, restartsWorkloads: false, namedWorkloads: [], ignored: [], ...options };
+  const policy = {
+    states: [state("ca")],
+    revokesNow: false,
+    restartsWorkloads: false,
+    namedWorkloads: [],
+    ignored: [],
+    ...options,
+  };
   return [selectRestarts(survey, policy).length > 0, listPodDependants(survey, policy).length > 0];
 }
 
@@ -71,7 +107,10 @@ describe("the timeline", () => {
 
   it("keeps the time of the new CA when the old one is removed", () => {
     const begun = beginChanges(both, "r1", [state("ca", { trustsOld: false })], unchanged);
-    expect(begun && completeChanges(begun, 2 * since)).toEqual({ ...both, ca: { set: "new", since: 2 * since } });
+    expect(begun && completeChanges(begun, 2 * since)).toEqual({
+      ...both,
+      ca: { set: "new", since: 2 * since },
+    });
   });
 
   it("is not shared between rotations", () => {
