@@ -17,6 +17,17 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
     "refusal authority-not-renewable: perennial rotate",
     "refusal externally-managed: perennial rotate",
   ],
+  "It follows a refused key rotation, which needs a running cluster": [
+    "error rotation-refused: perennial check",
+    "error rotation-refused: perennial diagnose",
+    "error rotation-refused: perennial init",
+    "error rotation-refused: perennial inspect",
+    "error rotation-refused: perennial plan",
+    "error rotation-refused: perennial resume",
+    "error rotation-refused: perennial rollback",
+    "error rotation-refused: perennial rotate",
+    "error rotation-refused: perennial verify",
+  ],
   "It is another distribution's; test/cli/other-distributions.test.ts holds its source": [
     "error not-kubeadm: systemctl",
     "finding renewed-elsewhere: systemctl",

@@ -109,7 +109,7 @@ export const rotationErrorActions = {
   "rotation-restore-record":
     "copy the record from another control-plane node or from a backup. Then show the state of the rotation",
   "rotation-find-key":
-    "if another control-plane node has the key, include that node with -f; if a backup has it, restore it",
+    "if another control-plane node has the key, add that node to the cluster file; if a backup has it, restore it",
   "rotation-external-ca": `if an external CA has the key, do not rotate it; renew the certificates with ${flags.csrDir}`,
   "rotation-lost-key": "if the key is lost, replace it",
   "rotation-roll-back": "if no copy of the key exists, roll back the rotation",

@@ -103,7 +103,7 @@ export const rotationErrorActions: typeof english = {
   "rotation-finish-first": "请先完成或回滚进行中的轮换，再开始新的轮换",
   "rotation-start": "开始轮换 ca、etcd-ca、front-proxy-ca、sa 或 all",
   "rotation-restore-record": "从其他控制平面节点或备份中复制该记录，然后查看轮换状态",
-  "rotation-find-key": "如果其他控制平面节点上有该私钥，请用 -f 包含该节点；如果备份中有，请恢复它",
+  "rotation-find-key": "如果其他控制平面节点上有该私钥，请将该节点加入集群文件；如果备份中有，请恢复它",
   "rotation-external-ca": `如果私钥由外部 CA 保管，请勿轮换；请用 ${flags.csrDir} 续期证书`,
   "rotation-lost-key": "如果私钥已丢失，请更换它",
   "rotation-roll-back": "如果该私钥没有任何副本，请回滚轮换",
