@@ -5,6 +5,7 @@
 // - The run stays open (`interrupted`) after a lost lock, a signal after `all-staged`, a failed journal write or a failed
 //   rollback.
 import { AppError, isAppError } from "../core/model/errors.ts";
+import { isForwardOnly } from "../core/model/key-rotation.ts";
 import { listRestartSteps } from "../core/plan/steps.ts";
 import { findFailedStep } from "./failed-step.ts";
 import { openJournal } from "./journal.ts";
@@ -128,7 +129,7 @@ async function endFailed(context: RunContext, error: AppError): Promise<RunResul
  * renewed. Once a multi-node run has restarted a process, rolling back is as disruptive as resuming, so the operator decides.
  */
 function staysOpen(context: RunContext, error: AppError): boolean {
-  if (currentRunView(context).areNodesDone) return true;
+  if (currentRunView(context).areNodesDone || isForwardOnly(context.plan.rotation)) return true;
   if (context.plan.nodes === undefined) return false;
   if (isAppError(error, "node-failed"))
     return error.params.done.length > 0 || error.params.outcome !== "rolled-back";

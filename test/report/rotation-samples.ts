@@ -43,6 +43,18 @@ export function rotationRefusalSamples(text: string): readonly RotationRefusal[]
     },
     api: { why: "api", what: text, reason: text },
     "no-progress": { why: "no-progress", stage: "signer" },
+    "renew-first": { why: "renew-first", certificates: [text] },
+    "lost-first": { why: "lost-first", lost: ["ca"] },
+    "not-read": { why: "not-read", stage: "distrust", names: [text] },
+    "new-dependants": {
+      why: "new-dependants",
+      stage: "trust",
+      dependants: [{ kind: "workload", name: text, key: "sa", why: "holds-new-token" }],
+    },
+    "forward-only": { why: "forward-only", keys: ["sa"] },
+    "run-closed": { why: "run-closed", run: text },
+    "run-missing": { why: "run-missing" },
+    "nodes-lag": { why: "nodes-lag" },
     revoked: { why: "revoked", keys: ["ca"] },
   };
   return Object.values(samples);

@@ -48,6 +48,8 @@ export interface PlanRequest {
   readonly isByHand?: boolean;
   /** Called with the name of a process that has not responded for a second. */
   readonly onWait?: (process: string) => void;
+  /** The processes to restart even if none of their certificates changes. */
+  readonly forced?: PlanFrame["forced"];
   /** Pregenerates keys. Set only if the plan will be applied immediately. */
   readonly keys?: KeyPregenerator;
   /** Receives the recommended next step, which is derived from the same data as the plan. */
@@ -112,7 +114,8 @@ export async function planFrom(
       signed === undefined ? undefined : await pairingOf(session, signed, { facts, places, request, stores });
     const nodes = { facts, places: places.read, store: storeOfNodes(stores) };
     const configured = await withConfiguredValidity(request, session, nodes);
-    const build = (from: Facts): Plan => buildPlan(from, configured, frame, pairing);
+    const build = (from: Facts): Plan =>
+      buildPlan(from, configured, { ...frame, forced: planRequest.forced }, pairing);
     const plan =
       session.cluster === null
         ? build(facts)

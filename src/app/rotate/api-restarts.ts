@@ -48,7 +48,7 @@ export async function restartStaleWorkloads(context: ApiContext): Promise<void> 
   }
 }
 
-async function surveyPods(context: ApiContext): Promise<PodSurvey> {
+export async function surveyPods(context: ApiContext): Promise<PodSurvey> {
   let survey: PodSurvey = { pods: [], signers: new Map(), timeline: null, now: 0 };
   await retryUntilDone(context, "pods", async (call) => {
     survey = await readPodSurvey(context, call);

@@ -1,15 +1,17 @@
 // The part of a key rotation that works on the Kubernetes API. It is derived from the files on the nodes, and can be repeated.
-import type { KeyState, RotationRecord } from "../../core/model/key-rotation.ts";
+import type { Dependant, KeyState, RotationRecord } from "../../core/model/key-rotation.ts";
 import type { LiveFacts } from "../../core/model/live.ts";
 import type { Reason } from "../../core/model/reason.ts";
 import { findServers } from "../../core/plan/copies/stages.ts";
 import type { Facts } from "../../core/policy/facts.ts";
+import { listNewKeyDependants, type Withdrawal } from "../../core/policy/key-rotation/api-workloads.ts";
 import type { Store } from "../../engine/ports/store.ts";
 import { connectToPlace } from "../session/cluster-apis.ts";
 import { systemTimer } from "../session/live.ts";
 import type { Session } from "../session/session.ts";
 import { alignObjectsAndPods, type ApiSurvey, createEmptySurvey, surveyObjectsAndPods } from "./api-align.ts";
 import type { ApiContext } from "./api-context.ts";
+import { surveyPods } from "./api-restarts.ts";
 import type { RotateOptions } from "./request.ts";
 
 export interface ApiTask {
@@ -65,4 +67,13 @@ export async function surveyApi(task: ApiTask): Promise<ApiSurvey> {
     ...survey,
     blindSpots: [...survey.blindSpots, { code: "not-read", what: "Kubernetes API", reason }],
   };
+}
+
+/** Lists what a rollback would break in the API. @throws AppError `rotation-refused` if the pods cannot be read in time */
+export async function listNewKeyWorkloads(
+  task: ApiTask,
+  withdrawal: Withdrawal,
+): Promise<readonly Dependant[]> {
+  const context = task.record.keys.some(({ name }) => name === withdrawal.key) ? createContext(task) : null;
+  return context === null ? [] : listNewKeyDependants(await surveyPods(context), context.policy, withdrawal);
 }

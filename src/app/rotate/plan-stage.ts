@@ -3,13 +3,14 @@ import { formatAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { RotatedKeyName, RotationRecord, RotationStage } from "../../core/model/key-rotation.ts";
 import type { Plan } from "../../core/model/plan.ts";
-import { isExpired } from "../../core/model/validity.ts";
 import type { PrivateKey } from "../../core/pki/keys.ts";
 import type { PlanFrame } from "../../core/plan/build.ts";
 import { digestOfPlan } from "../../core/plan/digest.ts";
+import { listExpiredLeaves, needsOutage } from "../../core/plan/rotation/outage.ts";
 import { listOldLeaves } from "../../core/plan/rotation/progress.ts";
 import { composeStage } from "../../core/plan/rotation/stage-changes.ts";
 import { planSuppliedStage } from "../../core/plan/rotation/stage-plan.ts";
+import { listOutageRestarts } from "../../core/plan/rotation/stage-restarts.ts";
 import { frameOf, planFrom, type PlanRequest } from "../plan/plan.ts";
 import type { RotateOptions } from "./request.ts";
 import { type Snapshot, stageRequest } from "./snapshot.ts";
@@ -28,21 +29,9 @@ export interface StageTask {
   readonly options: RotateOptions;
 }
 
-/** Returns the IDs of the expired certificates that the rotation renews. */
-export function listExpiredLeaves({ facts }: Snapshot, record: RotationRecord): readonly string[] {
-  return listOldLeaves(facts, record).flatMap(({ slot: { slot, certificate }, isRenewable }) =>
-    isRenewable &&
-    slot.management !== "copy" &&
-    certificate.state === "present" &&
-    isExpired(certificate.value.leaf, facts.at)
-      ? [slot.id]
-      : [],
-  );
-}
-
 /** Checks whether no process can become healthy before the leaves are renewed. */
 export function isOutage(snapshot: Snapshot, record: RotationRecord): boolean {
-  return listExpiredLeaves(snapshot, record).length > 0;
+  return needsOutage(record, listExpiredLeaves(snapshot.facts, record));
 }
 
 /** @throws AppError `refused` if the stage cannot run safely */
@@ -58,7 +47,7 @@ async function draftStage(
   { record, stage, newKeys, options }: StageTask,
 ): Promise<PlannedStage> {
   const { session, facts, files, places, extraResult: members = [] } = snapshot;
-  const mark = { id: record.id, stage, keys: record.keys.map(({ name }) => name) };
+  const mark = { id: record.id, stage, keys: record.keys.map(({ name }) => name), record };
   const isDown = isOutage(snapshot, record);
   const takesSnapshot = !options.noSnapshot && stage === (isDown ? "clients" : "trust");
   const asked: PlanRequest = {
@@ -77,7 +66,8 @@ async function draftStage(
       (leaf) => leaf.isRenewable && (isDown || leaf.stage === stage),
     );
     const request = { ...asked.request, names: leaves.map(({ slot }) => slot.slot.id) };
-    const marked = { ...(await planFrom(session, { ...asked, request }, snapshot)), rotation: mark };
+    const forced = isDown ? listOutageRestarts(facts, record) : undefined;
+    const marked = { ...(await planFrom(session, { ...asked, request, forced }, snapshot)), rotation: mark };
     return { plan: { ...marked, digest: digestOfPlan(marked) }, supplied: new Map() };
   }
   const changes = composeStage(facts, files, { record, stage, newKeys });

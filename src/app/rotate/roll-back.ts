@@ -1,18 +1,30 @@
 // Rolls back a rotation by undoing its runs, newest first.
-import type { RotationMark, RotationRecord } from "../../core/model/key-rotation.ts";
+import type { RotationMark, RotationRecord, RotationStage } from "../../core/model/key-rotation.ts";
+import { doNodesDisagree } from "../../core/plan/rotation/agreement.ts";
 import { findRotationRecord } from "../../core/plan/rotation/record.ts";
-import { canBeUndone } from "../../engine/derive-run.ts";
+import { unreadApiName } from "../../core/plan/rotation/sequence.ts";
+import { findUndoRefusal, isCatchUp, listNewCertificates } from "../../core/plan/rotation/undo.ts";
+import { canBeUndone, isOpen } from "../../engine/derive-run.ts";
 import { rollback } from "../run/runs.ts";
 import type { Session } from "../session/session.ts";
+import { alignApi, listNewKeyWorkloads } from "./api.ts";
 import { isOutage } from "./plan-stage.ts";
 import type { RotateOptions, RotationResult } from "./request.ts";
-import { listRotationRuns } from "./rotation-runs.ts";
-import { settle } from "./settle.ts";
-import { refuse, withSnapshot } from "./snapshot.ts";
+import { listRotationRuns, type RotationRun } from "./rotation-runs.ts";
+import { settle, toApiTask } from "./settle.ts";
+import { refuse, type Snapshot, withSnapshot } from "./snapshot.ts";
 
 export interface RotationRollbackOptions extends RotateOptions {
   readonly trustsOldKeys: boolean;
   readonly acceptExpired: boolean;
+}
+
+interface Undoing {
+  readonly session: Session;
+  readonly record: RotationRecord;
+  /** The runs of the rotation that were not abandoned, newest first, as they were before this command. */
+  readonly runs: readonly RotationRun[];
+  readonly options: RotationRollbackOptions;
 }
 
 /**
@@ -21,18 +33,24 @@ export interface RotationRollbackOptions extends RotateOptions {
  */
 export async function rollBackRotation(
   session: Session,
-  { id, keys }: RotationMark,
+  { id, record: marked }: RotationMark,
   options: RotationRollbackOptions,
 ): Promise<RotationResult> {
-  const runs = (await listRotationRuns(session)).filter(
-    ({ mark, view }) => mark.id === id && canBeUndone(view),
-  );
-  const isRevoked = runs.some(({ mark, view }) => mark.stage === "distrust" && view.allStaged);
-  if (isRevoked && !options.trustsOldKeys) throw refuse({ why: "revoked", keys });
-  // A failed gate must not prevent a rollback, so nothing is tested before the first run is undone.
-  let record = await withSnapshot(session, async ({ facts, files }) => findRotationRecord(facts, files));
-  for (const { mark, plan, view } of runs) {
+  const all = (await listRotationRuns(session)).filter(({ view }) => view.state !== "abandoned");
+  const runs = all.filter(({ mark }) => mark.id === id);
+  const pending = runs.filter(({ view }) => canBeUndone(view));
+  const record =
+    marked ?? (await withSnapshot(session, async ({ facts, files }) => findRotationRecord(facts, files)));
+  if (record?.id !== id || (pending.length === 0 && all[0]?.mark.id !== id))
+    throw refuse({ why: "not-open" });
+  const undoing = { session, record, runs, options };
+  refuseUndo(undoing);
+  await prepareFirstUndo(undoing, pending);
+  for (const [index, { mark, plan, view }] of pending.entries()) {
     const { run } = view;
+    const older = pending.slice(index + 1).map((one) => one.mark);
+    const isRepeat = isCatchUp(mark.stage, older);
+    if (!isRepeat && !isOpen(view)) await refuseNewDependants(undoing, mark.stage);
     const result = await rollback(session, run, {
       ...options.run,
       ...options.onPlan?.(plan),
@@ -40,21 +58,67 @@ export async function rollBackRotation(
     });
     if (result.outcome !== "rolled-back") return { outcome: "stopped", plan, result };
     options.onEvent({ type: "stage-rolled-back", stage: mark.stage, run });
-    record = await settleRestored(session, record, options);
+    if (!isRepeat) await followFiles(undoing, (snapshot) => settle(snapshot, record, options));
   }
-  if (record === null) throw refuse({ why: "not-open" });
   return { outcome: "rolled-back", record };
 }
 
-/** Returns the rotation's record. `known` is used once the rollback has removed the record from the nodes. */
-function settleRestored(
-  session: Session,
-  known: RotationRecord | null,
-  options: RotateOptions,
-): Promise<RotationRecord | null> {
-  return withSnapshot(session, async (snapshot) => {
-    const record = findRotationRecord(snapshot.facts, snapshot.files) ?? known;
-    if (record !== null && !isOutage(snapshot, record)) await settle(snapshot, record, options);
-    return record;
+function refuseUndo({ record, runs, options }: Undoing): void {
+  const refusal = findUndoRefusal(
+    record,
+    runs.map(({ mark, view }) => ({ ...view, stage: mark.stage })),
+  );
+  if (refusal !== null) throw refuse(refusal);
+  const isRevoked = runs.some(
+    ({ mark, view }) => mark.stage === "distrust" && view.allStaged && canBeUndone(view),
+  );
+  if (isRevoked && !options.trustsOldKeys)
+    throw refuse({ why: "revoked", keys: record.keys.map(({ name }) => name) });
+}
+
+/** Repeats the API step of an interrupted rollback. No listener is tested, because a failed gate must not prevent a rollback. */
+async function prepareFirstUndo(undoing: Undoing, pending: readonly RotationRun[]): Promise<void> {
+  const { session, record, runs, options } = undoing;
+  if (pending.some(({ view }) => isOpen(view))) return;
+  const isContinued = runs.some(
+    ({ view }) => view.rollback === "operator" && view.startedAt > (pending[0]?.view.startedAt ?? 0),
+  );
+  if (isContinued)
+    return followFiles(undoing, async (snapshot) => {
+      if (!doNodesDisagree(snapshot.facts, snapshot.files, record))
+        await alignApi(toApiTask(snapshot, record, options));
+    });
+  // Undoing `trust` alone leaves no state that a lagging node could contradict.
+  if (pending.every(({ mark }) => mark.stage === "trust")) return;
+  if (await withSnapshot(session, async ({ facts, files }) => doNodesDisagree(facts, files, record)))
+    throw refuse({ why: "nodes-lag" });
+}
+
+async function followFiles(
+  { session, record, options }: Undoing,
+  action: (snapshot: Snapshot) => Promise<void>,
+): Promise<void> {
+  if (options.ignored.includes(unreadApiName)) return;
+  await withSnapshot(session, async (snapshot) => {
+    if (!isOutage(snapshot, record)) await action(snapshot);
   });
+}
+
+/** Pods can depend on a new CA only after `distrust`, and on a new token or certificate only after `signer`. */
+async function refuseNewDependants(undoing: Undoing, stage: RotationStage): Promise<void> {
+  if (stage !== "servers" && stage !== "trust") return;
+  const { session, record, runs, options } = undoing;
+  const cause = stage === "servers" ? "distrust" : "signer";
+  const since = runs.findLast(({ mark, view }) => mark.stage === cause && view.allStaged)?.view.startedAt;
+  if (since === undefined) return;
+  const found = await withSnapshot(session, async (snapshot) => {
+    const skipsApi = options.ignored.includes(unreadApiName) || isOutage(snapshot, record);
+    const withdrawal = stage === "servers" ? ({ key: "ca", since } as const) : ({ key: "sa" } as const);
+    return [
+      ...(stage === "trust" ? listNewCertificates(snapshot.facts, record) : []),
+      ...(skipsApi ? [] : await listNewKeyWorkloads(toApiTask(snapshot, record, options), withdrawal)),
+    ];
+  });
+  const dependants = found.filter(({ name }) => !options.ignored.includes(name));
+  if (dependants.length > 0) throw refuse({ why: "new-dependants", stage, dependants });
 }

@@ -1,19 +1,20 @@
 // Implements `rotate KEY` and `rotate finish`: runs the stages of a rotation, each as one run (ADR 0034).
 import type { RotationRecord, RotationStage, RotationStatus } from "../../core/model/key-rotation.ts";
+import { doNodesDisagree } from "../../core/plan/rotation/agreement.ts";
+import { findExpiryRefusal, listExpiredLeaves } from "../../core/plan/rotation/outage.ts";
 import { findNextStage } from "../../core/plan/rotation/progress.ts";
 import { findRotationRecord } from "../../core/plan/rotation/record.ts";
-import { listStages, selectBlocking } from "../../core/plan/rotation/sequence.ts";
+import {
+  findUncoveredMembers,
+  listBlockingBlindSpots,
+  listStages,
+  selectBlocking,
+} from "../../core/plan/rotation/sequence.ts";
 import { checkSignal } from "../../engine/run-context.ts";
 import { applyPlan, refuseUnfinishedRun } from "../run/apply.ts";
 import type { Session } from "../session/session.ts";
 import { prepareRotation, resolveKeys } from "./begin.ts";
-import {
-  isOutage,
-  listExpiredLeaves,
-  type PlannedStage,
-  planRotationStage,
-  type StageTask,
-} from "./plan-stage.ts";
+import { isOutage, type PlannedStage, planRotationStage, type StageTask } from "./plan-stage.ts";
 import type { RotateOptions, RotationPreview, RotationResult, StartRequest } from "./request.ts";
 import { settle } from "./settle.ts";
 import { refuse, type Snapshot, withSnapshot } from "./snapshot.ts";
@@ -41,6 +42,9 @@ export async function startRotation(
     if (open && (isOther || resolveKeys(snapshot, request).join() !== keys.join()))
       throw refuse({ why: "already-open", keys });
     const prepared = open ? { record: open, newKeys: new Map() } : await prepareRotation(snapshot, request);
+    const { record } = prepared;
+    const refusal = open ? null : findExpiryRefusal(record, listExpiredLeaves(snapshot.facts, record));
+    if (refusal !== null) throw refuse(refusal);
     await askApproval(snapshot, { ...prepared, options }, options.approve);
     return { ...prepared, options };
   });
@@ -66,18 +70,20 @@ export async function continueRotation(
 async function askApproval(snapshot: Snapshot, rotation: Rotation, approve: Approve): Promise<void> {
   const { record, options } = rotation;
   if (snapshot.places.read.every(({ live }) => live === null)) throw refuse({ why: "not-running" });
-  const certificates = listExpiredLeaves(snapshot, record);
-  if (certificates.length > 0 && !options.acceptOutage) throw refuse({ why: "outage", certificates });
+  const certificates = listExpiredLeaves(snapshot.facts, record).map(({ id }) => id);
+  const isDown = isOutage(snapshot, record);
+  if (isDown && !options.acceptOutage) throw refuse({ why: "outage", certificates });
   const status = await surveyRotation(snapshot, record, options);
   const stages = listStages(record, status.next, options.finishes);
   if (stages.length === 0) return;
   // Other dependants may still be resolved by the restarts that the operator is about to approve.
   const nodes = status.dependants.filter(({ kind }) => kind === "node");
   refuseDependants({ ...status, dependants: nodes }, options);
+  if (status.next === "trust") refuseUnknownMembers(snapshot, options);
   const { plan, supplied } = await planRotationStage(snapshot, { ...rotation, stage: status.next });
   zero(supplied);
   const { restarted, notSelected } = status;
-  await approve({ record, stages, plan, restarted, notSelected, isOutage: certificates.length > 0 });
+  await approve({ record, stages, plan, restarted, notSelected, isOutage: isDown });
 }
 
 async function runStages(session: Session, rotation: Rotation): Promise<RotationResult> {
@@ -109,10 +115,13 @@ async function prepareNext(
   const stage = findNextStage(snapshot.facts, snapshot.files, record);
   if (done.has(stage)) throw refuse({ why: "no-progress", stage });
   const isDown = isOutage(snapshot, record);
-  if (stage !== "trust" && !isDown) await settle(snapshot, record, options);
+  const isCatchingUp = doNodesDisagree(snapshot.facts, snapshot.files, record);
+  if (stage !== "trust" && !isDown && !isCatchingUp) await settle(snapshot, record, options);
   const status = await surveyRotation(snapshot, record, options);
   if (status.isPaused && !options.finishes) return { outcome: "paused", status };
   refuseDependants(status, options);
+  if (stage === "trust") refuseUnknownMembers(snapshot, options);
+  if (!isDown && !isCatchingUp) refuseBlindSpots(status, options);
   return { stage, ...(await planRotationStage(snapshot, { ...rotation, stage })) };
 }
 
@@ -129,6 +138,23 @@ function refuseDependants({ record, next, dependants }: RotationStatus, { ignore
   if (next === "trust" && blocking.every(({ why }) => why === "not-in-cluster-file"))
     throw refuse({ why: "other-nodes", nodes: blocking.map(({ name }) => name.slice("node/".length)) });
   throw refuse({ why: "dependants", stage: next, dependants: blocking });
+}
+
+function refuseBlindSpots({ record, next, blindSpots }: RotationStatus, { ignored }: RotateOptions): void {
+  const names = listBlockingBlindSpots(record, next, blindSpots).filter((name) => !ignored.includes(name));
+  if (names.length > 0) throw refuse({ why: "not-read", stage: next, names });
+}
+
+/** Node objects reveal missing nodes only while the API is readable. etcd's member count is also in its files. */
+function refuseUnknownMembers({ facts, places }: Snapshot, { ignored }: RotateOptions): void {
+  const absent = new Set([
+    ...places.unread.map(({ name }) => `node/${name}`),
+    ...ignored.filter((name) => name.startsWith("node/")),
+  ]);
+  for (const { name } of places.read) absent.delete(`node/${name}`);
+  const consumers = facts.inventory.nodes.flatMap((node) => node.consumers);
+  const members = findUncoveredMembers(consumers, absent.size);
+  if (members !== null) throw refuse({ why: "other-nodes", nodes: [], members });
 }
 
 function zero(supplied: PlannedStage["supplied"]): void {

@@ -1,5 +1,6 @@
 // Makes the API agree with the files on the nodes, and tests the running processes.
 import type { RotationRecord } from "../../core/model/key-rotation.ts";
+import { awaitsClients, listExpiredLeaves } from "../../core/plan/rotation/outage.ts";
 import { findPrivateKey, readKeyStates } from "../../core/plan/rotation/progress.ts";
 import { alignApi, type ApiTask } from "./api.ts";
 import { awaitListeners } from "./gate.ts";
@@ -24,7 +25,7 @@ export async function settle(
   const { signal } = options.run;
   const task = toApiTask(snapshot, record, options);
   // The API comes first, because schedulers and controller-managers also trust the CAs that it publishes.
-  await alignApi(task);
+  if (!awaitsClients(record, listExpiredLeaves(facts, record))) await alignApi(task);
   const probes = await awaitListeners({
     places,
     facts,

@@ -1,6 +1,7 @@
 // Implements `rotate status`: the next stage of the open rotation, and what still depends on the old keys.
 import { isAppError } from "../../core/model/errors.ts";
 import type { Dependant, RotationRecord, RotationStatus } from "../../core/model/key-rotation.ts";
+import { doNodesDisagree } from "../../core/plan/rotation/agreement.ts";
 import { findNextStage, listOldLeaves } from "../../core/plan/rotation/progress.ts";
 import { findRotationRecord } from "../../core/plan/rotation/record.ts";
 import { needsFinish } from "../../core/plan/rotation/sequence.ts";
@@ -42,6 +43,8 @@ export async function surveyRotation(
   const next = findNextStage(snapshot.facts, snapshot.files, record);
   const options = { ...selection, ignored: [], onEvent: () => {}, run: {} };
   const { nodes, dependants, ...survey } = await surveyApi(toApiTask(snapshot, record, options));
+  // The API already follows the nodes that are ahead, so a lagging node breaks nothing in it by catching up.
+  const isCatchingUp = doNodesDisagree(snapshot.facts, snapshot.files, record);
   return {
     record,
     next,
@@ -49,7 +52,7 @@ export async function surveyRotation(
     dependants: [
       ...listAbsentNodes(snapshot, record, nodes),
       ...listOldCertificates(snapshot, record),
-      ...dependants,
+      ...(isCatchingUp ? [] : dependants),
     ],
     ...survey,
   };

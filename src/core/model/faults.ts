@@ -44,9 +44,10 @@ export type FactsFault =
  * - `untouched`: no file was replaced and no process was stopped.
  * - `rolled-back`: the previous files were restored.
  * - `left`: the node was not rolled back, because its previous certificates have expired.
+ * - `kept`: the node was not rolled back, because it needs the replacement of a lost key.
  * - `stuck`: the rollback also failed.
  */
-export type NodeFailureOutcome = "untouched" | "rolled-back" | "left" | "stuck";
+export type NodeFailureOutcome = "untouched" | "rolled-back" | "left" | "kept" | "stuck";
 
 /**
  * Why a state directory is refused:

@@ -51,6 +51,22 @@ export interface RotationMark {
   readonly id: string;
   readonly stage: RotationStage;
   readonly keys: readonly RotatedKeyName[];
+  /** A rollback needs the record after it has removed the file from the nodes. */
+  readonly record?: RotationRecord;
+}
+
+/** Returns the lost keys without which the control plane does not start. A rollback would remove their replacements. */
+export function listIndispensableKeys({ keys }: Pick<RotationRecord, "keys">): readonly RotatedKeyName[] {
+  return keys
+    .filter(({ name, isLost }) => isLost && (name === "ca" || name === "sa"))
+    .map(({ name }) => name);
+}
+
+/** Checks whether a failed run must stay open, because undoing it would remove such a replacement. */
+export function isForwardOnly(mark: RotationMark | undefined): boolean {
+  return (
+    mark?.stage === "trust" && mark.record !== undefined && listIndispensableKeys(mark.record).length > 0
+  );
 }
 
 /** What the files on the nodes say about one key. The API and the running processes must agree before the next stage starts. */
@@ -72,7 +88,10 @@ export interface Dependant {
     | "not-in-cluster-file"
     | "signed-by-old-key"
     | "trusts-only-old-ca"
-    | "holds-old-token";
+    | "holds-old-token"
+    | "signed-by-new-key"
+    | "trusts-only-new-ca"
+    | "holds-new-token";
 }
 
 /** What Perennial cannot see. */
@@ -118,7 +137,8 @@ export type RotationRefusal =
   | { readonly why: "profile"; readonly profile: string }
   | { readonly why: "not-running" }
   | { readonly why: "key-unknown"; readonly key: RotatedKeyName; readonly known: readonly RotatedKeyName[] }
-  | { readonly why: "other-nodes"; readonly nodes: readonly string[] }
+  /** `members` is the number of etcd members, if that shows that nodes are missing but not their names. */
+  | { readonly why: "other-nodes"; readonly nodes: readonly string[]; readonly members?: number }
   | { readonly why: "already-open"; readonly keys: readonly RotatedKeyName[] }
   | { readonly why: "not-open" }
   | { readonly why: "record-invalid"; readonly address: string }
@@ -143,6 +163,25 @@ export type RotationRefusal =
   /** Certificates have expired, and `--accept-outage` was not given. */
   | { readonly why: "outage"; readonly certificates: readonly string[] }
   | { readonly why: "dependants"; readonly stage: RotationStage; readonly dependants: readonly Dependant[] }
+  /** Certificates have expired, and their key still exists. */
+  | { readonly why: "renew-first"; readonly certificates: readonly string[] }
+  /** During an outage, only the lost keys can be rotated. */
+  | { readonly why: "lost-first"; readonly lost: readonly RotatedKeyName[] }
+  /** Parts of the API could not be searched for dependants. `names` are their names for `--ignore`. */
+  | { readonly why: "not-read"; readonly stage: RotationStage; readonly names: readonly string[] }
+  /** Undoing the stage would break what depends on a new key. */
+  | {
+      readonly why: "new-dependants";
+      readonly stage: RotationStage;
+      readonly dependants: readonly Dependant[];
+    }
+  /** A rollback would remove the replacements of these lost keys. */
+  | { readonly why: "forward-only"; readonly keys: readonly RotatedKeyName[] }
+  | { readonly why: "run-closed"; readonly run: RunId }
+  /** The run of the `trust` stage was pruned, or is in a state directory that cannot be read. */
+  | { readonly why: "run-missing" }
+  /** A node has missed a stage, and must catch up before a rollback. */
+  | { readonly why: "nodes-lag" }
   | { readonly why: "gate"; readonly probes: readonly ListenerProbe[] }
   /** An object in the API or a workload did not reach the state of the files in time. */
   | { readonly why: "api"; readonly what: string; readonly reason: ReasonOrText }

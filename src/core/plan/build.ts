@@ -12,7 +12,7 @@ import { externalEtcdNotices } from "./external-etcd.ts";
 import { filePhases } from "./file-phases.ts";
 import { buildGuards } from "./guards.ts";
 import type { ClusterPlanInput } from "./arrange.ts";
-import { planNodePhases } from "./plan-nodes.ts";
+import { type NodesPlanInput, planNodePhases } from "./plan-nodes.ts";
 import type { LiveNodeInput, LiveSteps } from "./live-steps.ts";
 import { hardLinkNotices, podRestartNotices, unknownReaderNotices } from "./left-behind.ts";
 import { sansFor } from "./named.ts";
@@ -50,6 +50,7 @@ export interface PlanFrame {
   readonly live?: LiveNodeInput;
   /** The state of all nodes in a `cluster.yaml`. If set, `live` is absent. */
   readonly clusterInput?: ClusterPlanInput;
+  readonly forced?: NodesPlanInput["forced"];
 }
 
 /**
@@ -138,7 +139,16 @@ function draftPlan(
   const renewedUntil = signed
     ? Math.max(facts.at, ...installs.map(({ signed: answer }) => answer.certificate.notAfter))
     : facts.at + request.validitySeconds * 1000;
-  const whole = planNodePhases(facts, { part, files, changed, installs, renewedUntil, isPossible, commands });
+  const whole = planNodePhases(facts, {
+    part,
+    files,
+    changed,
+    installs,
+    renewedUntil,
+    isPossible,
+    commands,
+    forced: frame.forced,
+  });
   const { live, cluster, phases } = whole;
   const manual = manualSteps(facts, renewed);
   const base = {

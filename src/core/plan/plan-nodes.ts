@@ -43,7 +43,7 @@ export interface NodesPlanInput {
   /** The operator's custom commands for controlling processes on every node. */
   readonly commands: CommandsByProcess;
   /** The processes that a stage of a key rotation must restart. */
-  readonly forced?: readonly { readonly node: NodeName; readonly consumer: string }[];
+  readonly forced?: readonly { readonly node: NodeName; readonly consumer: string }[] | undefined;
 }
 
 /** The ordered phases of a plan, with the notices and refusals that the order causes. */

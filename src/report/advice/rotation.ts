@@ -76,6 +76,29 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
       return [run("rotation-accept-outage", withFlag(retry(), flags.acceptOutage))];
     case "dependants":
       return adviseDependants(refusal.dependants, retry("rotate finish"));
+    case "renew-first":
+      return [run("rotation-renew-first", tool("renew"))];
+    case "lost-first":
+      return [
+        run(
+          "rotation-lost-first",
+          tool(`rotate ${refusal.lost.join(" ")} ${flags.lostKey} ${flags.acceptOutage}`),
+        ),
+      ];
+    case "not-read":
+      return [
+        run("rotation-ignore", `${retry()} ${flags.ignore} NAME`),
+        status,
+        run("rotation-retry", retry()),
+      ];
+    case "new-dependants":
+      return adviseDependants(refusal.dependants, retry("rollback"));
+    case "forward-only":
+    case "run-closed":
+    case "run-missing":
+      return [run("rotation-go-forward", tool("resume"))];
+    case "nodes-lag":
+      return [run("rotation-catch-up", tool("resume"))];
     case "gate":
     case "api":
       return [run("rotation-diagnose", tool("diagnose")), run("rotation-retry", retry())];

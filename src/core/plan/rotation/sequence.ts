@@ -1,5 +1,6 @@
 // Decides where a rotation pauses, and which dependants block a stage.
 import {
+  type BlindSpot,
   type Dependant,
   type RotationRecord,
   type RotationStage,
@@ -38,4 +39,34 @@ export function selectBlocking(
       return revokesNow ? stage === "close" : stage === "servers" || stage === "distrust";
     return stage === "distrust";
   });
+}
+
+/** The name for `--ignore` of an API that cannot be reached. */
+export const unreadApiName = "unread/kubernetes-api";
+
+/** Returns the names for `--ignore` of the unread parts of the API that may hide a dependant which blocks the stage. */
+export function listBlockingBlindSpots(
+  { keys, revokesNow }: Pick<RotationRecord, "keys" | "revokesNow">,
+  stage: RotationStage,
+  blindSpots: readonly BlindSpot[],
+): readonly string[] {
+  const breaksPods =
+    stage === "servers" || stage === "distrust" || (stage === "close" && revokesNow === true);
+  if (!breaksPods || !keys.some(({ name }) => name === "ca" || name === "sa")) return [];
+  return blindSpots.flatMap((spot) =>
+    spot.code === "not-read" ? [`unread/${spot.what.toLowerCase().replaceAll(/\W+/g, "-")}`] : [],
+  );
+}
+
+/**
+ * Returns the number of etcd members if some of them are on unknown nodes, or else null.
+ * @param absent the number of nodes that are unreachable or ignored, each of which may run a member
+ */
+export function findUncoveredMembers(
+  consumers: readonly { readonly name: string; readonly members?: number }[],
+  absent: number,
+): number | null {
+  const etcds = consumers.filter(({ name }) => name === "etcd");
+  const members = Math.max(0, ...etcds.map((one) => one.members ?? 0));
+  return members > etcds.length + absent ? members : null;
 }

@@ -79,6 +79,15 @@ function impliesTrust(
   return objects.some((one) => written.some((other) => realPath(one) === realPath(other)));
 }
 
+/** Returns every process that reads a rotated key or its trust. During an outage, the first stages have restarted none of them. */
+export function listOutageRestarts(facts: Facts, { keys }: RotationRecord): StageChanges["restarts"] {
+  return facts.inventory.nodes.flatMap((node) =>
+    distinct(keys.flatMap((key) => listAffected(facts, { node, key, written: [] }, "distrust"))).map(
+      (consumer) => ({ node: node.node, consumer }),
+    ),
+  );
+}
+
 function listAffected(facts: Facts, change: NodeChange, stage: ComposedStage): readonly string[] {
   const { node, key } = change;
   if (stage === "signer") return signers[key.name];

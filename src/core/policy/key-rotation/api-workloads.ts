@@ -186,6 +186,30 @@ export function listPodDependants(survey: PodSurvey, policy: WorkloadPolicy): re
   return dependants;
 }
 
+/** What a rollback withdraws next. `since` is when the old CA began to be distrusted. */
+export type Withdrawal = { readonly key: "ca"; readonly since: number } | { readonly key: "sa" };
+
+/** Returns the workloads and token Secrets that stop working without a new key. The API must already follow the restored files. */
+export function listNewKeyDependants(
+  survey: PodSurvey,
+  policy: WorkloadPolicy,
+  withdrawal: Withdrawal,
+): readonly Dependant[] {
+  const { key } = withdrawal;
+  const isDependent = (pod: CredentialPod): boolean =>
+    withdrawal.key === "ca"
+      ? hasStaleCa(pod, survey) && (pod.loadedAt ?? 0) >= withdrawal.since
+      : hasStaleProjectedToken(pod, survey) || hasStaleSecretToken(pod, survey);
+  const why = key === "ca" ? "trusts-only-new-ca" : "holds-new-token";
+  const workloads = groupPods(survey.pods, policy)
+    .filter(({ pods }) => pods.some(isDependent))
+    .map(({ workload }): Dependant => ({ kind: "workload", name: formatWorkload(workload), key, why }));
+  const secrets = [...survey.signers]
+    .filter(([, signer]) => key === "sa" && signer === "new")
+    .map(([name]): Dependant => ({ kind: "token-secret", name, key, why: "signed-by-new-key" }));
+  return [...workloads, ...secrets];
+}
+
 /** Returns the workloads that the remaining stages restart, and those that need a restart but are not selected. */
 export function previewRestarts(
   survey: PodSurvey,

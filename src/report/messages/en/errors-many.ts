@@ -12,6 +12,7 @@ const outcomes: Readonly<Record<NodeFailureOutcome, string>> = {
   untouched: "the node was not changed",
   "rolled-back": "only this node was rolled back",
   left: "the node was not rolled back, because its old certificates have expired",
+  kept: "the node was not rolled back, because it needs the replacement of a lost key",
   stuck: "the rollback of this node also failed",
 };
 

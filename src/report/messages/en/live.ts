@@ -50,6 +50,7 @@ const taken: Readonly<Record<NodeFailureOutcome, string>> = {
   untouched: "it was not changed",
   "rolled-back": "only this node was rolled back",
   left: "not rolled back, because its old certificates have expired",
+  kept: "not rolled back, because it needs the replacement of a lost key",
   stuck: "its rollback also failed",
 };
 

@@ -10,6 +10,9 @@ export const dependence = {
   "not-in-cluster-file": "is not in the cluster file",
   "signed-by-old-key": "is signed by the old key",
   "trusts-only-old-ca": "trusts only the old CA",
+  "signed-by-new-key": "is signed by the new key",
+  "trusts-only-new-ca": "trusts only the new CA",
+  "holds-new-token": "may have a token that the new key signed",
   "holds-old-token": "has a token that the old key signed",
 };
 
@@ -50,6 +53,8 @@ function describe(p: Worded<RotationRefusal>): string {
     case "key-unknown":
       return `this cluster has no key ${p.key} that can be rotated (available: ${p.known.join(", ") || "none"})`;
     case "other-nodes":
+      if (p.members !== undefined)
+        return `a key rotation must include every node, but some of the ${p.members} etcd members run on other nodes`;
       return `a key rotation must include every node, but these are missing: ${p.nodes.join(", ")}`;
     case "already-open":
       return `a rotation of ${p.keys.join(", ")} is already open, and only one can be open at a time`;
@@ -76,6 +81,25 @@ function describe(p: Worded<RotationRefusal>): string {
         `the rotation stopped before the stage ${p.stage}, because these still depend on an old key:`,
         ...p.dependants.map(({ name, key, why }) => `  ${name} ${dependence[why]} (${key})`),
       ].join("\n");
+    case "renew-first":
+      return `these certificates have expired, and must be renewed before their key is rotated: ${p.certificates.join(", ")}`;
+    case "lost-first":
+      return `while the control plane's certificates are expired, only lost keys can be rotated (${p.lost.join(", ")}); nothing was changed`;
+    case "not-read":
+      return `the rotation stopped before the stage ${p.stage}, because these could not be searched for users of an old key: ${p.names.join(", ")}`;
+    case "new-dependants":
+      return [
+        `the rollback stopped before undoing the stage ${p.stage}, because these depend on a new key:`,
+        ...p.dependants.map(({ name, key, why }) => `  ${name} ${dependence[why]} (${key})`),
+      ].join("\n");
+    case "forward-only":
+      return `the rotation cannot be rolled back, because the control plane does not start without the replacement of a lost key (${p.keys.join(", ")}); nothing was changed`;
+    case "run-closed":
+      return `the rotation cannot be rolled back, because its run ${p.run} was closed; nothing was changed`;
+    case "run-missing":
+      return "the rotation cannot be rolled back, because the run of its trust stage was not found; nothing was changed";
+    case "nodes-lag":
+      return "the rotation cannot be rolled back while a node has missed some of its stages; nothing was changed";
     case "gate":
       return [
         "the rotation stopped, because running processes do not match their files:",
@@ -127,6 +151,10 @@ export const rotationErrorActions = {
   "rotation-restart-by-name": `restart the listed workloads yourself, or select each with ${flags.restart} NAME`,
   "rotation-restart": "to restart the workloads and continue",
   "rotation-retry": "after you have fixed the cause, continue",
+  "rotation-renew-first": "renew them, then repeat the rotation",
+  "rotation-lost-first": "replace the lost keys first, and rotate the others afterwards",
+  "rotation-go-forward": "if the rotation is still open, continue it",
+  "rotation-catch-up": "bring the node up to date, then repeat the rollback",
   "rotation-diagnose": "find the cause",
   "rotation-other-writer":
     "check whether another tool, such as a configuration manager, restores the old files",

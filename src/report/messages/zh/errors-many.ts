@@ -12,6 +12,7 @@ const outcomes: Readonly<Record<NodeFailureOutcome, string>> = {
   untouched: "该节点尚未改动",
   "rolled-back": "仅回滚了该节点",
   left: "旧证书已过期，因此未回滚",
+  kept: "旧密钥已丢失，节点需要新密钥，故未回滚",
   stuck: "回滚也失败了",
 };
 

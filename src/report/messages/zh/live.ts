@@ -8,6 +8,7 @@ const taken: Readonly<Record<NodeFailureOutcome, string>> = {
   untouched: "该节点尚未改动",
   "rolled-back": "已单独回滚",
   left: "旧证书已过期，故保持现状",
+  kept: "旧密钥已丢失，节点需要新密钥，故未回滚",
   stuck: "也未能回滚",
 };
 

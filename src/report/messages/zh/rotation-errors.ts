@@ -11,6 +11,9 @@ export const dependence = {
   "not-in-cluster-file": "不在集群文件中",
   "signed-by-old-key": "由旧密钥签发",
   "trusts-only-old-ca": "只信任旧 CA",
+  "signed-by-new-key": "由新密钥签发",
+  "trusts-only-new-ca": "只信任新 CA",
+  "holds-new-token": "可能持有新密钥签发的令牌",
   "holds-old-token": "持有旧密钥签发的令牌",
 };
 
@@ -51,6 +54,8 @@ function describe(p: Worded<RotationRefusal>): string {
     case "key-unknown":
       return `该集群没有可轮换的密钥 ${p.key}（可轮换：${p.known.join("、") || "无"}）`;
     case "other-nodes":
+      if (p.members !== undefined)
+        return `密钥轮换必须包含所有节点，但 ${p.members} 个 etcd 成员中有一部分运行在其他节点上`;
       return `密钥轮换必须包含所有节点，但缺少以下节点：${p.nodes.join("、")}`;
     case "already-open":
       return `${p.keys.join("、")} 的轮换尚未完成，同一时间只能进行一次轮换`;
@@ -77,6 +82,25 @@ function describe(p: Worded<RotationRefusal>): string {
         `轮换在 ${p.stage} 阶段之前停止，以下对象仍依赖旧密钥：`,
         ...p.dependants.map(({ name, key, why }) => `  ${name} ${dependence[why]}（${key}）`),
       ].join("\n");
+    case "renew-first":
+      return `以下证书已过期，必须先续期才能轮换其密钥：${p.certificates.join("、")}`;
+    case "lost-first":
+      return `控制平面证书过期期间，只能轮换已丢失的密钥（${p.lost.join("、")}）；未做任何更改`;
+    case "not-read":
+      return `轮换在 ${p.stage} 阶段之前停止，无法检查以下内容是否仍在使用旧密钥：${p.names.join("、")}`;
+    case "new-dependants":
+      return [
+        `回滚在撤销 ${p.stage} 阶段之前停止，以下对象依赖新密钥：`,
+        ...p.dependants.map(({ name, key, why }) => `  ${name} ${dependence[why]}（${key}）`),
+      ].join("\n");
+    case "forward-only":
+      return `无法回滚轮换：旧密钥（${p.keys.join("、")}）已丢失，删除新密钥后控制平面将无法启动；未做任何更改`;
+    case "run-closed":
+      return `无法回滚轮换：其运行 ${p.run} 已关闭；未做任何更改`;
+    case "run-missing":
+      return "无法回滚轮换：找不到 trust 阶段的运行记录；未做任何更改";
+    case "nodes-lag":
+      return "有节点错过了部分阶段，暂时无法回滚轮换；未做任何更改";
     case "gate":
       return ["轮换已停止，运行中的进程与其文件不一致：", ...new Set(p.probes.map(probeLine))].join("\n");
     case "api":
@@ -118,6 +142,10 @@ export const rotationErrorActions: typeof english = {
   "rotation-restart-by-name": `自行重启列出的工作负载，或用 ${flags.restart} NAME 逐个指定`,
   "rotation-restart": "重启工作负载并继续",
   "rotation-retry": "排除原因后继续",
+  "rotation-renew-first": "先续期这些证书，再重新轮换",
+  "rotation-lost-first": "先更换已丢失的密钥，再轮换其他密钥",
+  "rotation-go-forward": "如果轮换尚未完成，请继续",
+  "rotation-catch-up": "先让该节点补齐缺少的阶段，再重新回滚",
   "rotation-diagnose": "查找原因",
   "rotation-other-writer": "检查是否有其他工具（如配置管理工具）恢复了旧文件",
   "rotation-trust-old-keys": "如果可以接受所有旧凭据（包括已泄露的）重新生效，请这样回滚",
