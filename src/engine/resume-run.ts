@@ -4,9 +4,11 @@
 // - Everything staged: the staged files are adopted, the remaining ones are swapped, and everything is verified.
 // - Not everything staged: nothing live was changed, and temporary files are removed. If the guards still hold, the run repeats
 //   its steps. Otherwise, or if its `supplied` content is no longer available, it is abandoned.
+import { isSupplied } from "../core/codec/content.ts";
+import { notSuppliedError } from "../core/codec/supplied.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { RunId } from "../core/model/run.ts";
-import { hasLiveSteps } from "../core/plan/steps.ts";
+import { hasLiveSteps, stageSteps } from "../core/plan/steps.ts";
 import { findDownProcesses } from "./processes-down.ts";
 import { isOpen } from "./derive-run.ts";
 import { abandon, drive } from "./drive.ts";
@@ -27,7 +29,6 @@ import {
 import { asAppError, buildRunResult, type RunResult } from "./run-result.ts";
 import { readGuards } from "./guards.ts";
 import { unfinishedRun } from "./runs.ts";
-import { findMissingContent } from "./supplied-content.ts";
 import { sweepOlder } from "./sweep.ts";
 import { undoRun } from "./undo-run.ts";
 import { withLock } from "./with-lock.ts";
@@ -136,8 +137,10 @@ async function startAgain(ports: EnginePorts, context: RunContext, options: RunO
         ? buildRunResult(currentRunView(context), "interrupted", { error })
         : await abandon(context, error);
     }
-    const missing = findMissingContent(context);
-    if (missing !== null) return await abandon(context, missing);
+    const missing = stageSteps(context.plan).find(
+      ({ object, content }) => isSupplied(content) && !context.supplied.has(object),
+    );
+    if (missing) return await abandon(context, notSuppliedError(missing.id));
     await ports.failpoints.hit("run.after-guards");
     const { window } = context;
     return await drive(

@@ -43,6 +43,8 @@ export interface Sources {
   readonly issued: (slot: SlotId) => IssuedMaterial;
   /** Returns the content of another object, given its formatted address. */
   readonly read: (address: string) => Uint8Array;
+  /** The bytes that the caller of the run supplied for this object, if any. */
+  readonly supplied?: Uint8Array | undefined;
 }
 
 export type ContentOf<Form extends Content["form"]> = Extract<Content, { readonly form: Form }>;

@@ -16,6 +16,7 @@ import {
 } from "./codec.ts";
 import { kubeconfig } from "./kubeconfig.ts";
 import { certificateAt, pem } from "./pem.ts";
+import { supplied } from "./supplied.ts";
 
 /** The codec for each content form that plans store. To add a codec, add a file to this directory and an entry here. */
 const codecs: { readonly [Form in Exclude<Content["form"], "anchors">]: Codec<ContentOf<Form>> } = {
@@ -31,12 +32,7 @@ const codecs: { readonly [Form in Exclude<Content["form"], "anchors">]: Codec<Co
     compose: ({ from }, { read }) => Uint8Array.from(read(from)),
     sources: ({ from }) => [from],
   },
-  supplied: {
-    name: "bytes",
-    compose: () => {
-      throw new TypeError("supplied content is passed to the run, not composed");
-    },
-  },
+  supplied,
 };
 
 export function codecOf(content: Content): Codec {
@@ -50,6 +46,11 @@ export function listContentParts(content: Content): readonly Part[] {
 /** Returns the formatted addresses of the other files or Secrets that must be read to build the new content. */
 export function sourcesOfContent(content: Content): readonly string[] {
   return content.form === "anchors" ? [] : (codecOf(content).sources?.(content) ?? []);
+}
+
+/** Checks whether the caller of the run must supply the bytes. */
+export function isSupplied(content: Content): boolean {
+  return content.form === "supplied";
 }
 
 export function anchorsOf(content: Content): readonly Anchor[] {
@@ -95,6 +96,7 @@ export interface ComposeRequest {
   readonly issued: ReadonlyMap<SlotId, IssuedMaterial>;
   /** Returns the bytes of another file or Secret by its formatted address. Needed if the new content is based on that file. */
   readonly read?: (address: string) => Uint8Array;
+  readonly supplied?: Uint8Array | undefined;
 }
 
 /**
@@ -102,14 +104,21 @@ export interface ComposeRequest {
  * @throws AppError `step-failed` if a certificate or key to replace is not in the old bytes, or its replacement was not issued
  * @throws the errors of `spliceKubeconfig`
  */
-export function composeObject({ old, content, issued: all, read = noOther }: ComposeRequest): Uint8Array {
+export function composeObject({
+  old,
+  content,
+  issued: all,
+  read = noOther,
+  supplied: given,
+}: ComposeRequest): Uint8Array {
   const issued = (slot: SlotId): IssuedMaterial => {
     const material = all.get(slot);
     if (!material) throw stepFailedError(slot, "nothing was issued for this slot");
     return material;
   };
   const codec = codecOf(content);
-  const bytes = content.form === "anchors" ? old : codec.compose(content, { old, issued, read });
+  const bytes =
+    content.form === "anchors" ? old : codec.compose(content, { old, issued, read, supplied: given });
   const anchors = new Map(
     anchorsOf(content).map(({ slot, identity }) => [identity, issued(slot).certificateDer]),
   );

@@ -13,7 +13,6 @@ import { readGuards } from "../guards.ts";
 import type { StageOptions } from "../ports/store.ts";
 import { revisionOf } from "../revision.ts";
 import { checkSignal, currentRunView, type RunContext } from "../run-context.ts";
-import { copySuppliedBytes } from "../supplied-content.ts";
 import { sweepOlder } from "../sweep.ts";
 import type { PreparedUndo, StepHandler } from "./step-handler.ts";
 import { composeObject } from "../../core/codec/content.ts";
@@ -82,16 +81,13 @@ function compose(context: RunContext, step: StageStep): Omit<Composed, "step"> {
   const old = found.get(step.object);
   if (!old) throw new AppError("step-failed", { step: step.id, reason: "the object was not looked at" });
   const oldBytes = old.state === "present" ? old.bytes : new Uint8Array();
-  const { content } = step;
-  const bytes =
-    content.form === "supplied"
-      ? copySuppliedBytes(context, step, content.sha256)
-      : composeObject({
-          old: oldBytes,
-          content,
-          issued: memory.material,
-          read: (address) => bytesAt(context, step, address),
-        });
+  const bytes = composeObject({
+    old: oldBytes,
+    content: step.content,
+    supplied: context.supplied.get(step.object),
+    issued: memory.material,
+    read: (address) => bytesAt(context, step, address),
+  });
   memory.composed.set(step.object, bytes);
   const attributes = plannedAttributes(step, equalBytes(bytes, oldBytes) ? null : ports.clock.now());
   return { bytes, attributes, expect: revisionOf(old) };
