@@ -78,12 +78,12 @@ export function listOldLeaves(facts: Facts, record: RotationRecord): OldLeaf[] {
         if (isCa || !isSignedBy(leaf, old)) return [];
         const usages = extendedKeyUsages(leaf)?.usages ?? slot.slot.expected.usages;
         const stage = usages.includes("serverAuth") ? "servers" : "clients";
-        return [{ slot, key: key.name, stage, isRenewable: isRenewable(facts, slot) }];
+        return [{ slot, key: key.name, stage, isRenewable: canRenew(facts, slot) }];
       });
     });
 }
 
-function isRenewable(facts: Facts, found: SlotFacts): boolean {
+function canRenew(facts: Facts, found: SlotFacts): boolean {
   const slot = found.slot.management === "copy" ? findOriginalSlot(facts, found)?.slot : found.slot;
   return slot !== undefined && isIssued(slot) && slot.authority !== null;
 }
