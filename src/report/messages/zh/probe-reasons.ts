@@ -12,6 +12,5 @@ export const probeReasons: Readonly<Record<(typeof templates)[number], string>> 
     "该监听端口也未接受另一个密钥签发的凭据，因此无法确认拒绝的原因",
   "determined from the CA names in the TLS handshake, because the private key is not available":
     "没有可用的私钥，结果根据 TLS 握手中的 CA 名称得出",
-  "no admin kubeconfig is available to request a TokenReview":
-    "没有可用于发起 TokenReview 的管理员 kubeconfig",
+  "no admin kubeconfig is available to request a TokenReview": "没有可用于请求令牌校验的管理员 kubeconfig",
 };
