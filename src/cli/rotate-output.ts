@@ -49,7 +49,7 @@ export function printPreview(preview: RotationPreview, context: RotationContext)
   const { options, io } = context;
   const { record, plan, ...rest } = preview;
   const lines = previewLines(preview, io.lang);
-  const details = options.verbose === true ? [planText(plan, context, { isAsked: true })] : [];
+  const details = plan && options.verbose === true ? [planText(plan, context, { isAsked: true })] : [];
   print(context, [...details, ...lines, ""], { type: "rotation-preview", ...recordToJson(record), ...rest });
   if (options.output === "json" && options.yes !== true && io.isInteractive) io.err(`${lines.join("\n")}\n`);
 }

@@ -40,8 +40,8 @@ export interface RotationPreview {
   readonly record: RotationRecord;
   /** The stages that this command runs. */
   readonly stages: readonly RotationStage[];
-  /** The plan of the first of them. */
-  readonly plan: Plan;
+  /** The plan of the first of them. Absent if the rotation is paused and only workloads are restarted. */
+  readonly plan?: Plan;
   /** The names of the workloads that will be restarted, and of those that need a restart but are not selected. */
   readonly restarted: readonly string[];
   readonly notSelected: readonly string[];
