@@ -109,7 +109,7 @@ describe("usage", () => {
 
   it("every option that a message names exists", async () => {
     const helps = await Promise.all(
-      ["plan", "renew", "apply", "check", "job"].map(
+      ["plan", "renew", "apply", "check", "job", "rotate", "rollback"].map(
         async (name) => (await runCli([name, "--help"], { now })).out,
       ),
     );

@@ -18,6 +18,7 @@ const needOpenRun: ReadonlySet<ActionCode> = new Set<ActionCode>([
   "close-if-member-expired",
   "close-without-api",
   "keep-current-content",
+  "rotation-retry",
 ]);
 
 /** Removes the actions that only work while the run is unfinished. */
