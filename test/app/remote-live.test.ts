@@ -323,7 +323,9 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
       consumer: "etcd",
       through: `cri unix://${socket}`,
       container: { through: `cri unix://${socket}`, name: "etcd", id: "c1" },
-      instances: [{ id: "c1", state: "running", startedAt: 2000, image: "etcd:3.5", pid: 4711 }],
+      instances: [
+        { id: "c1", state: "running", startedAt: 2000, image: "etcd:3.5", pid: 4711, podUid: "u1" },
+      ],
     });
     expect(dialled).toContainEqual({ kind: "unix", path: socket });
     expect(await processes.stop("etcd", { graceSeconds: 7 })).toEqual(["c1"]);
