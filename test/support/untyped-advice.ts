@@ -23,6 +23,7 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
     "error rotation-refused: perennial init",
     "error rotation-refused: perennial inspect",
     "error rotation-refused: perennial plan",
+    "error rotation-refused: perennial renew",
     "error rotation-refused: perennial resume",
     "error rotation-refused: perennial rollback",
     "error rotation-refused: perennial rotate",
