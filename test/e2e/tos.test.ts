@@ -35,4 +35,15 @@ describe("a TOS cluster of three nodes and a manager", needs("cluster", "cfssl",
     expect(steps.at(-1)?.command, transcript(steps)).toMatch(/^perennial renew/);
     await cluster.prove();
   });
+
+  it("gets a new etcd CA key from rotate", async () => {
+    const cluster = await getCluster();
+    const enter = enterNewDirectory();
+    await cluster.exec("manager", `${enter} && cat >cluster.yaml`, { input: clusterFile });
+    await cluster.mark();
+
+    await cluster.exec("manager", `${enter} && perennial rotate etcd-ca --finish -f cluster.yaml --yes`);
+
+    await cluster.prove({ rolled: [] });
+  });
 });

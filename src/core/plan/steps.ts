@@ -34,7 +34,9 @@ export function hasChanges(plan: Plan): boolean {
 
 /** Checks whether the plan has steps that probe or restart running processes. */
 export function hasLiveSteps(plan: Plan): boolean {
-  return allSteps(plan).some(({ kind }) => ["snapshot", "bounce", "ready", "prove-live"].includes(kind));
+  return allSteps(plan).some(({ kind }) =>
+    ["snapshot", "gate", "bounce", "ready", "prove-live"].includes(kind),
+  );
 }
 
 export function issueSteps(plan: Plan): readonly IssueStep[] {

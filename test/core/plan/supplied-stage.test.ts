@@ -12,7 +12,7 @@ import { absentObject } from "../../../src/core/plan/planned-write.ts";
 import type { StageChanges, SuppliedWrite } from "../../../src/core/plan/rotation/changes.ts";
 import { planSuppliedStage } from "../../../src/core/plan/rotation/stage-plan.ts";
 import { signingBundle } from "../../../src/core/plan/signing-bundle.ts";
-import { allSteps, listRestartSteps, stageSteps } from "../../../src/core/plan/steps.ts";
+import { allSteps, hasLiveSteps, listRestartSteps, stageSteps } from "../../../src/core/plan/steps.ts";
 import type { ObjectFacts } from "../../../src/core/policy/facts.ts";
 import { checkPlan } from "../../../src/engine/check-plan.ts";
 import { renderPlan } from "../../../src/report/plan-text.ts";
@@ -117,7 +117,7 @@ describe("the plan of a supplied stage", () => {
 });
 
 describe("a supplied stage on three nodes", () => {
-  function clusterPlan(nodes: readonly (keyof typeof scans)[]): Plan {
+  function clusterPlan(nodes: readonly (keyof typeof scans)[], restarted = nodes): Plan {
     const all = nodes.map((node) => scans[node]);
     const facts = {
       ...scans.m1.facts,
@@ -129,7 +129,7 @@ describe("a supplied stage on three nodes", () => {
     const options = { takesSnapshot: false, acceptOutage: false, skipsUnreachable: false };
     const changes = {
       writes: nodes.map((node) => write(present(`${pki}/etcd/ca.crt`, node))),
-      restarts: nodes.map((node) => ({ node, consumer: "etcd" })),
+      restarts: restarted.map((node) => ({ node, consumer: "etcd" })),
     };
     const clusterInput = { ...options, live, members: [], unreachable: [] };
     return plan(changes, { ...filesOnly, clusterInput }, { ...scans.m1, facts });
@@ -142,6 +142,12 @@ describe("a supplied stage on three nodes", () => {
     expect(roll.map(({ steps }) => steps.map(({ kind }) => kind).join(" "))).toEqual(
       Array.from({ length: 3 }, () => "gate swap prove bounce gate"),
     );
+  });
+
+  it("needs the running nodes for its gates even if it restarts nothing", () => {
+    const made = clusterPlan(["m1", "m2", "m3"], []);
+    expect(listRestartSteps(made)).toEqual([]);
+    expect(hasLiveSteps(made)).toBe(true);
   });
 
   it("is refused, and has no steps, if a restart would cost etcd its quorum", () => {
