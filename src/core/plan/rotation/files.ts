@@ -20,6 +20,7 @@ export function listRotationFiles(facts: Facts): Address[] {
     ...listTrustCandidates(facts).map(({ address }) => address),
     ...listKeyCandidates(facts).flatMap((key) => [key, standbyAddress(key)]),
     ...listSigners(facts).flatMap(({ manifest, file }) => [manifest, file]),
+    ...(facts.settings ?? []).map(({ setting }) => setting.file),
   ];
   return [...distinctBy(addresses, formatAddress)];
 }

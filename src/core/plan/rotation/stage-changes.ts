@@ -10,6 +10,7 @@ import { readSpki } from "./bundle.ts";
 import type { StageChanges } from "./changes.ts";
 import type { RotationFiles } from "./files.ts";
 import { findPrivateKey } from "./progress.ts";
+import { composeSettings } from "./settings.ts";
 import { type ComposedStage, draftRecords, draftStage } from "./stage-drafts.ts";
 import { listReaderSlots, listStageRestarts } from "./stage-restarts.ts";
 
@@ -40,7 +41,7 @@ export function composeStage(facts: Facts, files: RotationFiles, request: StageR
     return { object, bytes, isKey: hasPrivateKey(bytes) };
   });
   return {
-    writes,
+    writes: [...writes, ...(stage === "signer" ? composeSettings(facts, files, record) : [])],
     removals: draft.removals,
     restarts: listStageRestarts(facts, draft, request),
     readers: listReaderSlots(facts, draft, request),

@@ -291,6 +291,7 @@ describe("a TOS cluster", () => {
     const changed = Object.keys(after).filter((path) => after[path] !== before[path]);
     expect(changed.map((path) => path.replace(/\/.*\/(\w+\/)/, " $1"))).toEqual([
       "manager kubernetes/etcd-ca.pem",
+      "manager gencerts/config.json",
       "manager gencerts/etcd-ca-key.pem",
       "manager gencerts/etcd-ca.pem",
       ...["tos1", "tos2", "tos3"].map((node) => `${node} kubernetes/etcd-ca.pem`),
