@@ -11,12 +11,12 @@ import { errorSamples } from "./samples.ts";
 const samples = errorSamples("x");
 const error = new AppError("step-failed", samples["step-failed"]);
 
-it("suggests a command for an unfinished run only if the error is about another run", () => {
+it("suggests a command for an unfinished run only if the error is about another run or a lost node", () => {
   const codes = Object.entries(samples).flatMap(([code, params]) => {
     const { actions } = renderEndedError(new AppError(code as ErrorCode, params), "en");
     return actions.some(({ command = "" }) => /^perennial (resume|runs close)/.test(command)) ? code : [];
   });
-  expect(codes.toSorted()).toEqual(["locked", "run-unfinished", "run-unfinished-elsewhere"]);
+  expect(codes.toSorted()).toEqual(["host-lost", "locked", "run-unfinished", "run-unfinished-elsewhere"]);
 });
 
 it.each([
