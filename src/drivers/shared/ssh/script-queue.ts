@@ -46,8 +46,8 @@ interface QueuedChain {
  */
 export const callsAtOnce = 256;
 
-/** Limits the size of a script, and the work affected by one lost connection. */
-const maxTasks = 64;
+/** Limits the size of a script, and the work affected by one lost connection. The reads of a kubeadm profile fit in one. */
+const maxTasks = 80;
 const maxInputBytes = 8 * 1024 * 1024;
 const defaultResponseBytes = 64 * 1024;
 
