@@ -1,50 +1,124 @@
 // Key rotations on a running cluster.
+import { X509Certificate } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
+import { rotatedKeyNames } from "../../src/core/model/key-rotation.ts";
 import { needs } from "../support/prerequisites.ts";
-import { startCluster } from "./cluster/cluster.ts";
-import { expectNoRequestLost, initOnM1 } from "./cluster/planned-change.ts";
+import { type Cluster, startCluster } from "./cluster/cluster.ts";
+import { expectNoRequestLost } from "./cluster/planned-change.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
+import { perennial, tryPerennial } from "./cluster/workstation.ts";
 
-const flags = "--restart-workloads -f cluster.yaml --yes";
+const flags = "--restart-workloads --yes";
+
+function readCa(cluster: Cluster, host: string): X509Certificate {
+  return new X509Certificate(readFileSync(cluster.path(host, "/etc/kubernetes/pki/ca.crt")));
+}
+
+async function removeCaKeys(cluster: Cluster): Promise<void> {
+  for (const host of cluster.controlPlane) await cluster.exec(host, "rm /etc/kubernetes/pki/ca.key");
+}
 
 describe("a key rotation", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);
 
-  it("replaces all keys without losing a request", async () => {
+  it.each(["all", ...rotatedKeyNames])("replaces %s without losing a request", async (key) => {
     const cluster = await getCluster();
-    const enter = await initOnM1(cluster);
+    await cluster.mark();
 
-    const load = await cluster.underLoad(() =>
-      cluster.exec("m1", `${enter} && perennial rotate all --finish ${flags}`),
+    const load = await cluster.underLoad(() => perennial(cluster, `rotate ${key} --finish ${flags}`));
+
+    console.log(`rotate ${key}:`, load.writers, load.errors);
+    await cluster.prove({ rolled: key === "all" ? [] : [key] });
+    expectNoRequestLost(load);
+  });
+
+  it("installs a supplied CA, after which kubeadm joins a node with the printed hash", async () => {
+    const cluster = await getCluster();
+    await cluster.mark();
+    await cluster.exec(
+      "m1",
+      `openssl req -x509 -newkey rsa:2048 -nodes -days 3650 -subj /CN=supplied-${Date.now()} -keyout own.key -out own.crt`,
+    );
+    const [certificate, key] = [cluster.path("m1", "/root/own.crt"), cluster.path("m1", "/root/own.key")];
+
+    const out = await perennial(
+      cluster,
+      `rotate ca --new-ca-cert ${certificate} --new-ca-key ${key} --finish ${flags}`,
     );
 
-    await cluster.prove({ rolled: [] });
-    expectNoRequestLost(load);
+    const { fingerprint256 } = new X509Certificate(readFileSync(certificate));
+    expect(readCa(cluster, "m2").fingerprint256).toBe(fingerprint256);
+    await cluster.prove({ rolled: ["ca"] });
+    const hash = /--discovery-token-ca-cert-hash \S+/.exec(out)?.[0];
+    const join = await cluster.exec("m1", "kubeadm token create --print-join-command");
+    expect(join).toContain(hash);
+    await cluster.exec(
+      "w1",
+      "systemctl stop kubelet && rm -r /etc/kubernetes/*.conf /etc/kubernetes/pki /var/lib/kubelet/pki",
+    );
+    await cluster.kubectl(["delete", "node", "w1"]);
+    await cluster.exec(
+      "w1",
+      `${join.trim()} --skip-phases=preflight --cri-socket unix:///run/containerd/containerd.sock`,
+    );
+    await cluster.kubectl(["wait", "--for=condition=Ready", "node/w1", "--timeout=120s"]);
+    expect(readCa(cluster, "w1").fingerprint256).toBe(fingerprint256);
   });
 
   it("refuses a leaked kubeconfig after --revoke-now, while a pod from before keeps working", async () => {
     const cluster = await getCluster();
-    const enter = await initOnM1(cluster);
+    await cluster.mark();
     const listPods = (): Promise<string> => cluster.kubectl(["-n", "clients", "get", "pods", "-o", "name"]);
     const pods = await listPods();
-    await cluster.exec("m1", `${enter} && cp /etc/kubernetes/admin.conf leaked`);
+    await cluster.exec("m1", "cp /etc/kubernetes/admin.conf leaked");
 
-    await cluster.exec("m1", `${enter} && perennial rotate ca --revoke-now -f cluster.yaml --yes`);
+    await perennial(cluster, "rotate ca --revoke-now --yes");
+    await perennial(cluster, "renew apiserver --yes");
 
-    const thief = await cluster.ssh("m1", `${enter} && kubectl --kubeconfig leaked get --raw /api`);
+    const thief = await cluster.ssh("m1", "kubectl --kubeconfig leaked get --raw /api");
     expect(thief.err).toContain("You must be logged in");
     expect(await listPods()).toBe(pods);
     await cluster.prove({ only: "the client with" });
-    await cluster.exec("m1", `${enter} && perennial rotate finish ${flags}`);
+    expect((await tryPerennial(cluster, "rotate finish --yes")).err).toContain("deployment/clients/client");
+    await perennial(cluster, `rotate finish ${flags}`);
     await cluster.prove({ rolled: ["ca"] });
   });
 
-  it("replaces a lost CA key", async () => {
+  it("does not finish while a node is offline, and finishes after it has returned", async () => {
     const cluster = await getCluster();
-    const enter = await initOnM1(cluster);
-    for (const host of cluster.controlPlane) await cluster.exec(host, "rm /etc/kubernetes/pki/ca.key");
+    await cluster.mark();
+    await perennial(cluster, `rotate ca ${flags}`);
+    await cluster.ssh("w1", "systemctl stop kubelet ssh");
 
-    await cluster.exec("m1", `${enter} && perennial rotate ca --lost-key --finish ${flags}`);
+    const refused = await tryPerennial(cluster, `rotate finish ${flags}`);
+
+    expect(refused.code).not.toBe(0);
+    expect(refused.err).toContain("--ignore node/w1");
+    await cluster.reboot("w1");
+    await perennial(cluster, `rotate finish ${flags}`);
+    await cluster.prove({ rolled: ["ca"] });
+  });
+
+  it("replaces a lost CA key without losing a request", async () => {
+    const cluster = await getCluster();
+    await cluster.mark();
+    await removeCaKeys(cluster);
+
+    const load = await cluster.underLoad(() => perennial(cluster, `rotate ca --lost-key --finish ${flags}`));
+
+    await cluster.prove({ rolled: ["ca"] });
+    expectNoRequestLost(load);
+  });
+
+  it("replaces a lost CA key whose certificates have expired", async () => {
+    const cluster = await getCluster();
+    await cluster.expire("-reboot");
+    await removeCaKeys(cluster);
+    const rotate = `rotate ca --lost-key --finish ${flags}`;
+    expect((await tryPerennial(cluster, rotate)).err).toContain("--accept-outage");
+
+    await perennial(cluster, `${rotate} --accept-outage`);
 
     await cluster.prove({ rolled: ["ca"] });
   });

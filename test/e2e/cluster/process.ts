@@ -18,8 +18,8 @@ export interface CommandOptions {
 
 export interface RunningCommand {
   readonly result: Promise<CommandResult>;
-  /** Sends SIGTERM and waits for the result. */
-  stop(): Promise<CommandResult>;
+  /** Sends a signal, by default SIGTERM, and waits for the result. */
+  stop(signal?: NodeJS.Signals): Promise<CommandResult>;
 }
 
 /** Starts a program that the kernel kills if this process dies. */
@@ -44,8 +44,8 @@ export function startCommand(argv: readonly string[], options: CommandOptions = 
   });
   return {
     result,
-    stop: () => {
-      child.kill("SIGTERM");
+    stop: (signal = "SIGTERM") => {
+      child.kill(signal);
       return result;
     },
   };
