@@ -5,6 +5,7 @@ import type { RestartStep } from "../../src/core/model/live-step.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
 import type { LiveNodePorts } from "../../src/engine/ports/live.ts";
 import { resumeRun } from "../../src/engine/resume-run.ts";
+import { rollbackRun } from "../../src/engine/rollback-run.ts";
 import { runPlan } from "../../src/engine/run-plan.ts";
 import { expectRunning } from "../support/multi-node-assertions.ts";
 import { type ManyScene, manyScene, masters } from "../support/multi-node-plans.ts";
@@ -55,6 +56,33 @@ describe("an API server that uses only its local etcd", () => {
       ]);
     expect(scene.many.quorumLosses).toBe(0);
     expectRunning(scene);
+  });
+
+  it("is also stopped first by a rollback, which waits until it is healthy before the next node", async () => {
+    const scene = drainingRoll();
+    const { many } = scene;
+    await run(scene);
+    const healthAtStop: boolean[] = [];
+    const stopped: string[] = [];
+    for (const node of masters)
+      many.live(node).onLine = (line) => {
+        many.log.push(`${node} ${line}`);
+        if (line !== "stop kube-apiserver") return;
+        healthAtStop.push(...stopped.map((other) => many.live(other).isUp("kube-apiserver")));
+        many.live(node).behaviour("kube-apiserver").wellAfterMs = 60_000;
+        stopped.push(node);
+      };
+    many.log.length = 0;
+
+    const result = await many.once(({ ports }) => rollbackRun(ports, "last", { acceptExpired: false }));
+
+    expect(result).toMatchObject({ outcome: "rolled-back" });
+    expect(healthAtStop).toEqual([true, true, true]);
+    for (const node of masters) {
+      const lines = many.log.filter((line) => new RegExp(`^${node} st\\w+ (etcd|kube-apiserver)`).test(line));
+      expect(lines.slice(0, 2)).toEqual([`${node} stop kube-apiserver`, `${node} stop etcd`]);
+    }
+    expect(many.quorumLosses).toBe(0);
   });
 
   it("is running again after a crash between the two stops and a resume", async () => {

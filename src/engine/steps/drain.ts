@@ -30,18 +30,33 @@ export async function whileDrained<T>(
   const before = instances.map(({ id }) => id);
   await context.journal.append({ type: "bounce-begun", step: step.id, instances: before });
   reportProcessState(context, step, "stopping");
+  const stop = (): Promise<void> => stopIfThere(live, step.consumer, graceSeconds);
+  const [, result] = await duringShutdown(live, { step, graceSeconds, stop }, restartEtcd);
+  await awaitSuccessor(context, live, { step, before });
+  return result;
+}
+
+interface Shutdown<T> {
+  readonly step: RestartStep;
+  readonly graceSeconds: number;
+  readonly stop: () => Promise<T>;
+}
+
+/** Calls `stop`, and runs `restartEtcd` as soon as the API server no longer serves requests. Returns both results. */
+export async function duringShutdown<S, T>(
+  live: LiveNodePorts,
+  { step, graceSeconds, stop }: Shutdown<S>,
+  restartEtcd: () => Promise<T>,
+): Promise<readonly [S, T]> {
   const stopped = new AbortController();
-  const stopping = stopIfThere(live, step.consumer, graceSeconds).finally(() => stopped.abort());
+  const stopping = stop().finally(() => stopped.abort());
   const restarting = (async (): Promise<T> => {
     if (graceSeconds > 0) await untilDrained(live, { step, graceSeconds }, stopped.signal);
     return restartEtcd();
   })();
   // Wait for both, so that neither is still running when a failure is reported.
   await Promise.allSettled([stopping, restarting]);
-  await stopping;
-  const result = await restarting;
-  await awaitSuccessor(context, live, { step, before });
-  return result;
+  return [await stopping, await restarting];
 }
 
 /**

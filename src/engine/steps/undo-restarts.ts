@@ -13,14 +13,20 @@ import { checkSignal, livePortsForStep, nodeOf, type RunContext, currentRunView 
 import { touchedNodes } from "../touched-nodes.ts";
 import { createBackOffClearer } from "./back-off.ts";
 import { awaitChangedManifest, isManifestChanged } from "./changed-manifest.ts";
+import { duringShutdown } from "./drain.ts";
 import { replaceProcess, isPodGone, restartWithoutRetry, reportProcessState } from "./replace-process.ts";
-import { checkServedCertificate, type FailedLiveCheck, pollUntilPassing } from "./live-checks.ts";
+import {
+  checkProcessHealth,
+  checkServedCertificate,
+  type FailedLiveCheck,
+  pollUntilPassing,
+} from "./live-checks.ts";
 import type { PreparedUndo } from "./step-handler.ts";
 
 /**
  * Prepares the process restarts of a rollback, which make the processes load the restored files. Nothing is restarted if the run
- * wrote no files. Health is not checked after a restart, because the restored certificates may have expired. If one process fails
- * to start, the others are still restarted, and all failures are reported at the end.
+ * wrote no files. A restart does not fail on a health check, because the restored certificates may have expired. If one process
+ * fails to start, the others are still restarted, and all failures are reported at the end.
  */
 export async function prepareUndoRestarts(
   context: RunContext,
@@ -49,10 +55,15 @@ export async function prepareUndoRestarts(
       const failures: RestartFailure[] = [];
       const rank = ({ consumer }: RestartStep): number => (consumer === "kubelet" ? 1 : 0);
       context.memory.beforeKubelet.clear();
-      for (const step of begun.toReversed().toSorted((one, other) => rank(one) - rank(other))) {
+      const pending = new Set(begun.toReversed().toSorted((one, other) => rank(one) - rank(other)));
+      for (const step of pending) {
         checkSignal(context);
         if (reloaded.has(step) && (await reloadsPreviousFiles(context, step))) continue;
-        failures.push(...(await tryRestart(context, step)));
+        if (await keepsServing(context, step)) {
+          const etcd = [...pending].find(({ drains }) => drains === step.id);
+          if (etcd) pending.delete(etcd);
+          failures.push(...(await restartApiServer(context, step, etcd)));
+        } else failures.push(...(await tryRestart(context, step)));
       }
       if (failures.length > 0) throw new AppError("rebounce-failed", { failures });
     },
@@ -95,6 +106,43 @@ function restoresExpired({ plan, ports }: RunContext, { demands }: RestartStep):
 }
 
 type RestartFailure = ErrorParams["rebounce-failed"]["failures"][number];
+
+/** Checks whether the step restarts a healthy API server that also works with the restored files. */
+async function keepsServing(context: RunContext, step: RestartStep): Promise<boolean> {
+  if (step.consumer !== "kube-apiserver" || context.ports.live === undefined) return false;
+  if (failsWithRestoredFiles(context, step) || restoresExpired(context, step)) return false;
+  return step.health.form !== "none" && (await checkHealth(context, step)) === null;
+}
+
+function checkHealth(context: RunContext, step: RestartStep): Promise<FailedLiveCheck | null> {
+  const { consumer, health: check, access } = step;
+  return checkProcessHealth(context, livePortsForStep(context, step), { consumer, check, access });
+}
+
+/**
+ * Restarts a serving API server as a run does: its etcd restarts while it shuts down, and the next node waits until it is healthy.
+ * If it stays unhealthy, the rollback continues, and its final health check reports that.
+ */
+async function restartApiServer(
+  context: RunContext,
+  step: RestartStep,
+  etcd: RestartStep | undefined,
+): Promise<readonly RestartFailure[]> {
+  const live = livePortsForStep(context, step);
+  const stop = (): Promise<readonly RestartFailure[]> => tryRestart(context, step);
+  const shutdown = { step, graceSeconds: step.graceSeconds, stop };
+  const failures = etcd
+    ? (await duringShutdown(live, shutdown, () => tryRestart(context, etcd))).flat()
+    : await stop();
+  if (failures.length === 0)
+    await pollUntilPassing(
+      live,
+      step.timeoutSeconds * 1000,
+      () => checkHealth(context, step),
+      context.signal,
+    );
+  return failures;
+}
 
 /**
  * Restarts a process and returns its failure, if any. A failure is not returned if the process cannot work with its old files or
