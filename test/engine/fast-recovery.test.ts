@@ -61,6 +61,7 @@ describe("an API server that uses only its local etcd", () => {
   it("is also stopped first by a rollback, which waits until it is healthy before the next node", async () => {
     const scene = drainingRoll();
     const { many } = scene;
+    for (const node of masters) many.live(node).behaviour("kube-apiserver").returnsAfterMs = 20_000;
     await run(scene);
     const healthAtStop: boolean[] = [];
     const stopped: string[] = [];

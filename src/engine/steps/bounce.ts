@@ -43,7 +43,8 @@ export const restartHandler: StepHandler<RestartStep> = {
 /** Runs the restart steps, nodes in parallel. Nodes take turns instead if other replicas can keep serving during a restart. */
 async function bounceAll(context: RunContext, steps: readonly RestartStep[]): Promise<void> {
   const nodes = [...new Set(steps.map(({ id }) => nodeOf(context, id)))];
-  if (steps.some(({ consumer }) => isClient(consumer))) await noteHeartbeats(context);
+  if (steps.some(({ consumer }) => isClient(consumer)))
+    await noteHeartbeats(context, ({ need }) => need !== null);
   const isAlone = nodes.length < 2 || (await isAnyHealthy(context, steps));
   if (isAlone) return bounceInTurn(context, steps);
   const outcomes = await Promise.allSettled(

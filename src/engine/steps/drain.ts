@@ -31,23 +31,23 @@ export async function whileDrained<T>(
   await context.journal.append({ type: "bounce-begun", step: step.id, instances: before });
   reportProcessState(context, step, "stopping");
   const stop = (): Promise<void> => stopIfThere(live, step.consumer, graceSeconds);
-  const [, result] = await duringShutdown(live, { step, graceSeconds, stop }, restartEtcd);
+  const result = await duringShutdown(live, { step, graceSeconds, stop }, restartEtcd);
   await awaitSuccessor(context, live, { step, before });
   return result;
 }
 
-interface Shutdown<T> {
+interface Shutdown {
   readonly step: RestartStep;
   readonly graceSeconds: number;
-  readonly stop: () => Promise<T>;
+  readonly stop: () => Promise<void>;
 }
 
-/** Calls `stop`, and runs `restartEtcd` as soon as the API server no longer serves requests. Returns both results. */
-export async function duringShutdown<S, T>(
+/** Calls `stop`, and runs `restartEtcd` as soon as the API server no longer serves requests. */
+export async function duringShutdown<T>(
   live: LiveNodePorts,
-  { step, graceSeconds, stop }: Shutdown<S>,
+  { step, graceSeconds, stop }: Shutdown,
   restartEtcd: () => Promise<T>,
-): Promise<readonly [S, T]> {
+): Promise<T> {
   const stopped = new AbortController();
   const stopping = stop().finally(() => stopped.abort());
   const restarting = (async (): Promise<T> => {
@@ -56,7 +56,8 @@ export async function duringShutdown<S, T>(
   })();
   // Wait for both, so that neither is still running when a failure is reported.
   await Promise.allSettled([stopping, restarting]);
-  return [await stopping, await restarting];
+  await stopping;
+  return restarting;
 }
 
 /**

@@ -14,6 +14,7 @@ import {
   checkServedCertificate,
   pollUntilPassing,
 } from "./live-checks.ts";
+import { noteHeartbeats } from "./ready.ts";
 import { nothingToUndo, type StepHandler } from "./step-handler.ts";
 
 /** The last process may have only just become healthy, and a new API server needs time before it authorizes administrators. */
@@ -38,6 +39,8 @@ async function verifyRemaining(context: RunContext, steps: readonly VerifyLiveSt
 async function verifyAll(context: RunContext, steps: readonly VerifyLiveStep[]): Promise<void> {
   const { ports, journal, emit: tell } = context;
   const last = steps.findLast(({ api }) => api !== null);
+  // Every process has been restarted, so the wait for the kubelets can overlap with the verification.
+  if (last !== undefined) await noteHeartbeats(context, ({ of }) => of === "cluster");
   for (const step of steps) {
     checkSignal(context);
     await ports.failpoints.hit("run.before-prove-live");

@@ -30,12 +30,15 @@ export const ready: StepHandler<ReadyStep> = {
 };
 
 /**
- * Records the latest kubelet heartbeat of each node, right after the API servers have restarted. The run later waits for newer
+ * Records the latest kubelet heartbeat of each node, once the API servers have restarted. The run later waits for newer
  * heartbeats as evidence that the kubelets can reach the API server. Recording them early shortens that wait.
  */
-export async function noteHeartbeats(context: RunContext): Promise<void> {
+export async function noteHeartbeats(
+  context: RunContext,
+  isAwaited: (step: ReadyStep) => boolean,
+): Promise<void> {
   const { firstHeartbeats } = context.memory;
-  const step = allSteps(context.plan).find((each) => each.kind === "ready" && each.need !== null);
+  const step = allSteps(context.plan).find((each) => each.kind === "ready" && isAwaited(each));
   if (step?.kind === "ready" && firstHeartbeats.size === 0)
     await pollReadiness(context, step, firstHeartbeats);
 }

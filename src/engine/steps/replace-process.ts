@@ -50,7 +50,11 @@ interface ProcessReplacement {
   readonly instances: readonly ProcessInstance[];
   readonly before: readonly string[];
   readonly help: BackOffClearer;
+  /** Wraps the call that stops the process, to do other work during its shutdown. */
+  readonly aroundStop?: AroundStop | undefined;
 }
+
+export type AroundStop = (stop: () => Promise<void>) => Promise<void>;
 
 /** How long to wait for a process that is expected to fail. Longer than a kubelet needs to start it once. */
 const briefWaitMs = 10_000;
@@ -80,7 +84,8 @@ export async function replaceProcess(
     });
     if (started) return started;
   }
-  await stopOrRevive(context, live, replacement);
+  const { aroundStop = (stop) => stop() } = replacement;
+  await aroundStop(() => stopOrRevive(context, live, replacement));
   const first = await untilReturned(context, live, {
     ...replacement,
     timeoutMs: returns ? returnMs : timeoutSeconds * 1000,

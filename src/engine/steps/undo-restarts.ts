@@ -14,7 +14,13 @@ import { touchedNodes } from "../touched-nodes.ts";
 import { createBackOffClearer } from "./back-off.ts";
 import { awaitChangedManifest, isManifestChanged } from "./changed-manifest.ts";
 import { duringShutdown } from "./drain.ts";
-import { replaceProcess, isPodGone, restartWithoutRetry, reportProcessState } from "./replace-process.ts";
+import {
+  type AroundStop,
+  replaceProcess,
+  isPodGone,
+  restartWithoutRetry,
+  reportProcessState,
+} from "./replace-process.ts";
 import {
   checkProcessHealth,
   checkServedCertificate,
@@ -59,11 +65,10 @@ export async function prepareUndoRestarts(
       for (const step of pending) {
         checkSignal(context);
         if (reloaded.has(step) && (await reloadsPreviousFiles(context, step))) continue;
-        if (await keepsServing(context, step)) {
-          const etcd = [...pending].find(({ drains }) => drains === step.id);
-          if (etcd) pending.delete(etcd);
-          failures.push(...(await restartApiServer(context, step, etcd)));
-        } else failures.push(...(await tryRestart(context, step)));
+        const restart = (await keepsServing(context, step))
+          ? restartApiServer(context, step, pending)
+          : tryRestart(context, step);
+        failures.push(...(await restart));
       }
       if (failures.length > 0) throw new AppError("rebounce-failed", { failures });
     },
@@ -120,20 +125,26 @@ function checkHealth(context: RunContext, step: RestartStep): Promise<FailedLive
 }
 
 /**
- * Restarts a serving API server as a run does: its etcd restarts while it shuts down, and the next node waits until it is healthy.
- * If it stays unhealthy, the rollback continues, and its final health check reports that.
+ * Restarts a serving API server as a run does: its etcd, which is removed from `pending`, restarts while it shuts down. The next
+ * node waits until it is healthy. If it stays unhealthy, the rollback continues, and its final health check reports that.
  */
 async function restartApiServer(
   context: RunContext,
   step: RestartStep,
-  etcd: RestartStep | undefined,
+  pending: Set<RestartStep>,
 ): Promise<readonly RestartFailure[]> {
   const live = livePortsForStep(context, step);
-  const stop = (): Promise<readonly RestartFailure[]> => tryRestart(context, step);
-  const shutdown = { step, graceSeconds: step.graceSeconds, stop };
-  const failures = etcd
-    ? (await duringShutdown(live, shutdown, () => tryRestart(context, etcd))).flat()
-    : await stop();
+  const etcd = [...pending].find(({ drains }) => drains === step.id);
+  const failures: RestartFailure[] = [];
+  const aroundStop: AroundStop | undefined =
+    etcd &&
+    ((stop) =>
+      duringShutdown(live, { step, graceSeconds: step.graceSeconds, stop }, async () => {
+        pending.delete(etcd);
+        failures.push(...(await tryRestart(context, etcd)));
+      }));
+  const own = await tryRestart(context, step, aroundStop);
+  failures.push(...own);
   if (failures.length === 0)
     await pollUntilPassing(
       live,
@@ -148,11 +159,15 @@ async function restartApiServer(
  * Restarts a process and returns its failure, if any. A failure is not returned if the process cannot work with its old files or
  * already failed in an earlier attempt. It then no longer keeps the rollback open, and the final health check reports it as down.
  */
-async function tryRestart(context: RunContext, step: RestartStep): Promise<readonly RestartFailure[]> {
+async function tryRestart(
+  context: RunContext,
+  step: RestartStep,
+  aroundStop?: AroundStop,
+): Promise<readonly RestartFailure[]> {
   const { undoIntent = false, failed = null } = currentRunView(context).steps.get(step.id) ?? {};
   const isLastTry = failsWithRestoredFiles(context, step) || (undoIntent && failed !== null);
   try {
-    await restartProcess(context, step);
+    await restartProcess(context, step, aroundStop);
     return [];
   } catch (error) {
     if (!isProcessError(error)) throw error;
@@ -184,7 +199,11 @@ function failsWithRestoredFiles(context: RunContext, { id, consumer }: RestartSt
   return dead.some((each) => each.node === node && each.consumer === consumer);
 }
 
-async function restartProcess(context: RunContext, step: RestartStep): Promise<void> {
+async function restartProcess(
+  context: RunContext,
+  step: RestartStep,
+  aroundStop?: AroundStop,
+): Promise<void> {
   const { journal, ports, lock } = context;
   // Without a running node (`--root` without `--probe`), only files are restored.
   if (ports.live === undefined) return;
@@ -210,22 +229,29 @@ async function restartProcess(context: RunContext, step: RestartStep): Promise<v
   if (step.consumer === "etcd" && isUp) await guardQuorum(context, step, node);
   await lock.fence(node);
   reportProcessState(context, step, isUp ? "stopping" : "down");
-  const successor = await restartAfterRestore(context, live, { step, instances });
+  const successor = await restartAfterRestore(context, live, { step, instances, aroundStop });
   await ports.failpoints.hit("rollback.after-rebounce");
   await journal.append({ type: "undone", step: step.id, sha256: successor?.id ?? noSuccessor });
   if (successor) reportProcessState(context, step, "returned");
+}
+
+interface RestoredProcess {
+  readonly step: RestartStep;
+  readonly instances: readonly ProcessInstance[];
+  readonly aroundStop: AroundStop | undefined;
 }
 
 /** Restarts the process. Returns undefined only if it cannot work with its files and does not come back promptly. */
 function restartAfterRestore(
   context: RunContext,
   live: LiveNodePorts,
-  { step, instances }: { readonly step: RestartStep; readonly instances: readonly ProcessInstance[] },
+  { step, instances, aroundStop }: RestoredProcess,
 ): Promise<ProcessInstance | undefined> {
   const replacement = {
     step,
     before: instances.map((instance) => instance.id),
     instances,
+    aroundStop,
   };
   return failsWithRestoredFiles(context, step)
     ? restartWithoutRetry(context, live, replacement)
