@@ -73,8 +73,6 @@ export function renderEndedError(
   targetArgs: readonly string[] = [],
 ): ErrorText {
   const text = renderClosedError(error, lang, targetArgs);
-  // The lost node's copy of the journal still shows the run as unfinished, and `resume` corrects that.
-  if (isAppError(error, "host-lost")) return text;
   return errorText(text.error, forEndedRun(text.actions), lang);
 }
 

@@ -1,18 +1,15 @@
 // Reads the file that marks an unfinished key rotation on a node.
-import { posix } from "node:path";
 import { formatAddress } from "../../core/model/address.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { NodeInventory } from "../../core/model/inventory.ts";
-import { rotationRecordName } from "../../core/model/key-rotation.ts";
-import { listRecordAddresses } from "../../core/plan/rotation/locations.ts";
+import { findRecordPath, listRecordAddresses } from "../../core/plan/rotation/locations.ts";
 import type { Facts } from "../../core/policy/facts.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 
 /** Predicts the record's path, so that it can be prefetched from a remote node together with the certificates. */
-export function expectedRecordPaths({ isWorker, authorities }: NodeInventory): readonly string[] {
-  const first = authorities.find(({ certificate }) => certificate.kind === "file");
-  if (isWorker || first === undefined) return [];
-  return [posix.join(posix.dirname(first.certificate.path), rotationRecordName)];
+export function expectedRecordPaths(node: NodeInventory): readonly string[] {
+  const path = findRecordPath(node);
+  return path === null ? [] : [path];
 }
 
 /** Adds the record of an open rotation to the facts of one node. The parser is loaded only if the record exists. */

@@ -1,5 +1,5 @@
 // Restarts the workloads that hold an outdated CA or token.
-import { formatWorkload, type Workload } from "../../core/model/ca-copies.ts";
+import { formatWorkload, groupByRestartOrder } from "../../core/model/ca-copies.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import { isAtRest } from "../../core/policy/key-rotation/api-timeline.ts";
@@ -20,11 +20,6 @@ import { readPodSurvey } from "./api-published.ts";
 
 const concurrentRestarts = 8;
 
-/** The DaemonSets of kube-system go first, because other pods need kube-proxy and the network plugin to become Ready. */
-function rank({ kind, namespace }: Workload): number {
-  return namespace === "kube-system" ? Number(kind !== "daemonset") : 2;
-}
-
 /** Restarts each selected workload at most once, and removes the timeline when nothing needs it any more. */
 export async function restartStaleWorkloads(context: ApiContext): Promise<void> {
   const restarted = new Set<string>();
@@ -34,8 +29,7 @@ export async function restartStaleWorkloads(context: ApiContext): Promise<void> 
       ({ workload }) => !restarted.has(formatWorkload(workload)),
     );
     if (due.length === 0) return removeFinishedTimeline(context, survey);
-    for (const wanted of [0, 1, 2]) {
-      const batch = due.filter(({ workload }) => rank(workload) === wanted);
+    for (const batch of groupByRestartOrder(due)) {
       // Collect the errors, so that no restart is still running when this function rejects.
       const errors: unknown[] = [];
       await inParallel(batch, concurrentRestarts, async (one) => {

@@ -1,11 +1,10 @@
 // Prepares a new rotation: its keys and its record. Nothing is written.
-import { readFileSync } from "node:fs";
 import { sharedCapabilities } from "../../core/model/capabilities.ts";
-import { AppError } from "../../core/model/errors.ts";
 import type { RotatedKeyName } from "../../core/model/key-rotation.ts";
 import { type PrivateKey, readPrivateKey } from "../../core/pki/keys.ts";
 import { beginRotation, listRotatableKeys, oldKeySpec } from "../../core/plan/rotation/start.ts";
 import { newSerial } from "../../engine/issuing.ts";
+import { readInputFile } from "../read-input-file.ts";
 import { systemPorts } from "../session/session-ports.ts";
 import type { StageTask } from "./plan-stage.ts";
 import type { StartRequest } from "./request.ts";
@@ -33,7 +32,7 @@ export async function prepareRotation(
   const keys = resolveKeys(snapshot, request);
   const makeKey = async (name: RotatedKeyName): Promise<PrivateKey> =>
     supplied && name !== "sa"
-      ? readPrivateKey(readInput(supplied.key))
+      ? readPrivateKey(readInputFile(supplied.key))
       : generator.generate(oldKeySpec(facts, name));
   const newKeys = new Map(await Promise.all(keys.map(async (name) => [name, await makeKey(name)] as const)));
   const record = beginRotation(facts, files, {
@@ -43,18 +42,9 @@ export async function prepareRotation(
     acceptsLostKey,
     newKeys,
     ...(supplied && {
-      supplied: { path: supplied.certificate, certificatePem: readInput(supplied.certificate) },
+      supplied: { path: supplied.certificate, certificatePem: readInputFile(supplied.certificate) },
     }),
     newSerial: () => newSerial(randomness),
   });
   return { record, newKeys };
-}
-
-function readInput(path: string): Uint8Array {
-  try {
-    return readFileSync(path);
-  } catch (cause) {
-    const reason = cause instanceof Error && "code" in cause ? String(cause.code) : "unknown";
-    throw new AppError("input-unreadable", { path, reason }, { cause });
-  }
 }

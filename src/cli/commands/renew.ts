@@ -1,5 +1,4 @@
 // `perennial plan`, `renew` and `apply`.
-import { readFileSync } from "node:fs";
 import { scriptCommands } from "../../report/advice/commands/saved-files.ts";
 import { planCapabilities } from "../../core/model/profile-ref.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
@@ -7,6 +6,7 @@ import { checkWindow, refuseWhileOpen, dryRunPlan } from "../../app/run/apply.ts
 import { checkPlaces } from "../../app/check/check-places.ts";
 import { mayHaveOtherNodes } from "../../app/check/peers.ts";
 import { planFor, type PlanRequest } from "../../app/plan/plan.ts";
+import { readInputFile } from "../../app/read-input-file.ts";
 import type { Session } from "../../app/session/session.ts";
 import { slotsWithPendingCsr } from "../../app/plan/signing-requests.ts";
 import { AppError } from "../../core/model/errors.ts";
@@ -250,7 +250,7 @@ export function runApply(path: string, options: ApplyOptions, io: Io): Promise<n
 
 async function applySaved(path: string, givenOptions: ApplyOptions, io: Io): Promise<number> {
   if (givenOptions.window !== undefined) checkWindow(parseWindow(givenOptions.window), io.now());
-  const plan = parsePlan(path, readPlanFile(path));
+  const plan = parsePlan(path, readInputFile(path));
   if (givenOptions.approved !== undefined && givenOptions.approved !== plan.digest)
     throw new AppError("digest-differs", { approved: givenOptions.approved, found: plan.digest });
   const { repair } = plan;
@@ -275,13 +275,4 @@ async function applySaved(path: string, givenOptions: ApplyOptions, io: Io): Pro
       return reportLeftOut(plan, code, { options, io, isPlanSaved: true });
     });
   });
-}
-
-function readPlanFile(path: string): Uint8Array {
-  try {
-    return readFileSync(path);
-  } catch (cause) {
-    const code = cause instanceof Error && "code" in cause ? String(cause.code) : "unknown";
-    throw new AppError("input-unreadable", { path, reason: code }, { cause });
-  }
 }

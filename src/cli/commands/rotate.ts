@@ -105,7 +105,6 @@ function withRotationContext(
 async function approve(preview: RotationPreview, command: string, context: RotationContext): Promise<void> {
   const { options, io } = context;
   const { plan } = preview;
-  if (plan && plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
   printPreview(preview, context);
   if (isDryRun(options)) throw new DryRunEnd();
   const confirmOptions = { isYes: options.yes === true, command, io };

@@ -40,3 +40,15 @@ export function workloadObject({ kind, namespace, name }: Omit<Workload, "hasEmp
 export function formatWorkload({ kind, namespace, name }: Omit<Workload, "hasEmptyDir">): string {
   return `${kind}/${namespace}/${name}`;
 }
+
+/**
+ * Splits `items` into groups that are restarted one after the other. The DaemonSets of kube-system go first, because other pods
+ * need kube-proxy and the network plugin to become Ready. The rest of kube-system follows.
+ */
+export function groupByRestartOrder<T extends { readonly workload: Pick<Workload, "kind" | "namespace"> }>(
+  items: readonly T[],
+): readonly (readonly T[])[] {
+  const rank = ({ workload: { kind, namespace } }: T): number =>
+    namespace === "kube-system" ? Number(kind !== "daemonset") : 2;
+  return [0, 1, 2].map((wanted) => items.filter((item) => rank(item) === wanted));
+}

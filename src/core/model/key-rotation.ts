@@ -41,6 +41,11 @@ export interface RotationRecord {
 
 export const rotationRecordName = "perennial-rotation.json";
 
+/** Returns the path of the record in the directory of a CA certificate. */
+export function rotationRecordPath(certificatePath: string): string {
+  return certificatePath.replace(/[^/]*$/, rotationRecordName);
+}
+
 /** Returns the path of the private key that does not sign: the new key before the `signer` stage, and the old key afterwards. */
 export function standbyKeyPath(keyPath: string): string {
   return `${keyPath}.standby`;

@@ -94,6 +94,21 @@ export function toClusterInput({ live, clusterInput: many }: PlanFrame): Cluster
   );
 }
 
+/** Returns the fields that identify a plan's format, origin and target. */
+export function buildPlanHeader(
+  { inventory, at }: Facts,
+  { toolVersion, root }: PlanFrame,
+): Pick<Plan, "format" | "toolVersion" | "cluster" | "root" | "profile" | "createdAt"> {
+  return {
+    format: "perennial/plan/v1",
+    toolVersion,
+    cluster: inventory.cluster,
+    root,
+    profile: inventory.profile,
+    createdAt: new Date(at).toISOString(),
+  };
+}
+
 function draftPlan(
   storedFacts: Facts,
   { request, frame, part: clusterInput, signed, known }: Draft,
@@ -152,12 +167,7 @@ function draftPlan(
   const { live, cluster, phases } = whole;
   const manual = manualSteps(facts, renewed);
   const base = {
-    format: "perennial/plan/v1" as const,
-    toolVersion: frame.toolVersion,
-    cluster: facts.inventory.cluster,
-    root: frame.root,
-    profile: facts.inventory.profile,
-    createdAt: new Date(facts.at).toISOString(),
+    ...buildPlanHeader(facts, frame),
     request,
     decisions,
     notices: [

@@ -12,7 +12,7 @@ import { etcdData } from "./missing-manifests.ts";
 import { expandPattern } from "./patterns.ts";
 import { listUnitPaths, unitDirectories } from "./unit-files.ts";
 import { networkPluginDirectories } from "./network-plugin-slots.ts";
-import { rotationRecordName } from "../../core/model/key-rotation.ts";
+import { rotationRecordPath } from "../../core/model/key-rotation.ts";
 import { containerdTasks } from "./pod-containers.ts";
 import { rememberedFile, rememberedPaths } from "./remembered-paths.ts";
 import { certificateTrees } from "./untraced-leaves.ts";
@@ -40,7 +40,7 @@ export function expectedReads(...[profile, params]: ProfileAndParams): ExpectedR
       certificate,
       key,
     ]),
-    ...profile.authorities.map(({ certificate }) => certificate.replace(/[^/]*$/, rotationRecordName)),
+    ...profile.authorities.map(({ certificate }) => rotationRecordPath(certificate)),
     ...profile.keyPairs.flatMap(({ publicKey, privateKey }) => [publicKey, privateKey]),
     ...profile.kubeconfigs.map(({ path }) => path),
     ...(profile.markerFiles ?? []),

@@ -1,4 +1,5 @@
 // Step kind `restart-workload`: replaces pods that hold an outdated certificate in memory.
+import { groupByRestartOrder } from "../../core/model/ca-copies.ts";
 import type { RestartWorkloadStep } from "../../core/model/stage.ts";
 import { mapInParallel, splitIntoBatches } from "../batches.ts";
 import { checkSignal, type RunContext, currentRunView } from "../run-context.ts";
@@ -15,16 +16,8 @@ export const restartWorkload: StepHandler<RestartWorkloadStep> = {
 
 const atOnce = 8;
 
-/** The DaemonSets of kube-system go first, because other pods need kube-proxy and the network plugin to become Ready. */
 function inOrder(steps: readonly RestartWorkloadStep[]): readonly (readonly RestartWorkloadStep[])[] {
-  const rank = ({ workload: { kind, namespace } }: RestartWorkloadStep): number =>
-    namespace === "kube-system" ? Number(kind !== "daemonset") : 2;
-  return [0, 1, 2].flatMap((wanted) =>
-    splitIntoBatches(
-      steps.filter((step) => rank(step) === wanted),
-      atOnce,
-    ),
-  );
+  return groupByRestartOrder(steps).flatMap((group) => splitIntoBatches(group, atOnce));
 }
 
 async function restartAll(context: RunContext, steps: readonly RestartWorkloadStep[]): Promise<void> {

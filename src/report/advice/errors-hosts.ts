@@ -4,7 +4,7 @@ import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import { plainTool } from "../tool-command.ts";
 import { type Action, note, run, when } from "./action.ts";
-import { listRuns, resumeRun } from "./common.ts";
+import { listRuns } from "./common.ts";
 import type { ErrorAdvisers } from "./errors.ts";
 
 type Connection = ManualSshArgs & { readonly host: string };
@@ -60,5 +60,10 @@ export const hostAdvisers = {
     ...when(params.reason === "needs-terminal", note("disable-requiretty")),
     run("list-sudo-rights", sshCommand(params, "-t", "sudo -l")),
   ],
-  "host-lost": (_, tool) => [note("outcome-unknown"), listRuns(tool), resumeRun(tool("resume"))],
+  // Even if the run has ended, the lost node's copy of the journal shows it as unfinished. `resume` corrects that.
+  "host-lost": (_, tool) => [
+    note("outcome-unknown"),
+    listRuns(tool),
+    run("resume-after-reconnect", tool("resume")),
+  ],
 } satisfies Partial<ErrorAdvisers>;

@@ -1,8 +1,8 @@
 // Derives from the inventory where a key rotation looks for trusted keys, private keys and its record. Pure.
 import { type Address, fileAddress, formatAddress, type NodeName } from "../../model/address.ts";
 import { distinctBy } from "../../model/distinct.ts";
-import type { NodeInventory } from "../../model/inventory.ts";
-import { rotationRecordName } from "../../model/key-rotation.ts";
+import type { NodeInventory, SlotId } from "../../model/inventory.ts";
+import { rotationRecordPath } from "../../model/key-rotation.ts";
 import type { FileRole, NamedFile } from "../../model/processes.ts";
 import { isAuthority } from "../../pki/verify.ts";
 import { controllerManagerConsumer } from "../../policy/consumers.ts";
@@ -26,15 +26,20 @@ export interface Signer {
   readonly bundle: { readonly address: Address; readonly flag: string; readonly fileFlag: string } | null;
 }
 
-/** Returns the record's location on each node that is not a worker: the directory of the node's first CA certificate. */
+/** Returns the record's path on a node: the directory of its first CA certificate that is not missing. Null for a worker. */
+export function findRecordPath(
+  { isWorker, authorities }: NodeInventory,
+  isMissing: (authority: SlotId) => boolean = () => false,
+): string | null {
+  const first = authorities.find(({ id, certificate }) => certificate.kind === "file" && !isMissing(id));
+  return isWorker || first === undefined ? null : rotationRecordPath(first.certificate.path);
+}
+
+/** Returns the record's location on each node that stores it. */
 export function listRecordAddresses(facts: Facts): Address[] {
-  return facts.inventory.nodes.flatMap(({ node, isWorker, authorities }) => {
-    const first = authorities.find(
-      ({ id, certificate }) =>
-        certificate.kind === "file" && facts.authorities.get(id)?.certificate.state !== "missing",
-    );
-    if (isWorker || first === undefined) return [];
-    return [fileAddress(node, first.certificate.path.replace(/[^/]*$/, rotationRecordName))];
+  return facts.inventory.nodes.flatMap((node) => {
+    const path = findRecordPath(node, (id) => facts.authorities.get(id)?.certificate.state === "missing");
+    return path === null ? [] : [fileAddress(node.node, path)];
   });
 }
 

@@ -7,7 +7,7 @@ import { sha256Hex } from "../../pki/fingerprints.ts";
 import type { Facts, ObjectFacts } from "../../policy/facts.ts";
 import { orderNodes } from "../arrange.ts";
 import { buildPhase } from "../build-phase.ts";
-import { type PlanFrame, toClusterInput } from "../build.ts";
+import { buildPlanHeader, type PlanFrame, toClusterInput } from "../build.ts";
 import { clockRefusals } from "../clock-refusals.ts";
 import { digestOfPlan } from "../digest.ts";
 import { filePhases } from "../file-phases.ts";
@@ -55,12 +55,7 @@ export function planSuppliedStage(
     ...buildRemovePhase(facts, removed),
   ];
   const base = {
-    format: "perennial/plan/v1" as const,
-    toolVersion: frame.toolVersion,
-    cluster: facts.inventory.cluster,
-    root: frame.root,
-    profile: facts.inventory.profile,
-    createdAt: new Date(facts.at).toISOString(),
+    ...buildPlanHeader(facts, frame),
     request,
     rotation: mark,
     decisions: [],

@@ -73,6 +73,8 @@ export const errorActions = {
   "disable-requiretty":
     "add Defaults:USER !requiretty to /etc/sudoers on the remote host, where USER is the login user",
   "list-sudo-rights": "list the sudo permissions of the SSH user",
+  "resume-after-reconnect":
+    "when the host is reachable again, resume the run or update the host's copy of its journal",
   "outcome-unknown":
     "it is unknown whether the last command finished on the host; Perennial checks the current state before it repeats a step",
   "work-on-context":

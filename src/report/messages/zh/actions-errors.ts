@@ -55,6 +55,7 @@ export const errorActions: typeof english = {
   "ask-sudo-password": (p) => `请提供 sudo 密码：${p.option}（-K）只询问一次，用于所有节点`,
   "disable-requiretty": "请在远程主机的 /etc/sudoers 中加入 Defaults:USER !requiretty，USER 为登录用户",
   "list-sudo-rights": "查看 SSH 用户的 sudo 权限",
+  "resume-after-reconnect": "主机恢复连接后，继续该运行，或更新该主机上的操作日志副本",
   "outcome-unknown": "无法确定最后一条命令是否已在远程主机上完成；Perennial 重复某个步骤之前会先检查当前状态",
   "work-on-context":
     "若要操作 kubeconfig 上下文指向的集群，请在该集群的控制平面节点上执行本命令，或用 -f FILE 指定其集群文件",
