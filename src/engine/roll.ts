@@ -5,6 +5,7 @@
 //
 // `workers` processes one batch of nodes in parallel: swap, verify, restart the kubelet, verify it, wait until Ready. A failed
 // worker is rolled back and reported. More failures than the plan tolerates stop the run with `workers-failed`.
+import { isRenewingStage } from "../core/model/key-rotation.ts";
 import type { NodeName } from "../core/model/address.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import type { Phase } from "../core/model/plan.ts";
@@ -35,7 +36,7 @@ export async function roll(context: RunContext, phase: Phase, mode: DriveMode): 
     context.emit({ type: "node-started", node: each.node });
     await rollOne(context, { phase, each, mode });
     await updateCopies(context);
-    context.emit({ type: "node-done", node: each.node });
+    reportNodeDone(context, each.node);
   }
 }
 
@@ -152,7 +153,7 @@ async function workOne(context: RunContext, { phase, each, mode }: NodeTask): Pr
   } catch (error) {
     return failedWorker(context, { node, error: asAppError(error) });
   }
-  context.emit({ type: "node-done", node });
+  reportNodeDone(context, node);
 }
 
 async function failedWorker(
@@ -165,4 +166,9 @@ async function failedWorker(
   const { outcome } = await rollBackNode(context, node);
   context.memory.failedWorkers.push({ node, code, reason: toFailureReason(error), outcome });
   context.emit({ type: "worker-failed", node, code, outcome });
+}
+
+function reportNodeDone({ plan: { rotation }, emit }: RunContext, node: NodeName): void {
+  const renewsNothing = rotation !== undefined && !isRenewingStage(rotation.stage);
+  emit({ type: "node-done", node, ...(renewsNothing && { renewsNothing }) });
 }

@@ -134,7 +134,10 @@ function linesOf(
       return labelled("prove", live.leading(event.consumers));
     case "node-started":
     case "node-done":
-      return [...finished(), ...labelled("roll", live.node[event.type](event.node))];
+      return [
+        ...finished(),
+        ...labelled("roll", live.node[event.renewsNothing ? "node-updated" : event.type](event.node)),
+      ];
     case "gate-passed":
       return [...finished(), ...labelled("gate", live.gate(event.demand, event.members))];
     case "nodes-ready":

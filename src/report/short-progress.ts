@@ -202,7 +202,8 @@ function summarize({ label, texts, events }: Section, messages: Messages): reado
           nodes.includes(parseAddress(event.step.object).node),
       ).length;
       const replaced = files === 0 ? [] : [messages.runs.events.phases.swap(files, 0)];
-      return joined([words.renewed(nodes.toSorted().join(comma)), ...replaced]);
+      const isUpdate = events.some((event) => event.type === "node-done" && event.renewsNothing);
+      return joined([words[isUpdate ? "updated" : "renewed"](nodes.toSorted().join(comma)), ...replaced]);
     }
     case "prove": {
       const checks = events.filter((event) => event.type === "live-proved");

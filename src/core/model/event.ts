@@ -31,7 +31,12 @@ export type RunEvent =
       /** With the state `well`: set if the plan has no health check for the process. */
       readonly isUnverified?: true;
     }
-  | { readonly type: "node-started" | "node-done"; readonly node: NodeName }
+  | {
+      readonly type: "node-started" | "node-done";
+      readonly node: NodeName;
+      /** With `node-done`: set in a stage of a key rotation that renews no certificate. */
+      readonly renewsNothing?: true;
+    }
   | {
       readonly type: "gate-passed";
       readonly step: string;

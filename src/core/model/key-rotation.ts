@@ -60,6 +60,11 @@ export interface RotationMark {
   readonly record?: RotationRecord;
 }
 
+/** Checks whether a stage renews certificates. The other stages only replace keys, CA bundles and settings. */
+export function isRenewingStage(stage: RotationStage): boolean {
+  return stage === "clients" || stage === "servers";
+}
+
 /** Returns the lost keys without which the control plane does not start. A rollback would remove their replacements. */
 export function listIndispensableKeys({ keys }: Pick<RotationRecord, "keys">): readonly RotatedKeyName[] {
   return keys

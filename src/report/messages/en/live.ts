@@ -74,6 +74,7 @@ export const live = {
     node: {
       "node-started": (node: string) => `${node} started`,
       "node-done": (node: string) => `${node} is renewed and verified`,
+      "node-updated": (node: string) => `${node} is updated and verified`,
     },
     gate: (demand: "stable" | "quorum", members: number) =>
       demand === "stable"

@@ -59,6 +59,7 @@ export const runs = {
     reloaded: (processes: string, nodes: string) =>
       `reloaded ${processes}${nodes === "" ? "" : ` on ${nodes}`}`,
     renewed: (nodes: string) => `${nodes} renewed and verified`,
+    updated: (nodes: string) => `${nodes} updated and verified`,
     api: (objects: number, workloads: number) =>
       `${counted(objects, "object")} updated, ${counted(workloads, "workload")} restarted`,
     waiting: (names: string) => (names === "" ? "still running" : `still waiting for ${names}`),

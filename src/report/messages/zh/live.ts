@@ -61,6 +61,7 @@ export const live: typeof english = {
         : `etcd 没有响应，数据文件已复制到 ${file}，${bytes} 字节`,
     node: {
       "node-started": (node) => `${node} 开始`,
+      "node-updated": (node) => `${node} 已更新并通过验证`,
       "node-done": (node) => `${node} 已完成并通过验证`,
     },
     gate: (demand, members) =>

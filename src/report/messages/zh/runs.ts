@@ -51,6 +51,7 @@ export const runs: typeof english = {
     restarted: (processes, nodes) => `已重启 ${nodes === "" ? "" : `${nodes} 上的 `}${processes}`,
     reloaded: (processes, nodes) => `${nodes === "" ? "" : `${nodes} 上的 `}${processes} 已重新加载证书`,
     renewed: (nodes) => `${nodes} 已续期并通过验证`,
+    updated: (nodes) => `${nodes} 已更新并通过验证`,
     api: (objects, workloads) => `已更新 ${objects} 个对象，重启 ${workloads} 个工作负载`,
     waiting: (names) => (names === "" ? "仍在执行" : `仍在等待 ${names}`),
     took: (seconds) => `用时 ${seconds} 秒`,
