@@ -1,6 +1,7 @@
 // Recovering several nodes from an outage: restart order, worker batches, enough kubelets before the
 // controller-managers, and the state after each failure.
 import { describe, expect, it } from "vitest";
+import { digestOfPlan } from "../../src/core/plan/digest.ts";
 import type { RunEvent } from "../../src/core/model/event.ts";
 import type { ReadyCount } from "../../src/core/model/readiness.ts";
 import { resumeRun } from "../../src/engine/resume-run.ts";
@@ -56,6 +57,25 @@ describe("an outage", () => {
     });
     expectRunning(scene);
   });
+
+  it.each([
+    ["signer", true],
+    ["clients", undefined],
+  ] as const)(
+    "reports whether the rotation stage %s renews nothing on a node",
+    async (stage, renewsNothing) => {
+      const scene = outage({ workers: ["w1"] });
+      const plan = { ...scene.plan, rotation: { id: "r1", stage, keys: ["ca"] } } as const;
+      const events: RunEvent[] = [];
+      await run(
+        { ...scene, plan: { ...plan, digest: digestOfPlan(plan) } },
+        { onEvent: (event) => events.push(event) },
+      );
+      expect(events.filter(({ type }) => type === "node-done")).toEqual([
+        { type: "node-done", node: "w1", renewsNothing },
+      ]);
+    },
+  );
 
   it("journals how many nodes are ready, for the report", async () => {
     const scene = outage();

@@ -213,6 +213,16 @@ describe("the short progress", () => {
     ]);
   });
 
+  it.each([false, true])("reports a node as updated if the run renews nothing (verbose: %s)", (isVerbose) => {
+    const events = [
+      { type: "node-started", node: "w1" },
+      { type: "node-done", node: "w1", renewsNothing: true },
+    ] as const;
+    expect(replay(events, "en", isVerbose)).toContain("w1 updated and verified");
+    expect(replay(events, "en", isVerbose)).not.toContain("renewed");
+    expect(replay(events, "zh", isVerbose)).toContain("w1 已更新并通过验证");
+  });
+
   it("reports a failed worker at once, and the rest of its batch afterwards", () => {
     const text = replay([
       { type: "node-started", node: "w1" },
