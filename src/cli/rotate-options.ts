@@ -5,6 +5,7 @@ import type { RotateOptions, StartRequest } from "../app/rotate/request.ts";
 import { AppError } from "../core/model/errors.ts";
 import { rotatedKeyNames } from "../core/model/key-rotation.ts";
 import { safeText } from "../report/escape.ts";
+import { flags } from "../report/flags.ts";
 import { rotationMessages } from "../report/rotation-text.ts";
 import { parseWorkload } from "./copies-request.ts";
 import type { Io } from "./io.ts";
@@ -63,6 +64,17 @@ export function parseStageOptions(
     acceptOutage: options.acceptOutage === true,
     noSnapshot: options.snapshot === false,
   };
+}
+
+/** Returns the arguments that repeat the options which {@link parseStageOptions} parses. */
+export function formatStageOptions(options: RotateCommandOptions): readonly string[] {
+  return [
+    ...(options.restartWorkloads === true ? [flags.restartWorkloads] : []),
+    ...(options.restart ?? []).flatMap((name) => [flags.restart, name]),
+    ...(options.ignore ?? []).flatMap((name) => [flags.ignore, name]),
+    ...(options.acceptOutage === true ? [flags.acceptOutage] : []),
+    ...(options.snapshot === false ? ["--no-snapshot"] : []),
+  ];
 }
 
 /** Checks that `--kubeconfig-out` can be created, so that a rotation does not end without it. @throws AppError `usage`, `out-failed` */

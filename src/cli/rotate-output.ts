@@ -1,7 +1,7 @@
 // Prints the preview, the progress and the result of a key rotation, and chooses the exit code.
 import type { RotateOptions, RotationPreview, RotationResult } from "../app/rotate/request.ts";
 import { readAdminKubeconfig } from "../app/rotate/admin-kubeconfig.ts";
-import { hasOpenRotation } from "../app/rotate/status.ts";
+import { hasOpenRotation } from "../app/rotate/rotation-runs.ts";
 import type { Session } from "../app/session/session.ts";
 import { encodeError } from "../core/model/encode-records.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
@@ -33,6 +33,8 @@ export interface RotationContext {
   readonly session: Session;
   /** The command line that continues the work after the cause of a failure is fixed. */
   readonly retry: string;
+  /** The command line that continues the rotation, if `resume` would continue its rollback instead. */
+  readonly forward?: string;
 }
 
 export function toolFor({ options }: Pick<RotationContext, "options">): Tool {
@@ -66,7 +68,7 @@ export async function runStages<T>(
   action: (options: Omit<RotateOptions, "finishes">, pauseDisplay: PauseDisplay) => Promise<T>,
   report: (result: T) => Promise<number>,
 ): Promise<number> {
-  const { options, io, retry } = context;
+  const { options, io, retry, forward } = context;
   const stageOptions = parseStageOptions(options);
   const overrides = parseMinReadyOption(options);
   const progress = { display: openRunDisplay(context, "rotate"), hasStarted: false };
@@ -92,7 +94,11 @@ export async function runStages<T>(
     );
   } catch (error) {
     if (isAppError(error, "rotation-refused"))
-      throw new AppError("rotation-refused", { ...error.params, retry }, { cause: error });
+      throw new AppError(
+        "rotation-refused",
+        { ...error.params, retry, ...(forward !== undefined && { forward }) },
+        { cause: error },
+      );
     if (!progress.hasStarted) throw error;
     return reportError(error, context);
   }

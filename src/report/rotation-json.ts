@@ -28,6 +28,7 @@ export function statusToJson(status: RotationStatus, tool: Tool): object {
     ...recordToJson(record),
     nextStage: next,
     isPaused,
+    isRollingBack: status.isRollingBack === true,
     dependants,
     blindSpots: blindSpots.map((spot) =>
       spot.code === "not-read" ? { ...spot, reason: reasonText(spot.reason, "en") } : spot,

@@ -6,7 +6,7 @@ import {
   type RotationStatus,
   rotationStages,
 } from "../core/model/key-rotation.ts";
-import { nextRotationCommand } from "./advice/rotation.ts";
+import { nextRotationCommand, rotateKeysCommand } from "./advice/rotation.ts";
 import { prepareForDisplay } from "./display-data.ts";
 import { safeText } from "./escape.ts";
 import type { Language } from "./language.ts";
@@ -113,7 +113,7 @@ export function statusLines(status: RotationStatus, lang: Language): readonly st
   const isSigning = next !== "trust" && next !== "signer";
   return [
     words.open(safeText(record.id), listKeys(record), record.startedAt, isPaused),
-    words.nextStage(next, words.stages[next]),
+    status.isRollingBack ? words.rollingBack : words.nextStage(next, words.stages[next]),
     ...(dependants.length === 0
       ? ["", words.noDependants]
       : section(words.dependants, tableLines(dependants))),
@@ -128,6 +128,18 @@ export function statusLines(status: RotationStatus, lang: Language): readonly st
 export function nextLines(status: RotationStatus, tool: Tool, lang: Language): readonly string[] {
   const { next } = rotationMessages(lang);
   const command = safeText(nextRotationCommand(status, tool));
+  if (status.isRollingBack)
+    return [
+      next.forward(
+        safeText(
+          rotateKeysCommand(
+            status.record.keys.map(({ name }) => name),
+            tool,
+          ),
+        ),
+      ),
+      next.rollBack(command),
+    ];
   if (!status.isPaused) return [next.resume(command)];
   const hasCa = status.record.keys.some(({ name }) => name === "ca");
   return [...(hasCa ? [next.distribute] : []), next.finish(command)];

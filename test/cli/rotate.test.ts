@@ -5,16 +5,30 @@ import { mkdtempSync, readFileSync, statSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeAll, describe, expect, it, vi } from "vitest";
+import * as api from "../../src/app/rotate/api.ts";
 import * as rollBack from "../../src/app/rotate/roll-back.ts";
 import * as rotate from "../../src/app/rotate/rotate.ts";
 import * as status from "../../src/app/rotate/status.ts";
 import type { RunResult } from "../../src/app/run/apply.ts";
 import * as runs from "../../src/app/run/runs.ts";
 import { AppError } from "../../src/core/model/errors.ts";
-import type { RotationRecord, RotationStage, RotationStatus } from "../../src/core/model/key-rotation.ts";
+import type {
+  RotationRecord,
+  RotationStage,
+  RotationStatus,
+  StageOptions,
+} from "../../src/core/model/key-rotation.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
 import type { RunRecord } from "../../src/core/model/run-record.ts";
 import { closeSession, openNode } from "../../src/app/session/session.ts";
+import * as runCopies from "../../src/app/run/run-copies.ts";
+import { parseWorkload } from "../../src/cli/copies-request.ts";
+import { buildMark } from "../../src/core/plan/rotation/approval.ts";
+import * as progress from "../../src/core/plan/rotation/progress.ts";
+import * as records from "../../src/core/plan/rotation/record.ts";
+import type { RunView } from "../../src/engine/derive-run.ts";
+import * as engineRuns from "../../src/engine/runs.ts";
+import { rotationMessages } from "../../src/report/rotation-text.ts";
 import { renderError } from "../../src/report/error-text.ts";
 import { rotationRefusalSamples } from "../report/rotation-samples.ts";
 import { type CliOptions, runCli } from "../support/cli.ts";
@@ -227,20 +241,80 @@ describe("--kubeconfig-out", () => {
   });
 });
 
-describe("resume during a rotation", () => {
-  function fakeResume(stage: RotationStage, outcome: RunResult["outcome"]) {
-    const empty = { issued: [], changed: [], leftAlone: [], stages: [], restarted: null, down: null };
-    const result = {
-      ...empty,
-      run: renewal.summary.run,
-      outcome,
-      error: null,
-      rolledBack: outcome === "rolled-back",
-    };
-    vi.spyOn(runs, "resume").mockResolvedValue({ plan: planFor(stage), result });
-    return vi.spyOn(rotate, "continueRotation").mockResolvedValue({ outcome: "paused", status: paused() });
-  }
+const noOptions: StageOptions = {
+  finishes: false,
+  restartsWorkloads: false,
+  namedWorkloads: [],
+  ignored: [],
+  acceptOutage: false,
+  noSnapshot: false,
+};
+const approved: StageOptions = {
+  finishes: true,
+  restartsWorkloads: true,
+  namedWorkloads: [parseWorkload("pod/shop/job")],
+  ignored: ["node/w1"],
+  acceptOutage: true,
+  noSnapshot: true,
+};
 
+interface FakeRun extends Partial<RunView> {
+  readonly stage?: RotationStage;
+  readonly options?: StageOptions;
+}
+
+const undone = { state: "rolled-back", rollback: "operator", endedAt: 100 } as const;
+const failed = { state: "rolled-back", rollback: "failure", endedAt: 100 } as const;
+
+/** Replaces the journals and plans with those of `history`, oldest first. A run without a stage is a renewal. */
+function fakeHistory(history: readonly FakeRun[], marked = record) {
+  const listed = history.map(({ stage, options, ...rest }, index) => {
+    const run = `run${index}`;
+    const issued = new Map(stage === undefined ? [["slot", {}]] : []);
+    const view = {
+      run,
+      state: "succeeded",
+      startedAt: index,
+      rollback: null,
+      allStaged: true,
+      issued,
+      ...rest,
+    } as RunView;
+    const rotation = stage && {
+      id: "r1",
+      stage,
+      keys: ["ca"] as const,
+      record: marked,
+      ...(options && { options }),
+    };
+    return { run, view, error: null, plan: { ...renewal.plan, ...(rotation && { rotation }) } };
+  });
+  const findPlan = (id: string): Plan => listed.find(({ run }) => run === id)!.plan;
+  vi.spyOn(engineRuns, "listRuns").mockResolvedValue(listed);
+  vi.spyOn(runCopies, "findRuns").mockResolvedValue([]);
+  return {
+    readPlan: vi.spyOn(runCopies, "readRunPlan").mockImplementation(async (_, id) => findPlan(id)),
+    resume: vi.spyOn(runs, "resume").mockResolvedValue(null),
+    forward: vi.spyOn(rotate, "continueRotation").mockResolvedValue({ outcome: "paused", status: paused() }),
+    /** Makes `resume` end the newest run with the state that it has in `history`. */
+    resumeNewest() {
+      const { run, plan, view } = listed.at(-1)!;
+      const empty = { issued: [], changed: [], leftAlone: [], stages: [], restarted: null, down: null };
+      const outcome = view.state as RunResult["outcome"];
+      this.resume.mockResolvedValue({
+        plan,
+        result: { ...empty, run, outcome, error: null, rolledBack: outcome === "rolled-back" },
+      });
+      return this;
+    },
+  };
+}
+
+function fakeRollback() {
+  return vi.spyOn(rollBack, "rollBackRotation").mockResolvedValue({ outcome: "rolled-back", record });
+}
+
+describe("resume during a rotation", () => {
   it.each([
     ["signer", "abandoned", false, false],
     ["servers", "succeeded", false, false],
@@ -248,34 +322,181 @@ describe("resume during a rotation", () => {
     ["distrust", "succeeded", true, false],
     ["close", "abandoned", true, true],
   ] as const)(
-    "continues after %s %s (--revoke-now: %s, past the pause: %s)",
-    async (stage, outcome, revokes, finishes) => {
-      const spy = fakeResume(stage, outcome);
-      vi.spyOn(status, "readRotationStatus").mockResolvedValue(
-        paused(revokes ? { record: { ...record, revokesNow: true } } : {}),
-      );
+    "continues after %s %s without recorded options (--revoke-now: %s, past the pause: %s)",
+    async (stage, state, revokes, finishes) => {
+      const { forward } = fakeHistory(
+        [{ stage, state }],
+        revokes ? { ...record, revokesNow: true } : record,
+      ).resumeNewest();
       expect((await cli(["resume", "--restart-workloads"])).code).toBe(0);
-      expect(spy.mock.calls[0]?.[1]).toMatchObject({ finishes, restartsWorkloads: true });
+      expect(forward.mock.calls[0]?.[1]).toMatchObject({ finishes, restartsWorkloads: true });
     },
   );
 
-  it("continues up to the pause if no run is unfinished", async () => {
-    vi.spyOn(status, "hasOpenRotation").mockResolvedValue(true);
-    const spy = vi
-      .spyOn(rotate, "continueRotation")
-      .mockResolvedValue({ outcome: "paused", status: paused() });
-    expect(lastLine((await cli(["resume"])).out)).toContain("perennial rotate finish");
-    expect(spy.mock.calls[0]?.[1]).toMatchObject({ finishes: false });
+  it("records only the stage options in the mark", () => {
+    const options = { ...approved, run: { ticket: "x" } };
+    expect(buildMark(record, "trust", options).options).toEqual(approved);
   });
 
-  it("does not go forward after it has finished a rollback", async () => {
-    const spy = fakeResume("clients", "rolled-back");
-    expect(lastLine((await cli(["resume"])).out)).toContain(": perennial rollback --root");
-    expect(spy).not.toHaveBeenCalled();
+  it.each([true, false])(
+    "merges the newest run's options with its own (killed in a run: %s)",
+    async (isInRun) => {
+      const history = fakeHistory([
+        { stage: "trust", options: noOptions },
+        { stage: "signer", options: approved },
+      ]);
+      if (isInRun) history.resumeNewest();
+      await cli(["resume", "--ignore", "node/w2", "--restart", "pod/shop/job"]);
+      expect(history.forward.mock.calls[0]?.[1]).toMatchObject({
+        ...approved,
+        ignored: ["node/w1", "node/w2"],
+        approvedFor: "r1",
+      });
+    },
+  );
+
+  it("continues up to the pause if the newest run was approved without --finish", async () => {
+    const { forward } = fakeHistory([
+      { stage: "trust", options: approved },
+      { stage: "signer", options: noOptions },
+    ]);
+    expect(lastLine((await cli(["resume"])).out)).toContain("perennial rotate finish");
+    expect(forward.mock.calls[0]?.[1]).toMatchObject(noOptions);
+  });
+
+  it("does not pass the recorded options to rotate finish", async () => {
+    const { forward } = fakeHistory([{ stage: "servers", options: approved }]);
+    await cli(["rotate", "finish"]);
+    expect(forward.mock.calls[0]?.[1]).toMatchObject({ ...noOptions, finishes: true });
+  });
+
+  it("prints the closing lines of rotate after the close run", async () => {
+    fakeHistory([{ stage: "close" }])
+      .resumeNewest()
+      .forward.mockResolvedValue(null);
+    const { out } = await cli(["resume"]);
+    expect(out).toContain("--discovery-token-ca-cert-hash sha256:");
+    expect(lastLine(out)).toContain("perennial verify");
+  });
+
+  it("reads only the plan of the close run if nothing is open", async () => {
+    const { readPlan } = fakeHistory([{}, { stage: "trust" }, { stage: "close" }, {}, {}]);
+    await cli(["resume"]);
+    expect(readPlan.mock.calls.map(([, run]) => run)).toEqual(["run2"]);
+  });
+
+  it.each(["en", "zh"] as const)(
+    "ends renew --resume with the command that continues the rotation in %s",
+    async (lang) => {
+      fakeHistory([{ stage: "trust" }]).resumeNewest();
+      const { out } = await cli(["renew", "--resume", "--yes"], { lang });
+      expect(out).toContain(rotationMessages(lang).stageOfOpen("run0"));
+      expect(lastLine(out)).toContain(`perennial resume --root ${root}`);
+    },
+  );
+});
+
+describe("resume during the rollback of a rotation", () => {
+  it.each([
+    ["between two runs", [{ stage: "signer", options: approved, ...undone }], false],
+    ["in a run", [{ stage: "signer", options: approved, ...undone }], true],
+    [
+      "after a failed stage",
+      [
+        { stage: "signer", ...undone },
+        { stage: "clients", options: approved, ...failed },
+      ],
+      false,
+    ],
+  ] as const)("continues a rollback that was killed %s", async (_, later, isInRun) => {
+    const history = fakeHistory([{ stage: "trust" }, ...later]);
+    if (isInRun) history.resumeNewest();
+    const undo = fakeRollback();
+    expect((await cli(["resume"])).out).toContain("Rolled back rotation r1");
+    expect(history.forward).not.toHaveBeenCalled();
+    expect(undo.mock.calls[0]?.[2]).toMatchObject({
+      ...noOptions,
+      restartsWorkloads: true,
+      namedWorkloads: approved.namedWorkloads,
+      trustsOldKeys: false,
+      acceptExpired: false,
+    });
+  });
+
+  it.each([
+    ["an automatic rollback", [{ stage: "signer", ...failed }]],
+    [
+      "rotate KEY",
+      [
+        { stage: "signer", ...undone },
+        { stage: "signer", startedAt: 200, state: "abandoned" },
+      ],
+    ],
+  ] as const)("goes forward after %s", async (_, later) => {
+    const { forward } = fakeHistory([{ stage: "trust" }, ...later]);
+    await cli(["resume"]);
+    expect(forward).toHaveBeenCalled();
+  });
+
+  it("stops after it has completed an automatic rollback", async () => {
+    const { forward } = fakeHistory([{ stage: "trust" }, { stage: "signer", ...failed }]).resumeNewest();
+    const undo = fakeRollback();
+    expect(lastLine((await cli(["resume"])).out)).toContain("continue the rotation: perennial resume");
+    expect([forward.mock.calls, undo.mock.calls]).toEqual([[], []]);
+  });
+
+  it.each([
+    [
+      [{ stage: "distrust" }, { stage: "close", ...undone }],
+      "rollback run2 --ignore node/w1 --root ROOT --trust-old-keys",
+    ],
+    [[{ stage: "signer", ...undone, state: "closed" }], "rotate ca --root ROOT"],
+  ] as const)("ends a refusal with a command that gets past it (%#)", async (later, command) => {
+    fakeHistory([{ stage: "trust" }, ...later]);
+    const { code, err } = await cli(["resume", "--ignore", "node/w1", "--no-snapshot"]);
+    expect(lastLine(err).split(": perennial ")[1]).toBe(command.replace("ROOT", root));
+    expect(code).toBe(4);
+  });
+
+  it("advises rollback if expired certificates would be restored", async () => {
+    fakeHistory([{ stage: "trust" }, { stage: "signer", ...undone }]);
+    fakeRollback().mockRejectedValue(new AppError("rollback-expired", { run: "run0", names: ["apiserver"] }));
+    expect(lastLine((await cli(["resume"])).err)).toContain(": perennial rollback run1 --root");
+  });
+
+  it("is advised by rotate status instead of rotate finish", async () => {
+    fakeHistory([{ stage: "servers" }, { stage: "distrust", ...undone }]);
+    vi.spyOn(records, "findRotationRecord").mockReturnValue(record);
+    vi.spyOn(progress, "findNextStage").mockReturnValue("distrust");
+    vi.spyOn(api, "surveyApi").mockResolvedValue({
+      nodes: [],
+      dependants: [],
+      blindSpots: [],
+      restarted: [],
+      notSelected: [],
+    });
+    expect(lastLine((await cli(["rotate", "status"])).out)).toBe(
+      `To continue the rollback: perennial resume --root ${root}`,
+    );
   });
 });
 
 describe("rollback of a rotation", () => {
+  it("inherits only the workload selection, and announces it in the confirmation", async () => {
+    vi.spyOn(runs, "readRunRecord").mockResolvedValue({ ...renewal, plan: planFor("trust") });
+    fakeHistory([{ stage: "trust" }, { stage: "signer", options: approved }]);
+    const undo = fakeRollback();
+    const { err } = await cli(["rollback", "run0"], { answer: "yes" });
+    expect(err).toMatch(/all namespaces.*\n.*shop\/job\nRoll back all stages/);
+    const { namedWorkloads } = approved;
+    expect(undo.mock.calls[0]?.[2]).toMatchObject({
+      ...noOptions,
+      restartsWorkloads: true,
+      namedWorkloads,
+      trustsOldKeys: false,
+    });
+  });
+
   it("needs --trust-old-keys in addition to --yes", async () => {
     vi.spyOn(runs, "readRunRecord").mockResolvedValue({ ...renewal, plan: planFor("distrust") });
     vi.spyOn(rollBack, "rollBackRotation").mockImplementation((_, { keys }, { trustsOldKeys }) =>

@@ -6,6 +6,7 @@ import type { Plan } from "../../core/model/plan.ts";
 import type { PrivateKey } from "../../core/pki/keys.ts";
 import type { PlanFrame } from "../../core/plan/build.ts";
 import { digestOfPlan } from "../../core/plan/digest.ts";
+import { buildMark } from "../../core/plan/rotation/approval.ts";
 import { listExpiredLeaves, needsOutage } from "../../core/plan/rotation/outage.ts";
 import { listOldLeaves } from "../../core/plan/rotation/progress.ts";
 import { composeStage } from "../../core/plan/rotation/stage-changes.ts";
@@ -47,7 +48,7 @@ async function draftStage(
   { record, stage, newKeys, options }: StageTask,
 ): Promise<PlannedStage> {
   const { session, facts, files, places, extraResult: members = [] } = snapshot;
-  const mark = { id: record.id, stage, keys: record.keys.map(({ name }) => name), record };
+  const mark = buildMark(record, stage, options);
   const isDown = isOutage(snapshot, record);
   const takesSnapshot = !options.noSnapshot && stage === (isDown ? "clients" : "trust");
   const asked: PlanRequest = {

@@ -1,25 +1,16 @@
 // The requests and results of the `rotate` commands.
-import type { ObjectName } from "../../core/model/api-object.ts";
 import type {
   RotatedKeyName,
   RotationEvent,
   RotationRecord,
   RotationStage,
   RotationStatus,
+  StageOptions,
 } from "../../core/model/key-rotation.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { RunOptions, RunResult } from "../run/apply.ts";
 
-export interface RotateOptions {
-  /** Continues past the pause. */
-  readonly finishes: boolean;
-  /** Restarts the workloads of all namespaces that hold an old CA or token, and not only those of kube-system. */
-  readonly restartsWorkloads: boolean;
-  readonly namedWorkloads: readonly ObjectName[];
-  /** The names of the dependants that do not block a stage. An ignored node may be unreachable. */
-  readonly ignored: readonly string[];
-  readonly acceptOutage: boolean;
-  readonly noSnapshot: boolean;
+export interface RotateOptions extends StageOptions {
   readonly run: RunOptions;
   readonly onEvent: (event: RotationEvent) => void;
   /** Called with each stage's plan. Returns further options for its run, such as a progress display. */

@@ -51,15 +51,19 @@ export async function startRotation(
   return runStages(session, rotation);
 }
 
-/** Continues the open rotation. Returns null if there is none. @throws AppError as {@link startRotation} does */
+/**
+ * Continues the open rotation. Returns null if there is none. `approvedFor` is the ID of the rotation whose options were inherited.
+ * @throws AppError as {@link startRotation} does
+ */
 export async function continueRotation(
   session: Session,
-  options: RotateOptions & { readonly approve?: Approve },
+  options: RotateOptions & { readonly approve?: Approve; readonly approvedFor?: string },
 ): Promise<RotationResult | null> {
   await refuseUnfinishedRun(session);
   const rotation = await withSnapshot(session, async (snapshot): Promise<Rotation | null> => {
     const record = findRotationRecord(snapshot.facts, snapshot.files);
     if (record === null) return null;
+    refuseOtherRotation(snapshot, { id: options.approvedFor ?? record.id });
     const open = { record, newKeys: new Map(), options };
     if (options.approve) await askApproval(snapshot, open, options.approve);
     return open;
@@ -127,7 +131,7 @@ async function prepareNext(
 }
 
 /** No lock is held between two stages, so another operator may have started a rotation since this one was approved. */
-function refuseOtherRotation({ facts, files }: Snapshot, { id }: RotationRecord): void {
+function refuseOtherRotation({ facts, files }: Snapshot, { id }: Pick<RotationRecord, "id">): void {
   const open = findRotationRecord(facts, files);
   if (open !== null && open.id !== id)
     throw refuse({ why: "already-open", keys: open.keys.map(({ name }) => name) });

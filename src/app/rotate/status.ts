@@ -1,14 +1,18 @@
 // Implements `rotate status`: the next stage of the open rotation, and what still depends on the old keys.
 import { isAppError } from "../../core/model/errors.ts";
-import type { Dependant, RotationRecord, RotationStatus } from "../../core/model/key-rotation.ts";
+import type {
+  Dependant,
+  RotationRecord,
+  RotationStatus,
+  WorkloadSelection,
+} from "../../core/model/key-rotation.ts";
 import { doNodesDisagree } from "../../core/plan/rotation/agreement.ts";
 import { findNextStage, listOldLeaves } from "../../core/plan/rotation/progress.ts";
 import { findRotationRecord } from "../../core/plan/rotation/record.ts";
 import { needsFinish } from "../../core/plan/rotation/sequence.ts";
 import type { Session } from "../session/session.ts";
 import { surveyApi } from "./api.ts";
-import type { RotateOptions } from "./request.ts";
-import { listRotationRuns } from "./rotation-runs.ts";
+import { readRotationProgress } from "./rotation-runs.ts";
 import { toApiTask } from "./settle.ts";
 import { type Snapshot, withSnapshot } from "./snapshot.ts";
 
@@ -16,27 +20,28 @@ import { type Snapshot, withSnapshot } from "./snapshot.ts";
 export function readRotationStatus(session: Session): Promise<RotationStatus | null> {
   return withSnapshot(session, async (snapshot) => {
     const record = findRotationRecord(snapshot.facts, snapshot.files);
-    return record === null ? null : surveyRotation(snapshot, record);
+    if (record === null) return null;
+    const status = await surveyRotation(snapshot, record);
+    return (await isRollingBack(session, record))
+      ? { ...status, isPaused: false, isRollingBack: true }
+      : status;
   });
 }
 
-/** Checks the journals for a rotation that has started and not ended. Returns false if they cannot be read. */
-export async function hasOpenRotation(session: Session): Promise<boolean> {
+/** Returns false if the journals cannot be read, because the rest of the status does not depend on them. */
+async function isRollingBack(session: Session, { id }: RotationRecord): Promise<boolean> {
   try {
-    const newest = (await listRotationRuns(session)).find(({ view }) => view.state === "succeeded");
-    return newest !== undefined && newest.mark.stage !== "close";
+    return (await readRotationProgress(session, id))?.isRollingBack === true;
   } catch (error) {
     if (isAppError(error)) return false;
     throw error;
   }
 }
 
-type Selection = Pick<RotateOptions, "restartsWorkloads" | "namedWorkloads">;
-
 export async function surveyRotation(
   snapshot: Snapshot,
   record: RotationRecord,
-  selection: Selection = { restartsWorkloads: false, namedWorkloads: [] },
+  selection: WorkloadSelection = { restartsWorkloads: false, namedWorkloads: [] },
 ): Promise<
   RotationStatus & { readonly restarted: readonly string[]; readonly notSelected: readonly string[] }
 > {

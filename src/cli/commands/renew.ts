@@ -177,7 +177,8 @@ export async function runRenew(
   const renew = async (session: Session, printNext: PrintNext): Promise<number> => {
     const selected = await findRepair(names, { options, io, session });
     if (selected !== null) return (await loadRepair()).runRepair(selected, { options, io, session });
-    const resumed = options.resume === true ? await resumeFirst(session, options, io) : exitCodes.ok;
+    const resumed =
+      options.resume === true ? await resumeFirst(session, options, io, printNext) : exitCodes.ok;
     if (resumed !== exitCodes.ok) return resumed;
     const unwritable: AppError[] = [];
     const onUnwritable = (errors: readonly AppError[]): void => void unwritable.push(...errors);

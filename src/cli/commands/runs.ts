@@ -47,6 +47,7 @@ import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { reportLeftOut } from "../left-out.ts";
 import { parseMinReadyOption } from "../min-ready.ts";
+import type { PrintNext } from "../next-step-last.ts";
 import { type NodeOptions, type PlanningOptions, nodeArguments } from "../options.ts";
 import {
   type RunCommandOptions,
@@ -81,7 +82,7 @@ export async function runResume(
 const loadRotation = () => import("./rotate-runs.ts");
 
 async function isRotationOpen(session: Session): Promise<boolean> {
-  return (await import("../../app/rotate/status.ts")).hasOpenRotation(session);
+  return (await import("../../app/rotate/rotation-runs.ts")).hasOpenRotation(session);
 }
 
 /** Resumes an interrupted run before a new run starts, and returns the exit code. Prints nothing if no run was interrupted. */
@@ -89,11 +90,16 @@ export async function resumeFirst(
   session: Session,
   options: NodeOptions & RunCommandOptions & { readonly output: string },
   io: Io,
+  printNext: PrintNext = (text) => io.out(text),
 ): Promise<number> {
   const resumed = await runWithProgress({ options, io, session }, (runOptions) =>
     resume(session, null, runOptions),
   );
-  return resumed === null ? exitCodes.ok : reportResume(resumed, options, io);
+  if (resumed === null) return exitCodes.ok;
+  const code = reportResume(resumed, options, io);
+  if (resumed.plan.rotation !== undefined)
+    await (await loadRotation()).reportOpenRotation(resumed, { options, io, session }, printNext);
+  return code;
 }
 
 /** Prints the result of `resume` and returns its exit code. */

@@ -436,7 +436,11 @@ export interface ErrorParams {
 
   // --- key rotations
   /** `retry` is the command line that continues the refused work. */
-  "rotation-refused": RotationRefusal & { readonly retry?: string };
+  "rotation-refused": RotationRefusal & {
+    readonly retry?: string;
+    /** The command that continues the rotation, if `resume` would continue its rollback instead. */
+    readonly forward?: string;
+  };
 
   // --- app, cli
   /** The plan has steps that `plan --script` cannot express in shell. */

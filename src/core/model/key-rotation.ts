@@ -1,5 +1,6 @@
 // The replacement of CA keys and of the service account key: its record on the nodes, its stages and its status (ADR 0034).
 import type { NodeName } from "./address.ts";
+import type { ObjectName } from "./api-object.ts";
 import type { ReasonOrText } from "./reason.ts";
 import type { RunId } from "./run.ts";
 
@@ -51,6 +52,21 @@ export function standbyKeyPath(keyPath: string): string {
   return `${keyPath}.standby`;
 }
 
+/** The options that the operator approves for all stages of a command. */
+export interface StageOptions {
+  /** Continues past the pause. */
+  readonly finishes: boolean;
+  /** Restarts the workloads of all namespaces that hold an old CA or token, and not only those of kube-system. */
+  readonly restartsWorkloads: boolean;
+  readonly namedWorkloads: readonly ObjectName[];
+  /** The names of the dependants that do not block a stage. An ignored node may be unreachable. */
+  readonly ignored: readonly string[];
+  readonly acceptOutage: boolean;
+  readonly noSnapshot: boolean;
+}
+
+export type WorkloadSelection = Pick<StageOptions, "restartsWorkloads" | "namedWorkloads">;
+
 /** Marks a plan as one stage of a rotation. */
 export interface RotationMark {
   readonly id: string;
@@ -58,6 +74,8 @@ export interface RotationMark {
   readonly keys: readonly RotatedKeyName[];
   /** A rollback needs the record after it has removed the file from the nodes. */
   readonly record?: RotationRecord;
+  /** The options with which `resume` continues. Absent in the plans of earlier versions. */
+  readonly options?: StageOptions;
 }
 
 /** Checks whether a stage renews certificates. The other stages only replace keys, CA bundles and settings. */
@@ -129,6 +147,8 @@ export interface RotationStatus {
   readonly next: RotationStage;
   /** True if only `rotate finish` starts that stage. */
   readonly isPaused: boolean;
+  /** Set if the operator has started a rollback, which `resume` continues. */
+  readonly isRollingBack?: true;
   readonly dependants: readonly Dependant[];
   readonly blindSpots: readonly BlindSpot[];
 }

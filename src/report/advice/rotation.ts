@@ -1,16 +1,25 @@
 // Advice for a key rotation that is open, or that cannot start or continue.
 import { assertNever, type ErrorParams } from "../../core/model/errors.ts";
-import type { Dependant, RotationStatus } from "../../core/model/key-rotation.ts";
+import type { Dependant, RotatedKeyName, RotationStatus } from "../../core/model/key-rotation.ts";
 import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import { plainTool, type Tool } from "../tool-command.ts";
 import { type Action, note, run, when } from "./action.ts";
 import type { ErrorAdvisers } from "./errors.ts";
 
-/** Returns the command that continues an open rotation. */
-export function nextRotationCommand({ isPaused, dependants }: RotationStatus, tool: Tool): string {
+/** Returns the command that continues an open rotation, or its rollback. */
+export function nextRotationCommand(
+  { isPaused, isRollingBack, dependants }: RotationStatus,
+  tool: Tool,
+): string {
+  if (isRollingBack) return tool("resume");
   const restart = dependants.some(({ kind }) => kind === "workload") ? ` ${flags.restartWorkloads}` : "";
   return tool(`${isPaused ? "rotate finish" : "resume"}${restart}`);
+}
+
+/** Returns the command that starts a rotation of `keys`, or continues the open one even if it is partly rolled back. */
+export function rotateKeysCommand(keys: readonly RotatedKeyName[], tool: Tool): string {
+  return tool(`rotate ${keys.join(" ")}`);
 }
 
 function withFlag(command: string, flag: string): string {
@@ -96,9 +105,9 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
     case "forward-only":
     case "run-closed":
     case "run-missing":
-      return [run("rotation-go-forward", tool("resume"))];
+      return [run("rotation-go-forward", refusal.forward ?? tool("resume"))];
     case "nodes-lag":
-      return [run("rotation-catch-up", tool("resume"))];
+      return [run("rotation-catch-up", refusal.forward ?? tool("resume"))];
     case "gate":
     case "api":
       return [run("rotation-diagnose", tool("diagnose")), run("rotation-retry", retry())];

@@ -42,6 +42,10 @@ export const rotationEn = {
     rollBack: (id: string, keys: string) =>
       `Roll back all stages of rotation ${id} (${keys})? Only 'yes' will be accepted to continue: `,
   },
+  rollbackRestarts: {
+    all: "The rollback restarts the workloads in all namespaces that depend on a new key.",
+    named: (names: string) => `The rollback restarts these workloads if they depend on a new key: ${names}`,
+  },
   dryRun: (command: string) => `Nothing was changed. To start the rotation: ${command}`,
   events: {
     started: (position: string, stage: string, text: string) => `Stage ${position}, ${stage}: ${text}`,
@@ -55,6 +59,7 @@ export const rotationEn = {
   open: (id: string, keys: string, startedAt: number, isPaused: boolean) =>
     `Rotation ${id} of ${keys}, started on ${formatDate(startedAt)}, is ${isPaused ? "paused" : "unfinished"}.`,
   nextStage: (stage: string, text: string) => `Next stage: ${stage} (${text})`,
+  rollingBack: "Its rollback has started and is not complete.",
   dependants: "These still depend on an old key:",
   noDependants: "Nothing was found that depends on an old key.",
   dependence,
@@ -74,6 +79,8 @@ export const rotationEn = {
       "Replace the kubeconfigs outside the nodes. rotate status --kubeconfig-out FILE saves a new admin kubeconfig.",
     finish: (command: string) => `When all clients have new credentials, finish the rotation: ${command}`,
     resume: (command: string) => `To continue the rotation: ${command}`,
+    forward: (command: string) => `To continue the rotation instead of its rollback: ${command}`,
+    rollBack: (command: string) => `To continue the rollback: ${command}`,
   },
   finished: (keys: string) => `Rotated ${keys}. The old keys are no longer trusted.`,
   backups: "The backups of the rotation's runs contain the old private keys until runs prune deletes them.",
@@ -84,6 +91,7 @@ export const rotationEn = {
     `the rotation is unfinished, and its completed stages remain in effect. To continue: ${command}`,
   notStarted: (command: string) =>
     `The rotation was interrupted before it changed anything. To start it again, with its original options: ${command}`,
-  rollbackContinues: (run: string, command: string) =>
-    `Rolled back run ${run}, which is one stage of a key rotation. To continue the rollback of the rotation: ${command}`,
+  runRolledBack: (run: string) => `Rolled back run ${run}, which is one stage of a key rotation.`,
+  continuingRollback: (id: string) => `Continuing the rollback of rotation ${id}.`,
+  stageOfOpen: (run: string) => `Run ${run} is one stage of a key rotation, which is still open.`,
 };

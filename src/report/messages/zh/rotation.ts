@@ -39,6 +39,10 @@ export const rotationZh: typeof rotationEn = {
     rotate: "执行这些阶段？只有输入 yes 才会继续：",
     rollBack: (id, keys) => `回滚轮换 ${id}（${keys}）的所有阶段？只有输入 yes 才会继续：`,
   },
+  rollbackRestarts: {
+    all: "回滚会重启所有命名空间中依赖新密钥的工作负载。",
+    named: (names) => `如果以下工作负载依赖新密钥，回滚会重启它们：${names}`,
+  },
   dryRun: (command) => `未做任何更改。开始轮换：${command}`,
   events: {
     started: (position, stage, text) => `阶段 ${position}，${stage}：${text}`,
@@ -52,6 +56,7 @@ export const rotationZh: typeof rotationEn = {
   open: (id, keys, startedAt, isPaused) =>
     `${keys} 的轮换 ${id} 开始于 ${formatDateIso(startedAt)}，${isPaused ? "现已暂停" : "尚未完成"}。`,
   nextStage: (stage, text) => `下一阶段：${stage}（${text}）`,
+  rollingBack: "该轮换的回滚已开始，但尚未完成。",
   dependants: "以下对象仍依赖旧密钥：",
   noDependants: "未发现依赖旧密钥的对象。",
   dependence,
@@ -70,6 +75,8 @@ export const rotationZh: typeof rotationEn = {
       "请替换节点之外的 kubeconfig。rotate status --kubeconfig-out FILE 可保存新的管理员 kubeconfig。",
     finish: (command) => `所有客户端都换用新凭据后，完成轮换：${command}`,
     resume: (command) => `继续轮换：${command}`,
+    forward: (command) => `放弃回滚并继续轮换：${command}`,
+    rollBack: (command) => `继续回滚：${command}`,
   },
   finished: (keys) => `已轮换 ${keys}。旧密钥不再受信任。`,
   backups: "在用 runs prune 删除之前，本次轮换各次运行的备份中仍含有旧私钥。",
@@ -78,6 +85,7 @@ export const rotationZh: typeof rotationEn = {
   interrupted: "轮换在两次运行之间被中断",
   stillOpen: (command) => `轮换尚未完成，已完成的阶段仍然有效。继续：${command}`,
   notStarted: (command) => `轮换在做出任何更改之前被中断。请带上原来的选项重新开始：${command}`,
-  rollbackContinues: (run, command) =>
-    `已回滚运行 ${run}，它是密钥轮换的一个阶段。继续回滚整个轮换：${command}`,
+  runRolledBack: (run) => `已回滚运行 ${run}，它是密钥轮换的一个阶段。`,
+  continuingRollback: (id) => `继续回滚轮换 ${id}。`,
+  stageOfOpen: (run) => `运行 ${run} 是密钥轮换的一个阶段，该轮换尚未完成。`,
 };
