@@ -10,6 +10,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { TLSSocket, createSecureContext } from "node:tls";
 import { isAppError, errorMessage } from "../core/model/errors.ts";
 import type { ReasonOrText } from "../core/model/reason.ts";
+import { objectOrEmpty } from "../core/model/untrusted-json.ts";
+import { isFromFrontProxy, readPemBlocks, reviewToken } from "./authentication.ts";
 import { type EtcdStore, openStore } from "./etcd-store.ts";
 import { type Flags, requireFlag, readFlags } from "./flags.ts";
 import { klog } from "./klog.ts";
@@ -29,12 +31,16 @@ export async function runApiServer(lab: Lab, args: readonly string[]): Promise<v
   klog("I", "server.go:632", "external host was not specified, using 127.0.0.1");
   const loopback = await makeSelfSigned("apiserver-loopback-client", ["apiserver-loopback-client"]);
   const serving = readServing(flags);
+  const trust: Trust = {
+    frontProxyCas: readPemBlocks(flags, "requestheader-client-ca-file"),
+    tokenKeys: readPemBlocks(flags, "service-account-key-file"),
+  };
   const store = openStore(flags);
   await untilEtcd(store, flags, lab.pace);
   const server = createServer(
     { ...serving, requestCert: true, rejectUnauthorized: false },
     (request, response) => {
-      void handleRequest(store, request).then(({ status, body }) => {
+      void handleRequest(store, trust, request).then(({ status, body }) => {
         response.writeHead(status, { "content-type": "application/json" }).end(body);
       });
     },
@@ -55,6 +61,12 @@ export async function runApiServer(lab: Lab, args: readonly string[]): Promise<v
 
 function everywhere(flags: Flags): string {
   return isIPv6(flags.get("advertise-address") ?? "") ? "::" : "0.0.0.0";
+}
+
+/** The front proxy's CAs and the service account keys, in PEM. The fake reads them only at start-up. */
+interface Trust {
+  readonly frontProxyCas: readonly string[];
+  readonly tokenKeys: readonly string[];
 }
 
 interface Serving {
@@ -147,13 +159,36 @@ const discovery: Readonly<Record<string, object>> = {
   },
 };
 
-async function handleRequest(store: EtcdStore, request: IncomingMessage): Promise<Reply> {
-  const { pathname } = new URL(request.url ?? "/", "https://localhost");
+const systemNamespace = "/api/v1/namespaces/kube-system";
+
+/** The objects that every cluster has, by path. They are served until they are overwritten. */
+const initialObjects: Readonly<Record<string, string>> = {
+  [systemNamespace]: JSON.stringify({
+    apiVersion: "v1",
+    kind: "Namespace",
+    metadata: { name: "kube-system" },
+  }),
+  [`${systemNamespace}/serviceaccounts/default`]: JSON.stringify({
+    apiVersion: "v1",
+    kind: "ServiceAccount",
+    metadata: { name: "default", namespace: "kube-system" },
+  }),
+};
+
+async function handleRequest(store: EtcdStore, trust: Trust, request: IncomingMessage): Promise<Reply> {
+  const { pathname, searchParams } = new URL(request.url ?? "/", "https://localhost");
   try {
     if (/^\/(livez|readyz|healthz)$/.test(pathname)) return await health(store);
     const { socket } = request;
-    if (!(socket instanceof TLSSocket) || !socket.authorized || isClientCertificateExpired(socket))
-      return unauthorized(socket);
+    const isClient = socket instanceof TLSSocket && socket.authorized && !isClientCertificateExpired(socket);
+    if (!isClient && !isFromFrontProxy(request, trust.frontProxyCas)) return unauthorized(socket);
+    if (pathname === "/metrics") return { status: 200, body: "" };
+    if (request.method === "POST" && pathname === "/apis/authentication.k8s.io/v1/tokenreviews")
+      return { status: 201, body: JSON.stringify(reviewToken(await bodyOf(request), trust.tokenKeys)) };
+    if (request.method === "POST" && searchParams.has("dryRun"))
+      return { status: 201, body: await bodyOf(request) };
+    if (request.method === "PATCH" && pathname === systemNamespace)
+      return await patchObject(store, request, pathname);
     if (pathname in discovery) return { status: 200, body: JSON.stringify(discovery[pathname]) };
     return await onObject(store, request, pathname);
   } catch (error) {
@@ -218,7 +253,7 @@ async function onObject(store: EtcdStore, request: IncomingMessage, path: string
       return { status: 200, body };
     case "GET": {
       if (collection.test(path)) return { status: 200, body: listObject(await store.list(key)) };
-      const found = await store.get(key);
+      const found = await readObject(store, path);
       return found === null ? missing : { status: 200, body: found };
     }
     case "DELETE":
@@ -227,6 +262,28 @@ async function onObject(store: EtcdStore, request: IncomingMessage, path: string
     default:
       return statusObject(405, "MethodNotAllowed", "the server does not allow this method");
   }
+}
+
+async function readObject(store: EtcdStore, path: string): Promise<string | null> {
+  return (await store.get(`/registry${path}`)) ?? initialObjects[path] ?? null;
+}
+
+async function patchObject(store: EtcdStore, request: IncomingMessage, path: string): Promise<Reply> {
+  const patch: unknown = JSON.parse(await bodyOf(request));
+  const body = JSON.stringify(applyMergePatch(JSON.parse((await readObject(store, path)) ?? "{}"), patch));
+  await store.put(`/registry${path}`, body);
+  return { status: 200, body };
+}
+
+/** Applies a JSON merge patch (RFC 7386). */
+function applyMergePatch(target: unknown, patch: unknown): unknown {
+  if (typeof patch !== "object" || patch === null || Array.isArray(patch)) return patch;
+  const merged = new Map(Object.entries(objectOrEmpty(target)));
+  for (const [name, value] of Object.entries(patch)) {
+    if (value === null) merged.delete(name);
+    else merged.set(name, applyMergePatch(merged.get(name), value));
+  }
+  return Object.fromEntries(merged);
 }
 
 async function bodyOf(request: IncomingMessage): Promise<string> {

@@ -3,6 +3,7 @@
 import { X509Certificate } from "node:crypto";
 import { createServer } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
+import { isClientSignedBy, readPemBlocks } from "./authentication.ts";
 import { type Credentials, sendLabApiRequest, readCredentials } from "./credentials.ts";
 import { requireFlag, readFlags } from "./flags.ts";
 import { klog } from "./klog.ts";
@@ -34,9 +35,11 @@ export async function runLeader(
   for (const signal of ["SIGTERM", "SIGINT"] as const) process.once(signal, () => process.exit(0));
   const credentials = readCredentials(hostRootDirectory(lab, host), requireFlag(flags, "kubeconfig"));
   const pair = await makeSelfSigned("localhost", ["localhost", "127.0.0.1"]);
-  const server = createServer({ ...pair }, (request, response) => {
-    const isHealth = request.url === "/healthz";
-    response.writeHead(isHealth ? 200 : 403).end(isHealth ? "ok" : "Forbidden");
+  const clientCas = readPemBlocks(flags, "client-ca-file");
+  const tls = { ...pair, requestCert: clientCas.length > 0, rejectUnauthorized: false };
+  const server = createServer(tls, (request, response) => {
+    const isAllowed = request.url === "/healthz" || isClientSignedBy(request, clientCas);
+    response.writeHead(isAllowed ? 200 : 403).end(isAllowed ? "ok" : 'Forbidden: User "system:anonymous"');
   });
   const port = flags.get("secure-port") ?? (name === "kube-scheduler" ? "10259" : "10257");
   await startListening(server, flags.get("bind-address"), port);

@@ -15,7 +15,6 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
   "It starts a key rotation, which needs a running cluster": [
     "refusal authority-key-absent: perennial rotate",
     "refusal authority-not-renewable: perennial rotate",
-    "refusal externally-managed: perennial rotate",
   ],
   "It follows a refused key rotation, which needs a running cluster": [
     "error rotation-refused: perennial check",
