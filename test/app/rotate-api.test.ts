@@ -184,6 +184,7 @@ describe("the API during a rotation of ca and sa", { ...needs("api-server"), tim
     expect(blindSpots.map(({ code }) => code)).toEqual([
       "outside-kubeconfigs",
       "outside-tokens",
+      "other-copies",
       "process-memory",
       "not-read",
     ]);

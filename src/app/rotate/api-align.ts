@@ -48,7 +48,11 @@ export function createEmptySurvey(states: readonly KeyState[]): ApiSurvey {
     "etcd-ca": "outside-etcd-clients",
     "front-proxy-ca": "process-memory",
   } as const;
-  const found = new Set([...states.map(({ key }) => codes[key.name]), "process-memory" as const]);
+  const found = new Set([
+    ...states.map(({ key }) => codes[key.name]),
+    "other-copies",
+    "process-memory",
+  ] as const);
   return {
     dependants: [],
     blindSpots: [...found].map((code) => ({ code })),

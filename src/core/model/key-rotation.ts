@@ -124,7 +124,14 @@ export interface Dependant {
 
 /** What Perennial cannot see. */
 export type BlindSpot =
-  | { readonly code: "outside-kubeconfigs" | "outside-tokens" | "outside-etcd-clients" | "process-memory" }
+  | {
+      readonly code:
+        | "outside-kubeconfigs"
+        | "outside-tokens"
+        | "outside-etcd-clients"
+        | "other-copies"
+        | "process-memory";
+    }
   | { readonly code: "not-read"; readonly what: string; readonly reason: ReasonOrText };
 
 /** One test of a running process with a credential of the old or the new key. */

@@ -69,6 +69,7 @@ export const rotationEn = {
       "kubeconfigs and client certificates outside the nodes, such as on workstations and in CI systems",
     "outside-tokens": "service account tokens that were copied out of the cluster",
     "outside-etcd-clients": "other etcd clients, such as backup jobs and monitoring",
+    "other-copies": "copies of a CA in custom resources, and copies of the service account public key",
     "process-memory": "CAs and tokens that a process keeps only in memory",
   },
   notRead: (what: string, reason: string) => `${what} (failed to read: ${reason})`,

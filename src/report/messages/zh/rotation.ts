@@ -65,6 +65,7 @@ export const rotationZh: typeof rotationEn = {
     "outside-kubeconfigs": "节点之外的 kubeconfig 和客户端证书，例如工作站和 CI 系统中的",
     "outside-tokens": "已复制到集群之外的 ServiceAccount 令牌",
     "outside-etcd-clients": "其他 etcd 客户端，例如备份任务和监控",
+    "other-copies": "自定义资源中的 CA 副本，以及 ServiceAccount 公钥的副本",
     "process-memory": "进程仅保存在内存中的 CA 和令牌",
   },
   notRead: (what, reason) => `${what}（读取失败：${reason}）`,
