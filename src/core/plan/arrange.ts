@@ -6,7 +6,7 @@
 //   outage   swap and prove on all control-plane nodes ─▶ kubelets ─▶ etcd ─▶ quorum gate ─▶ API servers ─▶ schedulers
 //            ─▶ workers ─▶ wait for enough ready nodes ─▶ controller-managers get their kubeconfigs and restart
 //   single   swap, prove, restarts
-//   last     verify the running processes on all control-plane nodes ─▶ count ready nodes, if workers were changed
+//   last     verify the running processes on all control-plane nodes ─▶ count ready nodes, if workers were restarted
 //   workers  in batches: swap, prove, restart the kubelet, verify, wait until the node is ready
 import { sortByRestartOrder, controllerManagerConsumer, findConsumerKind } from "../policy/consumers.ts";
 import type { NodeName } from "../model/address.ts";
@@ -152,9 +152,9 @@ export function arrange(parts: ArrangeInput): readonly Phase[] {
     ...buildPhase("prove", sources, (node) => steps.proofs.get(node) ?? []),
     ...changes,
     ...buildPhase("prove-live", controlPlaneNodes, (node) => live.get(node)?.proof ?? []),
-    ...(repaired.length === 0
-      ? []
-      : buildReadinessPhase(parts, controlPlaneNodes, { need: null, name: "count" })),
+    ...(workers.some((node) => nodeRestarts(node).length > 0)
+      ? buildReadinessPhase(parts, controlPlaneNodes, { need: null, name: "count" })
+      : []),
   ];
 }
 

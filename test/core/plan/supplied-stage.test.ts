@@ -78,6 +78,15 @@ describe("the plan of a supplied stage", () => {
     expect(JSON.stringify(made)).not.toMatch(/new private key|"bytes"/);
   });
 
+  it.each([
+    [[], ["kube-scheduler", "kubelet", manager]],
+    [["kube-apiserver"], ["kube-apiserver", "kube-scheduler", manager, "kubelet"]],
+  ])("restarts the kubelet before a changed pod, unless the API server restarts: %j", (more, order) => {
+    const added = ["kubelet", ...more].map((consumer) => ({ node: "m1", consumer }));
+    const made = plan({ ...trust, restarts: [...trust.restarts, ...added] });
+    expect(listRestartSteps(made).map(({ consumer }) => consumer)).toEqual(order);
+  });
+
   it("restarts the listed processes that the node has, and marks the one whose manifest changes", () => {
     const made = plan(trust);
     expect(

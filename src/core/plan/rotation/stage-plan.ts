@@ -109,8 +109,26 @@ function withChangedManifests(
   };
   return phases.map(({ id, nodes }) => ({
     id,
-    nodes: nodes.map(({ node, steps }) => ({ node, steps: steps.map((step) => mark(node, step)) })),
+    nodes: nodes.map(({ node, steps }) => ({
+      node,
+      steps: withKubeletFirst(steps.map((step) => mark(node, step))),
+    })),
   }));
+}
+
+/**
+ * Restarts the kubelet before the pods whose manifests change. A running kubelet starts such a pod only 10 s after it has stopped
+ * the old one. That delay does not matter if the API server is restarted meanwhile.
+ */
+function withKubeletFirst(steps: readonly Step[]): readonly Step[] {
+  const restarts = steps.filter((step) => step.kind === "bounce");
+  const kubelet = restarts.at(-1);
+  const isSlow = restarts.some(({ consumer, when }) => consumer === "kube-apiserver" && when === "always");
+  if (kubelet?.consumer !== "kubelet" || isSlow) return steps;
+  const changed: readonly Step[] = restarts.filter(({ changedManifest }) => changedManifest !== undefined);
+  return steps.flatMap((step) =>
+    step === kubelet ? [step, ...changed] : changed.includes(step) ? [] : [step],
+  );
 }
 
 function listReadingPods(
