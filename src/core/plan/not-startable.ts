@@ -2,7 +2,12 @@
 import type { Refusal } from "../model/refusal.ts";
 import type { LiveFacts, NotStartable } from "../model/live.ts";
 import type { Notice } from "../model/notice.ts";
+import { formatAddress } from "../model/address.ts";
+import { findSigningAuthority, isExternallyManaged } from "../policy/facts.ts";
+import { loadedSlots } from "./kubelet-pair.ts";
 import type { LiveSteps } from "./live-steps.ts";
+import { locateRefusedSlot } from "./refusals.ts";
+import { isHealthy, type PlannedNodeState, staysExpired, vitalSlots } from "./still-expired.ts";
 
 /**
  * Returns a refusal for each planned restart of a process that could not be started again. For example, a stopped static pod
@@ -18,6 +23,32 @@ export function startRefusals(
       return [notStartable({ node: inventory.node, consumer, workload, why: "data-in-container" })];
     if (startability?.state !== "cannot") return [];
     return [notStartable({ node: inventory.node, consumer, workload, why: startability.why })];
+  });
+}
+
+/**
+ * Refuses to restart static pods if the kubelet is down and the key of its CA is missing. A kubelet exits at startup while its
+ * client certificate is expired, so the run would wait for the pods until it fails.
+ */
+export function refuseWithoutKubelet(
+  outcome: PlannedNodeState,
+  restarted: readonly string[],
+): readonly Refusal[] {
+  const { facts, live } = outcome;
+  const { processes } = live.inventory;
+  const kubelet = processes.find(({ consumer }) => consumer === "kubelet");
+  const needsKubelet = processes.some(
+    ({ consumer, manifest, isInPod }) =>
+      consumer !== "kubelet" && manifest !== null && isInPod !== true && restarted.includes(consumer),
+  );
+  if (!kubelet || !needsKubelet || !restarted.includes("kubelet") || isHealthy(outcome, kubelet)) return [];
+  const loaded = loadedSlots("kubelet", vitalSlots(kubelet), (id) => !staysExpired(outcome, id));
+  return loaded.flatMap((id): readonly Refusal[] => {
+    const slot = facts.slots.get(id)?.slot;
+    const authority = slot && staysExpired(outcome, id) ? findSigningAuthority(facts, slot) : null;
+    if (!slot || !authority || !isExternallyManaged(authority)) return [];
+    const location = locateRefusedSlot(slot, formatAddress(authority.slot.key));
+    return [{ code: "externally-managed", ...location, authority: authority.slot.name }];
   });
 }
 

@@ -21,7 +21,7 @@ import {
 } from "./arrange.ts";
 import { type LiveSteps, liveSteps, noLiveSteps } from "./live-steps.ts";
 import { findWrittenCopies } from "./mounted-copies.ts";
-import { startNotices, startRefusals } from "./not-startable.ts";
+import { refuseWithoutKubelet, startNotices, startRefusals } from "./not-startable.ts";
 import type { SignedInstall } from "./match-signed-certificates.ts";
 import { buildPhase } from "./build-phase.ts";
 import { buildForgetSteps } from "./signed-plan.ts";
@@ -81,6 +81,12 @@ export function planNodePhases(facts: Facts, input: NodesPlanInput): NodesPlan {
           ...refusalsOf(cluster, part, phases),
           ...nodeRefusals(facts, part, live),
           ...collectFromNodes(part, live, startRefusals),
+          ...collectFromNodes(part, live, ({ restartSteps }, own) =>
+            refuseWithoutKubelet(
+              { facts, live: own, changed },
+              restartSteps.map(({ consumer }) => consumer),
+            ),
+          ),
         ]
       : [],
   };
