@@ -5,6 +5,7 @@ import { AppError, codedError } from "../../core/model/errors.ts";
 import type { Plan, RenewRequest } from "../../core/model/plan.ts";
 import type { MemberReading } from "../../core/model/quorum.ts";
 import type { BatchSize, MinReady } from "../../core/model/readiness.ts";
+import type { ClusterPlanInput } from "../../core/plan/arrange.ts";
 import { type PlanFrame, buildPlan } from "../../core/plan/build.ts";
 import { withPathsResolved } from "../../core/plan/named.ts";
 import {
@@ -50,6 +51,7 @@ export interface PlanRequest {
   readonly onWait?: (process: string) => void;
   /** The processes to restart even if none of their certificates changes. */
   readonly forced?: PlanFrame["forced"];
+  readonly isDown?: ClusterPlanInput["isDown"];
   /** Pregenerates keys. Set only if the plan will be applied immediately. */
   readonly keys?: KeyPregenerator;
   /** Receives the recommended next step, which is derived from the same data as the plan. */
@@ -206,13 +208,14 @@ export async function frameOf(session: Session, framed: FrameInputs): Promise<Pl
     unreachable: places.unread.map(asData),
     skipsUnreachable,
     workers: workersOf(session),
+    ...(asked.isDown === true && { isDown: true }),
     ...(minReady === undefined ? {} : { minReady }),
     ...(batch === undefined ? {} : { batch }),
   };
   return { toolVersion, root: "/", clusterInput: many };
 }
 
-function workersOf({ cluster }: Session): readonly NodeName[] {
+export function workersOf({ cluster }: Session): readonly NodeName[] {
   return (cluster?.nodes ?? [])
     .filter(({ roles }) => roles.every((role) => role === "worker"))
     .map(({ name }) => name);

@@ -7,12 +7,12 @@ import type { PrivateKey } from "../../core/pki/keys.ts";
 import type { PlanFrame } from "../../core/plan/build.ts";
 import { digestOfPlan } from "../../core/plan/digest.ts";
 import { buildMark } from "../../core/plan/rotation/approval.ts";
-import { listExpiredLeaves, needsOutage } from "../../core/plan/rotation/outage.ts";
+import { listExpiredLeaves, listOutageRenewals, needsOutage } from "../../core/plan/rotation/outage.ts";
 import { listOldLeaves } from "../../core/plan/rotation/progress.ts";
 import { composeStage } from "../../core/plan/rotation/stage-changes.ts";
 import { planSuppliedStage } from "../../core/plan/rotation/stage-plan.ts";
 import { listOutageRestarts } from "../../core/plan/rotation/stage-restarts.ts";
-import { frameOf, planFrom, type PlanRequest } from "../plan/plan.ts";
+import { frameOf, planFrom, type PlanRequest, workersOf } from "../plan/plan.ts";
 import type { RotateOptions } from "./request.ts";
 import { type Snapshot, stageRequest } from "./snapshot.ts";
 
@@ -63,12 +63,17 @@ async function draftStage(
     skipsUnreachable: places.unread.length > 0,
   };
   if (stage === "clients" || stage === "servers") {
-    const leaves = listOldLeaves(facts, record).filter(
-      (leaf) => leaf.isRenewable && (isDown || leaf.stage === stage),
-    );
-    const request = { ...asked.request, names: leaves.map(({ slot }) => slot.slot.id) };
+    const names = isDown
+      ? listOutageRenewals(facts, record, { request: asked.request, workers: workersOf(session) })
+      : listOldLeaves(facts, record)
+          .filter((leaf) => leaf.isRenewable && leaf.stage === stage)
+          .map(({ slot }) => slot.slot.id);
+    const request = { ...asked.request, names };
     const forced = isDown ? listOutageRestarts(facts, record) : undefined;
-    const marked = { ...(await planFrom(session, { ...asked, request, forced }, snapshot)), rotation: mark };
+    const marked = {
+      ...(await planFrom(session, { ...asked, request, forced, isDown }, snapshot)),
+      rotation: mark,
+    };
     return { plan: { ...marked, digest: digestOfPlan(marked) }, supplied: new Map() };
   }
   const changes = composeStage(facts, files, { record, stage, newKeys });

@@ -53,6 +53,8 @@ export interface ClusterPlanInput {
    */
   readonly outsideMembers?: readonly OutsideMember[];
   readonly acceptOutage: boolean;
+  /** True if no kubelet can reach the API before it restarts. The plan then uses the outage order even if etcd is healthy. */
+  readonly isDown?: boolean;
   /** Nodes that could not be read. */
   readonly unreachable: readonly {
     readonly node: NodeName;
@@ -84,7 +86,7 @@ export function buildPlanCluster(
     const access = etcdAccess(facts, live, installs);
     return access === null ? [] : [{ node: live.inventory.node, access }];
   });
-  const order = needsOutage(facts, part) ? "outage" : "rolling";
+  const order = part.isDown === true || needsOutage(facts, part) ? "outage" : "rolling";
   return { order, members, acceptOutage: part.acceptOutage };
 }
 

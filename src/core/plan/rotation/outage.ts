@@ -1,7 +1,11 @@
 // Decides how a key rotation handles expired certificates. Pure.
+import { distinct } from "../../model/distinct.ts";
+import type { SlotId } from "../../model/inventory.ts";
 import type { RotatedKeyName, RotationRecord, RotationRefusal } from "../../model/key-rotation.ts";
 import { isExpired } from "../../model/validity.ts";
 import type { Facts } from "../../policy/facts.ts";
+import { select } from "../select.ts";
+import type { WorkerScope } from "../worker-identities.ts";
 import { listOldLeaves } from "./progress.ts";
 
 /** An expired certificate that the rotation renews. */
@@ -29,6 +33,22 @@ export function listExpiredLeaves(facts: Facts, record: RotationRecord): readonl
       ? [{ id: slot.id, key, stage, isOfServer: ofServers.has(slot.id) }]
       : [],
   );
+}
+
+/**
+ * Returns the certificates that the run which ends an outage renews: those of the old keys, and those that `renew` would select.
+ * The leaves of the other CAs usually expire on the same day, and an API server cannot start without those of etcd.
+ */
+export function listOutageRenewals(
+  facts: Facts,
+  record: RotationRecord,
+  { request, workers }: WorkerScope,
+): readonly SlotId[] {
+  const old = listOldLeaves(facts, record).flatMap(({ slot, isRenewable }) =>
+    isRenewable ? slot.slot.id : [],
+  );
+  const due = select(facts, request, workers).flatMap(({ slot, action }) => (action === "renew" ? slot : []));
+  return distinct([...old, ...due]);
 }
 
 function isLost({ keys }: Keys, key: RotatedKeyName): boolean {
