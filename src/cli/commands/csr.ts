@@ -5,8 +5,12 @@ import type { SigningRequest } from "../../app/plan/pending-requests.ts";
 import { requestCertificates, type CsrResult } from "../../app/plan/signing-requests.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Decision } from "../../core/model/decision.ts";
+import { rotatedKeyNames } from "../../core/model/key-rotation.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import type { SkippedCertificate } from "../../core/plan/skipped-certificates.ts";
+import { actionLines } from "../../report/action-text.ts";
+import { run } from "../../report/advice/action.ts";
+import { flags } from "../../report/flags.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { renderReasons } from "../../report/plan-text.ts";
 import { safeText } from "../../report/escape.ts";
@@ -125,5 +129,16 @@ export async function externalCaAdvice(
     ...(options.all === true ? ["--all"] : []),
     ...(options.within === "30d" ? [] : ["--within", options.within]),
   ];
-  return [messages.askOutside(commandLine(["renew", "--csr-dir", "DIR", ...choice], targetArgs), signed)];
+  const lost = rotatedKeyNames.filter((name) =>
+    outside.some(({ decision }) =>
+      decision.reasons.some((reason) => reason.code === "externally-managed" && reason.authority === name),
+    ),
+  );
+  // A cluster file lists nodes. Without one, the CA may be stored in the API, or this node may be a worker.
+  const canRotate = options.file !== undefined && lost.length > 0;
+  const rotate = run("rotate-lost-key", commandLine(["rotate", ...lost, flags.lostKey], targetArgs));
+  return [
+    ...actionLines(canRotate ? [rotate] : [], io.lang),
+    messages.askOutside(commandLine(["renew", "--csr-dir", "DIR", ...choice], targetArgs), signed),
+  ];
 }
