@@ -223,7 +223,9 @@ const maxTerminationMs = 60_000;
 
 /**
  * Checks whether a deleted pod will be killed soon, by its `deletionTimestamp`. It keeps using its old certificates until then.
+ * A pod that is long overdue is not waited for, because a pod on an offline node stays Terminating until the node returns.
  */
 function terminatesSoon({ metadata }: Json, now: number): boolean {
-  return Date.parse(stringOrEmpty(objectOrEmpty(metadata)["deletionTimestamp"])) - now < maxTerminationMs;
+  const killedAt = Date.parse(stringOrEmpty(objectOrEmpty(metadata)["deletionTimestamp"]));
+  return Math.abs(killedAt - now) < maxTerminationMs;
 }

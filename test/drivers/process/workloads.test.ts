@@ -304,3 +304,20 @@ describe("a Deployment whose new pod cannot be scheduled", () => {
     expect(await processes.restore()).toEqual([]);
   });
 });
+
+it.each([
+  [30_000, "an old pod is still terminating"],
+  [-10_000, "an old pod is still terminating"],
+  [-90_000, null],
+])(
+  "waits for a terminating pod unless it is long overdue, as on an offline node: %i ms",
+  async (at, reason) => {
+    const { cluster, path, processes } = setUp({ kind: "deployments" });
+    const status = { replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
+    cluster.objects.set(path, { ...cluster.objects.get(path), status });
+    cluster.objects.set(`${pods}/old`, {
+      metadata: { name: "old", deletionTimestamp: new Date(at).toISOString() },
+    });
+    expect(await processes.describeWait?.("web")).toBe(reason);
+  },
+);
