@@ -12,7 +12,10 @@ export function toApiTask(
   options: ApiTask["options"],
 ): ApiTask {
   const live = places.read.flatMap((place) => place.live?.facts ?? []);
-  return { session, facts, live, store, record, states: readKeyStates(facts, files, record), options };
+  // `resume` inherits `--ignore node/NAME`, but the pods of a node that has returned must be restarted like all others.
+  const ignored = options.ignored.filter((item) => !places.read.some(({ name }) => item === `node/${name}`));
+  const states = readKeyStates(facts, files, record);
+  return { session, facts, live, store, record, states, options: { ...options, ignored } };
 }
 
 /** @throws AppError `rotation-refused` if an object, a workload or a process does not follow the files in time */

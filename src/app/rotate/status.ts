@@ -41,12 +41,16 @@ async function isRollingBack(session: Session, { id }: RotationRecord): Promise<
 export async function surveyRotation(
   snapshot: Snapshot,
   record: RotationRecord,
-  selection: WorkloadSelection = { restartsWorkloads: false, namedWorkloads: [] },
+  selection: WorkloadSelection & { readonly ignored?: readonly string[] } = {
+    restartsWorkloads: false,
+    namedWorkloads: [],
+  },
 ): Promise<
   RotationStatus & { readonly restarted: readonly string[]; readonly notSelected: readonly string[] }
 > {
   const next = findNextStage(snapshot.facts, snapshot.files, record);
-  const options = { ...selection, ignored: [], onEvent: () => {}, run: {} };
+  // The pods of an ignored node cannot be restarted, so they must not make their workloads block a stage.
+  const options = { ignored: [], ...selection, onEvent: () => {}, run: {} };
   const { nodes, dependants, ...survey } = await surveyApi(toApiTask(snapshot, record, options));
   // The API already follows the nodes that are ahead, so a lagging node breaks nothing in it by catching up.
   const isCatchingUp = doNodesDisagree(snapshot.facts, snapshot.files, record);
