@@ -340,6 +340,10 @@ export const findingMeanings: Descriptions<FindingCode> = {
     en: "A node has a different CA than the other nodes.",
     zh: "某个节点的 CA 与其他节点不同。",
   },
+  "old-authority-trusted": {
+    en: "A worker still trusts an older CA that no control-plane node trusts, usually because it was offline when a key rotation finished.",
+    zh: "某个工作节点仍信任所有控制平面节点都不信任的旧 CA，通常是因为密钥轮换结束时该节点离线。",
+  },
   "etcd-cluster-unwell": {
     en: "The etcd members disagree on the leader, term or member list, or too few voting members are healthy.",
     zh: "etcd 成员的 leader、任期或成员列表不一致，或健康的投票成员太少。",

@@ -26,6 +26,7 @@ const samples = Object.entries(findingSamples("text")).map(([code, params]) =>
 const ofNodes = new Set([
   "node-unreachable",
   "authority-differs-between-nodes",
+  "old-authority-trusted",
   "etcd-cluster-unwell",
   "node-not-ready",
   "renewed-elsewhere",

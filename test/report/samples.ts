@@ -225,6 +225,12 @@ export function findingSamples(text: string) {
       error: { code: "not-a-node", params: { root: text } },
     },
     "clock-ahead": { by: "file", path: text, seenAt: at - 86_400_000, now: at },
+    "old-authority-trusted": {
+      subject: text,
+      path: text,
+      from: { node: text, path: text },
+      kubeconfigs: [{ path: text, cluster: text }],
+    },
     "authority-differs-between-nodes": { path: text, others: [text] },
     "etcd-cluster-unwell": {
       objections: [

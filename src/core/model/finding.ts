@@ -409,6 +409,13 @@ export interface FindingParams extends StoredFindingParams, BackendFindingParams
   };
   /** `others`: nodes that agree with one another, and not with this one. */
   "authority-differs-between-nodes": { readonly path: string; readonly others: readonly NodeName[] };
+  /** A worker also trusts an older CA than the control plane. `from` is the correct CA file; `kubeconfigs` embed the older CA. */
+  "old-authority-trusted": {
+    readonly subject: string;
+    readonly path: string;
+    readonly from: { readonly node: NodeName; readonly path: string };
+    readonly kubeconfigs: readonly { readonly path: string; readonly cluster: string }[];
+  };
   /** etcd problems that show only when the members are compared (`verify` only). */
   "etcd-cluster-unwell": { readonly objections: readonly EtcdGateProblem[]; readonly client?: EtcdClient };
   // --- runs

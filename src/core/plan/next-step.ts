@@ -35,7 +35,7 @@ export interface Situation {
 export function nextStep(situation: Situation): NextStep {
   const urgent = situation.findings.filter(({ severity }) => severity !== "info");
   const findings = urgent.filter(({ isInCluster }) => isInCluster !== true);
-  const blocked = blockingStep(findings) ?? outageStep(situation);
+  const blocked = blockingStep(findings) ?? catchUpStep(situation.facts, findings) ?? outageStep(situation);
   if (blocked !== null) return blocked;
   const { facts } = situation;
   const onNodes = facts === null ? firstCritical(findings) : recoveryStep({ ...situation, facts, findings });
@@ -43,7 +43,9 @@ export function nextStep(situation: Situation): NextStep {
   const repair =
     onNodes.code === "none" ? inClusterStep(urgent.filter(({ isInCluster }) => isInCluster)) : onNodes;
   // An open rotation comes last, because it can be paused for weeks and must not delay a renewal.
-  const rotation = resolve(findings.find(({ code }) => code === "rotation-open"));
+  const rotation = resolve(
+    findings.find(({ code }) => code === "rotation-open" || code === "old-authority-trusted"),
+  );
   const step = repair.code === "none" ? (rotation ?? repair) : repair;
   return situation.findings.some(({ code }) => code === "clock-ahead")
     ? { ...step, isClockInDoubt: true }
@@ -72,6 +74,20 @@ function blockingStep(findings: readonly AnyFinding[]): NextStep | null {
     // A renewal under a renamed CA would sign certificates that the other nodes reject.
     withCode("run-unfinished", "journal-unreadable", "authority-renamed")
   );
+}
+
+/**
+ * Returns the open rotation if a node still has only its old key. The rotation updates that node safely, whereas a copied CA
+ * bundle would stop the node's controller-manager.
+ */
+function catchUpStep(facts: Facts | null, findings: readonly AnyFinding[]): NextStep | null {
+  const open = findings.find((finding) => finding.code === "rotation-open");
+  const isLagging = findings.some(
+    ({ code, name }) =>
+      (code === "authority-differs-between-nodes" || code === "service-account-pair-differs") &&
+      open?.params.keys.some((key) => key === name),
+  );
+  return isLagging && (facts?.inventory.nodes.length ?? 0) > 1 ? resolve(open) : null;
 }
 
 /**

@@ -14,6 +14,7 @@ import {
   type Stored,
   type SlotFacts,
 } from "../policy/facts.ts";
+import { hasMissedRotation } from "../policy/missed-rotation.ts";
 
 /** A suggested repair for a CA or service account key file, or `lost` if no node has a usable copy of the file. */
 export type SharedFileRepair = FileRepair | { readonly code: "lost"; readonly file: NodeFile };
@@ -148,7 +149,10 @@ function repairAuthority(copies: readonly AuthorityFacts[], facts: Facts): reado
 
 /** Returns the CA certificate that signed most of the cluster's certificates, or undefined if none did or two different keys tie. */
 function rightCertificate(copies: readonly AuthorityFacts[], facts: Facts): Candidate | undefined {
-  const slots = slotsBelow(copies[0]?.slot.name, facts);
+  const outdated = new Set(
+    copies.filter((one) => hasMissedRotation(facts, one)).map(({ slot }) => slot.node),
+  );
+  const slots = slotsBelow(copies[0]?.slot.name, facts).filter(({ slot }) => !outdated.has(slot.node));
   const leaves = leavesOf(slots);
   const candidates: readonly Candidate[] = [
     ...copies.flatMap(({ slot, certificate }) =>

@@ -11,6 +11,7 @@ import type { CheckOptions } from "./readable-slot.ts";
 import type { Facts, KeyPairFacts, Stored } from "./facts.ts";
 import { createFindingFactory } from "./finding-factory.ts";
 import { formerAddresses } from "./kubeconfig-checks.ts";
+import { oldAuthorityFindings } from "./missed-rotation.ts";
 import { nodeDifferences } from "./node-differences.ts";
 import { fileFindings, objectFindings } from "./object-checks.ts";
 import { isForbidden, isPermissionFinding } from "./unreadable.ts";
@@ -30,6 +31,7 @@ export function check(facts: Facts, options: CheckOptions): readonly AnyFinding[
     ...[...facts.authorities.values()].flatMap((authority) => checkAuthority(authority, facts, options)),
     ...facts.keyPairs.flatMap((pair) => checkKeyPair(pair, facts)),
     ...nodeDifferences(facts),
+    ...oldAuthorityFindings(facts),
     ...formerAddresses(facts),
     ...externallyManaged(facts),
     ...managerFindings(facts),

@@ -4,18 +4,23 @@ import type { NodeName } from "../model/address.ts";
 import { authorityIdentity, sha256Hex } from "../pki/fingerprints.ts";
 import type { AuthorityFacts, Facts, KeyPairFacts } from "./facts.ts";
 import { createFindingFactory } from "./finding-factory.ts";
+import { hasMissedRotation } from "./missed-rotation.ts";
 
 /**
  * Reports the nodes whose CA or service account keys differ from those of most other nodes. Returns an empty list if only
  * one node was read.
  */
-export function nodeDifferences({ authorities, keyPairs, inventory }: Facts): readonly AnyFinding[] {
+export function nodeDifferences(facts: Facts): readonly AnyFinding[] {
+  const { authorities, keyPairs, inventory } = facts;
+  const votes = (holder: AuthorityFacts): boolean => !hasMissedRotation(facts, holder);
   if (inventory.nodes.length < 2) return [];
   return [
-    ...findOutliers([...authorities.values()].flatMap(authorityKeys)).map(({ holder: { slot }, others }) => {
-      const report = createFindingFactory(slot, slot.certificate);
-      return report("authority-differs-between-nodes", "critical", { path: slot.certificate.path, others });
-    }),
+    ...findOutliers([...authorities.values()].flatMap(authorityKeys), votes).map(
+      ({ holder: { slot }, others }) => {
+        const report = createFindingFactory(slot, slot.certificate);
+        return report("authority-differs-between-nodes", "critical", { path: slot.certificate.path, others });
+      },
+    ),
     ...findOutliers(keyPairs.flatMap(pairKeys)).map(({ holder: { slot } }) => {
       const { path } = slot.publicKey;
       return createFindingFactory(slot, slot.publicKey)("service-account-pair-differs", "critical", { path });
@@ -60,11 +65,15 @@ interface Outlier<T> {
 /**
  * Returns, for each name, the holders that do not trust the majority's signing key or whose own key the majority does not trust.
  */
-function findOutliers<T>(all: readonly Keys<T>[]): readonly Outlier<T>[] {
+function findOutliers<T>(
+  all: readonly Keys<T>[],
+  votes: (holder: T) => boolean = () => true,
+): readonly Outlier<T>[] {
   return [...new Set(all.map(({ name }) => name))].flatMap((name) => {
     const same = all.filter((each) => each.name === name);
+    const voters = same.filter(({ holder }) => votes(holder));
     const [common] = [...new Set(same.map(({ signs }) => signs))].toSorted(
-      (a, b) => countOf(same, b) - countOf(same, a),
+      (a, b) => countOf(voters, b) - countOf(voters, a),
     );
     const agreed = same.filter(({ signs }) => signs === common);
     const others = agreed.map(({ node }) => node);

@@ -47,6 +47,16 @@ export const clusterAdvisers = {
     },
     note("copy-ca-from-others", { others }),
   ],
+  "old-authority-trusted": ({ params: { path, from, kubeconfigs } }) => [
+    note("copy-current-ca", { node: from.node, from: from.path, path }),
+    ...kubeconfigs.map((one) =>
+      shell(
+        "embed-current-ca",
+        `kubectl config set-cluster ${shellQuote(one.cluster)} --kubeconfig ${shellQuote(one.path)} --certificate-authority ${shellQuote(path)} --embed-certs`,
+      ),
+    ),
+    shell("reload-current-ca", "systemctl restart kubelet"),
+  ],
   "etcd-cluster-unwell": ({ params: { objections, client }, tool }) => [
     ...etcdRemedies(objections, client),
     onEtcdMember(client, run("show-members", etcdctl("endpoint status --cluster -w table", client))),

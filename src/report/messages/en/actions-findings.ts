@@ -10,6 +10,10 @@ export const findingActions = {
   "compare-ca-fingerprints": "compare the CA fingerprints of the nodes",
   "copy-ca-from-others": (p: { readonly others: readonly string[] }) =>
     `if the CA on ${p.others.join(", ")} is correct, copy the CA certificate and key to this node, then renew the certificates on this node`,
+  "copy-current-ca": (p: Texts<"node" | "from" | "path">) =>
+    `copy ${p.from} from ${p.node} to ${p.path} on this worker. Do not copy the CA's key`,
+  "embed-current-ca": "then replace the CA in the kubeconfig",
+  "reload-current-ca": "then restart the kubelet, and recreate the pods on this worker",
   "show-members": "check the status of the etcd members",
   "recreate-cluster-file": (p: Texts<"host" | "name">) =>
     `if ${p.host}, which started the run, or its cluster file is lost, generate a new cluster file with name: ${p.name} on any control-plane node. Then run the commands above with the new file: each node has a copy of the run's journal, from which the run is resumed or marked as finished`,

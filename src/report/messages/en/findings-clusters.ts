@@ -18,8 +18,14 @@ export const findingsClusters = {
     (roles.includes("etcd") ? "; its etcd member does not count toward the quorum" : ""),
   "authority-differs-between-nodes": ({ params: { path, others } }) =>
     `${path} differs from the CA on ${others.join(", ")}: these nodes reject each other's certificates`,
+  "old-authority-trusted": ({ params: { subject } }) =>
+    `this worker still trusts the old CA ${subject}, which the control plane does not trust; if a key rotation revoked that CA, the kubelet may still accept its certificates`,
   "etcd-cluster-unwell": ({ params: { objections } }) =>
     `the etcd cluster is unhealthy: ${objections.map((one) => messageForCode(one, serveEn)).join("; ")}`,
 } satisfies FindingMessages<
-  "named-cluster" | "node-unreachable" | "authority-differs-between-nodes" | "etcd-cluster-unwell"
+  | "named-cluster"
+  | "node-unreachable"
+  | "authority-differs-between-nodes"
+  | "old-authority-trusted"
+  | "etcd-cluster-unwell"
 >;

@@ -10,6 +10,9 @@ export const findingActions: typeof english = {
   "compare-ca-fingerprints": "比较各节点的 CA 指纹",
   "copy-ca-from-others": (p) =>
     `如果 ${p.others.join("、")} 上的 CA 是正确的，请从那里复制其证书和私钥，然后为本节点上由它签发的证书续期`,
+  "copy-current-ca": (p) => `将 ${p.node} 上的 ${p.from} 复制到该工作节点的 ${p.path}。不要复制 CA 私钥`,
+  "embed-current-ca": "然后替换 kubeconfig 中的 CA",
+  "reload-current-ca": "然后重启 kubelet，并重建该工作节点上的 Pod",
   "show-members": "查看 etcd 各成员的状态",
   "recreate-cluster-file": (p) =>
     `如果发起该运行的 ${p.host} 或其集群文件已丢失，请在任一控制平面节点上重新生成集群文件（name: ${p.name}），再用新文件执行上面的命令：各节点都有操作日志的副本，可据此继续该运行或将其标记为已结束`,

@@ -19,6 +19,8 @@ export const findingsClusters: typeof english = {
     (roles.includes("etcd") ? "；其 etcd 成员不计入法定人数" : ""),
   "authority-differs-between-nodes": ({ params: { path, others } }) =>
     `${path} 与 ${others.join("、")} 上的 CA 不同：一方签发的证书会被另一方拒绝`,
+  "old-authority-trusted": ({ params: { subject } }) =>
+    `该工作节点仍信任旧 CA ${subject}，而控制平面不信任它；如果该 CA 已被密钥轮换吊销，kubelet 可能仍会接受它签发的证书`,
   "etcd-cluster-unwell": ({ params: { objections } }) =>
     `etcd 集群不健康：${objections.map((one) => messageForCode(one, serveZh)).join("；")}`,
 };
