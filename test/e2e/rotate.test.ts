@@ -1,6 +1,6 @@
 // Key rotations on a running cluster.
 import { X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { copyFileSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { rotatedKeyNames } from "../../src/core/model/key-rotation.ts";
 import { needs } from "../support/prerequisites.ts";
@@ -10,9 +10,15 @@ import { useCluster } from "./cluster/use-cluster.ts";
 import { perennial, tryPerennial } from "./cluster/workstation.ts";
 
 const flags = "--restart-workloads --yes";
+const caPath = "/etc/kubernetes/pki/ca.crt";
 
 function readCa(cluster: Cluster, host: string): X509Certificate {
-  return new X509Certificate(readFileSync(cluster.path(host, "/etc/kubernetes/pki/ca.crt")));
+  return new X509Certificate(readFileSync(cluster.path(host, caPath)));
+}
+
+/** Takes a host off the network until it reboots. */
+async function disconnect(cluster: Cluster, host: string): Promise<void> {
+  await cluster.run(["net", "ip", "link", "set", `v-${host}`, "down"]);
 }
 
 async function removeCaKeys(cluster: Cluster): Promise<void> {
@@ -85,18 +91,37 @@ describe("a key rotation", needs("cluster"), () => {
     await cluster.prove({ rolled: ["ca"] });
   });
 
-  it("does not finish while a node is offline, and finishes after it has returned", async () => {
+  it("continues without an offline node only if it is named, and lets the node catch up", async () => {
     const cluster = await getCluster();
     await cluster.mark();
-    await perennial(cluster, `rotate ca ${flags}`);
-    await cluster.ssh("w1", "systemctl stop kubelet ssh");
+    await disconnect(cluster, "m3");
+    await perennial(cluster, `rotate ca --ignore node/m3 ${flags}`);
+    await cluster.reboot("m3");
+    await perennial(cluster, "resume");
+    await disconnect(cluster, "w1");
 
     const refused = await tryPerennial(cluster, `rotate finish ${flags}`);
 
     expect(refused.code).not.toBe(0);
     expect(refused.err).toContain("--ignore node/w1");
+    await perennial(cluster, `rotate finish --ignore node/w1 ${flags}`);
     await cluster.reboot("w1");
-    await perennial(cluster, `rotate finish ${flags}`);
+    const { out } = await tryPerennial(cluster, "check");
+    const commands = out.match(/kubectl config set-cluster .*|systemctl restart kubelet/g) ?? [];
+    expect(commands, out).toHaveLength(2);
+    copyFileSync(cluster.path("m1", caPath), cluster.path("w1", caPath));
+    for (const command of commands) await cluster.exec("w1", command);
+    await cluster.kubectl(["delete", "pods", "-n", "clients", "--all"]);
+    await cluster.kubectl(["delete", "pods", "-n", "kube-system", "--field-selector", "spec.nodeName=w1"]);
+    await cluster.kubectl([
+      "wait",
+      "--for=condition=Ready",
+      "pods",
+      "-n",
+      "clients",
+      "--all",
+      "--timeout=120s",
+    ]);
     await cluster.prove({ rolled: ["ca"] });
   });
 

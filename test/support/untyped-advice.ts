@@ -12,6 +12,10 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
     "finding kubelet-csr-pending: perennial renew",
     "finding webhook-suspended: perennial resume",
   ],
+  "It needs a real kubelet; test/e2e/rotate.test.ts runs it on a worker that missed a rotation": [
+    "finding old-authority-trusted: kubectl",
+    "finding old-authority-trusted: systemctl",
+  ],
   "It starts a key rotation, which needs a running cluster": [
     "refusal authority-key-absent: perennial rotate",
     "refusal authority-not-renewable: perennial rotate",
