@@ -155,11 +155,10 @@ function record(section: Section, event: RunEvent): void {
   if (event.type === "workload") track(formatWorkload(event.workload), event.state === "restarting");
   if (event.type === "repair" && "workload" in event)
     track(formatWorkload(event.workload), event.what === "restarting");
-  if (event.type === "process")
-    track(
-      [event.node ?? [], event.consumer].flat().join(" "),
-      event.state !== "well" && event.state !== "reloaded",
-    );
+  if (event.type !== "process") return;
+  // A rollback reports no health, so its processes are done once they have started.
+  const doneStates = ["well", "reloaded", ...(section.label === "rollback" ? ["returned"] : [])];
+  track([event.node ?? [], event.consumer].flat().join(" "), !doneStates.includes(event.state));
 }
 
 /** Checks whether an event finishes a node of a rolling renewal, or the last worker of a batch. */

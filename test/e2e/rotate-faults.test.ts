@@ -50,13 +50,20 @@ async function killInStage(cluster: Cluster, words: string, stage: RotationStage
   });
 }
 
+/** Omits the directory in which a restart keeps a manifest, because that stays. Its content is not omitted. */
+function listFiles(cluster: Cluster): readonly string[] {
+  return Object.entries(storedFiles(cluster)).flatMap(([host, tree]) =>
+    Object.entries(tree).flatMap(([path, entry]) => (path === ".perennial-held" ? [] : `${host} ${path} ${entry}`)),
+  );
+}
+
 describe("an interrupted key rotation", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);
 
   it("is rolled back and resumed in every stage", { timeout: 3_600_000 }, async () => {
     const cluster = await getCluster();
     await cluster.mark();
-    const before = storedFiles(cluster);
+    const before = listFiles(cluster);
 
     const load = await cluster.underLoad(async () => {
       // Only the interrupted stage is rolled back, because the completed ones are undone at the end anyway.
@@ -73,7 +80,7 @@ describe("an interrupted key rotation", needs("cluster"), () => {
     });
 
     console.log(load.writers, load.errors);
-    expect(storedFiles(cluster)).toEqual(before);
+    expect(listFiles(cluster)).toEqual(before);
     await cluster.prove();
     for (const { name, longestGapMs } of load.writers) expect(longestGapMs, name).toBeLessThan(maxGapMs);
   });

@@ -238,6 +238,20 @@ describe("the short progress", () => {
     ]);
   });
 
+  it("does not wait for a process that a rollback has restarted", () => {
+    let at = 0;
+    const progress = createShortProgress({ lang: "en", stateDirectory, now: () => at });
+    progress.linesFor({ type: "rollback-started", run: "20260101T000000Z-000000", cause: "operator" });
+    progress.linesFor({ type: "process", node: "m1", consumer: "etcd", state: "stopping" });
+    progress.linesFor({ type: "process", node: "m1", consumer: "etcd", state: "returned" });
+    progress.linesFor({ type: "process", node: "m2", consumer: "etcd", state: "stopping" });
+    at = 30_000;
+    const { timed, waiting } = en.runs.shortProgress;
+    expect(progress.waitingLines().map(formatProgressLine)).toEqual([
+      `[rollback] ${timed(waiting("m2 etcd"), "30.0")}`,
+    ]);
+  });
+
   it("names the awaited process every 30 seconds", () => {
     let at = 0;
     const progress = createShortProgress({ lang: "en", stateDirectory, now: () => at });

@@ -50,7 +50,9 @@ export function listStageRestarts(
       const written = draft.listWritten(key, node.node);
       return written.length === 0 ? [] : listAffected(facts, { node, key, written }, stage);
     });
-    return distinct(names)
+    // A leader that uses the local API server loses its lease and exits. Only a restart of its own clears the kubelet's back-off.
+    const leaders = names.includes(apiServer) ? [controllerManager, "kube-scheduler"] : [];
+    return distinct([...names, ...leaders])
       .filter((name) => name === "kubelet" || node.consumers.some((one) => one.name === name))
       .map((consumer) => ({ node: node.node, consumer }));
   });
