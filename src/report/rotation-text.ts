@@ -1,12 +1,19 @@
 // Renders the preview, the progress, the status and the result of a key rotation.
+import { distinct } from "../core/model/distinct.ts";
 import {
+  type Dependant,
   type RotationEvent,
   type RotationRecord,
   type RotationStage,
   type RotationStatus,
   rotationStages,
 } from "../core/model/key-rotation.ts";
-import { nextRotationCommand, rotateKeysCommand } from "./advice/rotation.ts";
+import {
+  listRestartEffects,
+  nextRotationCommand,
+  restartOption,
+  rotateKeysCommand,
+} from "./advice/rotation.ts";
 import { prepareForDisplay } from "./display-data.ts";
 import { safeText } from "./escape.ts";
 import type { Language } from "./language.ts";
@@ -25,6 +32,7 @@ interface Preview {
   readonly stages: readonly RotationStage[];
   readonly restarted: readonly string[];
   readonly notSelected: readonly string[];
+  readonly dependants?: readonly Dependant[];
   readonly isOutage: boolean;
 }
 
@@ -56,11 +64,17 @@ function revocationWarnings({ revokesNow, keys }: RotationRecord, lang: Language
 }
 
 export function previewLines(preview: Preview, lang: Language): readonly string[] {
-  const { record, stages, restarted, notSelected, isOutage } = preview;
+  const { record, stages, restarted, notSelected, dependants = [], isOutage } = preview;
   const words = rotationMessages(lang);
   const removesTrust = stages.includes("distrust");
+  const unnamed = dependants.filter(
+    ({ name, mustBeNamed }) => mustBeNamed !== undefined && notSelected.includes(name),
+  );
+  const names = distinct(unnamed.map(({ name }) => name));
   const warnings = [
     ...(isOutage ? [words.outage] : []),
+    ...(isOutage && record.keys.some(({ name }) => name === "ca") ? [words.outagePods] : []),
+    ...(removesTrust && record.revokesNow === true ? [words.revocation.notYet] : []),
     ...record.keys.flatMap(({ name, isLost }) => (isLost === true ? [words.lostKey(name)] : [])),
     ...(removesTrust ? [words.distrustWarning] : []),
     ...revocationWarnings(record, lang),
@@ -70,7 +84,12 @@ export function previewLines(preview: Preview, lang: Language): readonly string[
     ...section(words.stagesHeading, tableLines(stages.map((stage) => [stage, words.stages[stage]]))),
     ...(stages.includes("close") ? [] : [words.pausesAfter]),
     ...section(words.restarted, restarted.map(safeText)),
-    ...section(words.notSelected, notSelected.map(safeText)),
+    ...section(words.notSelected, notSelected.filter((name) => !names.includes(name)).map(safeText)),
+    ...section(
+      words.notNamed,
+      names.map((name) => safeText(restartOption(name))),
+    ),
+    ...listRestartEffects(unnamed).map((effect) => words.restartEffects[effect]),
     ...section(words.warnings, warnings),
   ];
 }
@@ -94,7 +113,9 @@ export function eventLine(event: RotationEvent, lang: Language): string | null {
     case "gate-passed": {
       const count = (result: string): number => event.probes.filter(({ found }) => found === result).length;
       if (event.probes.length === 0) return null;
-      return `[check] ${events.gate(count("accepted"), count("refused"), count("not-tested"))}`;
+      const untested = prepareForDisplay(event.probes, lang).filter(({ found }) => found === "not-tested");
+      const reasons = distinct(untested.flatMap(({ reason }) => reason ?? []));
+      return `[check] ${events.gate(count("accepted"), count("refused"), untested.length, reasons)}`;
     }
   }
 }
@@ -102,18 +123,22 @@ export function eventLine(event: RotationEvent, lang: Language): string | null {
 export function statusLines(status: RotationStatus, lang: Language): readonly string[] {
   const { record, next, isPaused } = status;
   const words = rotationMessages(lang);
-  const dependants = status.dependants.map(({ name, key, why }) => [
+  const dependants = status.dependants.map(({ name, key, why, isDisconnected }) => [
     safeText(name),
     key,
-    words.dependence[why],
+    words.dependence[isDisconnected ? "disconnected" : why],
   ]);
   const blindSpots = prepareForDisplay(status.blindSpots, lang).map((spot) =>
     spot.code === "not-read" ? words.notRead(spot.what, spot.reason) : words.blindSpots[spot.code],
   );
   const isSigning = next !== "trust" && next !== "signer";
+  // A node that was not read may still accept the old CA.
+  const isRevoked =
+    record.revokesNow === true && isPaused && !status.dependants.some(({ kind }) => kind === "node");
   return [
     words.open(safeText(record.id), listKeys(record), record.startedAt, isPaused),
     status.isRollingBack ? words.rollingBack : words.nextStage(next, words.stages[next]),
+    ...(isRevoked ? [words.revocation.done] : []),
     ...(dependants.length === 0
       ? ["", words.noDependants]
       : section(words.dependants, tableLines(dependants))),
@@ -126,7 +151,7 @@ export function statusLines(status: RotationStatus, lang: Language): readonly st
 
 /** Returns the next step of an open rotation. The last line ends with the command. */
 export function nextLines(status: RotationStatus, tool: Tool, lang: Language): readonly string[] {
-  const { next } = rotationMessages(lang);
+  const { next, restartEffects } = rotationMessages(lang);
   const command = safeText(nextRotationCommand(status, tool));
   if (status.isRollingBack)
     return [
@@ -140,9 +165,20 @@ export function nextLines(status: RotationStatus, tool: Tool, lang: Language): r
       ),
       next.rollBack(command),
     ];
-  if (!status.isPaused) return [next.resume(command)];
+  const effects = listRestartEffects(status.dependants).map((effect) => restartEffects[effect]);
+  const isUrgent = status.dependants.some(({ isDisconnected }) => isDisconnected);
+  if (!status.isPaused) return [...effects, (isUrgent ? next.restartNow : next.resume)(command)];
   const hasCa = status.record.keys.some(({ name }) => name === "ca");
-  return [...(hasCa ? [next.distribute] : []), next.finish(command)];
+  return [
+    ...(hasCa ? [next.distribute] : []),
+    ...effects,
+    (isUrgent ? next.restartNow : next.finish)(command),
+  ];
+}
+
+/** Returns the reminder that backups contain the old private keys, unless all of those keys were lost. */
+export function backupLines(record: RotationRecord | undefined, lang: Language): readonly string[] {
+  return record?.keys.every(({ isLost }) => isLost) === true ? [] : [rotationMessages(lang).backups];
 }
 
 export function closingLines(record: RotationRecord, lang: Language): readonly string[] {
@@ -150,7 +186,7 @@ export function closingLines(record: RotationRecord, lang: Language): readonly s
   const hasOldTokens = record.revokesNow === true && !record.keys.some(({ name }) => name === "sa");
   return [
     words.finished(listKeys(record)),
-    words.backups,
+    ...backupLines(record, lang),
     ...(hasOldTokens ? [words.revocation.tokens] : []),
     ...joinLines(record, lang),
     "",

@@ -199,6 +199,27 @@ describe("rotate status and finish", () => {
     expect(lastLine(out)).toContain("perennial rotate finish --restart-workloads");
   });
 
+  it.each(["distrust", "close"] as const)(
+    "advises a restart of disconnected workloads before %s",
+    async (next) => {
+      fakeHistory([{ stage: "servers" }]);
+      vi.spyOn(records, "findRotationRecord").mockReturnValue(record);
+      vi.spyOn(progress, "findNextStage").mockReturnValue(next);
+      vi.spyOn(api, "surveyApi").mockResolvedValue({
+        nodes: [],
+        dependants: [{ kind: "workload", name: "deployment/shop/web", key: "ca", why: "trusts-only-old-ca" }],
+        blindSpots: [],
+        restarted: [],
+        notSelected: [],
+      });
+      const { out } = await cli(["rotate", "status"]);
+      expect(out).toMatch(/deployment\/shop\/web +ca +cannot reach the API now/);
+      expect(lastLine(out)).toContain(
+        `Restart them now: perennial ${next === "close" ? "resume" : "rotate ca"} --restart-workloads --root`,
+      );
+    },
+  );
+
   it("passes the options of finish on, although rotate declares them too", async () => {
     const spy = vi.spyOn(rotate, "continueRotation").mockResolvedValue({ outcome: "finished", record });
     const { out } = await cli([

@@ -1,5 +1,6 @@
 // The requests and results of the `rotate` commands.
 import type {
+  Dependant,
   RotatedKeyName,
   RotationEvent,
   RotationRecord,
@@ -36,6 +37,8 @@ export interface RotationPreview {
   /** The names of the workloads that will be restarted, and of those that need a restart but are not selected. */
   readonly restarted: readonly string[];
   readonly notSelected: readonly string[];
+  /** What depends on the old keys before these stages. */
+  readonly dependants?: readonly Dependant[];
   readonly isOutage: boolean;
 }
 

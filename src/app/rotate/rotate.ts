@@ -79,11 +79,11 @@ async function askApproval(snapshot: Snapshot, rotation: Rotation, approve: Appr
   if (isDown && !options.acceptOutage) throw refuse({ why: "outage", certificates });
   const status = await surveyRotation(snapshot, record, options);
   const stages = listStages(record, status.next, options.finishes);
-  const { restarted, notSelected } = status;
-  const preview = { record, stages, restarted, notSelected, isOutage: isDown };
+  const { restarted, notSelected, dependants } = status;
+  const preview = { record, stages, restarted, notSelected, dependants, isOutage: isDown };
   if (stages.length === 0) return restarted.length > 0 ? approve(preview) : undefined;
   // Other dependants may still be resolved by the restarts that the operator is about to approve.
-  const nodes = status.dependants.filter(({ kind }) => kind === "node");
+  const nodes = dependants.filter(({ kind }) => kind === "node");
   refuseDependants({ ...status, dependants: nodes }, options);
   if (status.next === "trust") refuseUnknownMembers(snapshot, options);
   const { plan, supplied } = await planRotationStage(snapshot, { ...rotation, stage: status.next });

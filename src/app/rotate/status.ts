@@ -9,7 +9,7 @@ import type {
 import { doNodesDisagree } from "../../core/plan/rotation/agreement.ts";
 import { findNextStage, listOldLeaves } from "../../core/plan/rotation/progress.ts";
 import { findRotationRecord } from "../../core/plan/rotation/record.ts";
-import { needsFinish } from "../../core/plan/rotation/sequence.ts";
+import { markDisconnected, needsFinish } from "../../core/plan/rotation/sequence.ts";
 import type { Session } from "../session/session.ts";
 import { surveyApi } from "./api.ts";
 import { readRotationProgress } from "./rotation-runs.ts";
@@ -61,7 +61,7 @@ export async function surveyRotation(
     dependants: [
       ...listAbsentNodes(snapshot, record, nodes),
       ...listOldCertificates(snapshot, record),
-      ...(isCatchingUp ? [] : dependants),
+      ...(isCatchingUp ? [] : markDisconnected(record, next, dependants)),
     ],
     ...survey,
   };

@@ -15,7 +15,7 @@ import { renderError } from "../../report/error-text.ts";
 import { safeText } from "../../report/escape.ts";
 import { outlookMessages } from "../../report/messages/outlook.ts";
 import { wordForExpired } from "../../report/rollback-preview-text.ts";
-import { rotationMessages } from "../../report/rotation-text.ts";
+import { backupLines, rotationMessages } from "../../report/rotation-text.ts";
 import { commandLine } from "../command-line.ts";
 import { confirm } from "../confirm.ts";
 import { exitCodeOfError, exitCodes } from "../exit-codes.ts";
@@ -91,7 +91,7 @@ function reportNoneOpen(resumed: RotationMark | undefined, context: RotationCont
   const words = rotationMessages(lang);
   if (resumed === undefined) print(context, [cliMessages(lang).nothingToResume]);
   else if (resumed.stage === "close")
-    print(context, [words.finished(resumed.keys.join(", ")), words.backups]);
+    print(context, [words.finished(resumed.keys.join(", ")), ...backupLines(resumed.record, lang)]);
   else print(context, [words.notStarted(rotateKeysCommand(resumed.keys, toolFor(context)))]);
   return exitCodes.ok;
 }

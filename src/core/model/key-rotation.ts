@@ -120,6 +120,10 @@ export interface Dependant {
     | "signed-by-new-key"
     | "trusts-only-new-ca"
     | "holds-new-token";
+  /** Why `--restart-workloads` skips this workload, so that only `--restart NAME` restarts it. */
+  readonly mustBeNamed?: "bare-pod" | "empty-dir";
+  /** Set if this workload already rejects the certificates of the API servers. */
+  readonly isDisconnected?: true;
 }
 
 /** What Perennial cannot see. */

@@ -7,14 +7,39 @@ import { plainTool, type Tool } from "../tool-command.ts";
 import { type Action, note, run, when } from "./action.ts";
 import type { ErrorAdvisers } from "./errors.ts";
 
-/** Returns the command that continues an open rotation, or its rollback. */
-export function nextRotationCommand(
-  { isPaused, isRollingBack, dependants }: RotationStatus,
-  tool: Tool,
-): string {
+/** Returns the command that continues an open rotation or its rollback. Disconnected workloads are restarted without finishing. */
+export function nextRotationCommand(status: RotationStatus, tool: Tool): string {
+  const { record, isPaused, isRollingBack, dependants } = status;
   if (isRollingBack) return tool("resume");
-  const restart = dependants.some(({ kind }) => kind === "workload") ? ` ${flags.restartWorkloads}` : "";
-  return tool(`${isPaused ? "rotate finish" : "resume"}${restart}`);
+  if (!isPaused) return tool(withRestarts("resume", dependants));
+  const isUrgent = dependants.some(({ isDisconnected }) => isDisconnected);
+  const target = isUrgent ? record.keys.map(({ name }) => name).join(" ") : "finish";
+  return tool(withRestarts(`rotate ${target}`, dependants));
+}
+
+/** Returns the option that selects one workload for a restart. */
+export function restartOption(name: string): string {
+  return `${flags.restart} ${shellQuote(name)}`;
+}
+
+/** Adds the missing options that restart every workload among `dependants`. */
+function withRestarts(command: string, dependants: readonly Dependant[]): string {
+  if (!dependants.some(({ kind }) => kind === "workload")) return command;
+  return dependants
+    .filter(({ mustBeNamed }) => mustBeNamed !== undefined)
+    .map(({ name }) => restartOption(name))
+    .reduce((line, option) => withFlag(line, option), withFlag(command, flags.restartWorkloads));
+}
+
+export type RestartEffect = NonNullable<Dependant["mustBeNamed"]> | "kept-token";
+
+/** Returns what the operator must know before restarting the workloads that must be named. */
+export function listRestartEffects(dependants: readonly Dependant[]): readonly RestartEffect[] {
+  const effects = dependants.flatMap(({ mustBeNamed, key }): readonly RestartEffect[] => {
+    if (mustBeNamed === undefined) return [];
+    return mustBeNamed === "bare-pod" && key === "sa" ? [mustBeNamed, "kept-token"] : [mustBeNamed];
+  });
+  return [...new Set(effects)];
 }
 
 /** Returns the command that starts a rotation of `keys`, or continues the open one even if it is partly rolled back. */
@@ -23,19 +48,23 @@ export function rotateKeysCommand(keys: readonly RotatedKeyName[], tool: Tool): 
 }
 
 function withFlag(command: string, flag: string): string {
-  return command.split(" ").includes(flag) ? command : `${command} ${flag}`;
+  return `${command} `.includes(` ${flag} `) ? command : `${command} ${flag}`;
 }
 
-/** The override comes first, because operators tend to run the last line. */
+/** Operators tend to run the last line, so the override is never last. It is omitted if naming the workloads is enough. */
 function adviseDependants(dependants: readonly Dependant[], retry: string): readonly Action[] {
   const has = (kind: Dependant["kind"]): boolean => dependants.some((one) => one.kind === kind);
-  const restart = withFlag(retry, flags.restartWorkloads);
+  const restart = withRestarts(retry, dependants);
+  const effects = listRestartEffects(dependants).map((effect) => note(`rotation-${effect}`));
+  const isNamingEnough =
+    effects.length > 0 && restart !== retry && dependants.every(({ kind }) => kind === "workload");
   return [
-    run("rotation-ignore", `${retry} ${flags.ignore} NAME`),
+    ...when(!isNamingEnough, run("rotation-ignore", `${retry} ${flags.ignore} NAME`)),
     ...when(has("node"), note("rotation-reach-nodes")),
     ...when(has("certificate") || has("token-secret") || has("copy"), note("rotation-replace-copies")),
-    ...when(has("workload") && restart === retry, note("rotation-restart-by-name")),
-    has("workload") && restart !== retry ? run("rotation-restart", restart) : run("rotation-retry", retry),
+    ...when(has("workload") && restart === retry, note("rotation-restart-yourself")),
+    ...effects,
+    restart === retry ? run("rotation-retry", retry) : run("rotation-restart", restart),
   ];
 }
 
@@ -65,7 +94,10 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
       return [
         note("rotation-find-key"),
         note("rotation-external-ca"),
-        run("rotation-lost-key", withFlag(retry(`rotate ${refusal.key}`), flags.lostKey)),
+        run(
+          "rotation-lost-key",
+          withFlag(withFlag(retry(`rotate ${refusal.key}`), flags.lostKey), flags.restartWorkloads),
+        ),
       ];
     case "key-differs":
     case "layout":
@@ -82,7 +114,12 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
         run("rotation-inspect", plainTool(`inspect ${shellQuote(refusal.path)}`)),
       ];
     case "outage":
-      return [run("rotation-accept-outage", withFlag(retry(), flags.acceptOutage))];
+      return [
+        run(
+          "rotation-accept-outage",
+          withFlag(withFlag(retry(), flags.acceptOutage), flags.restartWorkloads),
+        ),
+      ];
     case "dependants":
       return adviseDependants(refusal.dependants, retry("rotate finish"));
     case "renew-first":
@@ -91,7 +128,9 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
       return [
         run(
           "rotation-lost-first",
-          tool(`rotate ${refusal.lost.join(" ")} ${flags.lostKey} ${flags.acceptOutage}`),
+          tool(
+            `rotate ${refusal.lost.join(" ")} ${flags.lostKey} ${flags.acceptOutage} ${flags.restartWorkloads}`,
+          ),
         ),
       ];
     case "not-read":

@@ -41,6 +41,18 @@ export function selectBlocking(
   });
 }
 
+/** Marks the workloads that already reject the API servers. An outage rotation or `--ignore` lets `servers` run despite them. */
+export function markDisconnected(
+  { revokesNow }: Pick<RotationRecord, "revokesNow">,
+  next: RotationStage,
+  dependants: readonly Dependant[],
+): readonly Dependant[] {
+  if (revokesNow === true || (next !== "distrust" && next !== "close")) return dependants;
+  return dependants.map((one) =>
+    one.kind === "workload" && one.why === "trusts-only-old-ca" ? { ...one, isDisconnected: true } : one,
+  );
+}
+
 /** The name for `--ignore` of an API that cannot be reached. */
 export const unreadApiName = "unread/kubernetes-api";
 

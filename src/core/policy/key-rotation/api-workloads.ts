@@ -169,12 +169,18 @@ function holdsOldToken(pod: CredentialPod, survey: PodSurvey, sa: KeyState): boo
   return hasStaleProjectedToken(pod, survey) || hasStaleSecretToken(pod, survey);
 }
 
+function describeWorkload(workload: Workload): Pick<Dependant, "kind" | "name" | "mustBeNamed"> {
+  const common = { kind: "workload", name: formatWorkload(workload) } as const;
+  if (workload.kind === "pod") return { ...common, mustBeNamed: "bare-pod" };
+  return workload.hasEmptyDir ? { ...common, mustBeNamed: "empty-dir" } : common;
+}
+
 /** Returns the workloads and token Secrets that stop working without the old keys. */
 export function listPodDependants(survey: PodSurvey, policy: WorkloadPolicy): readonly Dependant[] {
   const [ca, sa] = [findState(policy, "ca"), findState(policy, "sa")];
   const dependants: Dependant[] = [];
   for (const { workload, pods } of groupPods(survey.pods, policy)) {
-    const common = { kind: "workload", name: formatWorkload(workload) } as const;
+    const common = describeWorkload(workload);
     if (ca !== undefined && pods.some((pod) => trustsOnlyOldCa(pod, survey, ca)))
       dependants.push({ ...common, key: "ca", why: "trusts-only-old-ca" });
     if (sa !== undefined && pods.some((pod) => holdsOldToken(pod, survey, sa)))
@@ -203,7 +209,7 @@ export function listNewKeyDependants(
   const why = key === "ca" ? "trusts-only-new-ca" : "holds-new-token";
   const workloads = groupPods(survey.pods, policy)
     .filter(({ pods }) => pods.some(isDependent))
-    .map(({ workload }): Dependant => ({ kind: "workload", name: formatWorkload(workload), key, why }));
+    .map(({ workload }): Dependant => ({ ...describeWorkload(workload), key, why }));
   const secrets = [...survey.signers]
     .filter(([, signer]) => key === "sa" && signer === "new")
     .map(([name]): Dependant => ({ kind: "token-secret", name, key, why: "signed-by-new-key" }));

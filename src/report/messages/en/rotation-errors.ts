@@ -10,6 +10,7 @@ export const dependence = {
   "not-in-cluster-file": "is not in the cluster file",
   "signed-by-old-key": "is signed by the old key",
   "trusts-only-old-ca": "trusts only the old CA",
+  disconnected: "cannot reach the API now, because it trusts only the old CA",
   "signed-by-new-key": "is signed by the new key",
   "trusts-only-new-ca": "trusts only the new CA",
   "holds-new-token": "may have a token that the new key signed",
@@ -79,7 +80,10 @@ function describe(p: Worded<RotationRefusal>): string {
     case "dependants":
       return [
         `the rotation stopped before the stage ${p.stage}, because these still depend on an old key:`,
-        ...p.dependants.map(({ name, key, why }) => `  ${name} ${dependence[why]} (${key})`),
+        ...p.dependants.map(
+          ({ name, key, why, isDisconnected }) =>
+            `  ${name} ${dependence[isDisconnected ? "disconnected" : why]} (${key})`,
+        ),
       ].join("\n");
     case "renew-first":
       return `these certificates have expired, and must be renewed before their key is rotated: ${p.certificates.join(", ")}`;
@@ -135,7 +139,7 @@ export const rotationErrorActions = {
   "rotation-find-key":
     "if another control-plane node has the key, add that node to the cluster file; if a backup has it, restore it",
   "rotation-external-ca": `if an external CA has the key, do not rotate it; renew the certificates with ${flags.csrDir}`,
-  "rotation-lost-key": "if the key is lost, replace it",
+  "rotation-lost-key": "if the key is lost, replace it and restart the workloads that depend on it",
   "rotation-roll-back": "if no copy of the key exists, roll back the rotation",
   "rotation-restore-standby": "otherwise, copy the file from another control-plane node, then continue",
   "rotation-without-chain":
@@ -144,11 +148,15 @@ export const rotationErrorActions = {
     "supply a valid self-signed CA with a new key and a new subject, or omit both files to generate one",
   "rotation-inspect": "show the file",
   "rotation-accept-outage":
-    "to proceed although the control plane is unavailable until its certificates are replaced",
+    "to proceed although the control plane is unavailable until its certificates are replaced, and to restart the workloads afterwards",
   "rotation-ignore": "to continue although one of them will stop working, name it (repeatable)",
   "rotation-reach-nodes": `make the nodes reachable and list them in the cluster file, or delete the Node objects that are no longer used`,
   "rotation-replace-copies": "replace or delete the listed certificates, Secrets and copies",
-  "rotation-restart-by-name": `restart the listed workloads yourself, or select each with ${flags.restart} NAME`,
+  "rotation-restart-yourself": "restart the listed workloads yourself",
+  "rotation-bare-pod": `${flags.restart} restarts the containers of a bare pod in place; the pod is not deleted`,
+  "rotation-kept-token":
+    "a bare pod keeps its projected token; recreate the pod, or wait until the kubelet refreshes the token",
+  "rotation-empty-dir": `${flags.restart} replaces the pods of a workload that has an emptyDir volume; the data in that volume is lost`,
   "rotation-restart": "to restart the workloads and continue",
   "rotation-retry": "after you have fixed the cause, continue",
   "rotation-renew-first": "renew them, then repeat the rotation",

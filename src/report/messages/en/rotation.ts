@@ -24,12 +24,25 @@ export const rotationEn = {
   restarted: "Workloads to restart:",
   notSelected:
     "Workloads that need a restart but are not selected (use --restart-workloads or --restart NAME):",
+  notNamed: "Workloads that need a restart, but that --restart-workloads skips (add these options):",
+  restartEffects: {
+    "bare-pod": "--restart restarts the containers of a bare pod in place. The pod is not deleted.",
+    "kept-token":
+      "A bare pod keeps its projected token. Recreate the pod, or wait until the kubelet refreshes the token.",
+    "empty-dir":
+      "--restart replaces the pods of a workload that has an emptyDir volume. The data in that volume is lost.",
+  },
   warnings: "Warnings:",
   outage: "Certificates have expired. The control plane is unavailable until they are replaced.",
+  outagePods:
+    "Running pods trust only the old CA, and cannot reach the API until they are restarted. Outside kube-system, that needs --restart-workloads.",
   lostKey: (key: string) => `No node has the old private key of ${key}. It is treated as lost.`,
   distrustWarning:
     "After the distrust stage, credentials that an old key signed are rejected, including those outside the cluster.",
   revocation: {
+    notYet:
+      "The leaked kubeconfig keeps working until the distrust stage has finished, which takes several minutes.",
+    done: "Client certificates of the old CA are now refused, including those in leaked kubeconfigs.",
     chain:
       "Do not run kubeadm certs renew or kubeadm upgrade before rotate finish. They drop the cross-signed chain that old pods need.",
     tokens:
@@ -52,8 +65,8 @@ export const rotationEn = {
     rolledBack: (stage: string, run: string) => `Rolled back the stage ${stage} (run ${run})`,
     updated: (name: string) => `Updated ${name}`,
     restarted: (name: string) => `Restarted ${name}`,
-    gate: (accepted: number, refused: number, untested: number) =>
-      `Credential tests on running processes: ${accepted} accepted and ${refused} rejected as expected${untested === 0 ? "" : `, ${untested} not tested`}`,
+    gate: (accepted: number, refused: number, untested: number, reasons: readonly string[]) =>
+      `Credential tests on running processes: ${accepted} accepted and ${refused} rejected as expected${untested === 0 ? "" : `, ${untested} not tested`}${reasons.length === 0 ? "" : ` (${reasons.join("; ")})`}`,
   },
   noneOpen: "No key rotation is open.",
   open: (id: string, keys: string, startedAt: number, isPaused: boolean) =>
@@ -79,6 +92,7 @@ export const rotationEn = {
     distribute:
       "Replace the kubeconfigs outside the nodes. rotate status --kubeconfig-out FILE saves a new admin kubeconfig.",
     finish: (command: string) => `When all clients have new credentials, finish the rotation: ${command}`,
+    restartNow: (command: string) => `Some workloads cannot reach the API. Restart them now: ${command}`,
     resume: (command: string) => `To continue the rotation: ${command}`,
     forward: (command: string) => `To continue the rotation instead of its rollback: ${command}`,
     rollBack: (command: string) => `To continue the rollback: ${command}`,

@@ -11,6 +11,7 @@ export const dependence = {
   "not-in-cluster-file": "不在集群文件中",
   "signed-by-old-key": "由旧密钥签发",
   "trusts-only-old-ca": "只信任旧 CA",
+  disconnected: "只信任旧 CA，目前无法访问 API",
   "signed-by-new-key": "由新密钥签发",
   "trusts-only-new-ca": "只信任新 CA",
   "holds-new-token": "可能持有新密钥签发的令牌",
@@ -80,7 +81,10 @@ function describe(p: Worded<RotationRefusal>): string {
     case "dependants":
       return [
         `轮换在 ${p.stage} 阶段之前停止，以下对象仍依赖旧密钥：`,
-        ...p.dependants.map(({ name, key, why }) => `  ${name} ${dependence[why]}（${key}）`),
+        ...p.dependants.map(
+          ({ name, key, why, isDisconnected }) =>
+            `  ${name} ${dependence[isDisconnected ? "disconnected" : why]}（${key}）`,
+        ),
       ].join("\n");
     case "renew-first":
       return `以下证书已过期，必须先续期才能轮换其密钥：${p.certificates.join("、")}`;
@@ -129,17 +133,20 @@ export const rotationErrorActions: typeof english = {
   "rotation-restore-record": "从其他控制平面节点或备份中复制该记录，然后查看轮换状态",
   "rotation-find-key": "如果其他控制平面节点上有该私钥，请将该节点加入集群文件；如果备份中有，请恢复它",
   "rotation-external-ca": `如果私钥由外部 CA 保管，请勿轮换；请用 ${flags.csrDir} 续期证书`,
-  "rotation-lost-key": "如果私钥已丢失，请更换它",
+  "rotation-lost-key": "如果私钥已丢失，请更换它并重启依赖它的工作负载",
   "rotation-roll-back": "如果该私钥没有任何副本，请回滚轮换",
   "rotation-restore-standby": "否则，从其他控制平面节点复制该文件，然后继续",
   "rotation-without-chain": "如需在没有交叉签名证书链的情况下吊销旧 CA，请重启工作负载并完成轮换",
   "rotation-supply-root": "请提供使用新密钥和新主题的有效自签名 CA，或省略这两个文件以自动生成",
   "rotation-inspect": "查看该文件",
-  "rotation-accept-outage": "如果可以接受控制平面在证书替换完成前不可用",
+  "rotation-accept-outage": "如果可以接受控制平面在证书替换完成前不可用，并在之后重启工作负载",
   "rotation-ignore": "如果可以接受某个对象停止工作，请指定其名称后继续（可重复）",
   "rotation-reach-nodes": "恢复这些节点的连接并将其列入集群文件，或删除不再使用的 Node 对象",
   "rotation-replace-copies": "替换或删除列出的证书、Secret 和副本",
-  "rotation-restart-by-name": `自行重启列出的工作负载，或用 ${flags.restart} NAME 逐个指定`,
+  "rotation-restart-yourself": "自行重启列出的工作负载",
+  "rotation-bare-pod": `${flags.restart} 会原地重启独立 Pod 的容器，不会删除该 Pod`,
+  "rotation-kept-token": "独立 Pod 会保留其投射令牌；请重建该 Pod，或等待 kubelet 刷新令牌",
+  "rotation-empty-dir": `${flags.restart} 会替换带有 emptyDir 卷的工作负载的 Pod，该卷中的数据将丢失`,
   "rotation-restart": "重启工作负载并继续",
   "rotation-retry": "排除原因后继续",
   "rotation-renew-first": "先续期这些证书，再重新轮换",

@@ -24,11 +24,21 @@ export const rotationZh: typeof rotationEn = {
   pausesAfter: "之后轮换将暂停，直到执行 rotate finish。",
   restarted: "将重启的工作负载：",
   notSelected: "需要重启但未被选中的工作负载（请使用 --restart-workloads 或 --restart NAME）：",
+  notNamed: "需要重启但 --restart-workloads 会跳过的工作负载（请添加以下选项）：",
+  restartEffects: {
+    "bare-pod": "--restart 会原地重启独立 Pod 的容器，不会删除该 Pod。",
+    "kept-token": "独立 Pod 会保留其投射令牌。请重建该 Pod，或等待 kubelet 刷新令牌。",
+    "empty-dir": "--restart 会替换带有 emptyDir 卷的工作负载的 Pod，该卷中的数据将丢失。",
+  },
   warnings: "警告：",
   outage: "有证书已过期。在替换完成之前，控制平面不可用。",
+  outagePods:
+    "运行中的 Pod 只信任旧 CA，重启之前无法访问 API。重启 kube-system 之外的 Pod 需要 --restart-workloads。",
   lostKey: (key) => `所有节点上都没有 ${key} 的旧私钥，按已丢失处理。`,
   distrustWarning: "distrust 阶段之后，旧密钥签发的凭据都会被拒绝，包括集群之外的凭据。",
   revocation: {
+    notYet: "在 distrust 阶段完成之前，泄露的 kubeconfig 仍然有效，这需要几分钟。",
+    done: "旧 CA 签发的客户端证书现已被拒绝，包括泄露的 kubeconfig 中的证书。",
     chain:
       "在 rotate finish 之前，请勿执行 kubeadm certs renew 或 kubeadm upgrade：它们会丢弃旧 Pod 所需的交叉签名证书链。",
     tokens:
@@ -49,8 +59,8 @@ export const rotationZh: typeof rotationEn = {
     rolledBack: (stage, run) => `已回滚 ${stage} 阶段（运行 ${run}）`,
     updated: (name) => `已更新 ${name}`,
     restarted: (name) => `已重启 ${name}`,
-    gate: (accepted, refused, untested) =>
-      `对运行中进程的凭据测试符合预期：${accepted} 项被接受，${refused} 项被拒绝${untested === 0 ? "" : `；${untested} 项未测试`}`,
+    gate: (accepted, refused, untested, reasons) =>
+      `对运行中进程的凭据测试符合预期：${accepted} 项被接受，${refused} 项被拒绝${untested === 0 ? "" : `；${untested} 项未测试`}${reasons.length === 0 ? "" : `（${reasons.join("；")}）`}`,
   },
   noneOpen: "没有进行中的密钥轮换。",
   open: (id, keys, startedAt, isPaused) =>
@@ -75,6 +85,7 @@ export const rotationZh: typeof rotationEn = {
     distribute:
       "请替换节点之外的 kubeconfig。rotate status --kubeconfig-out FILE 可保存新的管理员 kubeconfig。",
     finish: (command) => `所有客户端都换用新凭据后，完成轮换：${command}`,
+    restartNow: (command) => `部分工作负载无法访问 API，请立即重启：${command}`,
     resume: (command) => `继续轮换：${command}`,
     forward: (command) => `放弃回滚并继续轮换：${command}`,
     rollBack: (command) => `继续回滚：${command}`,
