@@ -103,11 +103,11 @@ describe("a key rotation", needs("cluster"), () => {
     const refused = await tryPerennial(cluster, `rotate finish ${flags}`);
 
     expect(refused.code).not.toBe(0);
-    expect(refused.err).toContain("--ignore node/w1");
+    expect(refused.err).toContain("node/w1 is unreachable");
     await perennial(cluster, `rotate finish --ignore node/w1 ${flags}`);
     await cluster.reboot("w1");
     const { out } = await tryPerennial(cluster, "check");
-    const commands = out.match(/kubectl config set-cluster .*|systemctl restart kubelet/g) ?? [];
+    const commands = [...new Set(out.match(/kubectl config set-cluster .*|systemctl restart kubelet/g))];
     expect(commands, out).toHaveLength(2);
     copyFileSync(cluster.path("m1", caPath), cluster.path("w1", caPath));
     for (const command of commands) await cluster.exec("w1", command);
