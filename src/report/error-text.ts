@@ -50,7 +50,23 @@ export function renderError(error: unknown, lang: Language, targetArgs: readonly
     ...refusals.flatMap((refusal) => refusal.actions),
     ...adviseError(known, toolCommand(targetArgs)),
   ]);
-  return errorText([sentence, ...details.map((detail) => `  ${detail.error}`)].join("\n"), actions, lang);
+  return errorText(
+    [sentence, ...details.map((detail) => `  ${detail.error}`)].join("\n"),
+    withLostKeyLast(actions),
+    lang,
+  );
+}
+
+/** Moves the two recoveries from a missing CA key to the end: the external CA, then the rotation. */
+function withLostKeyLast(actions: readonly Action[]): readonly Action[] {
+  if (!actions.some(({ code }) => code === "rotate-lost-key")) return actions;
+  const last: readonly Action["code"][] = [
+    "name-ca-key",
+    "write-requests",
+    "install-signed",
+    "rotate-lost-key",
+  ];
+  return actions.toSorted((a, b) => last.indexOf(a.code) - last.indexOf(b.code));
 }
 
 /**

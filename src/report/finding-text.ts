@@ -96,6 +96,7 @@ export function toAdviceScope(context: FindingContext): Scope {
     runsWorkloads: context.runsWorkloads === true,
     tool: toolForContext(context),
     ...(next?.code === "renew" && next.peers !== undefined && { clusterRenewal: next }),
+    ...(next?.code === "request-signing" && next.blocksRenewal && { blocksRenewal: true }),
   };
 }
 

@@ -45,6 +45,31 @@ describe("an external CA", () => {
     expect(refused.err).toContain(`perennial renew m2/apiserver --csr-dir DIR ${again}`);
     expect(refused.err).toContain(`perennial renew --signed DIR ${again}`);
   });
+
+  it("is counted once, and may be a lost key if its certificates have expired", async () => {
+    const { out } = await runCli(["check", ...args], { now });
+    expect(out).toContain("the private key of CA ca was not found");
+    expect(out).not.toContain("no action is needed until");
+    expect(out).toContain("perennial rotate ca --lost-key --restart-workloads --accept-outage");
+  });
+
+  it("is advised before the lost key, and without a renewal, if the kubelets' certificates have expired", async () => {
+    const { out } = await runCli(["check", ...args], { now: now + 400 * 86_400_000 });
+    expect(out).not.toContain("renew the certificates (asks");
+    expect(out.trimEnd().split("\n").slice(-2)).toEqual([
+      expect.stringContaining("perennial renew --csr-dir requests -f"),
+      expect.stringContaining("perennial rotate ca --lost-key --restart-workloads --accept-outage -f"),
+    ]);
+  });
+
+  it("is one hint for all nodes in a refusal, which ends with the lost key", async () => {
+    const { err } = await runCli(["renew", "apiserver", "--yes", ...args], { now });
+    expect(err.match(/(?<=^hint: .*: perennial ).*(?= -f)/gm)).toEqual([
+      "renew m1/apiserver m2/apiserver m3/apiserver --csr-dir DIR",
+      "renew --signed DIR",
+      "rotate ca --lost-key",
+    ]);
+  });
 });
 
 describe("a problem on one node", () => {

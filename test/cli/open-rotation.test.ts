@@ -4,9 +4,15 @@ import { expect, it } from "vitest";
 import { rotationRecordName } from "../../src/core/model/key-rotation.ts";
 import { encodeRotationRecord } from "../../src/core/plan/rotation/record.ts";
 import { mergeFacts } from "../../src/core/policy/merge-facts.ts";
-import { openRotationFindings } from "../../src/core/policy/open-rotation.ts";
+import { adaptToOpenRotations, openRotationFindings } from "../../src/core/policy/open-rotation.ts";
 import { gather } from "../../src/app/read/gather.ts";
 import { openLocalPlace } from "../../src/app/session/place.ts";
+import type { AnyFinding } from "../../src/core/model/finding.ts";
+import { nextStep } from "../../src/core/plan/next-step.ts";
+import { trialPlanner } from "../../src/core/plan/trial-renewal.ts";
+import { renderFinding } from "../../src/report/finding-text.ts";
+import { finding } from "../report/check-samples.ts";
+import { findingSamples } from "../report/samples.ts";
 import { checkFindings } from "../support/advice.ts";
 import { runCli } from "../support/cli.ts";
 import { controlPlane, day, issuedAt, pki, today } from "../support/control-plane.ts";
@@ -78,9 +84,47 @@ it.each([[["--authority", "ca"]], [["apiserver"]]])(
     const root = await controlPlane();
     rmSync(pki(root, "ca.key"));
     const { out, err } = await runCli(["renew", ...args, "--root", root, "--yes"]);
-    // The general hint to select other certificates is not part of the refusal.
-    const commands = `${out}${err}`.match(/perennial (?:renew (?!NAME)|rotate ).*/g) ?? [];
+    const commands = `${out}${err}`.match(/perennial (?:renew|rotate) .*/g) ?? [];
     expect(commands.length).toBeGreaterThan(1);
     expect(commands.at(-1)).toBe(`perennial rotate ca --lost-key --root ${root}`);
+  },
+);
+
+it("does not report the CA bundle of an open rotation", async () => {
+  const root = await openRotation(await controlPlane());
+  const other = await controlPlane({ issuedAt: issuedAt - day });
+  writeFileSync(
+    pki(root, "ca.crt"),
+    [root, other].map((one) => readFileSync(pki(one, "ca.crt"), "utf8")).join(""),
+  );
+  const codes = async () => (await checkFindings(root)).map(({ code }) => code);
+  expect(await codes()).not.toContain("authority-bundle");
+  rmSync(pki(root, rotationRecordName));
+  expect(await codes()).toContain("authority-bundle");
+});
+
+it.each(["warning", "critical"] as const)(
+  "advises the rotation's status for stale pods (%s)",
+  async (severity) => {
+    const root = await openRotation(await controlPlane());
+    const place = openLocalPlace({ root, node: null, allowLinksTo: [], environment: {}, live: null });
+    const { facts } = await gather(place, { id: null, params: {} }, today);
+    const stale: AnyFinding = finding(
+      "pods-old-ca",
+      { ...findingSamples("x")["pods-old-ca"], isPublished: true },
+      { severity },
+    );
+    const findings = adaptToOpenRotations([stale, ...openRotationFindings(facts)], facts);
+    const plan = trialPlanner(facts, null);
+    expect(
+      nextStep({ facts, findings, withinSeconds: 0, hasClusterFile: false, peers: null, plan }),
+    ).toMatchObject({
+      finding: { code: "rotation-open" },
+    });
+    for (const lang of ["en", "zh"] as const) {
+      const text = JSON.stringify(renderFinding(findings[0]!, { at: today, nodes: ["m1"], root: "/" }, lang));
+      expect(text).toContain("perennial rotate status");
+      expect(text).not.toMatch(/renew|续期/);
+    }
   },
 );

@@ -23,6 +23,7 @@ import { openProbes, type ProbesOptions } from "../../drivers/health/probes.ts";
 import type { LiveNodePorts } from "../../engine/ports/live.ts";
 import { evaluateStored, withRunRecords } from "../check/check-places.ts";
 import { findLocalApiOutage } from "../check/find-api-outage.ts";
+import { adaptToOpenRotations } from "../../core/policy/open-rotation.ts";
 import { checkThroughNodes, checkWithKubeconfig, withInCluster } from "../in-cluster/check-in-cluster.ts";
 import type { ReadNodes } from "../plan/plan-stages.ts";
 import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
@@ -103,7 +104,9 @@ export async function verifyPlaces(session: Session, request: VerifyRequest): Pr
         at: facts.at,
       }),
       // If the API is down, `sweepCluster` has already reported that.
-      ...(copies.isUnreached && !hasListedNodes(api.sweep.answer) ? [] : copies.findings),
+      ...(copies.isUnreached && !hasListedNodes(api.sweep.answer)
+        ? []
+        : adaptToOpenRotations(copies.findings, facts)),
       ...check.findings,
     ]);
     const proofs = [

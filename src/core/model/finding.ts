@@ -221,7 +221,12 @@ export interface FindingParams extends StoredFindingParams, BackendFindingParams
   "key-in-clear": { readonly path: string; readonly store: "configmap" | "database" };
   /** Other clusters have the same CA key, so they accept each other's client certificates. */
   "authority-shared": { readonly clusters: readonly string[] };
-  "externally-managed": { readonly authority: string; readonly isWorker?: true };
+  "externally-managed": {
+    readonly authority: string;
+    readonly isWorker?: true;
+    /** Set if a certificate that this CA signed has expired or is due for renewal. */
+    readonly certificates?: "expired" | "due";
+  };
   "external-etcd": { readonly source: string };
   "etcd-unit-unclear": { readonly path: string; readonly reason: ReasonOrText };
   "credential-without-certificate": { readonly path: string; readonly kind: string };
@@ -385,6 +390,8 @@ export interface FindingParams extends StoredFindingParams, BackendFindingParams
     readonly workloads: readonly Workload[];
     readonly notAfter: number | null;
     readonly isPublished: boolean;
+    /** Set if a rotation of the cluster CA is open. */
+    readonly isRotating?: true;
   };
   /** Part of the cluster-wide check failed, so problems in that part may have been missed. `path` is the kubeconfig that was used. */
   "sweep-incomplete": {

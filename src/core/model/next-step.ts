@@ -33,7 +33,14 @@ export type NextStep = {
    */
   | { readonly code: "confirm-ca"; readonly files: readonly NodeFile[]; readonly renewal: Renewal }
   /** The keys of these CAs are on no node that was read, so certificate signing requests are needed. */
-  | { readonly code: "request-signing"; readonly authorities: readonly string[] }
+  | {
+      readonly code: "request-signing";
+      readonly authorities: readonly string[];
+      /** The CAs on nodes that have expired certificates. If such a key is lost, a rotation recovers the cluster. */
+      readonly expired?: readonly string[];
+      /** Set if the other CAs' certificates cannot be renewed first, because a kubelet's certificate has expired. */
+      readonly blocksRenewal?: true;
+    }
   /** Only a worker was read. `isDue` is true if it has certificates that must be renewed from a control-plane node. */
   | { readonly code: "use-control-plane"; readonly isDue: boolean }
   /**

@@ -17,6 +17,25 @@ export function inClusterStep(findings: readonly AnyFinding[]): NextStep {
   return { code: "resolve-finding", finding };
 }
 
+/**
+ * Returns the open rotation of `ca` or `sa` if pods hold the old CA or a backend fails, or null. Pods that still use an old key
+ * are the likely cause, and `rotate status` lists them.
+ */
+export function rotationStep(findings: readonly AnyFinding[]): NextStep | null {
+  const urgent = findings.filter(({ severity }) => severity !== "info");
+  if (urgent.some(({ code }) => code === "webhook-suspended")) return null;
+  const finding = urgent.find(
+    ({ code, params }) => code === "rotation-open" && params.keys.some((key) => key === "ca" || key === "sa"),
+  );
+  return finding !== undefined && urgent.some(mayUseOldKey) ? { code: "resolve-finding", finding } : null;
+}
+
+/** Checks whether a finding is about stale pods or a failing backend. */
+export function mayUseOldKey(finding: AnyFinding): boolean {
+  const { code } = finding;
+  return code === "pods-old-ca" || (backendOf(finding) !== null && code !== "backend-certificate-expiring");
+}
+
 function backendOf({ params }: AnyFinding): (AffectedBackend & Pick<RepairableBackend, "remedy">) | null {
   return "effects" in params ? params : null;
 }

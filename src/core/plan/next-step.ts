@@ -3,13 +3,14 @@ import { sharedCapabilities } from "../model/capabilities.ts";
 import type { AnyFinding, TruncationRepair } from "../model/finding.ts";
 import type { FileRepair, NextStep, Peers, Renewal } from "../model/next-step.ts";
 import type { ApiOutage } from "../model/outage.ts";
-import type { Facts } from "../policy/facts.ts";
+import { type Facts, isSlotExpired } from "../policy/facts.ts";
 import { isEtcdFull } from "../policy/api-outage.ts";
 import { isFixedByRenewal, getObstacleCode } from "../policy/fixed-by-renewal.ts";
 import { isPermissionFinding } from "../policy/unreadable.ts";
 import { repairSharedFiles, replacedAuthorities } from "./shared-file-repairs.ts";
 import { findRemedies } from "./copies/remedies.ts";
-import { inClusterStep } from "./in-cluster-step.ts";
+import { inClusterStep, mayUseOldKey, rotationStep } from "./in-cluster-step.ts";
+import { loadedSlots } from "./kubelet-pair.ts";
 import { hasChanges } from "./steps.ts";
 import { type Planner, renewalOfDue } from "./trial-renewal.ts";
 import type { Refusal } from "../model/refusal.ts";
@@ -46,7 +47,9 @@ export function nextStep(situation: Situation): NextStep {
   const rotation = resolve(
     findings.find(({ code }) => code === "rotation-open" || code === "old-authority-trusted"),
   );
-  const step = repair.code === "none" ? (rotation ?? repair) : repair;
+  const isSymptom =
+    repair.code === "update-copies" || (repair.code === "resolve-finding" && mayUseOldKey(repair.finding));
+  const step = (repair.code === "none" ? rotation : isSymptom ? rotationStep(urgent) : null) ?? repair;
   return situation.findings.some(({ code }) => code === "clock-ahead")
     ? { ...step, isClockInDoubt: true }
     : step;
@@ -112,7 +115,10 @@ function recoveryStep(situation: SituationWithFacts): NextStep {
   const renewal = renewalStep(situation);
   if (renewal?.code === "renew") {
     const replaced = replacedAuthorities(facts, onNodes);
-    return replaced.length === 0 ? renewal : { code: "confirm-ca", files: replaced, renewal };
+    if (replaced.length > 0) return { code: "confirm-ca", files: replaced, renewal };
+    // The advice for a single node of several starts with a cluster file.
+    const isBlocked = renewal.peers === undefined && findings.some((one) => stopsKubelet(one, facts));
+    return isBlocked ? { ...signingStep(situation), blocksRenewal: true } : renewal;
   }
   const lost = shared.flatMap(({ code, file }) => (code === "lost" ? file : []));
   const manifest = resolve(findings.find(({ code }) => code === "manifest-missing"));
@@ -127,13 +133,42 @@ function recoveryStep(situation: SituationWithFacts): NextStep {
   if (isWorkerAlone) return owned ?? workerStep(findings);
   return (
     renewal ??
-    (external.length > 0 ? { code: "request-signing", authorities: external } : null) ??
+    (external.length > 0 ? signingStep(situation) : null) ??
     owned ??
     namesStep(situation) ??
     untracedStep(situation) ??
     copiesStep(situation) ??
     firstCritical(findings)
   );
+}
+
+function signingStep({
+  facts,
+  findings,
+}: SituationWithFacts): Extract<NextStep, { readonly code: "request-signing" }> {
+  const isHosted = sharedCapabilities(facts.inventory.nodes).runsWorkloads;
+  const expired = isHosted
+    ? []
+    : externalAuthorities(findings.filter(({ code }) => code === "certificate-expired"));
+  return {
+    code: "request-signing",
+    authorities: externalAuthorities(findings),
+    ...(expired.length > 0 && { expired }),
+  };
+}
+
+/**
+ * Checks whether the finding is about the expired client certificate of a control-plane kubelet whose CA key is missing. That
+ * kubelet cannot restart static pods, so a renewal is refused (see `refuseWithoutKubelet`). The trial planner does not detect
+ * this, because it plans no restarts.
+ */
+function stopsKubelet({ code, params, node, slot }: AnyFinding, facts: Facts): boolean {
+  if (code !== "certificate-expired" || params.obstacle?.code !== "authority-elsewhere") return false;
+  if (slot === null || params.obstacle.isWorker === true) return false;
+  const stored = [`${node}/kubelet-client`, `${node}/kubelet.conf`].filter(
+    (id) => facts.slots.get(id)?.certificate.state === "present",
+  );
+  return loadedSlots("kubelet", stored, (id) => !isSlotExpired(facts, id)).includes(slot);
 }
 
 /**

@@ -5,7 +5,7 @@ import type { AnyFinding } from "../model/finding.ts";
 import type { InClusterResult } from "../model/in-cluster-result.ts";
 import type { NextStep } from "../model/next-step.ts";
 import { findWorstSeverity, worstFirst } from "../policy/check.ts";
-import { inClusterStep } from "./in-cluster-step.ts";
+import { inClusterStep, rotationStep } from "./in-cluster-step.ts";
 
 /** Returns `check` with the findings of `found` that it does not already report, and with the next step for both. */
 export function withInCluster(check: CheckResult, found: InClusterResult): CheckResult {
@@ -62,7 +62,10 @@ function isCopyFinding(
 }
 
 /** The control plane comes first, because a repair needs its API. A renewal that is only due can wait for a failing webhook. */
-function chooseNextStep({ next, worst, outage }: CheckResult, own: readonly AnyFinding[]): NextStep {
+function chooseNextStep(
+  { next, worst, outage, findings }: CheckResult,
+  own: readonly AnyFinding[],
+): NextStep {
   const step = next ?? { code: "none" };
   const urgent = own.filter(({ severity }) => severity !== "info");
   if (urgent.length === 0 || outage !== undefined) return step;
@@ -74,5 +77,5 @@ function chooseNextStep({ next, worst, outage }: CheckResult, own: readonly AnyF
     (step.code === "renew" || step.code === "update-copies") &&
     worst !== "critical" &&
     findWorstSeverity(urgent) === "critical";
-  return isIdle || canWait ? inClusterStep(urgent) : step;
+  return isIdle || canWait ? (rotationStep([...findings, ...urgent]) ?? inClusterStep(urgent)) : step;
 }

@@ -15,7 +15,7 @@ import { oldAuthorityFindings } from "./missed-rotation.ts";
 import { nodeDifferences } from "./node-differences.ts";
 import { fileFindings, objectFindings } from "./object-checks.ts";
 import { isForbidden, isPermissionFinding } from "./unreadable.ts";
-import { openRotationFindings } from "./open-rotation.ts";
+import { adaptToOpenRotations, openRotationFindings } from "./open-rotation.ts";
 import { platformFindings, managerFindings } from "./platform-checks.ts";
 
 const rank: Readonly<Record<Severity, number>> = { critical: 0, warning: 1, info: 2 };
@@ -49,8 +49,27 @@ export function check(facts: Facts, options: CheckOptions): readonly AnyFinding[
     compare(a.code, b.code);
   return [
     ...clockFindings(facts),
-    ...withoutGuesses(unique(all).map(escalateIfForbidden), facts).sort(order),
+    ...withoutGuesses(
+      unique(markDueExternalCas(adaptToOpenRotations(all, facts))).map(escalateIfForbidden),
+      facts,
+    ).sort(order),
   ];
+}
+
+/** Marks the findings about external CAs whose certificates have expired or are due for renewal. */
+function markDueExternalCas(findings: readonly AnyFinding[]): readonly AnyFinding[] {
+  return findings.map((finding) => {
+    if (finding.code !== "externally-managed") return finding;
+    const due = findings.filter(
+      ({ code, params }) =>
+        (code === "certificate-expired" || code === "certificate-expiring") &&
+        params.obstacle?.code === "authority-elsewhere" &&
+        params.obstacle.authority === finding.params.authority,
+    );
+    if (due.length === 0) return finding;
+    const certificates = due.some(({ code }) => code === "certificate-expired") ? "expired" : "due";
+    return { ...finding, params: { ...finding.params, certificates } };
+  });
 }
 
 /** Raises a finding to critical if the current user cannot read the file, because the file may hide any problem. */

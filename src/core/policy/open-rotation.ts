@@ -15,3 +15,22 @@ export function openRotationFindings({ openRotations = [] }: Facts): readonly An
     params: { keys: record?.keys.map(({ name }) => name) ?? [], startedAt: record?.startedAt ?? null },
   }));
 }
+
+/**
+ * Adapts findings to the open rotations. A CA bundle is part of a rotation, so it is not reported. Pods that hold the old CA are
+ * marked, because the rotation restarts them and a renewal does not.
+ */
+export function adaptToOpenRotations(
+  findings: readonly AnyFinding[],
+  { openRotations = [] }: Facts,
+): readonly AnyFinding[] {
+  const rotated = new Set<string>(
+    openRotations.flatMap(({ record }) => record?.keys.map(({ name }) => name) ?? []),
+  );
+  return findings.flatMap((finding): readonly AnyFinding[] => {
+    if (finding.code === "authority-bundle" && rotated.has(finding.name)) return [];
+    return finding.code === "pods-old-ca" && rotated.has("ca")
+      ? [{ ...finding, params: { ...finding.params, isRotating: true } }]
+      : [finding];
+  });
+}

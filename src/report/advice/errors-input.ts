@@ -130,7 +130,11 @@ export const inputAdvisers = {
     run("collect-to-file", `${remoteTool("collect")} > facts.txt`),
   ],
   refused: ({ refusals }, tool) =>
-    when(!refusals.some(appliesToAllCertificates), run("renew-others", tool("renew NAME ..."))),
+    when(
+      !refusals.some(appliesToAllCertificates) &&
+        !(refusals.length > 0 && refusals.every(({ code }) => code === "externally-managed")),
+      run("renew-others", tool("renew NAME ...")),
+    ),
   "out-failed": ({ path }) => [
     run(
       "check-output-directory",

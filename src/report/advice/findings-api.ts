@@ -74,6 +74,8 @@ export const apiAdvisers = {
   "api-copies-omitted": ({ tool }) => [run("list-api-copies", tool("plan -o json"))],
   "api-backend-expiring": ({ params, tool }) => [restartNamed([params.backend], tool)],
   "cluster-info-old-ca": ({ tool }) => [run("update-cluster-info", tool("renew"))],
-  "pods-old-ca": ({ params: { workloads, isPublished }, tool }) =>
-    isPublished ? restartOldCaHolders(workloads, tool) : [run("await-published-ca", tool("verify"))],
+  "pods-old-ca": ({ params: { workloads, isPublished, isRotating }, tool }) => {
+    if (isRotating) return [run("show-open-rotation", tool("rotate status"))];
+    return isPublished ? restartOldCaHolders(workloads, tool) : [run("await-published-ca", tool("verify"))];
+  },
 } satisfies Partial<FindingAdvisers>;

@@ -9,7 +9,7 @@ import { remoteTool, type Tool } from "../tool-command.ts";
 import { type Action, note, renew, run, shell, when } from "./action.ts";
 import { inspectFile, ownerProcedure, parentDirectory, quoteAll, linkOptions } from "./common.ts";
 import { renewDue } from "./findings-files.ts";
-import { adviseExternalCa } from "./obstacles.ts";
+import { adviseMissingCaKeys } from "./obstacles.ts";
 import type { FindingAdvisers } from "./subject.ts";
 
 /** The symlink that the kubelet updates at every certificate rotation. */
@@ -105,11 +105,7 @@ export const copyAdvisers = {
     params.store === "configmap" ? note("restrict-config-maps") : note("restrict-table"),
   ],
   "authority-shared": () => [note("separate-cas")],
-  "externally-managed": ({ params, tool }) => [
-    note("nothing-until-due"),
-    ...adviseExternalCa(params.isWorker === true, tool),
-    ...when(params.authority === "etcd-ca", note("set-etcd-ca-key")),
-  ],
+  "externally-managed": (subject) => adviseMissingCaKeys([subject], subject.tool),
   "external-etcd": ({ params }) => [
     params.source.startsWith("http://")
       ? note("no-tls-to-renew")

@@ -24,7 +24,7 @@ import {
   renewWithNewKey,
 } from "./findings-files.ts";
 import { renewAnomaly, renewIfCaIsRight, replacePairs } from "./findings-identity.ts";
-import { adviseExternalCa, renewalOrObstacles } from "./obstacles.ts";
+import { adviseMissingCaKeys, renewalOrObstacles } from "./obstacles.ts";
 import type { Subject } from "./subject.ts";
 
 /**
@@ -119,13 +119,7 @@ export const groupAdvisers = {
   "left-over-temporary": (subjects, tool) => removeLeftovers(paths(subjects), tool),
   "holds-system-masters": () => [protectAdminCredentials()],
   "lives-for-decades": () => [shortenLifetime()],
-  "externally-managed": (subjects, tool) => [
-    note("nothing-until-due"),
-    ...adviseExternalCa(
-      subjects.some(({ params }) => params.isWorker),
-      tool,
-    ),
-  ],
+  "externally-managed": adviseMissingCaKeys,
   "node-unreachable": (subjects, tool) =>
     subjects.length <= maxNodesWithReasons
       ? null

@@ -30,6 +30,8 @@ export interface Scope {
   readonly tool: Tool;
   /** Set if the next step renews all control-plane nodes together, instead of the one that was checked. */
   readonly clusterRenewal?: Renewal;
+  /** Set if every renewal is refused until an external CA has signed the kubelets' certificates. */
+  readonly blocksRenewal?: true;
 }
 
 const advisers: FindingAdvisers = {
@@ -119,8 +121,10 @@ function adviseDamagedReadOnly(findings: readonly AnyFinding[], tool: Tool): rea
 function withoutRefusedRenewals(
   actions: readonly Action[],
   findings: readonly AnyFinding[],
-  { tool }: Scope,
+  { tool, blocksRenewal }: Scope,
 ): readonly Action[] {
+  const others = actions.filter(({ code }) => code !== "renew");
+  if (blocksRenewal && others.some(({ code }) => code === "write-requests")) return others;
   if (!actions.some(({ isRenewal }) => isRenewal)) return actions;
   if (findings.some(isRenewable)) return actions;
   const refused = findings.flatMap(({ refusals = [] }) => refusals);

@@ -10,6 +10,7 @@ import { shellQuote } from "../shell.ts";
 import { remoteTool, sudoCommand, type Tool } from "../tool-command.ts";
 import { type Action, distinctActions, note, onControlPlane, run, when } from "./action.ts";
 import { adviseFinding, type Scope } from "./findings.ts";
+import { replaceLostKeys } from "./obstacles.ts";
 import { adviseRefusal } from "./refusals.ts";
 import { repairCommand } from "./commands/repair.ts";
 
@@ -63,7 +64,10 @@ function adviseByCode(step: NextStep, scope: Scope): readonly Action[] {
         run("adopt-new-ca", renewalCommands(step.renewal, tool).join("; ")),
       ];
     case "request-signing":
-      return [run("request-signing", requestCommand(tool), { authorities: step.authorities })];
+      return [
+        run("request-signing", requestCommand(tool), { authorities: step.authorities }),
+        ...replaceLostKeys(step.expired ?? [], true, tool),
+      ];
     case "use-control-plane":
       return (step.isDue ? ["init", "renew -f cluster.yaml"] : [""]).map((args) =>
         onControlPlane(next(remoteTool(args))),

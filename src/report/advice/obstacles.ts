@@ -1,5 +1,7 @@
 // Advice for a certificate that `renew NAME` cannot renew.
 import type { Obstacle } from "../../core/model/finding.ts";
+import { rotatedKeyNames } from "../../core/model/key-rotation.ts";
+import type { Subject } from "./subject.ts";
 import { assertNever } from "../../core/model/errors.ts";
 import { flags } from "../flags.ts";
 import { kubeletKubeconfigCommand } from "./commands/kubeadm.ts";
@@ -73,6 +75,41 @@ export function adviseExternalCa(isWorker: boolean, tool: Tool): readonly Action
     ...requestFromExternalCa(tool),
     ...when(!isWorker, run("borrow-ca-key", tool("renew"))),
   ];
+}
+
+/** Returns the advice for CAs whose key is on no node: the external CA first, then the recovery from a lost key. */
+export function adviseMissingCaKeys(
+  subjects: readonly Subject<"externally-managed">[],
+  tool: Tool,
+): readonly Action[] {
+  const due = subjects.filter(({ params }) => params.certificates !== undefined);
+  const replaceable = due.filter(
+    ({ params, address }) => params.isWorker !== true && address.kind !== "object",
+  );
+  return [
+    ...when(due.length === 0, note("nothing-until-due")),
+    ...adviseExternalCa(
+      subjects.some(({ params }) => params.isWorker),
+      tool,
+    ),
+    ...when(subjects.length === 1 && subjects[0]?.params.authority === "etcd-ca", note("set-etcd-ca-key")),
+    ...replaceLostKeys(
+      replaceable.map(({ params }) => params.authority),
+      replaceable.some(({ params }) => params.certificates === "expired"),
+      tool,
+    ),
+  ];
+}
+
+/** Returns the rotation that replaces lost CA keys. If certificates have expired, it is refused without `--accept-outage`. */
+export function replaceLostKeys(
+  authorities: readonly string[],
+  hasExpired: boolean,
+  tool: Tool,
+): readonly Action[] {
+  const keys = rotatedKeyNames.filter((name) => authorities.includes(name));
+  const options = [flags.lostKey, flags.restartWorkloads, ...(hasExpired ? [flags.acceptOutage] : [])];
+  return when(keys.length > 0, run("rotate-lost-key", tool(["rotate", ...keys, ...options].join(" "))));
 }
 
 export function recreateCa(authority: string, tool: Tool): Action {

@@ -60,10 +60,13 @@ const notAtAddress: ReadonlySet<RefusalCode> = new Set([
 export function adviseRefusal(refusal: Refusal, tool: Tool, all: readonly Refusal[] = []): readonly Action[] {
   // The suggested command must allow the symlink targets of all refusals at once, or it would be refused again.
   const links = all.flatMap((one) => (one.code === "link-leaves-tree" ? one.target : []));
-  const advise = (one: Refusal): readonly Action[] =>
-    one.code === "link-leaves-tree" && links.length > 0
-      ? [allowLink(...links)]
-      : callForRefusal(refusalAdvisers, one, tool);
+  // One command writes the CSRs of all nodes.
+  const slots = [...new Set(all.flatMap((one) => (one.code === "externally-managed" ? one.slots : [])))];
+  const advise = (one: Refusal): readonly Action[] => {
+    if (one.code === "link-leaves-tree" && links.length > 0) return [allowLink(...links)];
+    const isMerged = one.code === "externally-managed" && slots.length > 0;
+    return callForRefusal(refusalAdvisers, isMerged ? { ...one, slots } : one, tool);
+  };
   return notAtAddress.has(refusal.code)
     ? locate(advise(refusal), runOnNode(null))
     : atAddress(refusal, tool, advise);

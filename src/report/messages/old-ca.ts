@@ -7,7 +7,9 @@ type OldCaMessages = FindingMessages<"cluster-info-old-ca" | "pods-old-ca">;
 export const oldCaFindingsEn: OldCaMessages = {
   "cluster-info-old-ca": ({ params: { notAfter }, at }) =>
     `the ConfigMap cluster-info in kube-public contains the old CA certificate${notAfter < at ? `, which expired on ${formatDate(notAfter)}: kubeadm join fails` : `: kubeadm join will fail from ${formatDate(notAfter)}`}`,
-  "pods-old-ca": ({ params: { pods, notAfter }, at }) => {
+  "pods-old-ca": ({ params: { pods, notAfter, isRotating }, at }) => {
+    if (isRotating)
+      return `${pods === 1 ? "1 running pod" : `${pods} running pods`} started before the key rotation and may trust only the old cluster CA: such pods cannot connect to an API server that uses the new CA`;
     const when =
       notAfter === null
         ? "once the old certificate has expired"
@@ -19,8 +21,10 @@ export const oldCaFindingsEn: OldCaMessages = {
 export const oldCaFindingsZh: OldCaMessages = {
   "cluster-info-old-ca": ({ params: { notAfter }, at }) =>
     `kube-public 中的 ConfigMap cluster-info 仍是旧的 CA 证书${notAfter < at ? `，已于 ${formatDateIso(notAfter)} 过期：kubeadm join 会失败` : `：从 ${formatDateIso(notAfter)} 起 kubeadm join 将失败`}`,
-  "pods-old-ca": ({ params: { pods, notAfter } }) =>
-    `${pods} 个运行中的 Pod 挂载了集群 CA，且在 CA 续期之前启动：${notAfter === null ? "旧证书过期后" : `从 ${formatDateIso(notAfter)} 起`}，其中访问 API 的 Pod 无法连接 API`,
+  "pods-old-ca": ({ params: { pods, notAfter, isRotating } }) =>
+    isRotating
+      ? `${pods} 个运行中的 Pod 在密钥轮换之前启动，可能只信任旧的集群 CA：这类 Pod 无法连接使用新 CA 的 API 服务器`
+      : `${pods} 个运行中的 Pod 挂载了集群 CA，且在 CA 续期之前启动：${notAfter === null ? "旧证书过期后" : `从 ${formatDateIso(notAfter)} 起`}，其中访问 API 的 Pod 无法连接 API`,
 };
 
 /** The last lines of a run that renewed the cluster CA. */

@@ -80,3 +80,18 @@ it.each([
 ] as const)("chooses the next step for %s", (_, nodes, days, code) => {
   expect(withInCluster(nodeResult(nodes), webhookResult(days)).next?.code).toBe(code);
 });
+
+it.each([
+  ["ca", -1, "rotation-open"],
+  ["sa", -1, "rotation-open"],
+  ["etcd-ca", -1, "backend-certificate-expired"],
+  ["ca", 10, "backend-certificate-expiring"],
+] as const)("during a rotation of %s, a webhook with %i days left leads to %s", (key, days, code) => {
+  const finding: AnyFinding = {
+    ...outdatedCopy("record", 0, "warning"),
+    code: "rotation-open",
+    params: { keys: [key], startedAt: now },
+  };
+  const nodes = nodeResult({ findings: [finding], next: { code: "resolve-finding", finding } });
+  expect(withInCluster(nodes, webhookResult(days)).next).toMatchObject({ finding: { code } });
+});

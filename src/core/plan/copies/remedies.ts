@@ -20,7 +20,9 @@ export function findRemedies({ code, params }: AnyFinding): readonly Remedy[] {
   if (code === "api-leaf-expiring") return ["other"];
   if (code === "api-backend-expiring") return [workloadRemedy(params.backend, "loopback")];
   if (code !== "pods-old-ca") return [];
-  return params.isPublished ? params.workloads.map((one) => workloadRemedy(one, "old-ca")) : ["other"];
+  return params.isPublished && params.isRotating !== true
+    ? params.workloads.map((one) => workloadRemedy(one, "old-ca"))
+    : ["other"];
 }
 
 function copyRemedy(verdict: StaleCopy["verdict"]): Remedy {

@@ -60,8 +60,12 @@ export const findingsMany: ManyMessages = {
     `${views.length} certificates are in the group system:masters (full access that RBAC cannot restrict)`,
   "lives-for-decades": (views) =>
     `${views.length} certificates are valid for decades, the longest until ${formatDay(Math.max(...views.map(({ params }) => params.notAfter)))}: a stolen key can be used until then, because Kubernetes does not support certificate revocation`,
-  "externally-managed": (views) =>
-    `the private keys of ${views.length} CAs are not on this node: their certificates must be signed externally (external CAs)`,
+  "externally-managed": (views) => {
+    const names = new Set(views.map(({ params }) => params.authority));
+    return names.size === 1
+      ? `the private key of CA ${views[0].params.authority} was not found on any checked node: an external CA holds it, or it is lost`
+      : `the private keys of ${names.size} CAs were not found on any checked node: external CAs hold them, or they are lost`;
+  },
   "node-unreachable": (views) => {
     const [first] = views;
     return `failed to connect to or read ${views.length} nodes (${first.node}: ${reasonOf(first)}); their certificates were not checked and cannot be renewed`;

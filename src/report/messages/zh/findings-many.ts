@@ -56,7 +56,8 @@ export const findingsMany: ManyMessages = {
     `${views.length} 个证书属于 system:masters（拥有全部权限，任何 RBAC 规则都无法收回）`,
   "lives-for-decades": (views) =>
     `${views.length} 个证书的有效期长达几十年，最长至 ${day(Math.max(...views.map(({ params }) => params.notAfter)))}：私钥一旦泄露，在此之前一直可用，因为 Kubernetes 不检查吊销列表`,
-  "externally-managed": (views) => `${views.length} 个 CA 的私钥不在节点上，其证书须由外部 CA 签发`,
+  "externally-managed": (views) =>
+    `已读取的节点上缺少 ${new Set(views.map(({ params }) => params.authority)).size} 个 CA 的私钥：私钥由外部 CA 保管，或已丢失`,
   "node-unreachable": (views) => {
     const [first] = views;
     return `${views.length} 个节点无法连接或读取（${first.node}：${reasonOf(first)}）；其证书未经检查，也无法续期`;
