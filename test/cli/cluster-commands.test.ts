@@ -3,6 +3,13 @@ import { copyFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
+import { nextStep } from "../../src/core/plan/next-step.ts";
+import { trialPlanner } from "../../src/core/plan/trial-renewal.ts";
+import { check } from "../../src/core/policy/check.ts";
+import { adviseGroup } from "../../src/report/advice/findings.ts";
+import { toAdviceScope } from "../../src/report/finding-text.ts";
+import { nextStepToJson } from "../../src/report/next-step-text.ts";
+import { factsOf } from "../support/control-plane.ts";
 import { formatError } from "../../src/report/error-text.ts";
 import { zh } from "../../src/report/messages/zh.ts";
 import { runCli } from "../support/cli.ts";
@@ -54,12 +61,20 @@ describe("an external CA", () => {
   });
 
   it("is advised before the lost key, and without a renewal, if the kubelets' certificates have expired", async () => {
-    const { out } = await runCli(["check", ...args], { now: now + 400 * 86_400_000 });
-    expect(out).not.toContain("renew the certificates (asks");
-    expect(out.trimEnd().split("\n").slice(-2)).toEqual([
-      expect.stringContaining("perennial renew --csr-dir requests -f"),
-      expect.stringContaining("perennial rotate ca --lost-key --restart-workloads --accept-outage -f"),
+    const facts = await factsOf(fixture("kubeadm-external-ca-expired/m1"), now);
+    const findings = check(facts, { withinMs: 0 });
+    const plan = trialPlanner(facts, null);
+    const situation = { facts, findings, withinSeconds: 0, hasClusterFile: false, peers: null, plan };
+    expect(nextStep(situation).code).toBe("renew");
+    const next = nextStep({ ...situation, restartsProcesses: true });
+    const context = { at: now, nodes: ["m1"], root: "/", next };
+    expect(nextStepToJson(next, context).actions.map(({ command }) => command)).toEqual([
+      "perennial renew --csr-dir requests",
+      "perennial rotate ca --lost-key --restart-workloads --accept-outage",
     ]);
+    const [first, ...others] = findings.filter(({ code }) => code === "certificate-expired");
+    const actions = adviseGroup([first!, ...others], toAdviceScope(context));
+    expect(actions?.map(({ code }) => code)).toEqual(["write-requests", "install-signed", "borrow-ca-key"]);
   });
 
   it("is one hint for all nodes in a refusal, which ends with the lost key", async () => {

@@ -45,6 +45,7 @@ export async function decideNextStep(
     plan,
     outage,
     isVerified,
+    restartsProcesses: session?.places.some(({ canConnect }) => canConnect) === true,
   });
   return { findings, next: withAccess(step, session) };
 }

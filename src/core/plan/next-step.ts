@@ -30,6 +30,8 @@ export interface Situation {
   readonly outage?: ApiOutage | undefined;
   /** True if the findings include those about running processes. */
   readonly isVerified?: boolean | undefined;
+  /** True if a renewal would restart processes. In files-only mode it does not. */
+  readonly restartsProcesses?: boolean;
 }
 
 /** Returns the one step that the operator should take next. */
@@ -117,7 +119,10 @@ function recoveryStep(situation: SituationWithFacts): NextStep {
     const replaced = replacedAuthorities(facts, onNodes);
     if (replaced.length > 0) return { code: "confirm-ca", files: replaced, renewal };
     // The advice for a single node of several starts with a cluster file.
-    const isBlocked = renewal.peers === undefined && findings.some((one) => stopsKubelet(one, facts));
+    const isBlocked =
+      situation.restartsProcesses === true &&
+      renewal.peers === undefined &&
+      findings.some((one) => stopsKubelet(one, facts));
     return isBlocked ? { ...signingStep(situation), blocksRenewal: true } : renewal;
   }
   const lost = shared.flatMap(({ code, file }) => (code === "lost" ? file : []));
