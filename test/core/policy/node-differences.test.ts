@@ -74,7 +74,13 @@ describe("nodes of one cluster", () => {
         .forEach((root) => rmSync(join(root, pki, "ca.key")));
     expect(await differences(without(["m1", "m2"]), ["externally-managed"])).toEqual([]);
     expect(await differences(without(["m1", "m2", "m3"]), ["externally-managed"])).toEqual(
-      names.map((name) => ["externally-managed", name, "ca", "info", { authority: "ca" }]),
+      names.map((name) => [
+        "externally-managed",
+        name,
+        "ca",
+        "info",
+        { authority: "ca", certificates: "expired" },
+      ]),
     );
   });
 });
