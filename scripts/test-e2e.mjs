@@ -28,6 +28,7 @@ const versionsOfScenario = {
   recovery: allVersions,
   maintenance: allVersions,
   "single-node": allVersions,
+  rotate: ["1.34", "1.20"],
   tkestack: ["1.34", "1.20"],
   "workload-restarts": ["1.34", "1.20"],
   tos: ["1.20"],

@@ -60,7 +60,7 @@ describe("an external CA", () => {
     expect(out).toContain("perennial rotate ca --lost-key --restart-workloads --accept-outage");
   });
 
-  it("is advised before the lost key, and without a renewal, if the kubelets' certificates have expired", async () => {
+  it("is the next step, without a renewal, if the kubelets' certificates have expired", async () => {
     const facts = await factsOf(fixture("kubeadm-external-ca-expired/m1"), now);
     const findings = check(facts, { withinMs: 0 });
     const plan = trialPlanner(facts, null);
@@ -70,7 +70,6 @@ describe("an external CA", () => {
     const context = { at: now, nodes: ["m1"], root: "/", next };
     expect(nextStepToJson(next, context).actions.map(({ command }) => command)).toEqual([
       "perennial renew --csr-dir requests",
-      "perennial rotate ca --lost-key --restart-workloads --accept-outage",
     ]);
     const [first, ...others] = findings.filter(({ code }) => code === "certificate-expired");
     const actions = adviseGroup([first!, ...others], toAdviceScope(context));

@@ -36,8 +36,6 @@ export type NextStep = {
   | {
       readonly code: "request-signing";
       readonly authorities: readonly string[];
-      /** The CAs on nodes that have expired certificates. If such a key is lost, a rotation recovers the cluster. */
-      readonly expired?: readonly string[];
       /** Set if the other CAs' certificates cannot be renewed first, because a kubelet's certificate has expired. */
       readonly blocksRenewal?: true;
     }

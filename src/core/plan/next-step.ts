@@ -123,7 +123,8 @@ function recoveryStep(situation: SituationWithFacts): NextStep {
       situation.restartsProcesses === true &&
       renewal.peers === undefined &&
       findings.some((one) => stopsKubelet(one, facts));
-    return isBlocked ? { ...signingStep(situation), blocksRenewal: true } : renewal;
+    if (!isBlocked) return renewal;
+    return { code: "request-signing", authorities: externalAuthorities(findings), blocksRenewal: true };
   }
   const lost = shared.flatMap(({ code, file }) => (code === "lost" ? file : []));
   const manifest = resolve(findings.find(({ code }) => code === "manifest-missing"));
@@ -138,28 +139,13 @@ function recoveryStep(situation: SituationWithFacts): NextStep {
   if (isWorkerAlone) return owned ?? workerStep(findings);
   return (
     renewal ??
-    (external.length > 0 ? signingStep(situation) : null) ??
+    (external.length > 0 ? { code: "request-signing", authorities: external } : null) ??
     owned ??
     namesStep(situation) ??
     untracedStep(situation) ??
     copiesStep(situation) ??
     firstCritical(findings)
   );
-}
-
-function signingStep({
-  facts,
-  findings,
-}: SituationWithFacts): Extract<NextStep, { readonly code: "request-signing" }> {
-  const isHosted = sharedCapabilities(facts.inventory.nodes).runsWorkloads;
-  const expired = isHosted
-    ? []
-    : externalAuthorities(findings.filter(({ code }) => code === "certificate-expired"));
-  return {
-    code: "request-signing",
-    authorities: externalAuthorities(findings),
-    ...(expired.length > 0 && { expired }),
-  };
 }
 
 /**

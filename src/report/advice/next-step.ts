@@ -10,7 +10,6 @@ import { shellQuote } from "../shell.ts";
 import { remoteTool, sudoCommand, type Tool } from "../tool-command.ts";
 import { type Action, distinctActions, note, onControlPlane, run, when } from "./action.ts";
 import { adviseFinding, type Scope } from "./findings.ts";
-import { replaceLostKeys } from "./obstacles.ts";
 import { adviseRefusal } from "./refusals.ts";
 import { repairCommand } from "./commands/repair.ts";
 
@@ -64,10 +63,7 @@ function adviseByCode(step: NextStep, scope: Scope): readonly Action[] {
         run("adopt-new-ca", renewalCommands(step.renewal, tool).join("; ")),
       ];
     case "request-signing":
-      return [
-        run("request-signing", requestCommand(tool), { authorities: step.authorities }),
-        ...replaceLostKeys(step.expired ?? [], true, tool),
-      ];
+      return [run("request-signing", requestCommand(tool), { authorities: step.authorities })];
     case "use-control-plane":
       return (step.isDue ? ["init", "renew -f cluster.yaml"] : [""]).map((args) =>
         onControlPlane(next(remoteTool(args))),

@@ -102,11 +102,7 @@ export function adviseMissingCaKeys(
 }
 
 /** Returns the rotation that replaces lost CA keys. If certificates have expired, it is refused without `--accept-outage`. */
-export function replaceLostKeys(
-  authorities: readonly string[],
-  hasExpired: boolean,
-  tool: Tool,
-): readonly Action[] {
+function replaceLostKeys(authorities: readonly string[], hasExpired: boolean, tool: Tool): readonly Action[] {
   const keys = rotatedKeyNames.filter((name) => authorities.includes(name));
   const options = [flags.lostKey, flags.restartWorkloads, ...(hasExpired ? [flags.acceptOutage] : [])];
   return when(keys.length > 0, run("rotate-lost-key", tool(["rotate", ...keys, ...options].join(" "))));
