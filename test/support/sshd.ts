@@ -1,10 +1,11 @@
 // Runs a real sshd on a free port of 127.0.0.1, with its own keys, settings and known hosts. No user's ~/.ssh is read or written.
 import { spawn, spawnSync, type ChildProcess } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { programPath } from "./prerequisites.ts";
+import { listChildren } from "./proc-file.ts";
 
 export interface SshdOptions {
   /** Lines of sshd_config. */
@@ -146,9 +147,7 @@ function freePort(): Promise<number> {
 
 /** Returns all descendants of a process, direct children first. */
 function childrenOf(pid: number): readonly number[] {
-  const list = `/proc/${pid}/task/${pid}/children`;
-  if (!existsSync(list)) return [];
-  const direct = readFileSync(list, "utf8").split(" ").filter(Boolean).map(Number);
+  const direct = listChildren(pid);
   return [...direct, ...direct.flatMap((child) => childrenOf(child))];
 }
 

@@ -15,6 +15,7 @@ import { randomUUID } from "node:crypto";
 import { dirname, join } from "node:path";
 import { expect, vi } from "vitest";
 import { builtCli, type CliResult, finished } from "./cli.ts";
+import { readProcFile } from "./proc-file.ts";
 import { cgroups, namespaces, restrained, systemd } from "./systemd-sandbox.ts";
 
 const env = { PATH: "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", LANG: "C", HOME: "/root" };
@@ -102,7 +103,7 @@ export async function bootMachine(root: string, directories: readonly string[] =
     ...directories,
   ]);
   const ended = finished(child);
-  const first = (): string => readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, "utf8").trim();
+  const first = (): string => readProcFile(child.pid ?? 0, `task/${child.pid}/children`).trim();
   const stop = async (): Promise<void> => {
     if (child.exitCode === null) process.kill(Number(first() || child.pid), "SIGKILL");
     await ended;

@@ -22,6 +22,7 @@ import type { Host } from "../../../src/drivers/shared/ssh/host.ts";
 import { describeHost } from "../../contract/host-contract.ts";
 import { codeOf, failureOf } from "../../support/failures.ts";
 import { needs } from "../../support/prerequisites.ts";
+import { readProcFile } from "../../support/proc-file.ts";
 import { startSshd, type Sshd, type SshdOptions } from "../../support/sshd.ts";
 
 const reach: SshReach = {
@@ -56,13 +57,7 @@ function open(sshd: Pick<Sshd, "config">, options: Partial<OpenSshHostOptions> =
 function processesWith(part: string): readonly string[] {
   return readdirSync("/proc")
     .filter((name) => /^\d+$/.test(name))
-    .map((pid) => {
-      try {
-        return readFileSync(`/proc/${pid}/cmdline`, "utf8").replaceAll("\0", " ");
-      } catch {
-        return "";
-      }
-    })
+    .map((pid) => readProcFile(pid, "cmdline").replaceAll("\0", " "))
     .filter((line) => line.includes(part));
 }
 

@@ -27,6 +27,7 @@ import { parseUnit, createSystemdDriver } from "../../../src/drivers/process/sys
 import type { ProcessCommands } from "../../../src/core/model/live.ts";
 import { createUserCommandDriver } from "../../../src/drivers/process/user-commands.ts";
 import { needs, programPath } from "../../support/prerequisites.ts";
+import { readProcFile } from "../../support/proc-file.ts";
 import { buildImage } from "./support/image.ts";
 
 function end(pid: number): void {
@@ -39,8 +40,7 @@ function end(pid: number): void {
 
 /** Some containers do not reap orphans, so treat a zombie as exited. */
 function isRunning(pid: string): boolean {
-  const stat = existsSync(`/proc/${pid}/stat`) ? readFileSync(`/proc/${pid}/stat`, "utf8") : "";
-  return /\) [^ZX]/.test(stat);
+  return /\) [^ZX]/.test(readProcFile(pid, "stat"));
 }
 
 const host = openLocalHost({ name: "m1" });
