@@ -81,7 +81,7 @@ describe("an external CA", () => {
     expect(err.match(/(?<=^hint: .*: perennial ).*(?= -f)/gm)).toEqual([
       "renew m1/apiserver m2/apiserver m3/apiserver --csr-dir DIR",
       "renew --signed DIR",
-      "rotate ca --lost-key",
+      "rotate ca --lost-key --restart-workloads",
     ]);
   });
 });

@@ -233,7 +233,9 @@ describe("three control-plane nodes with an external CA", () => {
       regex`${catalogPattern(cliEn.leftOut, "m2/apiserver", "")}${catalogPattern(en.plan.keepReasons["externally-managed"], { authority: "ca" })}\n`,
     );
     expect(renewed.err).toMatch(/hint: .*perennial renew --csr-dir DIR --all -f \S+prod\.yaml/);
-    expect(renewed.err).toMatch(/hint: .*perennial rotate ca .*--lost-key -f \S+prod\.yaml/);
+    expect(renewed.err).toMatch(
+      /hint: .*perennial rotate ca .*--lost-key --restart-workloads -f \S+prod\.yaml/,
+    );
     await requestCsrs(here, "--all", ...ecdsa);
     const again = await runCli(here.words("renew", "--all", "--yes", ...ecdsa));
     expect(again.err).toMatch(

@@ -86,7 +86,7 @@ it.each([[["--authority", "ca"]], [["apiserver"]]])(
     const { out, err } = await runCli(["renew", ...args, "--root", root, "--yes"]);
     const commands = `${out}${err}`.match(/perennial (?:renew|rotate) .*/g) ?? [];
     expect(commands.length).toBeGreaterThan(1);
-    expect(commands.at(-1)).toBe(`perennial rotate ca --lost-key --root ${root}`);
+    expect(commands.at(-1)).toBe(`perennial rotate ca --lost-key --restart-workloads --root ${root}`);
   },
 );
 

@@ -50,6 +50,16 @@ function put(root: string, path: string): string {
   return root;
 }
 
+/** Returns the options for a cluster file whose only node is `root`. */
+function clusterOf(root: string): readonly string[] {
+  const file = join(freshFolder(), "prod.yaml");
+  writeFileSync(
+    file,
+    `{apiVersion: perennial/v1, kind: Cluster, name: prod, nodes: [{name: m1, root: "${root}"}]}`,
+  );
+  return ["-f", file, "--state-dir", freshFolder()];
+}
+
 describe("a node of another distribution", () => {
   it.each(Object.entries(trees))("is checked, but never gets a plan: %s", async (id, path) => {
     const root = put(freshFolder(), path);
@@ -71,6 +81,32 @@ describe("a node of another distribution", () => {
     expect(chinese.err).toMatch(
       catalogPattern(zh.errors["not-kubeadm"], { owner: { withinDays: undefined, ...owner } }),
     );
+  });
+
+  it.each(Object.entries(trees))(
+    "refuses a key rotation, and advises no renewal instead: %s",
+    async (id, path) => {
+      const root = put(freshFolder(), path);
+      for (const args of [
+        ["--root", root, "--dry-run"],
+        [...clusterOf(root), "--yes"],
+      ]) {
+        const { code, err } = await runCli(["rotate", "all", ...args]);
+        expect(err.trimEnd().split("\n")).toEqual([
+          expect.stringContaining(`the profile ${id} does not support key rotation`),
+          expect.stringContaining("does not revoke"),
+          expect.stringContaining(": perennial check "),
+        ]);
+        expect(code).toBe(4);
+      }
+    },
+  );
+
+  it("is not reported as unreachable when a cluster file lists it", async () => {
+    const { code, err } = await runCli(["renew", ...clusterOf(put(freshFolder(), trees.k3s)), "--yes"]);
+    expect(err).toContain("systemctl restart k3s");
+    expect(err).not.toMatch(/connect|--skip-unreachable/);
+    expect(code).toBe(4);
   });
 
   it("is not detected as kubeadm from a kubelet.conf, which OpenShift has too", async () => {

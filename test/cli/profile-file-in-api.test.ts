@@ -11,7 +11,7 @@ import { freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 
 it(
-  "renews through a cluster file, and rolls back with the built-in parent after the file is deleted",
+  "refuses a key rotation, renews through a cluster file, and rolls back with the built-in parent after the file is deleted",
   { ...needs("api-server"), timeout: 180_000 },
   async () => {
     const api = await startApiServer();
@@ -31,6 +31,11 @@ it(
     const head = "apiVersion: perennial/v1\nkind: Cluster\nname: mesh\nprofile: mine.yaml";
     writeFileSync(file, `${head}\nkubeconfig: ${api.kubeconfig}\n`);
 
+    expect(await run("rotate", "all", "-f", file)).toMatchObject({
+      code: 4,
+      err: expect.stringContaining("the profile mine does not support key rotation"),
+    });
+    expect(await secrets()).toEqual(before);
     expect(await run("renew", "front-proxy-client", "-f", file)).toMatchObject({ code: 0 });
     expect(await secrets()).not.toEqual(before);
     rmSync(join(directory, "mine.yaml"));

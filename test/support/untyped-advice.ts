@@ -25,7 +25,6 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
     "error rotation-refused: perennial diagnose",
     "error rotation-refused: perennial init",
     "error rotation-refused: perennial inspect",
-    "error rotation-refused: perennial plan",
     "error rotation-refused: perennial renew",
     "error rotation-refused: perennial resume",
     "error rotation-refused: perennial rollback",

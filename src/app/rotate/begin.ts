@@ -1,5 +1,6 @@
 // Prepares a new rotation: its keys and its record. Nothing is written.
 import { sharedCapabilities } from "../../core/model/capabilities.ts";
+import { type AppError, isAppError } from "../../core/model/errors.ts";
 import type { RotatedKeyName } from "../../core/model/key-rotation.ts";
 import { type PrivateKey, readPrivateKey } from "../../core/pki/keys.ts";
 import { beginRotation, listRotatableKeys, oldKeySpec } from "../../core/plan/rotation/start.ts";
@@ -19,6 +20,19 @@ export function resolveKeys({ facts }: Snapshot, { keys }: StartRequest): readon
   const unknown = keys.find((key) => !known.includes(key));
   if (unknown !== undefined) throw refuse({ why: "key-unknown", key: unknown, known });
   return known.filter((key) => keys.includes(key));
+}
+
+/**
+ * Returns the refusal of a rotation if `error` reports a node of a read-only distribution, or else null. That error advises the
+ * distribution's renewal command, which would leave a leaked credential valid.
+ */
+export function refuseReadOnlyProfile(error: unknown): AppError | null {
+  if (isAppError(error, "not-kubeadm")) return refuse({ why: "profile", profile: error.params.distribution });
+  if (!isAppError(error, "refused")) return null;
+  const [profile] = error.params.refusals.flatMap((one) =>
+    one.code === "node-unreachable" && one.error?.code === "not-kubeadm" ? one.error.params.distribution : [],
+  );
+  return profile === undefined ? null : refuse({ why: "profile", profile });
 }
 
 /** @throws AppError `rotation-refused`, `input-unreadable`, `key-malformed` */

@@ -5,16 +5,15 @@ import type { SigningRequest } from "../../app/plan/pending-requests.ts";
 import { requestCertificates, type CsrResult } from "../../app/plan/signing-requests.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Decision } from "../../core/model/decision.ts";
-import { rotatedKeyNames } from "../../core/model/key-rotation.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import type { SkippedCertificate } from "../../core/plan/skipped-certificates.ts";
 import { actionLines } from "../../report/action-text.ts";
-import { run } from "../../report/advice/action.ts";
-import { flags } from "../../report/flags.ts";
+import { replaceLostKeys } from "../../report/advice/rotation.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { renderReasons } from "../../report/plan-text.ts";
 import { safeText } from "../../report/escape.ts";
 import { formatTable } from "../../report/table.ts";
+import { toolCommand } from "../../report/tool-command.ts";
 import { commandLine } from "../command-line.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { findRepair } from "../find-repair.ts";
@@ -129,16 +128,13 @@ export async function externalCaAdvice(
     ...(options.all === true ? ["--all"] : []),
     ...(options.within === "30d" ? [] : ["--within", options.within]),
   ];
-  const lost = rotatedKeyNames.filter((name) =>
-    outside.some(({ decision }) =>
-      decision.reasons.some((reason) => reason.code === "externally-managed" && reason.authority === name),
-    ),
+  const lost = outside.flatMap(({ decision }) =>
+    decision.reasons.flatMap((reason) => (reason.code === "externally-managed" ? reason.authority : [])),
   );
   // A cluster file lists nodes. Without one, the CA may be stored in the API, or this node may be a worker.
-  const canRotate = options.file !== undefined && lost.length > 0;
-  const rotate = run("rotate-lost-key", commandLine(["rotate", ...lost, flags.lostKey], targetArgs));
+  const rotate = options.file === undefined ? [] : replaceLostKeys(lost, toolCommand(targetArgs));
   return [
-    ...actionLines(canRotate ? [rotate] : [], io.lang),
+    ...actionLines(rotate, io.lang),
     messages.askOutside(commandLine(["renew", "--csr-dir", "DIR", ...choice], targetArgs), signed),
   ];
 }

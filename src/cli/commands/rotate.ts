@@ -1,5 +1,6 @@
 // `perennial rotate`, `rotate status` and `rotate finish`.
 import type { RotationPreview } from "../../app/rotate/request.ts";
+import { refuseReadOnlyProfile } from "../../app/rotate/begin.ts";
 import { continueRotation, startRotation } from "../../app/rotate/rotate.ts";
 import { readRotationStatus } from "../../app/rotate/status.ts";
 import { AppError } from "../../core/model/errors.ts";
@@ -90,16 +91,20 @@ export function runRotateStatus(options: RotateCommandOptions, io: Io): Promise<
 }
 
 /** Validates the options before any node is contacted, and runs `action` in a session. */
-function withRotationContext(
+async function withRotationContext(
   options: RotateCommandOptions,
   io: Io,
   action: (context: RotationContext) => Promise<number>,
 ): Promise<number> {
   parseStageOptions(options);
   checkKubeconfigOut(options, io);
-  return withSession(options, io, (session) =>
-    action({ options, io, session, retry: commandLine(io.args, []) }),
-  );
+  try {
+    return await withSession(options, io, (session) =>
+      action({ options, io, session, retry: commandLine(io.args, []) }),
+    );
+  } catch (error) {
+    throw refuseReadOnlyProfile(error) ?? error;
+  }
 }
 
 async function approve(preview: RotationPreview, command: string, context: RotationContext): Promise<void> {

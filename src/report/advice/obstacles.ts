@@ -1,6 +1,5 @@
 // Advice for a certificate that `renew NAME` cannot renew.
 import type { Obstacle } from "../../core/model/finding.ts";
-import { rotatedKeyNames } from "../../core/model/key-rotation.ts";
 import type { Subject } from "./subject.ts";
 import { assertNever } from "../../core/model/errors.ts";
 import { flags } from "../flags.ts";
@@ -9,6 +8,7 @@ import { shellQuote } from "../shell.ts";
 import { remoteTool, type Tool } from "../tool-command.ts";
 import { type Action, distinctActions, note, onControlPlane, run, shell, when } from "./action.ts";
 import { ownerProcedure, renewFromControlPlane, requestFromExternalCa, runAsRoot } from "./common.ts";
+import { replaceLostKeys } from "./rotation.ts";
 
 export function adviseObstacle(obstacle: Obstacle, tool: Tool): readonly Action[] {
   switch (obstacle.code) {
@@ -95,17 +95,10 @@ export function adviseMissingCaKeys(
     ...when(subjects.length === 1 && subjects[0]?.params.authority === "etcd-ca", note("set-etcd-ca-key")),
     ...replaceLostKeys(
       replaceable.map(({ params }) => params.authority),
-      replaceable.some(({ params }) => params.certificates === "expired"),
       tool,
+      { hasExpired: replaceable.some(({ params }) => params.certificates === "expired") },
     ),
   ];
-}
-
-/** Returns the rotation that replaces lost CA keys. If certificates have expired, it is refused without `--accept-outage`. */
-function replaceLostKeys(authorities: readonly string[], hasExpired: boolean, tool: Tool): readonly Action[] {
-  const keys = rotatedKeyNames.filter((name) => authorities.includes(name));
-  const options = [flags.lostKey, flags.restartWorkloads, ...(hasExpired ? [flags.acceptOutage] : [])];
-  return when(keys.length > 0, run("rotate-lost-key", tool(["rotate", ...keys, ...options].join(" "))));
 }
 
 export function recreateCa(authority: string, tool: Tool): Action {

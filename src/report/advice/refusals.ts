@@ -1,7 +1,6 @@
 // Chooses the actions for a refusal of the planner.
 import { decodeCapabilities } from "../../core/model/capabilities.ts";
 import { decodeAddress, parseObjectPath } from "../../core/model/address.ts";
-import { rotatedKeyNames } from "../../core/model/key-rotation.ts";
 import {
   callForRefusal,
   type Refusal,
@@ -38,6 +37,7 @@ import { decryptKey, recreateDamaged } from "./findings-files.ts";
 import { copyCaPair } from "./findings-identity.ts";
 import { splitSigningBundle } from "./notices.ts";
 import { approveKubeletRequest } from "./obstacles.ts";
+import { replaceLostKeys } from "./rotation.ts";
 
 type Adviser<C extends RefusalCode = RefusalCode> = (refusal: Refusal<C>, tool: Tool) => readonly Action[];
 
@@ -119,10 +119,7 @@ function rotateLostKey(
   refusal: Refusal<"authority-key-absent" | "externally-managed">,
   tool: Tool,
 ): readonly Action[] {
-  return when(
-    isOnNode(refusal) && rotatedKeyNames.some((name) => name === refusal.authority),
-    run("rotate-lost-key", tool(`rotate ${refusal.authority} --lost-key`)),
-  );
+  return isOnNode(refusal) ? replaceLostKeys([refusal.authority], tool) : [];
 }
 
 /** Returns the advice for restoring a CA. `found` is the path of an old certificate of the CA that has its key next to it. */
@@ -230,7 +227,11 @@ export const refusalAdvisers: RefusalTable<readonly Action[], [tool: Tool]> = {
   "outage-not-accepted": () => [note("accept-outage", { option: flags.acceptOutage })],
   "node-unreachable": ({ error, canBeSkipped }, tool) => [
     ...(error === undefined ? [] : adviseCodedError(error, tool)),
-    canBeSkipped ? note("skip-unreachable", { option: flags.skipUnreachable }) : note("reach-node-first"),
+    // A node of a read-only distribution was reached, so there is no connection to restore.
+    ...when(
+      error?.code !== "not-kubeadm",
+      canBeSkipped ? note("skip-unreachable", { option: flags.skipUnreachable }) : note("reach-node-first"),
+    ),
   ],
   "quorum-out-of-reach": ({ nodes }) => [
     note("reach-enough-members", { nodes: nodes.join(", ") }),

@@ -1,6 +1,11 @@
 // Advice for a key rotation that is open, or that cannot start or continue.
 import { assertNever, type ErrorParams } from "../../core/model/errors.ts";
-import type { Dependant, RotatedKeyName, RotationStatus } from "../../core/model/key-rotation.ts";
+import {
+  type Dependant,
+  type RotatedKeyName,
+  rotatedKeyNames,
+  type RotationStatus,
+} from "../../core/model/key-rotation.ts";
 import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import { plainTool, type Tool } from "../tool-command.ts";
@@ -68,12 +73,26 @@ function adviseDependants(dependants: readonly Dependant[], retry: string): read
   ];
 }
 
+/**
+ * Returns the rotation that replaces the lost keys of these CAs, or nothing if `rotate` knows none of them. If certificates have
+ * expired, the rotation is refused without `--accept-outage`.
+ */
+export function replaceLostKeys(
+  authorities: readonly string[],
+  tool: Tool,
+  { hasExpired = false } = {},
+): readonly Action[] {
+  const keys = rotatedKeyNames.filter((name) => authorities.includes(name));
+  const options = [flags.lostKey, flags.restartWorkloads, ...(hasExpired ? [flags.acceptOutage] : [])];
+  return when(keys.length > 0, run("rotate-lost-key", tool(["rotate", ...keys, ...options].join(" "))));
+}
+
 function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): readonly Action[] {
   const retry = (fallback = "resume"): string => refusal.retry ?? tool(fallback);
   const status = run("rotation-status", tool("rotate status"));
   switch (refusal.why) {
     case "profile":
-      return [run("rotation-renew-instead", tool("plan"))];
+      return [note("rotation-use-distribution"), run("rotation-check", tool("check"))];
     case "not-running":
       return [run("rotation-needs-processes", tool("verify"))];
     case "key-unknown":

@@ -124,8 +124,8 @@ export const rotationErrors = { "rotation-refused": describe } satisfies Partial
 
 export const rotationErrorActions = {
   "rotation-status": "show the state of the rotation",
-  "rotation-renew-instead":
-    "replace the keys with the distribution's own tools. To preview a renewal with the current CAs",
+  "rotation-use-distribution":
+    "follow the distribution's procedure for replacing its CAs. Renewing certificates does not revoke the old ones",
   "rotation-needs-processes":
     "run the command on a control-plane node, or with -f and a cluster file, and without --no-probe. To check the processes",
   "rotation-check": "check the CAs and their keys",

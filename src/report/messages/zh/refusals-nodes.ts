@@ -23,6 +23,7 @@ export const refusalsNodes: Pick<RefusalMessages, Codes> = {
   "node-unreachable": (r) => {
     const { reason, error } = r;
     const cause = error === undefined ? reason : saidError(error, errors);
+    if (error?.code === "not-kubeadm") return `${names(r)}：${cause}`;
     // This error names the node itself.
     return error?.code === "host-unreachable" || error?.code === "ssh-missing"
       ? cause

@@ -122,7 +122,7 @@ export const rotationErrors = { "rotation-refused": describe } satisfies Partial
 
 export const rotationErrorActions: typeof english = {
   "rotation-status": "查看轮换状态",
-  "rotation-renew-instead": "请使用发行版自带的工具更换密钥。预览使用当前 CA 的续期",
+  "rotation-use-distribution": "请按照该发行版的流程更换 CA。续期证书不会吊销旧证书",
   "rotation-needs-processes": "请在控制平面节点上执行，或用 -f 指定集群文件，且不要使用 --no-probe。检查进程",
   "rotation-check": "检查 CA 及其密钥",
   "rotation-known-keys": "预览可轮换密钥的轮换",
