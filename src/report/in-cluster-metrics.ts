@@ -126,7 +126,7 @@ export function listInClusterSamples(cluster: string, summary: InClusterSummary)
     [
       "perennial_caller_failing",
       callers
-        .filter(({ status }) => status === "healthy" || status === "failing")
+        .filter(({ status }) => status !== "unavailable" && status !== "unknown")
         .map((row) => [toCallerLabels(cluster, row), Number(row.status === "failing")]),
     ],
     [

@@ -2,11 +2,12 @@
 import { formatObjectName } from "../core/model/api-object.ts";
 import { distinctBy } from "../core/model/distinct.ts";
 import { formatBackend, formatRepairTarget, repairTargetFor } from "../core/model/in-cluster.ts";
-import type {
-  CallerRow,
-  CertificateLocation,
-  InClusterCertificateRow,
-  InClusterResult,
+import {
+  type CallerRow,
+  callerStatuses,
+  type CertificateLocation,
+  type InClusterCertificateRow,
+  type InClusterResult,
 } from "../core/model/in-cluster-result.ts";
 import type { CheckTextOptions } from "./check-text.ts";
 import { painter } from "./color.ts";
@@ -16,7 +17,6 @@ import { dropColumnsToFit, formatTable } from "./table.ts";
 import { formatResidual } from "./time.ts";
 
 const maxCallers = 10;
-const statusOrder: readonly CallerRow["status"][] = ["failing", "unavailable", "unknown", "healthy"];
 
 interface TableOptions extends CheckTextOptions {
   readonly at: number;
@@ -64,7 +64,7 @@ function callerTable(callers: readonly CallerRow[], options: TableOptions): stri
   const { headings } = messagesFor(options.lang).check;
   const { headings: own, statuses, moreCallers } = messagesFor(options.lang).inClusterCheck;
   const sorted = callers.toSorted(
-    (a, b) => statusOrder.indexOf(a.status) - statusOrder.indexOf(b.status) || byUrgency(a, b),
+    (a, b) => callerStatuses.indexOf(a.status) - callerStatuses.indexOf(b.status) || byUrgency(a, b),
   );
   const header = [own.caller, own.status, headings.expires, headings.residual, own.owner];
   const toCells = (row: CallerRow, name: string): readonly string[] => [

@@ -158,6 +158,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       expect((await cli.report(`verify -n ${scenario.name}`)).alarms).toMatchObject([
         { code: "backend-certificate-invalid", severity: "warning", params: { isLatent: true } },
       ]);
+      expect((await cli.run(`verify -n ${scenario.name}`)).out).toContain("at risk");
 
       const report = await scenario.underLoad(async () => {
         await cli.succeed(`renew ${scenario.target} --yes`);

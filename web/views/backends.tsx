@@ -9,6 +9,7 @@ type Backend = InClusterView["backends"][number];
 const maxCallers = 3;
 const shapes: Record<Backend["status"], readonly [Shape, Tone]> = {
   healthy: ["ok", "quiet"],
+  "at-risk": ["due", "due"],
   failing: ["down", "down"],
   unavailable: ["todo", "quiet"],
   unknown: ["todo", "quiet"],

@@ -142,6 +142,7 @@ export const en = {
   firstExpiry: "First expiry",
   backendStatuses: {
     healthy: "healthy",
+    "at-risk": "at risk",
     failing: "failing",
     unavailable: "unavailable",
     unknown: "not checked",

@@ -46,15 +46,19 @@ export interface InClusterCertificateRow {
   readonly alarm: boolean;
 }
 
+/** The most urgent status comes first. */
+export const callerStatuses = ["failing", "at-risk", "unavailable", "unknown", "healthy"] as const;
+
 /** One webhook, conversion webhook or APIService in the scope. */
 export interface CallerRow {
   readonly caller: CallerRef;
   readonly backend: BackendAddress;
   /**
+   * - `at-risk`: calls succeed, but will fail once the pods restart, because their Secret is missing or would be rejected.
    * - `unknown`: no request reached the backend, and no Ready pod was probed or a handshake with one failed.
    * - `unavailable`: nothing receives the calls, but no request fails, as with a fail-open webhook that is scaled down.
    */
-  readonly status: "healthy" | "failing" | "unavailable" | "unknown";
+  readonly status: (typeof callerStatuses)[number];
   /** What happens while the status is `failing`. */
   readonly effect: CallEffect;
   /** Why the API server rejects the certificate. If the status is not `failing`, it will do so once the pods restart. */

@@ -1,6 +1,7 @@
 // Renders the problems, webhooks and aggregated APIs inside a cluster.
 import { distinct } from "../../core/model/distinct.ts";
 import { formatBackend, formatRepairTarget, repairTargetFor } from "../../core/model/in-cluster.ts";
+import { callerStatuses } from "../../core/model/in-cluster-result.ts";
 import type { Action } from "../../report/advice/action.ts";
 import { serveMessages } from "../../report/cluster-status-text.ts";
 import { renderFindingGroups } from "../../report/finding-text.ts";
@@ -45,10 +46,7 @@ export function toInClusterView({ callers, findings, findingCounts, omitted }: I
     backends: [...backends].map(([address, rows]) => ({
       address,
       callers: distinct(rows.map(({ caller }) => formatRepairTarget(repairTargetFor(caller)))),
-      status:
-        (["failing", "unavailable", "unknown"] as const).find((one) =>
-          rows.some(({ status }) => status === one),
-        ) ?? "healthy",
+      status: callerStatuses.find((one) => rows.some(({ status }) => status === one)) ?? "healthy",
       notAfter: earliest(rows.map(({ notAfter }) => notAfter)),
     })),
     omittedCallers: omitted.callers,

@@ -6,7 +6,7 @@ import type { CallerRow, InClusterCertificateRow } from "../../model/in-cluster-
 import type { UncheckedItem } from "../../model/stage.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { isSignedBy } from "../../pki/verify.ts";
-import { callersInScope, findOutage, needsOperator } from "./backend-state.ts";
+import { callersInScope, findOutage, listMissingSecrets, needsOperator } from "./backend-state.ts";
 import { certificateRow } from "./certificate-row.ts";
 import type { BackendDiagnosis, CallerDiagnosis } from "./diagnosis.ts";
 import { severityOfEffects } from "./effects.ts";
@@ -54,14 +54,15 @@ function findStatus(
 ): CallerRow["status"] {
   const { call } = caller;
   if (problem?.isLatent === false && backend.state !== "missing") return "failing";
-  if (call.state === "succeeded") return "healthy";
+  const working = problem !== null || listMissingSecrets(backend).length > 0 ? "at-risk" : "healthy";
+  if (call.state === "succeeded") return working;
   // An outage that blocks no request is only a note, so it must not raise an alert either.
   if (findOutage(backend) !== null)
     return severityOfEffects([effect], true) === "critical" ? "failing" : "unavailable";
   if (call.state === "failed") return "failing";
   // A valid Secret is not enough, because a pod may not have loaded it.
   const states = new Set(backend.pods.filter(({ isReady }) => isReady).map(({ served }) => served.state));
-  return states.has("served") && !states.has("failed") ? "healthy" : "unknown";
+  return states.has("served") && !states.has("failed") ? working : "unknown";
 }
 
 /**

@@ -11,6 +11,7 @@ import {
   timestamp,
 } from "./common.ts";
 import { clusterRowSchema } from "./overview.ts";
+import { callerStatuses } from "../../../core/model/in-cluster-result.ts";
 
 export const shownFindingSchema = describe(
   v.object({
@@ -81,8 +82,8 @@ export const inClusterViewSchema = describe(
             "The objects that call it, such as `webhook/NAME`, `crd/NAME` or `apiservice/NAME`.",
           ),
           status: describe(
-            v.picklist(["healthy", "failing", "unavailable", "unknown"]),
-            "Whether the calls succeed. `unavailable`: nothing receives them, but no request fails.",
+            v.picklist(callerStatuses),
+            "Whether the calls succeed. `at-risk`: they will fail once the pods restart. `unavailable`: nothing receives them, but no request fails.",
           ),
           notAfter: optionalTimestamp("The first expiry among its certificates; null if unknown."),
         }),

@@ -21,7 +21,13 @@ export const inClusterCheck = {
     subject: "SUBJECT",
     users: "USED BY",
   },
-  statuses: { healthy: "healthy", failing: "failing", unavailable: "unavailable", unknown: "unknown" },
+  statuses: {
+    healthy: "healthy",
+    "at-risk": "at risk",
+    failing: "failing",
+    unavailable: "unavailable",
+    unknown: "unknown",
+  },
   locations: {
     client: "kubeconfig (client)",
     authority: "kubeconfig (CA)",

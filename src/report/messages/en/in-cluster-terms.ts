@@ -35,7 +35,7 @@ const faults: MessagesOf<TlsFault> = {
   "not-yet-valid": ({ notBefore, isCa }) =>
     `${certificate(isCa)} is not valid before ${formatDate(notBefore)}, which indicates a wrong clock`,
   untrusted: ({ issuer }) =>
-    `the caBundle does not contain the CA that signed the serving certificate (${issuer})`,
+    `the caBundle does not contain the CA that signed the serving certificate (${issuer}), or the server does not send an intermediate CA`,
   "empty-bundle": () => "the caBundle is empty or contains no readable certificate",
   "wrong-name": ({ expected, names }) =>
     names.length === 0

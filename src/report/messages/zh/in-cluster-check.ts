@@ -13,7 +13,7 @@ export const inClusterCheck: typeof en = {
     subject: "主题",
     users: "使用方",
   },
-  statuses: { healthy: "正常", failing: "故障", unavailable: "不可用", unknown: "未知" },
+  statuses: { healthy: "正常", "at-risk": "有风险", failing: "故障", unavailable: "不可用", unknown: "未知" },
   locations: {
     client: "kubeconfig（客户端）",
     authority: "kubeconfig（CA）",

@@ -33,7 +33,7 @@ const faults: MessagesOf<TlsFault> = {
     `${intermediate === undefined ? certificate(isCa) : `中间 CA 证书（${intermediate}）`}已于 ${formatDateIso(notAfter)} 过期`,
   "not-yet-valid": ({ notBefore, isCa }) =>
     `${certificate(isCa)}要到 ${formatDateIso(notBefore)} 才生效，说明时钟有误`,
-  untrusted: ({ issuer }) => `caBundle 中没有签发服务端证书的 CA（${issuer}）`,
+  untrusted: ({ issuer }) => `caBundle 中没有签发服务端证书的 CA（${issuer}），或服务端没有发送中间 CA`,
   "empty-bundle": () => "caBundle 为空，或其中没有可解析的证书",
   "wrong-name": ({ expected, names }) =>
     names.length === 0

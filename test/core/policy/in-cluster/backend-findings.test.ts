@@ -182,7 +182,7 @@ describe("a rejected certificate", () => {
     expect(render(facts).sentence).toContain(
       "once the pods restart, CREATE/UPDATE requests for configmaps will be rejected",
     );
-    expect(check(facts).callers[0]?.status).toBe("healthy");
+    expect(check(facts).callers[0]?.status).toBe("at-risk");
   });
 });
 
@@ -397,6 +397,24 @@ describe("a backend that was not seen to work", () => {
       makePod(null, { name: "policy-2", served: refused, isReady: false }),
     );
     expect(check(facts)).toMatchObject({ findings: [], callers: [{ status: "healthy" }] });
+  });
+
+  it.each([
+    ["has a certificate of another CA", { stored: [makeTlsSecret(makeLeaf(otherCa))] }],
+    [
+      "is missing",
+      {
+        stored: [],
+        backends: [
+          { ...makeBackend([makePod(leaf)]), missingSecrets: [{ name: "policy-tls", isOptional: false }] },
+        ],
+      },
+    ],
+  ])("is at risk, and not exported as failing, if its pods work but their Secret %s", (_, changes) => {
+    const result = check(makeWebhookFacts(ca, leaf, changes));
+    expect(result.callers).toMatchObject([{ status: "at-risk" }]);
+    const samples = new Map(listInClusterSamples("a", summarizeInCluster(result)));
+    expect(samples.get("perennial_caller_failing")).toEqual([[expect.anything(), 0]]);
   });
 
   it("fails if its Service lacks the port", () => {
