@@ -1,5 +1,6 @@
 // The schemas of a cluster's details and of search results.
 import * as v from "valibot";
+import { callerStatuses } from "../../../core/model/in-cluster-result.ts";
 import {
   count,
   describe,
@@ -11,7 +12,6 @@ import {
   timestamp,
 } from "./common.ts";
 import { clusterRowSchema } from "./overview.ts";
-import { callerStatuses } from "../../../core/model/in-cluster-result.ts";
 
 export const shownFindingSchema = describe(
   v.object({
