@@ -18,6 +18,8 @@ export interface Workload {
   readonly name: string;
   /** True if the pods have an emptyDir volume, whose contents a restart deletes. */
   readonly hasEmptyDir: boolean;
+  /** Set if the pods use the node's network, as those of a network plugin do. */
+  readonly usesHostNetwork?: true | undefined;
 }
 
 /** A pod with the Secrets, ConfigMaps and CA certificate that it loads. Static, terminating and completed pods are excluded. */
@@ -42,13 +44,15 @@ export function formatWorkload({ kind, namespace, name }: Omit<Workload, "hasEmp
 }
 
 /**
- * Splits `items` into groups that are restarted one after the other. The DaemonSets of kube-system go first, because other pods
- * need kube-proxy and the network plugin to become Ready. The rest of kube-system follows.
+ * Splits `items` into groups that are restarted one after the other, because pods need the earlier groups to become Ready:
+ * kube-proxy and the other node services in kube-system, a network plugin in another namespace, cluster DNS, and the rest.
  */
-export function groupByRestartOrder<T extends { readonly workload: Pick<Workload, "kind" | "namespace"> }>(
+export function groupByRestartOrder<T extends { readonly workload: Workload }>(
   items: readonly T[],
 ): readonly (readonly T[])[] {
-  const rank = ({ workload: { kind, namespace } }: T): number =>
-    namespace === "kube-system" ? Number(kind !== "daemonset") : 2;
-  return [0, 1, 2].map((wanted) => items.filter((item) => rank(item) === wanted));
+  const rank = ({ workload: { kind, namespace, usesHostNetwork } }: T): number => {
+    if (namespace === "kube-system") return kind === "daemonset" || usesHostNetwork === true ? 0 : 2;
+    return usesHostNetwork === true ? 1 : 3;
+  };
+  return [0, 1, 2, 3].map((wanted) => items.filter((item) => rank(item) === wanted));
 }

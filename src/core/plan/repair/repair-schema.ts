@@ -79,6 +79,7 @@ function buildSchema(): v.GenericSchema {
           namespace: name,
           name,
           hasEmptyDir: v.boolean(),
+          usesHostNetwork: v.optional(v.literal(true)),
         }),
       ),
     }),

@@ -123,6 +123,7 @@ export function findWorkload(pod: Json): Workload {
   const common = {
     namespace: stringOrEmpty(metadata["namespace"]),
     hasEmptyDir: volumesIn(pod).some((volume) => "emptyDir" in volume),
+    ...(objectOrEmpty(pod["spec"])["hostNetwork"] === true && { usesHostNetwork: true as const }),
   };
   const owner = arrayOrEmpty(metadata["ownerReferences"])
     .map(objectOrEmpty)
