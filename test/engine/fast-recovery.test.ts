@@ -58,6 +58,22 @@ describe("an API server that uses only its local etcd", () => {
     expectRunning(scene);
   });
 
+  it("leaves that etcd running if another member fails while it drains", async () => {
+    const scene = drainingRoll();
+    const { many, plan } = scene;
+    many.live("m2").onLine = (line) => {
+      many.log.push(`m2 ${line}`);
+      if (line === "stop kube-apiserver") many.sick.add("m3");
+    };
+
+    const result = await many.once(({ ports }) => runPlan(ports, plan, {}));
+
+    expect(stopsOn(scene, "m2")).not.toContain("etcd");
+    expect(result).toMatchObject({ outcome: "rolled-back", error: { cause: { code: "gate-refused" } } });
+    expect(many.trees()).toEqual(scene.before);
+    expect(many.live("m2").isUp("kube-apiserver")).toBe(true);
+  });
+
   it("is also stopped first by a rollback, which waits until it is healthy before the next node", async () => {
     const scene = drainingRoll();
     const { many } = scene;

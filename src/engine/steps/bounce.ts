@@ -201,10 +201,13 @@ async function replace(
   if (successor && !isPartial) return successor;
   const node = nodeOf(context, step.id);
   const isUp = found.instances.some(({ state }) => state === "running");
-  if (consumer === "etcd" && isUp) await guardQuorum(context, step, node);
+  const needsQuorum = consumer === "etcd" && isUp;
+  if (needsQuorum) await guardQuorum(context, step, node);
   await lock.fence(node);
   context.memory.liveTouched = true;
-  return whileDrained(context, { live, etcd: step }, () => {
+  return whileDrained(context, { live, etcd: step }, async () => {
+    // Draining can take minutes, in which another member may have failed.
+    if (needsQuorum && step.drains !== undefined) await guardQuorum(context, step, node);
     reportProcessState(context, step, isUp ? "stopping" : "down");
     return replaceProcess(context, live, { step, before, instances: found.instances, help });
   });
