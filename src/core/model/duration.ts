@@ -22,3 +22,20 @@ export function tryParseDuration(text: string): number | null {
   );
   return isFullMatch && seconds <= maxSeconds ? seconds : null;
 }
+
+const secondsPerGoUnit: Readonly<Record<string, number>> = {
+  ns: 1e-9,
+  us: 1e-6,
+  µs: 1e-6,
+  ms: 1e-3,
+  s: 1,
+  m: 60,
+  h: 3600,
+};
+
+/** Returns the seconds of a Kubernetes component's flag, such as `1m10s`, `7.5s` or `500ms`, or null if it is not a duration. */
+export function tryParseGoDuration(text: string): number | null {
+  const parts = [...text.matchAll(/(\d+\.?\d*|\.\d+)([nuµm]?s|m|h)/g)];
+  if (parts.length === 0 || parts.map(([part]) => part).join("") !== text) return null;
+  return parts.reduce((sum, [, count, unit = "s"]) => sum + Number(count) * (secondsPerGoUnit[unit] ?? 0), 0);
+}

@@ -1,5 +1,6 @@
 // Discovers the processes on a node: which certificates they load, where they listen and how to check their health.
 import { findConsumerKind, restartOrder } from "../../core/policy/consumers.ts";
+import { tryParseGoDuration } from "../../core/model/duration.ts";
 import {
   type CertificateSlot,
   type Consumer,
@@ -208,10 +209,15 @@ export function describeComponentProcess(
       reads: consumer?.slots ?? [],
       endpoints: endpointsOf(discovery, name, inventory),
       health: healthOf(name, entry.pod),
-      graceSeconds: defaults.graceSeconds,
+      graceSeconds: defaults.graceSeconds + shutdownDelaySeconds(entry.pod),
       ...(flagValue(entry.pod, "etcd-servers")?.includes(",") === false && { hasOneEtcdEndpoint: true }),
     },
   ];
+}
+
+/** Returns how long an API server keeps serving after SIGTERM, so that load balancers can remove it first. */
+function shutdownDelaySeconds(pod: StaticPod): number {
+  return Math.ceil(tryParseGoDuration(flagValue(pod, "shutdown-delay-duration") ?? "") ?? 0);
 }
 
 /**

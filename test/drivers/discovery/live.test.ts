@@ -268,3 +268,19 @@ describe("the kubelet", () => {
     });
   });
 });
+
+describe("an API server with --shutdown-delay-duration", () => {
+  it.each([
+    ["10s", 25],
+    ["1m10s", 85],
+    ["7.5s", 23],
+    ["1500ms", 17],
+    ["0", 15],
+    ["soon", 15],
+  ])("of %s gets a grace period of %i s", async (delay, seconds) => {
+    const root = await controlPlane();
+    addFlag(root, "kube-apiserver", `--shutdown-delay-duration=${delay}`);
+
+    expect(processOf(await liveOf(root), "kube-apiserver").graceSeconds).toBe(seconds);
+  });
+});
