@@ -171,7 +171,7 @@ const optionPattern = /(?<![\w-])--[a-z][a-z-]+/g;
 /** Options in what is said of this tool; those of other programs are theirs. */
 function optionsIn(text: string): readonly string[] {
   const foreign =
-    /`(?:kubeadm |crictl |ETCDCTL_API=3 |etcdctl |openssl |npm |--(?:tls|etcd|kubeconfig|advertise|service|initial|listen|requestheader|kubelet|config))[^`]*`/g;
+    /`(?:kubeadm |kube-apiserver |crictl |ETCDCTL_API=3 |etcdctl |openssl |npm |--(?:tls|etcd|kubeconfig|advertise|service|initial|listen|requestheader|kubelet|config))[^`]*`/g;
   return [...new Set(text.replace(foreign, "").match(optionPattern))];
 }
 
