@@ -24,6 +24,7 @@ export interface StoredKey {
   readonly certificate: Certificate | null;
   readonly trusted: readonly Uint8Array[];
   readonly privateKey: Stored<KeyFacts>;
+  readonly privateKeyPath: string;
 }
 
 export function listStoredKeys({ authorities, keyPairs }: Facts): readonly StoredKey[] {
@@ -31,14 +32,15 @@ export function listStoredKeys({ authorities, keyPairs }: Facts): readonly Store
     if (signing === null || certificate.state !== "present") return [];
     const trusted = [signing, ...certificate.value.certificates].map(({ spkiDer }) => spkiDer);
     const { name, node, certificate: address } = slot;
-    return [
-      { name, node, address, spkiDer: signing.spkiDer, certificate: signing, trusted, privateKey: key },
-    ];
+    const own = { privateKey: key, privateKeyPath: slot.key.path };
+    return [{ name, node, address, spkiDer: signing.spkiDer, certificate: signing, trusted, ...own }];
   });
-  const pairs = keyPairs.flatMap(({ slot: { name, node, publicKey: address }, publicKeys, privateKey }) => {
+  const pairs = keyPairs.flatMap(({ slot, publicKeys, privateKey }) => {
+    const { name, node, publicKey: address } = slot;
+    const own = { privateKey, privateKeyPath: slot.privateKey.path };
     const trusted = publicKeys.state === "present" ? publicKeys.value : [];
     const spkiDer = trusted.find((one) => isKeyOf(privateKey, one)) ?? trusted[0];
-    return spkiDer ? [{ name, node, address, spkiDer, certificate: null, trusted, privateKey }] : [];
+    return spkiDer ? [{ name, node, address, spkiDer, certificate: null, trusted, ...own }] : [];
   });
   return [...cas, ...pairs];
 }
@@ -94,6 +96,35 @@ export function checkLayout(facts: Facts, files: RotationFiles, old: StoredKey, 
     .concat(listUneditableSigningFiles(facts, files, key));
   if (address !== undefined)
     throw new AppError("rotation-refused", { why: "layout", key: key.name, address: formatAddress(address) });
+}
+
+/**
+ * Refuses a key that is missing on a node that signs with it. The rotation would restart that node's processes without a key.
+ * @throws AppError `rotation-refused` (`key-not-on-node`)
+ */
+export function checkSignersHaveKey(facts: Facts, old: StoredKey): void {
+  const lacking = listStoredKeys(facts).filter(
+    (one) => one.name === old.name && one.privateKey.state === "missing" && isUsedForSigning(facts, one),
+  );
+  const [first] = lacking;
+  if (first === undefined) return;
+  throw new AppError("rotation-refused", {
+    why: "key-not-on-node",
+    path: first.privateKeyPath,
+    nodes: lacking.map(({ node }) => node),
+    source: old.node,
+  });
+}
+
+function isUsedForSigning(facts: Facts, { node, address, privateKeyPath }: StoredKey): boolean {
+  return facts.inventory.nodes
+    .filter((one) => one.node === node)
+    .flatMap(listProcessFiles)
+    .some((file) =>
+      isSigningFile(file)
+        ? file.path === address.path
+        : file.role === "token-key" && file.path === privateKeyPath,
+    );
 }
 
 /** Returns the certificates that use the old key for another purpose. A copy of the CA's certificate does not. */
