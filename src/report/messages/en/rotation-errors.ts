@@ -143,7 +143,8 @@ export const rotationErrorActions = {
   "rotation-external-ca": `if an external CA has the key, do not rotate it; renew the certificates with ${flags.csrDir}`,
   "rotation-lost-key": "if the key is lost, replace it and restart the workloads that depend on it",
   "rotation-roll-back": "if no copy of the key exists, roll back the rotation",
-  "rotation-copy-key": "copy the key to each node that lacks it (with scp -p, for example), then try again",
+  "rotation-copy-key":
+    "copy the key to each node that lacks it, with the same owner and mode, then try again",
   "rotation-restore-standby": "otherwise, copy the file from another control-plane node, then continue",
   "rotation-without-chain":
     "to revoke the old CA without a cross-signed chain, restart the workloads and finish the rotation",
