@@ -14,13 +14,8 @@ const maxSeconds = 8000 * 31_536_000;
 
 /** Returns whole seconds, or null if the text is not a duration. */
 export function tryParseDuration(text: string): number | null {
-  const parts = [...text.matchAll(/(\d+)([smhdwy])/g)];
-  const isFullMatch = parts.length > 0 && parts.map((part) => part[0]).join("") === text;
-  const seconds = parts.reduce(
-    (sum, [, count = "0", unit = "s"]) => sum + Number(count) * (secondsPerUnit[unit] ?? 0),
-    0,
-  );
-  return isFullMatch && seconds <= maxSeconds ? seconds : null;
+  const seconds = sumTerms(text, /(\d+)([smhdwy])/g, secondsPerUnit);
+  return seconds !== null && seconds <= maxSeconds ? seconds : null;
 }
 
 const secondsPerGoUnit: Readonly<Record<string, number>> = {
@@ -35,7 +30,12 @@ const secondsPerGoUnit: Readonly<Record<string, number>> = {
 
 /** Returns the seconds of a Kubernetes component's flag, such as `1m10s`, `7.5s` or `500ms`, or null if it is not a duration. */
 export function tryParseGoDuration(text: string): number | null {
-  const parts = [...text.matchAll(/(\d+\.?\d*|\.\d+)([nuµm]?s|m|h)/g)];
-  if (parts.length === 0 || parts.map(([part]) => part).join("") !== text) return null;
-  return parts.reduce((sum, [, count, unit = "s"]) => sum + Number(count) * (secondsPerGoUnit[unit] ?? 0), 0);
+  return sumTerms(text, /(\d+\.?\d*|\.\d+)([nuµm]?s|m|h)/g, secondsPerGoUnit);
+}
+
+/** Adds up the matches of `term`, each a number and a unit. Returns null if the text contains anything else. */
+function sumTerms(text: string, term: RegExp, units: Readonly<Record<string, number>>): number | null {
+  const terms = [...text.matchAll(term)];
+  if (terms.length === 0 || terms.map(([whole]) => whole).join("") !== text) return null;
+  return terms.reduce((sum, [, count, unit = "s"]) => sum + Number(count) * (units[unit] ?? 0), 0);
 }
