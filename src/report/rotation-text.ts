@@ -63,6 +63,11 @@ function revocationWarnings({ revokesNow, keys }: RotationRecord, lang: Language
   return [chain, ...(keys.some(({ name }) => name === "sa") ? [] : [tokens]), leakedKey];
 }
 
+/** Returns the position of a stage in a whole rotation, such as `2/6`. */
+function formatPosition(stage: RotationStage): string {
+  return `${rotationStages.indexOf(stage) + 1}/${rotationStages.length}`;
+}
+
 export function previewLines(preview: Preview, lang: Language): readonly string[] {
   const { record, stages, restarted, notSelected, dependants = [], isOutage } = preview;
   const words = rotationMessages(lang);
@@ -81,7 +86,10 @@ export function previewLines(preview: Preview, lang: Language): readonly string[
   ];
   return [
     words.title(listKeys(record)),
-    ...section(words.stagesHeading, tableLines(stages.map((stage) => [stage, words.stages[stage]]))),
+    ...section(
+      words.stagesHeading,
+      tableLines(stages.map((stage) => [formatPosition(stage), stage, words.stages[stage]])),
+    ),
     ...(stages.includes("close") ? [] : [words.pausesAfter]),
     ...section(words.restarted, restarted.map(safeText)),
     ...section(words.notSelected, notSelected.filter((name) => !names.includes(name)).map(safeText)),
@@ -98,10 +106,8 @@ export function previewLines(preview: Preview, lang: Language): readonly string[
 export function eventLine(event: RotationEvent, lang: Language): string | null {
   const { events, stages } = rotationMessages(lang);
   switch (event.type) {
-    case "stage-started": {
-      const position = `${rotationStages.indexOf(event.stage) + 1}/${rotationStages.length}`;
-      return `[rotate] ${events.started(position, event.stage, stages[event.stage])}`;
-    }
+    case "stage-started":
+      return `[rotate] ${events.started(formatPosition(event.stage), event.stage, stages[event.stage])}`;
     case "stage-ended":
       return null;
     case "stage-rolled-back":
