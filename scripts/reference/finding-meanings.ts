@@ -84,6 +84,10 @@ export const findingMeanings: Descriptions<FindingCode> = {
     en: "The CA's private key does not match the CA certificate.",
     zh: "CA 私钥与 CA 证书不匹配。",
   },
+  "signing-key-missing": {
+    en: "The controller-manager is configured to sign with a CA key that is missing on its node. It exits when it next becomes the leader.",
+    zh: "controller-manager 配置的 CA 签名私钥在其节点上不存在。它下次成为主节点时会退出。",
+  },
   "wrong-issuer": {
     en: "The certificate was not signed by the expected CA.",
     zh: "证书不是由预期的 CA 签发的。",

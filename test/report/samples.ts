@@ -59,6 +59,7 @@ export function findingSamples(text: string) {
     "key-does-not-match": { certificateSpki: "aa".repeat(32), keySpki: "bb".repeat(32) },
     "authority-key-does-not-match": { certificateSpki: "aa".repeat(32), keySpki: "bb".repeat(32) },
     "wrong-issuer": { authority: text, issuer: text, sameName: true },
+    "signing-key-missing": { path: text, process: text, source: text },
     "common-name-unexpected": { expected: [text], found: text },
     "organization-unexpected": { expected: [text, ""], found: [] },
     "san-missing": { missing: [{ kind: "dns", value: text, source: text }] },

@@ -1,6 +1,6 @@
 // Simulates an external CA: removes the CA key from a node, and signs CSRs with openssl only.
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readdirSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pki } from "./control-plane.ts";
 import { freshFolder } from "./fixtures.ts";
@@ -14,11 +14,20 @@ export interface CaTeam {
   readonly key: string;
 }
 
+/** Empties the controller-manager's signing flags, as kubeadm does for an external CA. A worker has no such manifest. */
+export function clearSigningFlags(root: string): void {
+  const manifest = join(root, "etc/kubernetes/manifests/kube-controller-manager.yaml");
+  if (!existsSync(manifest)) return;
+  const text = readFileSync(manifest, "utf8");
+  writeFileSync(manifest, text.replaceAll(/(--cluster-signing-(?:cert|key)-file=)[^\s"']*/g, "$1"));
+}
+
 /** Creates an external CA by moving the key of a CA (`ca`, `etcd/ca`) out of the tree. */
 export function caTeamOf(root: string, name = "ca"): CaTeam {
   const directory = freshFolder();
   const key = join(directory, "ca.key");
   renameSync(pki(root, `${name}.key`), key);
+  if (name === "ca") clearSigningFlags(root);
   const answers = join(directory, "answers");
   mkdirSync(answers);
   return { requests: join(directory, "requests"), answers, certificate: pki(root, `${name}.crt`), key };

@@ -134,6 +134,18 @@ export function findFileReferences(
   });
 }
 
+/** The names of the controller that signs CSRs, before and since Kubernetes 1.28. */
+const signingControllers = new Set(["csrsigning", "certificatesigningrequest-signing-controller"]);
+
+/** Checks whether `--controllers` turns off the controller that reads the `--cluster-signing-*` files. The first mention decides. */
+export function disablesSigning(settings: readonly Setting[]): boolean {
+  const items = settings
+    .filter(({ name }) => name === "controllers")
+    .flatMap(({ value }) => value.split(","));
+  const own = items.find((item) => signingControllers.has(item.replace(/^-/, "")));
+  return own === undefined ? items.length > 0 && !items.includes("*") : own.startsWith("-");
+}
+
 /** Returns the group in which a key is matched to its certificate: sibling fields form one group, and so do all flags. */
 function groupOf({ field, source }: Setting): string {
   const at = field.startsWith("--") ? -1 : field.lastIndexOf(".");

@@ -136,6 +136,13 @@ export interface FindingParams extends StoredFindingParams, BackendFindingParams
   // --- pairs, issuers, identity
   "key-does-not-match": { readonly certificateSpki: string; readonly keySpki: string };
   "authority-key-does-not-match": { readonly certificateSpki: string; readonly keySpki: string };
+  /** `process` signs with the CA key at `path`, as configured in `source`. The node `holder` has the key. */
+  "signing-key-missing": {
+    readonly path: string;
+    readonly process: string;
+    readonly source: string;
+    readonly holder?: NodeName;
+  };
   "wrong-issuer": { readonly authority: string; readonly issuer: string; readonly sameName: boolean };
   "common-name-unexpected": {
     readonly expected: readonly string[];

@@ -38,6 +38,11 @@ export interface NamedFile {
   readonly isOptional?: true;
 }
 
+/** Checks whether a process signs with this CA file, instead of verifying peers with it. */
+export function isSigningFile({ role, purpose }: Pick<NamedFile, "role" | "purpose">): boolean {
+  return role === "authority" && purpose.includes("signing");
+}
+
 /** A file that a process refers to and that could not be read. */
 export interface UnreadableReference {
   readonly path: string;

@@ -7,7 +7,7 @@ import { type Facts, isSlotExpired } from "../policy/facts.ts";
 import { isEtcdFull } from "../policy/api-outage.ts";
 import { isFixedByRenewal, getObstacleCode } from "../policy/fixed-by-renewal.ts";
 import { isPermissionFinding } from "../policy/unreadable.ts";
-import { repairSharedFiles, replacedAuthorities } from "./shared-file-repairs.ts";
+import { repairSharedFiles, repairSigningKeys, replacedAuthorities } from "./shared-file-repairs.ts";
 import { findRemedies } from "./copies/remedies.ts";
 import { inClusterStep, mayUseOldKey, rotationStep } from "./in-cluster-step.ts";
 import { loadedSlots } from "./kubelet-pair.ts";
@@ -45,13 +45,11 @@ export function nextStep(situation: Situation): NextStep {
   // A repair inside the cluster needs a working control plane.
   const repair =
     onNodes.code === "none" ? inClusterStep(urgent.filter(({ isInCluster }) => isInCluster)) : onNodes;
-  // An open rotation comes last, because it can be paused for weeks and must not delay a renewal.
-  const rotation = resolve(
-    findings.find(({ code }) => code === "rotation-open" || code === "old-authority-trusted"),
-  );
   const isSymptom =
     repair.code === "update-copies" || (repair.code === "resolve-finding" && mayUseOldKey(repair.finding));
-  const step = (repair.code === "none" ? rotation : isSymptom ? rotationStep(urgent) : null) ?? repair;
+  const step =
+    (repair.code === "none" ? deferredStep(facts, findings) : isSymptom ? rotationStep(urgent) : null) ??
+    repair;
   return situation.findings.some(({ code }) => code === "clock-ahead")
     ? { ...step, isClockInDoubt: true }
     : step;
@@ -61,6 +59,13 @@ type SituationWithFacts = Situation & { readonly facts: Facts };
 
 function resolve(finding: AnyFinding | undefined): NextStep | null {
   return finding === undefined ? null : { code: "resolve-finding", finding };
+}
+
+/** Returns a step that must not delay a renewal. An open rotation comes last, because it can be paused for weeks. */
+function deferredStep(facts: Facts | null, findings: readonly AnyFinding[]): NextStep | null {
+  const repairs = facts === null ? [] : repairSigningKeys(facts);
+  if (repairs.length > 0) return { code: "repair-files", repairs };
+  return resolve(findings.find(({ code }) => code === "rotation-open" || code === "old-authority-trusted"));
 }
 
 /** Returns the step that must be taken before any new run, or null. */

@@ -15,6 +15,7 @@ import {
   type SlotFacts,
 } from "../policy/facts.ts";
 import { hasMissedRotation } from "../policy/missed-rotation.ts";
+import { listMissingSigningKeys } from "../policy/signing-key.ts";
 
 /** A suggested repair for a CA or service account key file, or `lost` if no node has a usable copy of the file. */
 export type SharedFileRepair = FileRepair | { readonly code: "lost"; readonly file: NodeFile };
@@ -50,6 +51,15 @@ export function repairNamed(facts: Facts, damaged: ReadonlySet<string>): readonl
     ...byName(authorities).flatMap((copies) => repairAuthority(copies, facts)),
     ...byName(pairs).flatMap(repairKeyPair),
   ];
+}
+
+/** Returns the repairs for the nodes that sign with a CA key which only other nodes have. */
+export function repairSigningKeys(facts: Facts): readonly FileRepair[] {
+  return listMissingSigningKeys(facts).flatMap(({ authority, holder }): readonly FileRepair[] => {
+    if (holder === undefined) return [];
+    const [file, from] = [fileAt(authority.slot.key), fileAt(holder.slot.key)];
+    return [{ code: "copy", file, from, isPrivate: true, exists: false }];
+  });
 }
 
 /**
@@ -136,7 +146,7 @@ function repairAuthority(copies: readonly AuthorityFacts[], facts: Facts): reado
         right.isEmbedded ? { code: "extract-ca", ...repair } : { code: "copy", isPrivate: false, ...repair },
       );
     }
-    // A node without the key needs none: it may be a worker, or the CA may be external.
+    // A missing key does not block a renewal. `repairSigningKeys` covers the nodes that need it.
     if (key.state === "missing" || isKeyOf(spkiDer, key) || !isReplaceable(key)) return outcomes;
     const file = fileAt(slot.key);
     if (keyHolder === undefined) return [...outcomes, { code: "lost", file }];

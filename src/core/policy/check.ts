@@ -17,6 +17,7 @@ import { fileFindings, objectFindings } from "./object-checks.ts";
 import { isForbidden, isPermissionFinding } from "./unreadable.ts";
 import { adaptToOpenRotations, openRotationFindings } from "./open-rotation.ts";
 import { platformFindings, managerFindings } from "./platform-checks.ts";
+import { withSigningKeyFindings } from "./signing-key.ts";
 
 const rank: Readonly<Record<Severity, number>> = { critical: 0, warning: 1, info: 2 };
 
@@ -50,7 +51,9 @@ export function check(facts: Facts, options: CheckOptions): readonly AnyFinding[
   return [
     ...clockFindings(facts),
     ...withoutGuesses(
-      unique(markDueExternalCas(adaptToOpenRotations(all, facts))).map(escalateIfForbidden),
+      unique(markDueExternalCas(adaptToOpenRotations(withSigningKeyFindings(all, facts), facts))).map(
+        escalateIfForbidden,
+      ),
       facts,
     ).sort(order),
   ];

@@ -4,15 +4,17 @@ import { posix } from "node:path";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import { toReasonWithLine } from "../../core/model/error-reason.ts";
 import type { Reason, ReasonOrText } from "../../core/model/reason.ts";
-import type {
-  FileRole,
-  NamedFile,
-  ConfiguredProcess,
-  UnreadableReference,
+import {
+  type FileRole,
+  isSigningFile,
+  type NamedFile,
+  type ConfiguredProcess,
+  type UnreadableReference,
 } from "../../core/model/processes.ts";
 import { etcdConfiguration } from "../../core/kubeconfig/etcd-settings.ts";
 import {
   type Setting,
+  disablesSigning,
   findVerifier,
   type FileReference,
   findFileReferences,
@@ -66,7 +68,7 @@ async function followed(view: NodeView, command: FoundCommand): Promise<Configur
       last.flatMap(({ settings }) => settings),
     ),
   ];
-  const located = all.flatMap((name) => locate(command, name));
+  const located = all.flatMap((name) => locate(command, name, commandSettings));
   const files = await Promise.all(
     located.flatMap((one) => ("role" in one ? [throughMounts(view, command, one)] : [])),
   );
@@ -159,7 +161,7 @@ function etcdctlSettings({
 }
 
 /** Flags that can be repeated, so that all their values apply. */
-const repeated = new Set(["tls-sni-cert-key", "service-account-key-file"]);
+const repeated = new Set(["controllers", "tls-sni-cert-key", "service-account-key-file"]);
 
 interface ConfigFileSettings {
   readonly settings: readonly Setting[];
@@ -240,7 +242,11 @@ function resolveReferencedPath(
  * Converts a reference to a file on the node, or to the reason why it has none. Configuration files were already read and yield
  * nothing.
  */
-function locate(command: FoundCommand, name: FileReference): readonly (NamedFile | UnreadableReference)[] {
+function locate(
+  command: FoundCommand,
+  name: FileReference,
+  flags: readonly Setting[],
+): readonly (NamedFile | UnreadableReference)[] {
   const { value, role, purpose, key, setting } = name;
   const { source, field } = setting;
   const path = /[$%]/.test(value) ? null : resolveReferencedPath(command, name);
@@ -251,6 +257,10 @@ function locate(command: FoundCommand, name: FileReference): readonly (NamedFile
     return command.component === null ? [] : [{ path: value, source, field, reason, isHidden: true }];
   }
   if (role === "configuration" || role === "configuration-folder") return [];
+  // The kubelet removes its bootstrap kubeconfig once it has a certificate. etcd runs without etcdctl's files.
+  const isOptional =
+    /bootstrap-kubeconfig$|^etcdctl-/.test(setting.name) ||
+    (isSigningFile({ role, purpose }) && disablesSigning(flags));
   return [
     {
       role: role satisfies FileRole,
@@ -260,8 +270,7 @@ function locate(command: FoundCommand, name: FileReference): readonly (NamedFile
       verifiedWith: null,
       source,
       field,
-      // The kubelet removes its bootstrap kubeconfig once it has a certificate. etcd runs without etcdctl's files.
-      ...(/bootstrap-kubeconfig$|^etcdctl-/.test(setting.name) ? { isOptional: true as const } : {}),
+      ...(isOptional ? { isOptional: true as const } : {}),
     },
   ];
 }

@@ -8,6 +8,7 @@ import type { Tool } from "../tool-command.ts";
 import { type Action, note, renew, run, shell } from "./action.ts";
 import { checkAgain, inspectFile } from "./common.ts";
 import { doNotCreateCa, renewDue } from "./findings-files.ts";
+import { replaceLostKeys } from "./rotation.ts";
 import type { FindingAdvisers } from "./subject.ts";
 
 export function replacePairs(targets: string, tool: Tool): readonly Action[] {
@@ -38,6 +39,10 @@ export const identityAdvisers = {
     shell("find-right-ca", `sha256sum ${shellQuote(path)}`),
     ...copyCaPair(),
   ],
+  "signing-key-missing": ({ params: { holder, source }, name, tool }) =>
+    holder === undefined
+      ? [note("restore-signing-key"), note("stop-signing", { source }), ...replaceLostKeys([name], tool)]
+      : [note("copy-signing-key", { node: holder })],
   "wrong-issuer": ({ params, target, tool }) => renewIfCaIsRight(params.authority, tool(`renew ${target}`)),
   "common-name-unexpected": ({ params, name, target, tool }) => [
     params.isCorrected === true

@@ -119,7 +119,7 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
         ),
       ];
     case "key-not-on-node":
-      return [run("rotation-copy-key", retry("rotate KEY"))];
+      return [run("rotation-copy-key", tool("check"))];
     case "key-differs":
     case "layout":
       return [run("rotation-check", tool("check"))];

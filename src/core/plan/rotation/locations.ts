@@ -3,7 +3,7 @@ import { type Address, fileAddress, formatAddress, type NodeName } from "../../m
 import { distinctBy } from "../../model/distinct.ts";
 import type { NodeInventory, SlotId } from "../../model/inventory.ts";
 import { rotationRecordPath } from "../../model/key-rotation.ts";
-import type { FileRole, NamedFile } from "../../model/processes.ts";
+import { type FileRole, isSigningFile, type NamedFile } from "../../model/processes.ts";
 import { isAuthority } from "../../pki/verify.ts";
 import { controllerManagerConsumer } from "../../policy/consumers.ts";
 import type { Facts, SlotFacts } from "../../policy/facts.ts";
@@ -114,11 +114,6 @@ export function listSigners({ inventory }: Facts): readonly Signer[] {
     const bundle = { address: fileAddress(node, path), flag, fileFlag: toSigningPath(flag) };
     return [{ node, manifest, file, usesFile, bundle }];
   });
-}
-
-/** Checks whether a process signs with this CA file, instead of verifying peers with it. */
-export function isSigningFile({ role, purpose }: NamedFile): boolean {
-  return role === "authority" && purpose.includes("signing");
 }
 
 export function listProcessFiles({ processes = [] }: NodeInventory): readonly NamedFile[] {

@@ -1,16 +1,23 @@
 // Identifies the key that a rotation replaces, and refuses layouts that a rotation would break. Pure.
 import { type Address, fileAddress, formatAddress, type NodeName } from "../../model/address.ts";
 import { AppError } from "../../model/errors.ts";
-import { type RotatedKey, type RotatedKeyName, rotatedKeyNames } from "../../model/key-rotation.ts";
+import {
+  type RotatedKey,
+  type RotatedKeyName,
+  rotatedKeyNames,
+  type RotationRecord,
+} from "../../model/key-rotation.ts";
+import { isSigningFile } from "../../model/processes.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { parsePem } from "../../pki/pem.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { isAuthority, isSelfIssued } from "../../pki/verify.ts";
 import { type Facts, type KeyFacts, type Stored, workerFlag } from "../../policy/facts.ts";
+import { listMissingSigningKeys } from "../../policy/signing-key.ts";
 import { holdsKey } from "./bundle.ts";
 import { fileAt, type RotationFiles } from "./files.ts";
 import { listKeyPlaces } from "./holders.ts";
-import { isSigningFile, listProcessFiles, listSigners } from "./locations.ts";
+import { listProcessFiles, listSigners } from "./locations.ts";
 
 /** A CA or the service account key pair on one node. */
 export interface StoredKey {
@@ -24,7 +31,6 @@ export interface StoredKey {
   readonly certificate: Certificate | null;
   readonly trusted: readonly Uint8Array[];
   readonly privateKey: Stored<KeyFacts>;
-  readonly privateKeyPath: string;
 }
 
 export function listStoredKeys({ authorities, keyPairs }: Facts): readonly StoredKey[] {
@@ -32,15 +38,15 @@ export function listStoredKeys({ authorities, keyPairs }: Facts): readonly Store
     if (signing === null || certificate.state !== "present") return [];
     const trusted = [signing, ...certificate.value.certificates].map(({ spkiDer }) => spkiDer);
     const { name, node, certificate: address } = slot;
-    const own = { privateKey: key, privateKeyPath: slot.key.path };
-    return [{ name, node, address, spkiDer: signing.spkiDer, certificate: signing, trusted, ...own }];
+    return [
+      { name, node, address, spkiDer: signing.spkiDer, certificate: signing, trusted, privateKey: key },
+    ];
   });
   const pairs = keyPairs.flatMap(({ slot, publicKeys, privateKey }) => {
     const { name, node, publicKey: address } = slot;
-    const own = { privateKey, privateKeyPath: slot.privateKey.path };
     const trusted = publicKeys.state === "present" ? publicKeys.value : [];
     const spkiDer = trusted.find((one) => isKeyOf(privateKey, one)) ?? trusted[0];
-    return spkiDer ? [{ name, node, address, spkiDer, certificate: null, trusted, ...own }] : [];
+    return spkiDer ? [{ name, node, address, spkiDer, certificate: null, trusted, privateKey }] : [];
   });
   return [...cas, ...pairs];
 }
@@ -99,32 +105,30 @@ export function checkLayout(facts: Facts, files: RotationFiles, old: StoredKey, 
 }
 
 /**
- * Refuses a key that is missing on a node that signs with it. The rotation would restart that node's processes without a key.
+ * Refuses a stage if a node lacks a key that its processes sign with, and another node has it. The stage would restart those
+ * processes without the key. A lost key is exempt, because the rotation writes its replacement to every node.
  * @throws AppError `rotation-refused` (`key-not-on-node`)
  */
-export function checkSignersHaveKey(facts: Facts, old: StoredKey): void {
-  const lacking = listStoredKeys(facts).filter(
-    (one) => one.name === old.name && one.privateKey.state === "missing" && isUsedForSigning(facts, one),
-  );
-  const [first] = lacking;
-  if (first === undefined) return;
-  throw new AppError("rotation-refused", {
-    why: "key-not-on-node",
-    path: first.privateKeyPath,
-    nodes: lacking.map(({ node }) => node),
-    source: old.node,
-  });
-}
-
-function isUsedForSigning(facts: Facts, { node, address, privateKeyPath }: StoredKey): boolean {
-  return facts.inventory.nodes
-    .filter((one) => one.node === node)
-    .flatMap(listProcessFiles)
-    .some((file) =>
-      isSigningFile(file)
-        ? file.path === address.path
-        : file.role === "token-key" && file.path === privateKeyPath,
+export function checkSignersHaveKeys(facts: Facts, { keys }: RotationRecord): void {
+  const lacking = [
+    ...listMissingSigningKeys(facts).map(({ authority }) => ({ ...authority.slot, at: authority.slot.key })),
+    ...facts.keyPairs.flatMap(({ slot, privateKey }) =>
+      privateKey.state === "missing" ? [{ ...slot, at: slot.privateKey }] : [],
+    ),
+  ];
+  for (const { name } of keys.filter(({ isLost }) => isLost !== true)) {
+    const own = lacking.filter((one) => one.name === name);
+    const source = listStoredKeys(facts).find(
+      (one) => one.name === name && one.privateKey.state === "present",
     );
+    if (own[0] === undefined || source === undefined) continue;
+    throw new AppError("rotation-refused", {
+      why: "key-not-on-node",
+      path: own[0].at.path,
+      nodes: own.map(({ node }) => node),
+      source: source.node,
+    });
+  }
 }
 
 /** Returns the certificates that use the old key for another purpose. A copy of the CA's certificate does not. */

@@ -11,7 +11,7 @@ import { encodePem } from "../../pki/pem.ts";
 import type { Facts } from "../../policy/facts.ts";
 import type { RotationFiles } from "./files.ts";
 import { acceptSuppliedCa, crossSign, issueNewCa, type SuppliedCa } from "./new-ca.ts";
-import { checkLayout, checkSignersHaveKey, findOldKey, listStoredKeys } from "./old-key.ts";
+import { checkLayout, findOldKey, listStoredKeys } from "./old-key.ts";
 import { findPrivateKey } from "./progress.ts";
 
 export { listRotatableKeys } from "./old-key.ts";
@@ -72,7 +72,6 @@ function beginKey(
   const oldKey = findPrivateKey(facts, files, rotated, "old");
   if (oldKey === null && !request.acceptsLostKey)
     throw new AppError("rotation-refused", { why: "key-missing", key: name });
-  if (old.privateKey.state === "present") checkSignersHaveKey(facts, old);
   if (request.revokesNow && name === "ca" && ca)
     return { ...rotated, crossPem: formatPem("CERTIFICATE", crossSign(ca, issue, oldKey)) };
   return oldKey === null ? { ...rotated, isLost: true } : rotated;

@@ -150,6 +150,10 @@ export const findingActions = {
   "renew-if-ca-right": "if this node's CA is correct, renew the certificate",
   "renew-anomaly":
     "newer Kubernetes or etcd versions may reject this nonconforming certificate; a renewal replaces it with a conforming one",
+  "copy-signing-key": ({ node }: Texts<"node">) => `copy the key from ${node}, with mode 0600`,
+  "restore-signing-key": "copy the key from another control-plane node or a backup",
+  "stop-signing": ({ source }: Texts<"source">) =>
+    `if an external CA holds the key, set the cluster-signing flags in ${source} to empty values, as kubeadm does`,
   "copy-ca-pair": "copy the CA's certificate and key from another control-plane node or a backup",
   "find-right-ca":
     "the correct CA is the one that signed the certificates of the running cluster. To compare the CA certificates, run on every control-plane node",

@@ -5,6 +5,7 @@ import type { FindingMessages } from "../types.ts";
 type Codes =
   | "key-does-not-match"
   | "authority-key-does-not-match"
+  | "signing-key-missing"
   | "wrong-issuer"
   | "common-name-unexpected"
   | "organization-unexpected"
@@ -34,6 +35,8 @@ export const findingsIdentity = {
     `certificate and private key do not match (public key ${short(params.certificateSpki)} in the certificate, ${short(params.keySpki)} in the key); TLS handshakes will fail`,
   "authority-key-does-not-match": ({ params, name }) =>
     `certificate and private key of CA ${name} do not match (public key ${short(params.certificateSpki)} in the certificate, ${short(params.keySpki)} in the key); the CA cannot sign certificates`,
+  "signing-key-missing": ({ params }) =>
+    `${params.process} is configured to sign with ${params.path}, which does not exist; it exits when it next becomes the leader`,
   "wrong-issuer": ({ params }) =>
     params.sameName
       ? `certificate was not signed by CA ${params.authority} on this node, but by another CA of the same name (${params.issuer})`

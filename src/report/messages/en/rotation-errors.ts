@@ -66,7 +66,7 @@ function describe(p: Worded<RotationRefusal>): string {
     case "key-missing":
       return `no node has the private key of ${p.key}; nothing was changed`;
     case "key-not-on-node":
-      return `the control plane on ${p.nodes.join(", ")} needs the private key ${p.path}, which is missing there; ${p.source} has it; nothing was changed`;
+      return `the control plane on ${p.nodes.join(", ")} needs the private key ${p.path}, which is missing there; ${p.source} has it`;
     case "key-differs":
       return `the nodes do not have the same ${p.key} key (${p.nodes.join(", ")}); nothing was changed`;
     case "layout":
@@ -144,7 +144,7 @@ export const rotationErrorActions = {
   "rotation-lost-key": "if the key is lost, replace it and restart the workloads that depend on it",
   "rotation-roll-back": "if no copy of the key exists, roll back the rotation",
   "rotation-copy-key":
-    "copy the key to each node that lacks it, with the same owner and mode, then try again",
+    "copy the key to each node that lacks it, then repeat the rotation. To get the command that copies it",
   "rotation-restore-standby": "otherwise, copy the file from another control-plane node, then continue",
   "rotation-without-chain":
     "to revoke the old CA without a cross-signed chain, restart the workloads and finish the rotation",

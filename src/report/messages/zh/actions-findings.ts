@@ -126,6 +126,10 @@ export const findingActions: typeof english = {
     `请与其他控制平面节点比较 CA ${p.authority}（sha256sum）：本节点上的 CA 可能不对`,
   "renew-if-ca-right": "如果本节点的 CA 是正确的，请续期该证书",
   "renew-anomaly": "较新版本的 Kubernetes 或 etcd 可能拒绝这个不合规范的证书；续期后的证书符合规范",
+  "copy-signing-key": ({ node }) => `请从 ${node} 复制该私钥，权限设为 0600`,
+  "restore-signing-key": "请从其他控制平面节点或备份复制该私钥",
+  "stop-signing": ({ source }) =>
+    `如果私钥由外部 CA 保管，请像 kubeadm 那样，将 ${source} 中的 cluster-signing 参数设为空值`,
   "copy-ca-pair": "请从其他控制平面节点或备份复制 CA 的证书和私钥",
   "find-right-ca": "签发了集群现有证书的 CA 才是正确的。如需比较 CA 证书，请在每个控制平面节点上执行",
   "correct-name": "续期会更正通用名称（CN），并在确认前显示该变更",

@@ -11,6 +11,8 @@ export const findingsIdentity: typeof english = {
     `证书与私钥不匹配（证书公钥 ${short(params.certificateSpki)}，私钥对应公钥 ${short(params.keySpki)}），TLS 握手必然失败`,
   "authority-key-does-not-match": ({ params, name }) =>
     `CA ${name} 与其私钥不匹配（证书公钥 ${short(params.certificateSpki)}，私钥对应公钥 ${short(params.keySpki)}），无法签发证书`,
+  "signing-key-missing": ({ params }) =>
+    `${params.process} 配置的签名私钥 ${params.path} 不存在；该进程下次成为主节点时会退出`,
   "wrong-issuer": ({ params }) =>
     params.sameName
       ? `证书不是由本节点的 CA ${params.authority} 签发，而是由同名的另一个 CA（${params.issuer}）签发`

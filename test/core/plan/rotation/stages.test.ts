@@ -9,7 +9,6 @@ import {
   statSync,
   writeFileSync,
   copyFileSync,
-  cpSync,
 } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -243,25 +242,6 @@ describe("the start of a rotation", () => {
     await expect(beginOnTrees([root], ["ca"])).rejects.toMatchObject(refusal({ why: "layout" }));
     for (const name of ["sa.key", "sa.pub"]) copyFileSync(pki(root, "apiserver.key"), pki(root, name));
     await expect(beginOnTrees([root], ["sa"])).rejects.toMatchObject(refusal({ why: "layout" }));
-  });
-
-  it.each([
-    ["ca", "ca.key", true],
-    ["sa", "sa.key", true],
-    ["etcd-ca", "etcd/ca.key", false],
-  ] as const)("needs the key of %s on each node whose processes sign with it", async (name, path, signs) => {
-    const [root, other] = [await controlPlane(), await controlPlane({ node: "other" })];
-    cpSync(pki(root, ""), pki(other, ""), { recursive: true });
-    rmSync(pki(other, path));
-
-    const refused = await beginOnTrees([other, root], [name], { acceptsLostKey: true }).then(
-      () => ({}),
-      (error: unknown) => error,
-    );
-
-    const expected = { why: "key-not-on-node", path: `/etc/kubernetes/pki/${path}`, nodes: ["other"] };
-    expect(refused instanceof Error).toBe(signs);
-    expect(refused).toMatchObject(signs ? refusal(expected) : {});
   });
 
   it("accepts a supplied CA only with its own key and name", async () => {
