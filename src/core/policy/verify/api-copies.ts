@@ -1,7 +1,7 @@
 // Converts the search for outdated copies in the cluster's API into findings and verification results. Pure.
 import { fileAddress } from "../../model/address.ts";
 import { formatObjectName } from "../../model/api-object.ts";
-import type { Workload } from "../../model/ca-copies.ts";
+import { groupByRestartOrder, type Workload } from "../../model/ca-copies.ts";
 import type { AnyFinding, Severity } from "../../model/finding.ts";
 import type { DueLeaf, StaleCopy, StaleWorkload, Survey } from "../../model/stage.ts";
 import type { VerificationResult } from "../../model/verification.ts";
@@ -75,7 +75,7 @@ export function oldCaFindings(surveys: readonly Survey[], context: SearchContext
     findings.push(
       findingFactoryFor(node, "pods")("pods-old-ca", severityAt(notAfter, at), {
         pods: holders.reduce((sum, { oldCaPods = 1 }) => sum + oldCaPods, 0),
-        workloads: sortWorkloads(holders.map(({ workload }) => workload)),
+        workloads: sortWorkloads(holders),
         notAfter,
         isPublished: holders.every(({ workload }) => !lateNamespaces.has(workload.namespace)),
         path,
@@ -184,11 +184,12 @@ function severityAt(notAfter: number | null, at: number): Severity {
   return notAfter !== null && notAfter < at ? "critical" : "warning";
 }
 
-/** Lists kube-system first, because other pods reach the API through kube-proxy. */
-function sortWorkloads(all: readonly Workload[]): readonly Workload[] {
-  const key = ({ namespace, kind, name }: Workload): string =>
-    `${namespace === "kube-system" ? "" : namespace} ${kind} ${name}`;
-  return all.toSorted((a, b) => (key(a) < key(b) ? -1 : 1));
+/** Lists the workloads in the order in which a run restarts them. */
+function sortWorkloads(all: readonly StaleWorkload[]): readonly Workload[] {
+  const key = ({ workload: { namespace, kind, name } }: StaleWorkload): string =>
+    `${namespace} ${kind} ${name}`;
+  const sorted = all.toSorted((a, b) => (key(a) < key(b) ? -1 : 1));
+  return groupByRestartOrder(sorted).flatMap((group) => group.map(({ workload }) => workload));
 }
 
 function findingFactoryFor(node: string, name: string): ReturnType<typeof createFindingFactory> {
