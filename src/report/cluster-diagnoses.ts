@@ -1,9 +1,10 @@
 // Renders `diagnose` for one or several nodes, followed by the nodes that could not be reached.
 import type { DiagnoseResult } from "../core/model/diagnosis.ts";
 import type { AnyFinding } from "../core/model/finding.ts";
+import { findMostUrgentNode, needsAttention } from "../core/policy/diagnose/diagnose.ts";
 import { painter, severityStyles } from "./color.ts";
 import { type DiagnoseJsonOptions, diagnosesToJson } from "./diagnose-json.ts";
-import { type DiagnoseTextOptions, renderDiagnoses } from "./diagnose-text.ts";
+import { type DiagnoseTextOptions, renderDiagnoses, renderMostUrgentStep } from "./diagnose-text.ts";
 import { renderFinding, renderFindingGroups } from "./finding-text.ts";
 import { messagesFor } from "./messages.ts";
 import { formatTimestamp } from "./time.ts";
@@ -28,7 +29,20 @@ export function renderClusterDiagnoses(found: ClusterDiagnoses, options: Diagnos
         "",
       ].join("\n"),
   );
-  return [...found.nodes.map((node) => renderDiagnoses(node, options)), ...failed].join("\n");
+  const sections = found.nodes.map((node) => renderDiagnoses(node, options));
+  return [...sections, ...failed, ...closingSection(found, options)].join("\n");
+}
+
+/** Repeats the step of the most urgent node unless it is already last, because operators run the last line. */
+function closingSection(
+  { nodes, failed }: ClusterDiagnoses,
+  options: DiagnoseTextOptions,
+): readonly string[] {
+  const urgent = findMostUrgentNode(nodes);
+  if (urgent === undefined) return [];
+  // An unreachable node is more urgent than a cause that is only possible.
+  const isLastStepUrgent = failed.length > 0 ? !needsAttention(urgent.diagnoses) : urgent === nodes.at(-1);
+  return isLastStepUrgent ? [] : [renderMostUrgentStep(urgent, options)];
 }
 
 function contextOf({ at, nodes, failed }: ClusterDiagnoses, targetArgs: readonly string[] = []) {

@@ -57,14 +57,9 @@ const styles: Readonly<Record<Certainty, readonly Style[]>> = {
  * string is escaped first.
  */
 export function renderDiagnoses(result: DiagnoseResult, options: DiagnoseTextOptions): string {
-  const messages = diagnoseMessages(options.lang);
   const safe = prepareForDisplay(result, options.lang);
-  const context: Context = {
-    messages,
-    at: result.at,
-    paint: painter(options.hasColor),
-    width: options.width ?? Number.POSITIVE_INFINITY,
-  };
+  const context = createContext(result, options);
+  const { messages } = context;
   const head = [
     messages.heading(safe.node, safe.sources.length, safe.lines),
     ...(safe.reach === undefined ? [] : [messages.logsThere(sshCommand(safe.reach))]),
@@ -81,6 +76,26 @@ export function renderDiagnoses(result: DiagnoseResult, options: DiagnoseTextOpt
     ...nextLines(safe, options.targetArgs ?? rootArguments(result.root), context),
     "",
   ].join("\n");
+}
+
+/** Renders the closing lines for several nodes: the name of the most urgent node and its next step. */
+export function renderMostUrgentStep(result: DiagnoseResult, options: DiagnoseTextOptions): string {
+  const safe = prepareForDisplay(result, options.lang);
+  const context = createContext(result, options);
+  return [
+    context.messages.mostUrgent(safe.node ?? ""),
+    ...nextLines(safe, options.targetArgs ?? rootArguments(result.root), context),
+    "",
+  ].join("\n");
+}
+
+function createContext({ at }: DiagnoseResult, { lang, hasColor, width }: DiagnoseTextOptions): Context {
+  return {
+    messages: diagnoseMessages(lang),
+    at,
+    paint: painter(hasColor),
+    width: width ?? Number.POSITIVE_INFINITY,
+  };
 }
 
 /** Returns the lines of the next step. The command comes last, because operators copy the last line. */

@@ -315,6 +315,7 @@ export const diagnoseEn = {
   also: "Also:",
   next: (note: string) => `next: ${note}`,
   nextOn: (note: string, node: string) => `next, on ${node}: ${note}`,
+  mostUrgent: (node: string) => `Most urgent node: ${node}`,
   harmed: (list: string) => `Impact (now or soon): ${list}`,
   unharmed: (list: string) => `Not affected: ${list}`,
   recovery: {

@@ -259,6 +259,7 @@ export const diagnoseZh: typeof diagnoseEn = {
   also: "另外：",
   next: (note) => `下一步：${note}`,
   nextOn: (note, node) => `下一步，在 ${node} 上：${note}`,
+  mostUrgent: (node) => `最需要处理的节点：${node}`,
   harmed: (list) => `已经或即将造成的影响：${list}`,
   unharmed: (list) => `不受影响：${list}`,
   recovery: {

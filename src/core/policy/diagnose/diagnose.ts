@@ -1,6 +1,6 @@
 // Derives causes from log symptoms and node facts, most certain first. Pure: the current time comes from the facts.
-import type { Diagnosis, Symptom } from "../../model/diagnosis.ts";
-import { type DiagnosisDraft, mergeDrafts } from "./draft.ts";
+import type { DiagnoseResult, Diagnosis, Symptom } from "../../model/diagnosis.ts";
+import { compareDiagnoses, type DiagnosisDraft, mergeDrafts } from "./draft.ts";
 import { type NewestLine, diagnoseFromFacts } from "./from-facts.ts";
 import { evaluateSymptom } from "./evaluate.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
@@ -66,4 +66,14 @@ function withoutConsequences(drafts: readonly DiagnosisDraft[]): readonly Diagno
 /** Checks whether any diagnosis has the certainty `confirmed` or `likely`. */
 export function needsAttention(diagnoses: readonly Diagnosis[]): boolean {
   return diagnoses.some(({ certainty }) => certainty === "confirmed" || certainty === "likely");
+}
+
+/** Returns the node whose next step is the most urgent, or undefined if no node has a problem. */
+export function findMostUrgentNode(nodes: readonly DiagnoseResult[]): DiagnoseResult | undefined {
+  const [worst] = nodes
+    .flatMap((node) => node.diagnoses.map((diagnosis) => ({ node, diagnosis })))
+    .filter(({ diagnosis }) => diagnosis.certainty !== "rejected" && diagnosis.isPast !== true)
+    .toSorted((a, b) => compareDiagnoses(a.diagnosis, b.diagnosis));
+  // A node can have a step without a cause, for example to read the log of an unreachable etcd.
+  return worst?.node ?? nodes.findLast(({ next }) => next.code !== "none" && next.code !== "verify");
 }

@@ -207,7 +207,8 @@ function timeOf(evidence: Evidence): number {
   return evidence.code === "log" ? (evidence.at ?? 0) : 0;
 }
 
-function compareDiagnoses(a: Diagnosis, b: Diagnosis): number {
+/** Orders diagnoses by certainty and then by impact, the most important first. */
+export function compareDiagnoses(a: Diagnosis, b: Diagnosis): number {
   return (
     Number(a.certainty === "rejected") - Number(b.certainty === "rejected") ||
     missingDataRank(a) - missingDataRank(b) ||
