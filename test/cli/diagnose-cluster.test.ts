@@ -54,3 +54,34 @@ describe("the end of the output of diagnose", () => {
     expect(out).not.toContain(diagnoseEn.mostUrgent(""));
   });
 });
+
+describe.each([
+  ["the overview", []],
+  ["diagnose", ["diagnose"]],
+])("the unaffected functionality in %s", (_, args) => {
+  const intactKeys = `${diagnoseEn.spares.data}${diagnoseEn.separator}${diagnoseEn.spares.tokens}`;
+
+  it.each(["sa.pub", "sa.key"])(
+    "omits the service account keys once %s is empty on any node",
+    async (name) => {
+      const { truncate, cli } = cluster(expired("m1", "apiserver"));
+      expect((await cli(...args)).out).toContain(intactKeys);
+
+      truncate("m3", name);
+
+      const { out } = await cli(...args);
+      expect(out).toContain(diagnoseEn.spares.data);
+      expect(out).not.toContain(intactKeys);
+    },
+  );
+
+  it("omits the service account keys if they differ between nodes", async () => {
+    const files = ["etc/kubernetes/pki/sa.pub", "etc/kubernetes/pki/sa.key"];
+    const { cli } = cluster(expired("m1", "apiserver"), { node: "m3", files, how: "foreign" });
+
+    const { out } = await cli(...args);
+
+    expect(out).toContain(diagnoseEn.spares.data);
+    expect(out).not.toContain(intactKeys);
+  });
+});

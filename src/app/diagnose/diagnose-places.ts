@@ -4,6 +4,7 @@ import type { DiagnoseResult, Diagnosis } from "../../core/model/diagnosis.ts";
 import { isAppError, attempt } from "../../core/model/errors.ts";
 import type { AnyFinding } from "../../core/model/finding.ts";
 import { diagnose } from "../../core/policy/diagnose/diagnose.ts";
+import { correctUnaffected } from "../../core/policy/diagnose/impact.ts";
 import type { NodeKnowledge } from "../../core/policy/diagnose/knowledge.ts";
 import type { Facts } from "../../core/policy/facts.ts";
 import { nodeDifferences } from "../../core/policy/node-differences.ts";
@@ -69,7 +70,8 @@ export async function diagnosePlaces(
       const { node } = place;
       if (node === null) return result;
       const { reach } = node;
-      return { ...result, node: node.name, ...(reach.kind === "ssh" ? { reach } : {}) };
+      const diagnoses = correctUnaffected(result.diagnoses, whole?.findings ?? []);
+      return { ...result, diagnoses, node: node.name, ...(reach.kind === "ssh" ? { reach } : {}) };
     } catch (error) {
       if (cluster === null || !isAppError(error)) throw error;
       return unreachableNodeFinding({ place, name: place.nodeName ?? "", error });
@@ -86,6 +88,7 @@ export async function diagnosePlaces(
 
 interface ClusterKnowledge {
   readonly next: NextStep | undefined;
+  readonly findings: readonly AnyFinding[];
   readonly differences: readonly AnyFinding[];
 }
 
@@ -98,8 +101,8 @@ async function compareNodes(
   const facts = attempt(() => mergePlaceFacts(session, places));
   if (facts === null || isAppError(facts)) return null;
   // Skip the API server probe here, because the diagnosis of each node includes it.
-  const { next } = await checkStored(session, places, { at, withinMs, skipsProbe: true });
-  return { next, differences: nodeDifferences(facts) };
+  const { next, findings } = await checkStored(session, places, { at, withinMs, skipsProbe: true });
+  return { next, findings, differences: nodeDifferences(facts) };
 }
 
 /** Reads the run records of a single node, which need not have any certificates. */
@@ -125,6 +128,6 @@ export function diagnoseWithoutLogs(
 ): readonly Diagnosis[] {
   return read.flatMap(({ place, name, facts }) => {
     const own = findings.filter(({ node }) => node === name);
-    return diagnose([], nodeKnowledge(place, facts, { findings: own }));
+    return correctUnaffected(diagnose([], nodeKnowledge(place, facts, { findings: own })), findings);
   });
 }

@@ -3,6 +3,7 @@ import type { DiagnoseResult, Diagnosis, Symptom } from "../../model/diagnosis.t
 import { compareDiagnoses, type DiagnosisDraft, mergeDrafts } from "./draft.ts";
 import { type NewestLine, diagnoseFromFacts } from "./from-facts.ts";
 import { evaluateSymptom } from "./evaluate.ts";
+import { correctUnaffected } from "./impact.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
 
 /**
@@ -20,7 +21,8 @@ export function diagnose(
     ...symptoms.flatMap((symptom) => evaluateSymptom(symptom, node)),
     ...(node === null ? [] : diagnoseFromFacts(node, newestLine)),
   ];
-  return mergeDrafts(withoutConsequences(withoutHints(withoutNameless(drafts))), node);
+  const diagnoses = mergeDrafts(withoutConsequences(withoutHints(withoutNameless(drafts))), node);
+  return correctUnaffected(diagnoses, node?.findings ?? []);
 }
 
 /** Combines browser errors about one page. Chrome shows the server on one line and the error on another. */

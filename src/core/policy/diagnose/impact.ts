@@ -1,5 +1,6 @@
 // Maps certificates and causes to their impact, and components and ports to the certificates that they use.
-import type { CauseCode, ImpactCode, UnaffectedCode } from "../../model/diagnosis.ts";
+import type { CauseCode, Diagnosis, ImpactCode, UnaffectedCode } from "../../model/diagnosis.ts";
+import type { AnyFinding } from "../../model/finding.ts";
 
 const impactsBySlot: Readonly<Record<string, readonly ImpactCode[]>> = {
   apiserver: ["api-refused"],
@@ -113,6 +114,15 @@ const unaffectedByCause: Partial<Readonly<Record<CauseCode, readonly UnaffectedC
 /** Returns the functionality that keeps working despite a diagnosed failure, such as running containers and stored data. */
 export function listUnaffected(cause: CauseCode): readonly UnaffectedCode[] {
   return unaffectedByCause[cause] ?? ["containers", "data", "tokens"];
+}
+
+/** Removes the service account keys from the unaffected functionality of every diagnosis if a finding concerns that key pair. */
+export function correctUnaffected(
+  diagnoses: readonly Diagnosis[],
+  findings: readonly AnyFinding[],
+): readonly Diagnosis[] {
+  if (!findings.some(({ name, severity }) => name === "sa" && severity !== "info")) return diagnoses;
+  return diagnoses.map((one) => ({ ...one, spares: one.spares.filter((code) => code !== "tokens") }));
 }
 
 /** The certificates that each component presents or receives. They are checked first when it logs an error. */
