@@ -111,6 +111,26 @@ describe("messages", () => {
     ]);
   });
 
+  it("name the failed node in the commands that must run on it", () => {
+    const cause = new AppError("bounce-failed", {
+      consumer: "kube-apiserver",
+      stage: "health",
+      where: "kube-apiserver",
+      reason: "no answer in time",
+    });
+    const params = { node: "m3", step: "", outcome: "rolled-back", done: ["m2"] } as const;
+    const { actions, hint } = renderError(new AppError("node-failed", params, { cause }), "en", [
+      "-f",
+      "c.yaml",
+    ]);
+    expect(actions.filter(({ runOn }) => runOn.place !== "here")).toMatchObject([
+      { code: "read-log", runOn: { place: "node", node: "m3" } },
+    ]);
+    expect(hint.join("\n")).toContain(
+      `${en.places.node("m3")}: ${en.actions["read-log"]({ consumer: "kube-apiserver" })}: tail `,
+    );
+  });
+
   it("explain an unusable node with its connection error, without repeating the node name", () => {
     const refusal = {
       code: "node-unreachable",

@@ -42,13 +42,15 @@ export function adviseCodedError<C extends ErrorCode>(
   return advisers[code](params, tool);
 }
 
-/** Returns the advice for an error. For a failed node, this includes the advice for its causes. */
+/** Returns the advice for an error. For a failed node, this includes the advice for its causes, which names that node. */
 export function adviseError(error: AppError, tool: Tool): readonly Action[] {
-  const own = atAddress(error.params, tool, (params) => adviseCodedError({ code: error.code, params }, tool));
-  const ofCauses = causesOfFailedNode(error).flatMap((cause) => adviseError(cause, tool));
+  const advise = ({ code, params }: AppError, node: string | null): readonly Action[] =>
+    atAddress(params, tool, (local) => adviseCodedError({ code, params: local }, tool), node);
+  const failedNode = isAppError(error, "node-failed") ? error.params.node : null;
+  const ofCauses = causesOfFailedNode(error).flatMap((cause) => advise(cause, failedNode));
   // The node's own advice already explains how to continue.
   return distinctActions([
-    ...own,
+    ...advise(error, null),
     ...ofCauses.filter(({ code }) => code !== "resume" && code !== "rollback"),
   ]);
 }
