@@ -131,6 +131,16 @@ describe("messages", () => {
     );
   });
 
+  it("describe a failed node in terms that also apply to a rotation", () => {
+    const error = new AppError("node-failed", { node: "m3", step: "", outcome: "rolled-back", done: ["m2"] });
+    expect(renderError(error, "en").error).toBe(
+      "the run failed on m3; only this node's files were restored; updated and verified: m2",
+    );
+    expect(renderError(error, "zh").error).toBe(
+      "运行在 m3 上失败，仅恢复了该节点的文件；已更新并通过验证：m2",
+    );
+  });
+
   it("explain an unusable node with its connection error, without repeating the node name", () => {
     const refusal = {
       code: "node-unreachable",

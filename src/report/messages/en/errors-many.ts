@@ -10,7 +10,7 @@ import type { ErrorMessages } from "../types.ts";
 
 const outcomes: Readonly<Record<NodeFailureOutcome, string>> = {
   untouched: "the node was not changed",
-  "rolled-back": "only this node was rolled back",
+  "rolled-back": "only this node's files were restored",
   left: "the node was not rolled back, because its old certificates have expired",
   kept: "the node was not rolled back, because it needs the replacement of a lost key",
   stuck: "the rollback of this node also failed",
@@ -33,9 +33,9 @@ function whose({ cluster, node, user, host, startedAt }: ErrorParams["run-unfini
 
 export const errorsMany = {
   "gate-refused": (p) =>
-    `etcd is not healthy enough to renew node ${p.node}: ${p.objections.map((o) => messageForCode(o, objectionsEn)).join("; ")}`,
+    `etcd is not healthy enough to update node ${p.node}: ${p.objections.map((o) => messageForCode(o, objectionsEn)).join("; ")}`,
   "node-failed": (p) =>
-    `renewal failed on ${p.node}${p.step === "" ? "" : ` (step ${p.step})`}; ${outcomes[p.outcome]}${p.done.length === 0 ? "" : `; renewed and verified: ${p.done.join(", ")}`}`,
+    `the run failed on ${p.node}${p.step === "" ? "" : ` (step ${p.step})`}; ${outcomes[p.outcome]}${p.done.length === 0 ? "" : `; updated and verified: ${p.done.join(", ")}`}`,
   "run-lacks-quorum": (p) =>
     `run ${p.run} cannot finish: to reach quorum, etcd needs members that are not in the run's plan (${p.members})`,
   "nodes-not-ready": (p) =>
@@ -43,7 +43,7 @@ export const errorsMany = {
       ? `${p.ready} of ${p.of} nodes are Ready, but ${p.needed} are required to continue${p.silent.length === 0 ? "" : `; waiting for: ${silentEn(p.silent)}`}`
       : `failed to get the node status from any API server: ${p.problem}`,
   "workers-failed": (p) =>
-    `renewal failed on ${p.failures.length} of ${p.of} workers: ${p.failures.map(failure).join("; ")}${p.left.length === 0 ? "; all other workers were renewed" : `; not started: ${p.left.join(", ")}`}`,
+    `the run failed on ${p.failures.length} of ${p.of} workers: ${p.failures.map(failure).join("; ")}${p.left.length === 0 ? "; all other workers were updated" : `; not started: ${p.left.join(", ")}`}`,
   "run-unfinished-elsewhere": (p) =>
     `run ${p.run} ${whose(p)} is not finished: the replacement files that it prepared are still on the node and must not be changed`,
 } satisfies Partial<ErrorMessages>;

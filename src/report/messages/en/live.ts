@@ -48,7 +48,7 @@ const keepRunning: MessagesOf<KeepRunningReason> = {
 
 const taken: Readonly<Record<NodeFailureOutcome, string>> = {
   untouched: "it was not changed",
-  "rolled-back": "only this node was rolled back",
+  "rolled-back": "only this node's files were restored",
   left: "not rolled back, because its old certificates have expired",
   kept: "not rolled back, because it needs the replacement of a lost key",
   stuck: "its rollback also failed",

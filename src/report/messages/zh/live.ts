@@ -6,7 +6,7 @@ import { silentZh } from "../readiness.ts";
 
 const taken: Readonly<Record<NodeFailureOutcome, string>> = {
   untouched: "该节点尚未改动",
-  "rolled-back": "已单独回滚",
+  "rolled-back": "仅恢复了该节点的文件",
   left: "旧证书已过期，故保持现状",
   kept: "旧密钥已丢失，节点需要新密钥，故未回滚",
   stuck: "也未能回滚",
