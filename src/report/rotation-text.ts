@@ -196,5 +196,6 @@ export function closingLines(record: RotationRecord, lang: Language): readonly s
     ...(hasOldTokens ? [words.revocation.tokens] : []),
     ...joinLines(record, lang),
     "",
+    ...(record.keys.some(({ name }) => name === "ca") ? [words.next.distribute] : []),
   ];
 }
