@@ -106,8 +106,8 @@ export const refusalMeanings: Descriptions<RefusalCode> = {
     zh: "etcd 达到法定人数所需的成员不在计划中，且已停止或证书已过期。",
   },
   "shared-file-wrong": {
-    en: "A file that the nodes must share is missing or different on one node.",
-    zh: "各节点必须一致的文件在某个节点上缺失或不同。",
+    en: "A file that the nodes must share is missing, damaged or different on one node.",
+    zh: "各节点必须一致的文件在某个节点上缺失、已损坏或不同。",
   },
   "platform-too-old": {
     en: "The TKEStack version is older than 1.2.5 and is not supported.",

@@ -1,31 +1,11 @@
 // A node lacks a private key that its control plane signs with.
-import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { attempt } from "../../src/core/model/errors.ts";
-import type { RotationRecord } from "../../src/core/model/key-rotation.ts";
-import { checkSignersHaveKeys } from "../../src/core/plan/rotation/old-key.ts";
 import { check } from "../../src/core/policy/check.ts";
 import { beginOnTrees, readTrees } from "../core/plan/rotation/file-trees.ts";
-import { runCli } from "../support/cli.ts";
 import { controlPlane, pki } from "../support/control-plane.ts";
-import { makeTrees } from "../support/damaged-cluster.ts";
-import { freshFolder } from "../support/fixtures.ts";
-
-const names = ["m1", "m2", "m3"];
-
-async function threeNodes(state: "healthy" | "expired" = "healthy") {
-  const directory = (await makeTrees())[state];
-  const file = join(freshFolder(), "cluster.yaml");
-  const lines = names.map((name) => `  - { name: ${name}, root: ${join(directory, name)} }\n`);
-  writeFileSync(file, `apiVersion: perennial/v1\nkind: Cluster\nname: prod\nnodes:\n${lines.join("")}`);
-  return {
-    roots: names.map((name) => join(directory, name)),
-    file: (node: string, name: string) => pki(join(directory, node), name),
-    cli: (...args: string[]) =>
-      runCli([...args, "-f", file, "--state-dir", `${file}.state`], { now: Date.now() }),
-  };
-}
+import { threeNodes } from "../support/three-nodes.ts";
 
 async function listFindings(roots: readonly string[]): Promise<string[]> {
   return check((await readTrees(roots)).facts, { withinMs: 0 })
@@ -78,52 +58,5 @@ describe("check", () => {
     rmSync(pki(root, "ca.key"));
 
     expect(await listFindings([root])).toEqual(needsKey ? ["m1 signing-key-missing warning"] : []);
-  });
-});
-
-describe("a stage of a rotation", () => {
-  const refusalOf = async (roots: readonly string[], record: RotationRecord) => {
-    const { facts } = await readTrees(roots);
-    return attempt(() => checkSignersHaveKeys(facts, record));
-  };
-
-  it.each([
-    ["ca", "ca.key"],
-    ["sa", "sa.key"],
-  ] as const)("is refused before and after the switch of %s while a node lacks %s", async (name, path) => {
-    const { roots, file } = await threeNodes();
-    const rotation = await beginOnTrees(roots, [name]);
-    const params = {
-      why: "key-not-on-node",
-      path: `/etc/kubernetes/pki/${path}`,
-      nodes: ["m1"],
-      source: "m2",
-    };
-    for (const stage of ["trust", "signer", "distrust"] as const) {
-      rmSync(file("m1", path));
-      expect(await refusalOf(roots, rotation.record)).toMatchObject({ params });
-      copyFileSync(file("m2", path), file("m1", path));
-      expect(await refusalOf(roots, rotation.record)).toBeUndefined();
-      await rotation.run(stage);
-    }
-  });
-
-  it("needs no key on a node that does not sign with it", async () => {
-    const { roots, file } = await threeNodes();
-    rmSync(file("m1", "etcd/ca.key"));
-    rmSync(file("m1", "ca.key"));
-
-    expect(await refusalOf(roots, (await beginOnTrees(roots, ["etcd-ca"])).record)).toBeUndefined();
-  });
-
-  it("gives the replacement of a lost key to a node that missed the first stage", async () => {
-    const { roots, file } = await threeNodes();
-    for (const name of names) rmSync(file(name, "ca.key"));
-    const rotation = await beginOnTrees(roots, ["ca"], { acceptsLostKey: true });
-    await rotation.run("trust", "m3");
-
-    expect(await refusalOf(roots, rotation.record)).toBeUndefined();
-    await rotation.run("trust");
-    expect(readFileSync(file("m3", "ca.key"))).toEqual(readFileSync(file("m1", "ca.key")));
   });
 });

@@ -1,7 +1,7 @@
 // Runs all stages of `perennial rotate` on a single-host lab with a real etcd. Each test continues from the previous one's state.
 // The Kubernetes components are fakes, because the real ones need about 30 s per stage. test/e2e covers pods and several nodes.
 import { createPrivateKey, createPublicKey, sign, X509Certificate } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -221,8 +221,30 @@ describe.sequential("a key rotation on a running node", needs("lab"), () => {
     expect(await readStatus()).toMatchObject({ isPaused: true, keys: ["ca"] });
   });
 
+  it.each([
+    ["rotate", "finish", "--yes"],
+    ["renew", "apiserver-etcd-client", "--yes"],
+  ])("refuses %s %s while the API server could not load sa.pub again", async (...args) => {
+    const intact = read("pki/sa.pub");
+    writeFileSync(join(root, "etc/kubernetes/pki/sa.pub"), "");
+    const before = snapshotFiles();
+    const { code, err } = await spawnCli([...args, ...target]);
+    const after = snapshotFiles();
+    writeFileSync(join(root, "etc/kubernetes/pki/sa.pub"), intact);
+    expect(code, err).toBe(4);
+    expect(err).toContain("/etc/kubernetes/pki/sa.pub");
+    expect(after).toEqual(before);
+  });
+
   it("completes the remaining stages with resume after a SIGKILL between two files", async () => {
     await killAt("run.after-swap", 2, ["rotate", "finish", "--yes"]);
+    const intact = read("pki/sa.pub");
+    writeFileSync(join(root, "etc/kubernetes/pki/sa.pub"), "");
+    const refused = await spawnCli(["resume", ...target]);
+    expect(refused.code, refused.err).toBe(4);
+    const advice = (await spawnCli(["check", "--root", root])).out.trimEnd().split("\n").at(-1);
+    expect(advice).toContain("openssl pkey -pubout");
+    writeFileSync(join(root, "etc/kubernetes/pki/sa.pub"), intact);
     await perennial("resume");
     expect(await authenticate(beforeKeyLoss.admin)).toBe(401);
     expect((await send(readAdminLogin(), "/api/v1/nodes")).status).toBe(200);

@@ -13,7 +13,7 @@ export function rotationRefusalSamples(text: string): readonly RotationRefusal[]
     "not-open": { why: "not-open" },
     "record-invalid": { why: "record-invalid", address: text },
     "key-missing": { why: "key-missing", key: "ca" },
-    "key-not-on-node": { why: "key-not-on-node", path: text, nodes: [text], source: text },
+    "damaged-files": { why: "damaged-files", files: [text] },
     "key-differs": { why: "key-differs", key: "ca", nodes: [text] },
     layout: { why: "layout", key: "ca", address: text },
     "standby-missing": { why: "standby-missing", address: text },

@@ -7,7 +7,7 @@ import type { PrivateKey } from "../../core/pki/keys.ts";
 import type { PlanFrame } from "../../core/plan/build.ts";
 import { digestOfPlan } from "../../core/plan/digest.ts";
 import { buildMark } from "../../core/plan/rotation/approval.ts";
-import { checkSignersHaveKeys } from "../../core/plan/rotation/old-key.ts";
+import { refuseDamagedFiles } from "../../core/plan/rotation/damage.ts";
 import { listExpiredLeaves, listOutageRenewals, needsOutage } from "../../core/plan/rotation/outage.ts";
 import { listOldLeaves } from "../../core/plan/rotation/progress.ts";
 import { composeStage } from "../../core/plan/rotation/stage-changes.ts";
@@ -38,7 +38,7 @@ export function isOutage(snapshot: Snapshot, record: RotationRecord): boolean {
 
 /** @throws AppError `refused` or `rotation-refused` if the stage cannot run safely */
 export async function planRotationStage(snapshot: Snapshot, task: StageTask): Promise<PlannedStage> {
-  checkSignersHaveKeys(snapshot.facts, task.record);
+  refuseDamagedFiles(snapshot.facts, task.record);
   const planned = await draftStage(snapshot, task);
   const { refusals } = planned.plan;
   if (refusals.length > 0) throw new AppError("refused", { refusals });

@@ -5,6 +5,7 @@ import type { RollbackImpact } from "../../core/model/rollback-impact.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { RunId, RunSummary } from "../../core/model/run.ts";
 import type { RunRecord } from "../../core/model/run-record.ts";
+import { refuseDamagedRestarts } from "../../core/plan/damaged-restarts.ts";
 import { systemClock } from "../../drivers/shared/system-ports.ts";
 import { closeRun } from "../../engine/close-run.ts";
 import { lockDirectory } from "../../engine/lock.ts";
@@ -22,6 +23,8 @@ import {
   unfinishedRun,
 } from "../../engine/runs.ts";
 import { endStaleCopies } from "../../engine/foreign-runs.ts";
+import { gather } from "../read/gather.ts";
+import { readPlaces } from "../read/read-places.ts";
 import { checkClockForRun, refuseOtherTarget } from "./apply.ts";
 import { findRuns, findOpenRun, runPlaces, readFromFirstPlace } from "./run-copies.ts";
 import { summarizeRun } from "./run-summary.ts";
@@ -60,6 +63,7 @@ export async function resume(
   const { plan, view } = await showRunOf(session, id);
   refuseOtherTarget(session, plan);
   await refuseStrandedRun(session, { run: id, plan, view });
+  if (plan.rotation !== undefined && view.state !== "rolling-back") await refuseDamagedStage(session, plan);
   // A rollback does not depend on the clock.
   const overruled = view.state === "rolling-back" ? [] : await checkClockForRun(session, plan, options);
   try {
@@ -70,6 +74,16 @@ export async function resume(
     if (run === null && isAppError(error, "run-not-open")) return null;
     throw error;
   }
+}
+
+/** Reads the nodes again, because a file may have been damaged since the stage was planned. @throws AppError `refused` */
+async function refuseDamagedStage(session: Session, { phases }: Plan): Promise<void> {
+  const { read } = await readPlaces(session, async (place) => {
+    const { facts } = await gather(place, session.choice, systemClock.now(), { wipe: true });
+    return { place, name: facts.inventory.nodes[0]?.node ?? "", facts };
+  });
+  const refusals = read.flatMap(({ facts }) => refuseDamagedRestarts(facts, phases));
+  if (refusals.length > 0) throw new AppError("refused", { refusals });
 }
 
 async function unfinishedId(session: Session): Promise<RunId | null> {

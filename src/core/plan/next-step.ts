@@ -4,6 +4,7 @@ import type { AnyFinding, TruncationRepair } from "../model/finding.ts";
 import type { FileRepair, NextStep, Peers, Renewal } from "../model/next-step.ts";
 import type { ApiOutage } from "../model/outage.ts";
 import { type Facts, isSlotExpired } from "../policy/facts.ts";
+import { listDamagedFiles } from "../policy/damaged-files.ts";
 import { isEtcdFull } from "../policy/api-outage.ts";
 import { isFixedByRenewal, getObstacleCode } from "../policy/fixed-by-renewal.ts";
 import { isPermissionFinding } from "../policy/unreadable.ts";
@@ -39,7 +40,8 @@ export function nextStep(situation: Situation): NextStep {
   const urgent = situation.findings.filter(({ severity }) => severity !== "info");
   const findings = urgent.filter(({ isInCluster }) => isInCluster !== true);
   const blocked = blockingStep(findings) ?? catchUpStep(situation.facts, findings) ?? outageStep(situation);
-  if (blocked !== null) return blocked;
+  if (blocked !== null)
+    return (blocked.code === "resume" ? repairBeforeResume(situation.facts) : null) ?? blocked;
   const { facts } = situation;
   const onNodes = facts === null ? firstCritical(findings) : recoveryStep({ ...situation, facts, findings });
   // A repair inside the cluster needs a working control plane.
@@ -66,6 +68,21 @@ function deferredStep(facts: Facts | null, findings: readonly AnyFinding[]): Nex
   const repairs = facts === null ? [] : repairSigningKeys(facts);
   if (repairs.length > 0) return { code: "repair-files", repairs };
   return resolve(findings.find(({ code }) => code === "rotation-open" || code === "old-authority-trusted"));
+}
+
+/** Returns the repair of the damaged CA and service account key files. A resumed run would restart processes that need them. */
+function repairBeforeResume(facts: Facts | null): NextStep | null {
+  if (facts === null) return null;
+  const damage = listDamagedFiles(facts).flatMap(({ finding, isShared }) =>
+    // A run that was interrupted between a CA's certificate and its key leaves them mismatched.
+    isShared && finding.code !== "authority-key-does-not-match" ? finding : [],
+  );
+  const repairs = [...repairSharedFiles(facts, damage), ...repairSigningKeys(facts)]
+    .filter((repair) => repair.code !== "lost")
+    .filter(({ file }) =>
+      damage.some(({ address }) => address.node === file.node && address.path === file.path),
+    );
+  return repairs.length === 0 ? null : { code: "repair-files", repairs };
 }
 
 /** Returns the step that must be taken before any new run, or null. */

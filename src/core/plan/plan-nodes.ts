@@ -19,6 +19,7 @@ import {
   outageMembers,
   snapshotNode,
 } from "./arrange.ts";
+import { refuseDamagedRestarts } from "./damaged-restarts.ts";
 import { type LiveSteps, liveSteps, noLiveSteps } from "./live-steps.ts";
 import { findWrittenCopies } from "./mounted-copies.ts";
 import { refuseWithoutKubelet, startNotices, startRefusals } from "./not-startable.ts";
@@ -81,6 +82,7 @@ export function planNodePhases(facts: Facts, input: NodesPlanInput): NodesPlan {
           ...refusalsOf(cluster, part, phases),
           ...nodeRefusals(facts, part, live),
           ...collectFromNodes(part, live, startRefusals),
+          ...refuseDamagedRestarts(facts, phases, (node, consumer) => isRunning(part, node, consumer)),
           ...collectFromNodes(part, live, ({ restartSteps }, own) =>
             refuseWithoutKubelet(
               { facts, live: own, changed },
@@ -90,6 +92,10 @@ export function planNodePhases(facts: Facts, input: NodesPlanInput): NodesPlan {
         ]
       : [],
   };
+}
+
+function isRunning({ live }: ClusterPlanInput, node: NodeName, consumer: string): boolean {
+  return live.find(({ inventory }) => inventory.node === node)?.processes.get(consumer)?.state === "running";
 }
 
 /** Appends the steps that delete pending keys. They run last so that the signed certificates stay usable after a rollback. */

@@ -218,6 +218,10 @@ function repairKeyPair(copies: readonly KeyPairFacts[]): readonly SharedFileRepa
     return copies.flatMap(({ slot, privateKey }) =>
       isReplaceable(privateKey) ? { code: "lost", file: fileAt(slot.privateKey) } : [],
     );
+  // During a rotation, the other nodes also trust a second key, which cannot be derived from the private key.
+  const bundle = copies.find(
+    (copy) => trusts(copy, right) && copy.publicKeys.state === "present" && copy.publicKeys.value.length > 1,
+  );
   return copies.flatMap((copy): readonly SharedFileRepair[] => {
     const { slot, privateKey, publicKeys } = copy;
     const own = fileAt(slot.privateKey);
@@ -232,14 +236,14 @@ function repairKeyPair(copies: readonly KeyPairFacts[]): readonly SharedFileRepa
         exists: privateKey.state !== "missing",
       });
     }
-    if (!trusts(copy, right) && isReplaceable(publicKeys) && isPublicHalf(slot))
-      outcomes.push({
-        code: "derive-public-key",
-        file: fileAt(slot.publicKey),
-        from: own,
-        exists: publicKeys.state !== "missing",
-      });
-    return outcomes;
+    if (trusts(copy, right) || !isReplaceable(publicKeys) || !isPublicHalf(slot)) return outcomes;
+    const target = { file: fileAt(slot.publicKey), exists: publicKeys.state !== "missing" };
+    return [
+      ...outcomes,
+      bundle
+        ? { code: "copy", ...target, from: fileAt(bundle.slot.publicKey), isPrivate: false }
+        : { code: "derive-public-key", ...target, from: own },
+    ];
   });
 }
 

@@ -118,8 +118,8 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
           withFlag(withFlag(retry(`rotate ${refusal.key}`), flags.lostKey), flags.restartWorkloads),
         ),
       ];
-    case "key-not-on-node":
-      return [run("rotation-copy-key", tool("check"))];
+    case "damaged-files":
+      return [run("rotation-repair-first", tool("check"))];
     case "key-differs":
     case "layout":
       return [run("rotation-check", tool("check"))];

@@ -1,19 +1,13 @@
 // Identifies the key that a rotation replaces, and refuses layouts that a rotation would break. Pure.
 import { type Address, fileAddress, formatAddress, type NodeName } from "../../model/address.ts";
 import { AppError } from "../../model/errors.ts";
-import {
-  type RotatedKey,
-  type RotatedKeyName,
-  rotatedKeyNames,
-  type RotationRecord,
-} from "../../model/key-rotation.ts";
+import { type RotatedKey, type RotatedKeyName, rotatedKeyNames } from "../../model/key-rotation.ts";
 import { isSigningFile } from "../../model/processes.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { parsePem } from "../../pki/pem.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { isAuthority, isSelfIssued } from "../../pki/verify.ts";
 import { type Facts, type KeyFacts, type Stored, workerFlag } from "../../policy/facts.ts";
-import { listMissingSigningKeys } from "../../policy/signing-key.ts";
 import { holdsKey } from "./bundle.ts";
 import { fileAt, type RotationFiles } from "./files.ts";
 import { listKeyPlaces } from "./holders.ts";
@@ -102,33 +96,6 @@ export function checkLayout(facts: Facts, files: RotationFiles, old: StoredKey, 
     .concat(listUneditableSigningFiles(facts, files, key));
   if (address !== undefined)
     throw new AppError("rotation-refused", { why: "layout", key: key.name, address: formatAddress(address) });
-}
-
-/**
- * Refuses a stage if a node lacks a key that its processes sign with, and another node has it. The stage would restart those
- * processes without the key. A lost key is exempt, because the rotation writes its replacement to every node.
- * @throws AppError `rotation-refused` (`key-not-on-node`)
- */
-export function checkSignersHaveKeys(facts: Facts, { keys }: RotationRecord): void {
-  const lacking = [
-    ...listMissingSigningKeys(facts).map(({ authority }) => ({ ...authority.slot, at: authority.slot.key })),
-    ...facts.keyPairs.flatMap(({ slot, privateKey }) =>
-      privateKey.state === "missing" ? [{ ...slot, at: slot.privateKey }] : [],
-    ),
-  ];
-  for (const { name } of keys.filter(({ isLost }) => isLost !== true)) {
-    const own = lacking.filter((one) => one.name === name);
-    const source = listStoredKeys(facts).find(
-      (one) => one.name === name && one.privateKey.state === "present",
-    );
-    if (own[0] === undefined || source === undefined) continue;
-    throw new AppError("rotation-refused", {
-      why: "key-not-on-node",
-      path: own[0].at.path,
-      nodes: own.map(({ node }) => node),
-      source: source.node,
-    });
-  }
 }
 
 /** Returns the certificates that use the old key for another purpose. A copy of the CA's certificate does not. */

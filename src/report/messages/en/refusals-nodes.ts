@@ -36,7 +36,7 @@ export const refusalsNodes: Pick<RefusalMessages, Codes> = {
   "manifest-missing": (r) =>
     `${names(r)} has no ${r.path}, and no copy was found in the usual locations: without ${r.component}, the API server on that node cannot recover`,
   "shared-file-wrong": (r) =>
-    `${r.path} on ${names(r)} is missing or differs from the rest of the cluster; copy it from another node before the renewal`,
+    `${r.path} on ${names(r)} is missing, damaged or different from the rest of the cluster; repair it before any process restarts`,
   "other-node": (r) =>
     `${names(r)} belongs to another node (${r.node}); node-specific certificates must be issued on their own node`,
 };

@@ -65,8 +65,8 @@ function describe(p: Worded<RotationRefusal>): string {
       return `the rotation record ${p.address} is damaged, or differs from that on another node`;
     case "key-missing":
       return `no node has the private key of ${p.key}; nothing was changed`;
-    case "key-not-on-node":
-      return `the control plane on ${p.nodes.join(", ")} needs the private key ${p.path}, which is missing there; ${p.source} has it`;
+    case "damaged-files":
+      return `the rotation restarts processes that could not start again, because these files are missing or damaged: ${p.files.join(", ")}`;
     case "key-differs":
       return `the nodes do not have the same ${p.key} key (${p.nodes.join(", ")}); nothing was changed`;
     case "layout":
@@ -143,8 +143,7 @@ export const rotationErrorActions = {
   "rotation-external-ca": `if an external CA has the key, do not rotate it; renew the certificates with ${flags.csrDir}`,
   "rotation-lost-key": "if the key is lost, replace it and restart the workloads that depend on it",
   "rotation-roll-back": "if no copy of the key exists, roll back the rotation",
-  "rotation-copy-key":
-    "copy the key to each node that lacks it, then repeat the rotation. To get the command that copies it",
+  "rotation-repair-first": "repair the files, then repeat this command. To see how to repair them",
   "rotation-restore-standby": "otherwise, copy the file from another control-plane node, then continue",
   "rotation-without-chain":
     "to revoke the old CA without a cross-signed chain, restart the workloads and finish the rotation",

@@ -36,6 +36,6 @@ export const refusalsNodes: Pick<RefusalMessages, Codes> = {
   "manifest-missing": (r) =>
     `${names(r)} 上没有 ${r.path}，常见位置也都找不到：没有 ${r.component}，该节点的 API 服务器无法恢复`,
   "shared-file-wrong": (r) =>
-    `${names(r)} 上的 ${r.path} 缺失，或与集群其余节点使用的不同；请先从其他节点复制，再续期`,
+    `${names(r)} 上的 ${r.path} 缺失、已损坏，或与集群其余节点使用的不同；请在重启任何进程之前修复它`,
   "other-node": (r) => `${names(r)} 属于另一节点（${r.node}）；含节点名称的证书须在该节点上生成`,
 };

@@ -66,8 +66,8 @@ function describe(p: Worded<RotationRefusal>): string {
       return `轮换记录 ${p.address} 已损坏，或与其他节点上的记录不一致`;
     case "key-missing":
       return `所有节点上都没有 ${p.key} 的私钥；未做任何更改`;
-    case "key-not-on-node":
-      return `${p.nodes.join("、")} 上的控制平面需要私钥 ${p.path}，但该文件不存在；${p.source} 上有此私钥`;
+    case "damaged-files":
+      return `轮换要重启的进程将无法再次启动，因为以下文件缺失或已损坏：${p.files.join("、")}`;
     case "key-differs":
       return `各节点的 ${p.key} 密钥不一致（${p.nodes.join("、")}）；未做任何更改`;
     case "layout":
@@ -137,7 +137,7 @@ export const rotationErrorActions: typeof english = {
   "rotation-external-ca": `如果私钥由外部 CA 保管，请勿轮换；请用 ${flags.csrDir} 续期证书`,
   "rotation-lost-key": "如果私钥已丢失，请更换它并重启依赖它的工作负载",
   "rotation-roll-back": "如果该私钥没有任何副本，请回滚轮换",
-  "rotation-copy-key": "请将私钥复制到缺少它的每个节点，然后重新执行轮换。如需获取复制命令",
+  "rotation-repair-first": "请先修复这些文件，再重新执行本命令。如需查看修复方法",
   "rotation-restore-standby": "否则，从其他控制平面节点复制该文件，然后继续",
   "rotation-without-chain": "如需在没有交叉签名证书链的情况下吊销旧 CA，请重启工作负载并完成轮换",
   "rotation-supply-root": "请提供使用新密钥和新主题的有效自签名 CA，或省略这两个文件以自动生成",
