@@ -155,3 +155,8 @@ export function restartsSerially(consumer: string): boolean {
 export function isClient(consumer: string): boolean {
   return findConsumerKind(consumer)?.needs === "kube-apiserver";
 }
+
+/** Checks for one of the kubelet's own certificates, which it loads even if no flag names them. */
+export function isKubeletSlot({ name }: { readonly name: string }): boolean {
+  return name === "kubelet.conf" || name === "kubelet-client" || name === "kubelet-server";
+}

@@ -1,5 +1,5 @@
 // Discovers the processes on a node: which certificates they load, where they listen and how to check their health.
-import { findConsumerKind, restartOrder } from "../../core/policy/consumers.ts";
+import { findConsumerKind, restartOrder, isKubeletSlot } from "../../core/policy/consumers.ts";
 import { tryParseGoDuration } from "../../core/model/duration.ts";
 import {
   type CertificateSlot,
@@ -136,7 +136,7 @@ function hasKubelet({ pods, profile }: Discovery, { certificates, handsOut }: No
   return (
     (started.length === 0 && handsOut !== true && profile.consumers.length > 0) ||
     started.some(({ unit }) => unit === undefined) ||
-    certificates.some(isKubelets)
+    certificates.some(isKubeletSlot)
   );
 }
 
@@ -163,7 +163,7 @@ function kubeletProcess(
     ...(unit === null || unit === defaultKubeletUnit ? {} : { unit }),
     version: null,
     reads: certificates
-      .filter((slot) => isKubelets(slot) || (isAdoptable(slot) && named.includes(slot.id)))
+      .filter((slot) => isKubeletSlot(slot) || (isAdoptable(slot) && named.includes(slot.id)))
       .map(({ id }) => id),
     flags: ownFlags(source, certificates),
     endpoints: [serve(node, "kubelet", https(host, port, null), serving?.id ?? null)],
@@ -183,10 +183,6 @@ function ownFlags(
     name === "kubelet.conf" && holder.form === "kubeconfig" ? [holder.file.path] : [],
   );
   return [{ name: "config", path: source }, ...kubeconfig.map((path) => ({ name: "kubeconfig", path }))];
-}
-
-function isKubelets({ name }: CertificateSlot): boolean {
-  return name === "kubelet.conf" || name === "kubelet-client" || name === "kubelet-server";
 }
 
 export function describeComponentProcess(

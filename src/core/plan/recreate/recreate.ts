@@ -13,12 +13,15 @@ import {
   type ObjectFacts,
   type SlotFacts,
   findSigningAuthority,
+  workerFlag,
 } from "../../policy/facts.ts";
 import { certificatesIn } from "../../policy/observe.ts";
 import { issuedHere } from "../authority.ts";
 import { type PlannedWrite, absentObject } from "../planned-write.ts";
 import { type RecreatedIdentity, resolveMissingIdentity } from "./identity.ts";
 import { listContentUsers } from "../../codec/content.ts";
+import { isKubeletSlot } from "../../policy/consumers.ts";
+import { isLoopback } from "../../policy/correction.ts";
 
 export interface Recreation {
   readonly issue: IssueStep;
@@ -211,12 +214,29 @@ function baseOf(
   return trusts ? { file: old.template.file, user: user.name } : null;
 }
 
-/** Returns the server URL for a recreated kubeconfig: from its old copy, from other kubeconfigs, or the node's own API server. */
+/** Returns the server URL for a recreated kubeconfig: from its old copy, from the node's other files, or from another node. */
 export function kubeconfigServer(
   facts: Facts,
   { slot }: SlotFacts,
   { old }: Pick<RecreatedIdentity, "old">,
 ): string | null {
   const own = old?.kubeconfig?.clusters.find(({ server }) => server !== undefined)?.server;
-  return own ?? facts.recreationSources?.servers.get(slot.node)?.[0]?.url ?? null;
+  return own ?? facts.recreationSources?.servers.get(slot.node)?.[0]?.url ?? findClusterServer(facts);
+}
+
+/**
+ * Returns the server in another worker's kubelet.conf, or else in an admin.conf. The other kubeconfigs of a control-plane node
+ * bypass the load balancer, and its loopback address is valid only on that node.
+ */
+function findClusterServer(facts: Facts): string | null {
+  const servers = [...facts.slots.values()].flatMap(({ slot, cluster }) =>
+    cluster?.server && URL.canParse(cluster.server) ? { slot, url: cluster.server } : [],
+  );
+  const found =
+    servers.find(({ slot }) => isKubeletSlot(slot) && workerFlag(facts, slot.node).isWorker) ??
+    servers.find(
+      ({ slot, url }) =>
+        slot.name === "admin.conf" && !isLoopback(new URL(url).hostname.replaceAll(/[[\]]/g, "")),
+    );
+  return found?.url ?? null;
 }
