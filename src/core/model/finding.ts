@@ -59,8 +59,15 @@ export type Obstacle =
  * affected node.
  */
 export type TruncationRepair =
-  | { readonly code: "copy-from-control-plane" | "restart-kubelet"; readonly files: readonly string[] }
+  | KubeletRestartRepair
+  | { readonly code: "copy-from-control-plane"; readonly files: readonly string[] }
   | { readonly code: "renew-from-control-plane" | "reissue" };
+
+/** The kubelet replaces its serving certificate if it starts without these `files`. */
+export interface KubeletRestartRepair {
+  readonly code: "restart-kubelet";
+  readonly files: readonly string[];
+}
 
 /** Whether the API servers verify the serving certificates of kubelets; `unknown` if no API server was read. */
 export type KubeletVerification = "verified" | "unverified" | "unknown";
@@ -111,14 +118,19 @@ export interface FindingParams extends StoredFindingParams, BackendFindingParams
     readonly authorityNotAfter: number;
   };
   // --- missing, unreadable and damaged files
-  "certificate-missing": { readonly obstacle?: Obstacle };
+  "certificate-missing": { readonly obstacle?: Obstacle; readonly repair?: KubeletRestartRepair };
   "key-missing": { readonly path: string };
   "kubeconfig-missing": { readonly obstacle?: Obstacle };
   "authority-missing": NoParams;
   /** `isDirectory` is set if a directory is at the file's path. A renewal recreates the file once that directory is removed. */
   "object-unreadable": { readonly path: string; readonly reason: ReasonOrText; readonly isDirectory?: true };
-  "link-dangling": { readonly path: string; readonly target: string };
-  "certificate-broken": { readonly path: string; readonly reason: ReasonOrText };
+  /** `isRenewable`: a renewal recreates the target. This applies only to the link that the kubelet maintains. */
+  "link-dangling": { readonly path: string; readonly target: string; readonly isRenewable?: true };
+  "certificate-broken": {
+    readonly path: string;
+    readonly reason: ReasonOrText;
+    readonly repair?: KubeletRestartRepair;
+  };
   /** `isRenewable`: a renewal replaces the file. */
   "file-truncated": {
     readonly path: string;

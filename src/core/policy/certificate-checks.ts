@@ -38,7 +38,12 @@ import type { Certificate } from "../pki/certificate.ts";
 import { equalBytes } from "../pki/der.ts";
 import { formatName, parseName } from "../pki/names.ts";
 import { findUnreadableOriginal, findOriginalSlot } from "./originals.ts";
-import { isKubeletServer, isWithheldOnExpiry, kubeletVerification } from "./kubelet-serving.ts";
+import {
+  findKubeletRepair,
+  isKubeletServer,
+  isWithheldOnExpiry,
+  kubeletVerification,
+} from "./kubelet-serving.ts";
 import { isRotationOverdue, isRotatingAutomatically } from "./rotation.ts";
 import { expiresWithin, isExpired, isValidForDecades, isNotYetValid } from "../model/validity.ts";
 
@@ -80,9 +85,13 @@ export function checkSlot(facts: SlotFacts, context: CheckContext): readonly Any
   return obstacle === undefined ? findings : findings.map((finding) => ({ ...finding, unwritten: obstacle }));
 }
 
-function withRepair(finding: AnyFinding, slot: SlotFacts, { facts }: CheckContext): AnyFinding {
+function withRepair(finding: AnyFinding, slot: SlotFacts, context: CheckContext): AnyFinding {
+  const restart = isWritten(slot, context) ? null : findKubeletRepair(slot);
+  if (restart && finding.code === "certificate-missing") return { ...finding, params: { repair: restart } };
+  if (restart && finding.code === "certificate-broken")
+    return { ...finding, params: { ...finding.params, repair: restart } };
   if (finding.code !== "file-truncated" || finding.params.isRenewable) return finding;
-  const repair = truncationRepair(facts, slot);
+  const repair = truncationRepair(context.facts, slot);
   return repair === null ? finding : { ...finding, params: { ...finding.params, repair } };
 }
 

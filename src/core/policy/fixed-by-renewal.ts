@@ -26,7 +26,8 @@ export function isFixedByRenewal(finding: AnyFinding): boolean {
   // Findings about expiry have their own `obstacle`, which specifies who renews the certificate.
   if (finding.unwritten !== undefined && getObstacleCode(finding) === null) return false;
   if (finding.code === "kubeconfig-authority-differs") return finding.params.isMended === true;
-  if (finding.code === "file-truncated") return finding.params.isRenewable === true;
+  if (finding.code === "file-truncated" || finding.code === "link-dangling")
+    return finding.params.isRenewable === true;
   return fixedCodes.has(finding.code);
 }
 

@@ -1,6 +1,7 @@
-// Determines the consequences of an expired kubelet serving certificate. Pure.
-import type { KubeletVerification } from "../model/finding.ts";
+// Determines the consequences of an expired or damaged kubelet serving certificate. Pure.
+import type { KubeletRestartRepair, KubeletVerification } from "../model/finding.ts";
 import type { CertificateSlot, Inventory } from "../model/inventory.ts";
+import type { SlotFacts } from "./facts.ts";
 
 export const kubeletServerName = "kubelet-server";
 
@@ -30,4 +31,10 @@ export function kubeletVerification({ nodes }: Inventory): KubeletVerification {
   );
   if (isSet) return "verified";
   return servers.some(({ files }) => files.length > 0) ? "unverified" : "unknown";
+}
+
+/** Returns the repair for a damaged serving certificate that the kubelet generates or requests, or null for any other certificate. */
+export function findKubeletRepair({ slot, objects }: SlotFacts): KubeletRestartRepair | null {
+  if (!isKubeletServer(slot) || slot.origin.kind !== "default") return null;
+  return { code: "restart-kubelet", files: objects.map(({ address }) => address.path) };
 }

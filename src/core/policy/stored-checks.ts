@@ -16,8 +16,17 @@ export function absentOrUnusable(
   const { path } = stored.address;
   switch (stored.state) {
     case "missing":
-      if (stored.danglingLink !== null)
-        return [report("link-dangling", "critical", { path, target: stored.danglingLink })];
+      if (stored.danglingLink !== null) {
+        const isRenewable =
+          facts.slot.management === "kubelet" && !facts.slot.optional && canRenew(facts, context);
+        return [
+          report("link-dangling", "critical", {
+            path,
+            target: stored.danglingLink,
+            ...(isRenewable && { isRenewable }),
+          }),
+        ];
+      }
       if (facts.slot.optional || isWithoutCertificate(facts)) return [];
       return facts.slot.holder.form === "kubeconfig"
         ? [report("kubeconfig-missing", "critical", withObstacle(facts, context))]
@@ -38,7 +47,7 @@ export function absentOrUnusable(
 }
 
 /** Checks whether a kubeconfig exists but authenticates without a certificate. A discovery note reports that. */
-function isWithoutCertificate({ slot, objects }: SlotFacts): boolean {
+export function isWithoutCertificate({ slot, objects }: SlotFacts): boolean {
   return slot.holder.form === "kubeconfig" && objects.length > 0;
 }
 

@@ -3,7 +3,7 @@ import type { TruncationRepair } from "../model/finding.ts";
 import { isIssued } from "../model/inventory.ts";
 import { isSameReason, makeReason } from "../model/reason.ts";
 import { type Facts, type SlotFacts, workerFlag } from "./facts.ts";
-import { isKubeletServer } from "./kubelet-serving.ts";
+import { findKubeletRepair } from "./kubelet-serving.ts";
 
 /**
  * Returns true if a certificate file is truncated and holds no certificate, in which case a renewal recreates it like a missing
@@ -29,14 +29,13 @@ export function isReplacedByDirectory({ slot, certificate }: SlotFacts): boolean
 }
 
 /** Returns how to replace a truncated certificate that `renew` cannot recreate, or null if the usual advice applies. */
-export function truncationRepair(
-  facts: Facts,
-  { slot, certificate, objects }: SlotFacts,
-): TruncationRepair | null {
+export function truncationRepair(facts: Facts, found: SlotFacts): TruncationRepair | null {
+  const { slot, certificate, objects } = found;
   if (certificate.state !== "broken") return null;
   const files = objects.map(({ address }) => address.path);
   const isAtDefault = slot.origin.kind === "default";
-  if (isKubeletServer(slot) && isAtDefault) return { code: "restart-kubelet", files };
+  const restart = findKubeletRepair(found);
+  if (restart !== null) return restart;
   if (slot.management === "observe" && slot.origin.kind === "flag") return { code: "reissue" };
   if (workerFlag(facts, slot.node).isWorker !== true) return null;
   if (slot.management === "kubelet") return { code: "renew-from-control-plane" };

@@ -27,11 +27,11 @@ export async function kubeletServing(
     if (requests) return named === null ? [] : [{ ...named, isRotatedByKubelet: true }];
   }
   const own = expandPathTemplate(discovery, profile.kubelet.servingCertificate);
-  if (named === null && (await isAbsent(view, own))) return [];
-  const slot = await adoptSlot(
-    adoption,
-    named ?? atDefault(own, expandPathTemplate(discovery, profile.kubelet.servingKey)),
-  );
+  const key = expandPathTemplate(discovery, profile.kubelet.servingKey);
+  // The kubelet generates a pair if both files are missing, but exits if only one is (client-go util/cert: CanReadCertAndKey).
+  if (named === null && (await isAbsent(view, own)))
+    return (await isAbsent(view, key)) ? [] : [{ ...atDefault(own, key), optional: false }];
+  const slot = await adoptSlot(adoption, named ?? atDefault(own, key));
   if (slot.isAdopted || slot.holder.form !== "pem") return [slot];
   const [leaf] = await readCertificateFile(view, slot.holder.certificate.path);
   if (leaf === undefined || !isSelfSigned(leaf)) return [slot];

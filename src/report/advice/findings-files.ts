@@ -1,6 +1,6 @@
 // Advice for findings about expiry dates and about missing, unreadable or damaged files.
 import { decodeAddress } from "../../core/model/address.ts";
-import type { FindingParams } from "../../core/model/finding.ts";
+import type { FindingParams, KubeletRestartRepair } from "../../core/model/finding.ts";
 import { isForbidden } from "../../core/policy/unreadable.ts";
 import { flags } from "../flags.ts";
 import { journalTailCommand, grepKubeletLogCommand } from "./commands/processes.ts";
@@ -25,6 +25,7 @@ import { recreateCa, renewalOrObstacles } from "./obstacles.ts";
 import type { FindingAdvisers, Subject } from "./subject.ts";
 
 type Target = Pick<Subject, "name" | "target" | "tool">;
+type Location = Pick<Subject, "path" | "pathOnNode">;
 
 export function renewDue(command: string): Action {
   return renew("renew", command);
@@ -78,22 +79,31 @@ function replaceDamaged(path: string, { name, target, tool }: Target): readonly 
   ];
 }
 
+/** Returns the directory below which the commands find the node's files. It is empty on the node itself. */
+function findRoot({ path, pathOnNode }: Location): string {
+  return path.slice(0, path.length - pathOnNode.length);
+}
+
+function regenerateKubeletServing({ files }: KubeletRestartRepair, location: Location): readonly Action[] {
+  const moves = files.map((file) => moveAsideCommand(findRoot(location) + file));
+  return [shell("regenerate-kubelet-serving", [...moves, "systemctl restart kubelet"].join(" && "))];
+}
+
 function replaceTruncated(subject: Subject<"file-truncated">): readonly Action[] {
-  const { params, path, pathOnNode, tool } = subject;
+  const { params, tool } = subject;
   const { repair } = params;
   if (repair === undefined)
     return params.isRenewable ? restore(subject) : replaceDamaged(params.path, subject);
-  const root = path.slice(0, path.length - pathOnNode.length);
   switch (repair.code) {
     case "copy-from-control-plane": {
       // scp writes in place, so hard links of the file are repaired too.
-      const copies = repair.files.map((file) => `scp OTHER:${shellQuote(file)} ${shellQuote(root + file)}`);
+      const copies = repair.files.map(
+        (file) => `scp OTHER:${shellQuote(file)} ${shellQuote(findRoot(subject) + file)}`,
+      );
       return [shell("copy-from-control-plane", copies.join(" && "))];
     }
-    case "restart-kubelet": {
-      const moves = repair.files.map((file) => moveAsideCommand(root + file));
-      return [shell("regenerate-kubelet-serving", [...moves, "systemctl restart kubelet"].join(" && "))];
-    }
+    case "restart-kubelet":
+      return regenerateKubeletServing(repair, subject);
     case "renew-from-control-plane":
       return tool.isCluster ? restore(subject) : renewFromControlPlane(tool);
     case "reissue":
@@ -138,7 +148,10 @@ export const fileAdvisers = {
   "outlives-authority": ({ params }) => [
     note("renew-ca-before", { notAfter: params.authorityNotAfter, authority: params.authority }),
   ],
-  "certificate-missing": (subject) => renewalOrObstacles([subject], restore(subject), subject.tool),
+  "certificate-missing": (subject) =>
+    subject.params.repair
+      ? regenerateKubeletServing(subject.params.repair, subject)
+      : renewalOrObstacles([subject], restore(subject), subject.tool),
   "kubeconfig-missing": (subject) => renewalOrObstacles([subject], restore(subject), subject.tool),
   "key-missing": (subject) => [findBackup(subject.tool), replaceKey(subject)],
   "authority-missing": ({ path, pathOnNode, name, tool }) => [
@@ -159,13 +172,18 @@ export const fileAdvisers = {
       checkAgain(tool),
     ];
   },
-  "link-dangling": ({ params: { path } }) => [
-    shell("list-link", `ls -l ${shellQuote(parentDirectory(path))}`),
-    shell("repoint-link", `ln -sfn TARGET ${shellQuote(path)}`),
-  ],
+  "link-dangling": ({ params: { path, isRenewable }, target, tool }) =>
+    isRenewable
+      ? [recreate(tool(`renew ${target}`))]
+      : [
+          shell("list-link", `ls -l ${shellQuote(parentDirectory(path))}`),
+          shell("repoint-link", `ln -sfn TARGET ${shellQuote(path)}`),
+        ],
   "certificate-broken": (subject) => [
     inspectFile(subject.params.path, subject.tool),
-    ...replaceDamaged(subject.params.path, subject),
+    ...(subject.params.repair
+      ? regenerateKubeletServing(subject.params.repair, subject)
+      : replaceDamaged(subject.params.path, subject)),
   ],
   "file-truncated": (subject) => [
     shell("check-space", `df -h ${shellQuote(subject.params.path)}`),

@@ -124,7 +124,7 @@ export const findingActions = {
     "restore the symlink's missing target from a backup, or point the symlink at the newest certificate file",
   "check-space": "check for free disk space",
   "correct-kubelet-config": (p: Texts<"path">) =>
-    `correct ${p.path}; the kubelet fails to start with an invalid configuration, and logs the reason`,
+    `correct ${p.path}, or restore it from a backup or a similar node; the kubelet fails to start with an invalid configuration, and logs the reason`,
   "correct-manifest": "correct the manifest; the kubelet ignores an invalid manifest, and logs the reason",
   "kubelet-renews": "the kubelet renews these certificates automatically before they expire",
   "renew-cas-before":

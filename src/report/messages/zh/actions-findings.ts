@@ -104,7 +104,8 @@ export const findingActions: typeof english = {
   "list-link": "查看链接及其目录",
   "repoint-link": "从备份恢复符号链接缺失的目标文件，或把链接指向最新的证书文件",
   "check-space": "检查剩余空间",
-  "correct-kubelet-config": (p) => `请修正 ${p.path}；配置无效时 kubelet 无法启动，并会在日志中记录原因`,
+  "correct-kubelet-config": (p) =>
+    `请修正 ${p.path}，或从备份、同类节点恢复；配置无效时 kubelet 无法启动，并会在日志中记录原因`,
   "correct-manifest": "请修正该清单；kubelet 会忽略无效的清单，并在日志中记录原因",
   "kubelet-renews": "kubelet 会在这些证书过期之前自动续期",
   "renew-cas-before": "请以 CA 的到期时间为准，并在此之前为 CA 续期",
