@@ -33,6 +33,7 @@ interface Preview {
   readonly restarted: readonly string[];
   readonly notSelected: readonly string[];
   readonly dependants?: readonly Dependant[];
+  readonly skippedKeyFiles?: readonly string[];
   readonly isOutage: boolean;
 }
 
@@ -69,7 +70,7 @@ function formatPosition(stage: RotationStage): string {
 }
 
 export function previewLines(preview: Preview, lang: Language): readonly string[] {
-  const { record, stages, restarted, notSelected, dependants = [], isOutage } = preview;
+  const { record, stages, restarted, notSelected, dependants = [], skippedKeyFiles = [], isOutage } = preview;
   const words = rotationMessages(lang);
   const removesTrust = stages.includes("distrust");
   const unnamed = dependants.filter(
@@ -81,6 +82,7 @@ export function previewLines(preview: Preview, lang: Language): readonly string[
     ...(isOutage && record.keys.some(({ name }) => name === "ca") ? [words.outagePods] : []),
     ...(removesTrust && record.revokesNow === true ? [words.revocation.notYet] : []),
     ...record.keys.flatMap(({ name, isLost }) => (isLost === true ? [words.lostKey(name)] : [])),
+    ...skippedKeyFiles.map((file) => words.skippedKey(safeText(file))),
     ...(removesTrust ? [words.distrustWarning] : []),
     ...revocationWarnings(record, lang),
   ];

@@ -86,4 +86,20 @@ describe("an interrupted key rotation", needs("cluster"), () => {
     await cluster.prove();
     for (const { name, longestGapMs } of load.writers) expect(longestGapMs, name).toBeLessThan(maxGapMs);
   });
+
+  it("continues after the repair of files that were damaged meanwhile", async () => {
+    const cluster = await getCluster();
+    await cluster.mark();
+    await killInStage(cluster, rotate, "trust");
+    await cluster.exec("w1", "rm $(realpath /var/lib/kubelet/pki/kubelet-client-current.pem)");
+
+    const refused = await tryPerennial(cluster, "resume");
+
+    expect(refused.code, refused.err).toBe(4);
+    expect(refused.err).toContain("w1:/var/lib/kubelet/pki/kubelet-client-current.pem");
+    await perennial(cluster, `${/runs close \S+/.exec(refused.err)?.[0]} --yes`);
+    await perennial(cluster, "renew --yes");
+    await perennial(cluster, "resume");
+    await cluster.prove({ rolled: [] });
+  });
 });

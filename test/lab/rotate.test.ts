@@ -11,7 +11,7 @@ import type { Failpoint } from "../../src/engine/failpoints.ts";
 import { runCli, spawnCli } from "../support/cli.ts";
 import { needs } from "../support/prerequisites.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { typeAdvice } from "../support/type-advice.ts";
+import { localShell, typeAdvice } from "../support/type-advice.ts";
 
 const dir = join(mkdtempSync(join(tmpdir(), "ro-")), "l");
 const root = join(dir, "m1");
@@ -251,5 +251,21 @@ describe.sequential("a key rotation on a running node", needs("lab"), () => {
     expect(Object.keys(snapshotFiles())).toEqual(Object.keys(original.files));
     expect(await readStatus()).toMatchObject({ isOpen: false });
     await perennial("verify");
+  });
+
+  it("repeats the restarts of a stage whose run had to be closed for a repair", async () => {
+    const { saKey } = readState();
+    await killAt("run.before-bounce", 1, ["rotate", "sa", "--finish", "--yes"]);
+    writeFileSync(join(root, "etc/kubernetes/scheduler.conf"), "");
+
+    await typeAdvice("error rotation-refused: perennial runs close", () => runCli(["resume", ...target]), {
+      shell: (command) => localShell()(command.replace(" && ", " --yes && ")),
+    });
+    await perennial("renew", "--yes");
+    expect(await perennial("resume")).toContain("Stage 1/6");
+
+    expect(await isTokenAccepted(saKey)).toBe(false);
+    expect(await isTokenAccepted(read("pki/sa.key"))).toBe(true);
+    expect(await readStatus()).toMatchObject({ isOpen: false });
   });
 });

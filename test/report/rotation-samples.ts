@@ -58,5 +58,5 @@ export function rotationRefusalSamples(text: string): readonly RotationRefusal[]
     "nodes-lag": { why: "nodes-lag" },
     revoked: { why: "revoked", keys: ["ca"] },
   };
-  return Object.values(samples);
+  return [...Object.values(samples), { ...samples["damaged-files"], openRun: text }];
 }

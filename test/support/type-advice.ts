@@ -18,6 +18,7 @@ import { freshFolder } from "./fixtures.ts";
 import { daemonAdvisers } from "../../src/report/advice/errors-daemon.ts";
 import { hostAdvisers } from "../../src/report/advice/errors-hosts.ts";
 import { repairAdvisers } from "../../src/report/advice/repair-refusals.ts";
+import { rotationAdvisers } from "../../src/report/advice/rotation.ts";
 import { inputAdvisers } from "../../src/report/advice/errors-input.ts";
 import { runAdvisers } from "../../src/report/advice/errors-runs.ts";
 import { serverAdvisers } from "../../src/report/advice/errors-servers.ts";
@@ -104,6 +105,7 @@ const errorAdvisers = [
   hostAdvisers,
   inputAdvisers,
   repairAdvisers,
+  rotationAdvisers,
   runAdvisers,
   serverAdvisers,
   storeAdvisers,

@@ -7,6 +7,7 @@ import type { PrivateKey } from "../../core/pki/keys.ts";
 import type { PlanFrame } from "../../core/plan/build.ts";
 import { digestOfPlan } from "../../core/plan/digest.ts";
 import { buildMark } from "../../core/plan/rotation/approval.ts";
+import type { StageChanges } from "../../core/plan/rotation/changes.ts";
 import { refuseDamagedFiles } from "../../core/plan/rotation/damage.ts";
 import { listExpiredLeaves, listOutageRenewals, needsOutage } from "../../core/plan/rotation/outage.ts";
 import { listOldLeaves } from "../../core/plan/rotation/progress.ts";
@@ -29,6 +30,8 @@ export interface StageTask {
   /** The new private keys, while no node has them yet. */
   readonly newKeys: ReadonlyMap<RotatedKeyName, PrivateKey>;
   readonly options: RotateOptions;
+  /** The processes to restart even if the stage changes none of their files. */
+  readonly missedRestarts?: StageChanges["restarts"] | undefined;
 }
 
 /** Checks whether no process can become healthy before the leaves are renewed. */
@@ -38,7 +41,7 @@ export function isOutage(snapshot: Snapshot, record: RotationRecord): boolean {
 
 /** @throws AppError `refused` or `rotation-refused` if the stage cannot run safely */
 export async function planRotationStage(snapshot: Snapshot, task: StageTask): Promise<PlannedStage> {
-  refuseDamagedFiles(snapshot.facts, task.record);
+  refuseDamagedFiles(snapshot.facts, { ...task.record, ignored: task.options.ignored });
   const planned = await draftStage(snapshot, task);
   const { refusals } = planned.plan;
   if (refusals.length > 0) throw new AppError("refused", { refusals });
@@ -47,7 +50,7 @@ export async function planRotationStage(snapshot: Snapshot, task: StageTask): Pr
 
 async function draftStage(
   snapshot: Snapshot,
-  { record, stage, newKeys, options }: StageTask,
+  { record, stage, newKeys, options, missedRestarts }: StageTask,
 ): Promise<PlannedStage> {
   const { session, facts, files, places, extraResult: members = [] } = snapshot;
   const mark = buildMark(record, stage, options);
@@ -71,7 +74,7 @@ async function draftStage(
           .filter((leaf) => leaf.isRenewable && leaf.stage === stage)
           .map(({ slot }) => slot.slot.id);
     const request = { ...asked.request, names };
-    const forced = isDown ? listOutageRestarts(facts, record) : undefined;
+    const forced = isDown ? listOutageRestarts(facts, record) : missedRestarts;
     const marked = {
       ...(await planFrom(session, { ...asked, request, forced, isDown }, snapshot)),
       rotation: mark,
@@ -84,7 +87,7 @@ async function draftStage(
     plan: planSuppliedStage(facts, isDown ? withoutProcesses(frame) : frame, {
       mark,
       request: asked.request,
-      changes,
+      changes: { ...changes, restarts: [...changes.restarts, ...(missedRestarts ?? [])] },
     }),
     supplied: new Map(
       changes.writes.map(({ object, bytes }) => [formatAddress(object.address), Uint8Array.from(bytes)]),

@@ -39,6 +39,8 @@ export interface RotationPreview {
   readonly notSelected: readonly string[];
   /** What depends on the old keys before these stages. */
   readonly dependants?: readonly Dependant[];
+  /** The key files, as `NODE:PATH`, that get no new key because they do not hold the old one. */
+  readonly skippedKeyFiles?: readonly string[];
   readonly isOutage: boolean;
 }
 

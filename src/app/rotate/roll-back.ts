@@ -1,10 +1,15 @@
 // Rolls back a rotation by undoing its runs, newest first.
 import type { RotationMark, RotationRecord, RotationStage } from "../../core/model/key-rotation.ts";
 import { doNodesDisagree } from "../../core/plan/rotation/agreement.ts";
+import { refuseDamagedRollback } from "../../core/plan/rotation/damage.ts";
 import { findRotationRecord } from "../../core/plan/rotation/record.ts";
 import { unreadApiName } from "../../core/plan/rotation/sequence.ts";
+import { readStageProgress } from "../../core/plan/rotation/stage-progress.ts";
 import { findUndoRefusal, isCatchUp, listNewCertificates } from "../../core/plan/rotation/undo.ts";
+import { systemClock } from "../../drivers/shared/system-ports.ts";
 import { canBeUndone, isOpen } from "../../engine/derive-run.ts";
+import { mergePlaceFacts } from "../read/read-places.ts";
+import { readStoredFacts } from "../read/stored-facts.ts";
 import { rollback } from "../run/runs.ts";
 import type { Session } from "../session/session.ts";
 import { alignApi, listNewKeyWorkloads } from "./api.ts";
@@ -45,6 +50,9 @@ export async function rollBackRotation(
     throw refuse({ why: "not-open" });
   const undoing = { session, record, runs, options };
   refuseUndo(undoing);
+  const stored = mergePlaceFacts(session, await readStoredFacts(session, systemClock.now()));
+  const progress = pending.map(({ plan, view }) => readStageProgress(plan, view));
+  if (stored !== null) refuseDamagedRollback(stored, { ...record, ignored: options.ignored }, progress);
   await prepareFirstUndo(undoing, pending);
   for (const [index, { mark, plan, view }] of pending.entries()) {
     const { run } = view;

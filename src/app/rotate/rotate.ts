@@ -1,6 +1,12 @@
 // Implements `rotate KEY` and `rotate finish`: runs the stages of a rotation, each as one run (ADR 0034).
-import type { RotationRecord, RotationStage, RotationStatus } from "../../core/model/key-rotation.ts";
+import {
+  type RotationRecord,
+  type RotationStage,
+  rotationStages,
+  type RotationStatus,
+} from "../../core/model/key-rotation.ts";
 import { doNodesDisagree } from "../../core/plan/rotation/agreement.ts";
+import { listSkippedKeyFiles } from "../../core/plan/rotation/holders.ts";
 import { findExpiryRefusal, listExpiredLeaves } from "../../core/plan/rotation/outage.ts";
 import { findNextStage } from "../../core/plan/rotation/progress.ts";
 import { findRotationRecord } from "../../core/plan/rotation/record.ts";
@@ -16,6 +22,7 @@ import type { Session } from "../session/session.ts";
 import { prepareRotation, resolveKeys } from "./begin.ts";
 import { isOutage, type PlannedStage, planRotationStage, type StageTask } from "./plan-stage.ts";
 import type { RotateOptions, RotationPreview, RotationResult, StartRequest } from "./request.ts";
+import { findMissedRestarts } from "./rotation-runs.ts";
 import { settle } from "./settle.ts";
 import { refuse, type Snapshot, withSnapshot } from "./snapshot.ts";
 import { surveyRotation } from "./status.ts";
@@ -23,7 +30,7 @@ import { surveyRotation } from "./status.ts";
 /** `approve` is called before the first change. It throws to stop the command. */
 type Approve = (preview: RotationPreview) => Promise<void>;
 
-type Rotation = Omit<StageTask, "stage">;
+type Rotation = Omit<StageTask, "stage" | "missedRestarts">;
 
 /**
  * Starts a rotation, or continues the open one if it has the same keys.
@@ -80,7 +87,10 @@ async function askApproval(snapshot: Snapshot, rotation: Rotation, approve: Appr
   const status = await surveyRotation(snapshot, record, options);
   const stages = listStages(record, status.next, options.finishes);
   const { restarted, notSelected, dependants } = status;
-  const preview = { record, stages, restarted, notSelected, dependants, isOutage: isDown };
+  const skippedKeyFiles = record.keys.flatMap((key) =>
+    listSkippedKeyFiles(snapshot.facts, snapshot.files, key),
+  );
+  const preview = { record, stages, restarted, notSelected, dependants, skippedKeyFiles, isOutage: isDown };
   if (stages.length === 0) return restarted.length > 0 ? approve(preview) : undefined;
   // Other dependants may still be resolved by the restarts that the operator is about to approve.
   const nodes = dependants.filter(({ kind }) => kind === "node");
@@ -117,17 +127,23 @@ async function prepareNext(
 ): Promise<RotationResult | (PlannedStage & { readonly stage: RotationStage })> {
   const { record, options } = rotation;
   refuseOtherRotation(snapshot, record);
-  const stage = findNextStage(snapshot.facts, snapshot.files, record);
+  const next = findNextStage(snapshot.facts, snapshot.files, record);
+  // The files do not show that a closed run has left processes with the previous keys. No gate would pass until they restart.
+  const missed = done.size === 0 ? await findMissedRestarts(snapshot.session, record.id) : null;
+  const stage = rotationStages.find((one) => one === next || one === missed?.stage) ?? next;
   if (done.has(stage)) throw refuse({ why: "no-progress", stage });
   const isDown = isOutage(snapshot, record);
-  const isCatchingUp = doNodesDisagree(snapshot.facts, snapshot.files, record);
+  const isCatchingUp = missed !== null || doNodesDisagree(snapshot.facts, snapshot.files, record);
   if (stage !== "trust" && !isDown && !isCatchingUp) await settle(snapshot, record, options);
   const status = await surveyRotation(snapshot, record, options);
-  if (status.isPaused && !options.finishes) return { outcome: "paused", status };
-  refuseDependants(status, options);
+  if (status.isPaused && !options.finishes && missed === null) return { outcome: "paused", status };
+  refuseDependants({ ...status, next: stage }, options);
   if (stage === "trust") refuseUnknownMembers(snapshot, options);
   if (!isDown && !isCatchingUp) refuseBlindSpots(status, options);
-  return { stage, ...(await planRotationStage(snapshot, { ...rotation, stage })) };
+  return {
+    stage,
+    ...(await planRotationStage(snapshot, { ...rotation, stage, missedRestarts: missed?.restarts })),
+  };
 }
 
 /** No lock is held between two stages, so another operator may have started a rotation since this one was approved. */

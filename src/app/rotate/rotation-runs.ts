@@ -1,7 +1,9 @@
 // Finds the runs that are stages of a rotation.
 import { isAppError } from "../../core/model/errors.ts";
-import type { RotationMark } from "../../core/model/key-rotation.ts";
+import type { RotationMark, RotationStage } from "../../core/model/key-rotation.ts";
 import type { Plan } from "../../core/model/plan.ts";
+import type { StageChanges } from "../../core/plan/rotation/changes.ts";
+import { readStageProgress } from "../../core/plan/rotation/stage-progress.ts";
 import type { RunView } from "../../engine/derive-run.ts";
 import { listRuns } from "../../engine/runs.ts";
 import { findRuns, readRunPlan, runPlaces } from "../run/run-copies.ts";
@@ -29,10 +31,11 @@ export async function listRotationRuns(session: Session): Promise<readonly Rotat
 export async function hasOpenRotation(session: Session): Promise<boolean> {
   try {
     // `trust` and `close` issue no certificate, so the plans of renewals need not be read.
-    for (const { run, state, issued } of await listViews(session)) {
-      if (state !== "succeeded" || issued.size > 0) continue;
+    for (const { run, state, issued, allStaged } of await listViews(session)) {
+      const isPartial = state === "closed" && allStaged;
+      if ((state !== "succeeded" && !isPartial) || issued.size > 0) continue;
       const { rotation } = await readRunPlan(runPlaces(session), run);
-      if (rotation !== undefined) return rotation.stage !== "close";
+      if (rotation !== undefined) return isPartial || rotation.stage !== "close";
     }
     return false;
   } catch (error) {
@@ -60,6 +63,26 @@ export async function readRotationProgress(session: Session, id?: string): Promi
       (view === newest.view || (view.endedAt ?? Infinity) > newest.view.startedAt),
   );
   return { newest, isRollingBack };
+}
+
+/** The restarts that a stage still needs although its files are in place. */
+export interface MissedRestarts {
+  readonly stage: RotationStage;
+  readonly restarts: StageChanges["restarts"];
+}
+
+/** Returns the restarts that the runs which were closed since the last completed stage have left undone, or null. */
+export async function findMissedRestarts(session: Session, id: string): Promise<MissedRestarts | null> {
+  let missed: MissedRestarts | null = null;
+  for (const { mark, plan, view } of await listRotationRuns(session)) {
+    if (mark.id !== id || view.state === "succeeded") break;
+    if (view.state !== "closed") continue;
+    const { pendingRestarts, partialNodes } = readStageProgress(plan, view);
+    const own = pendingRestarts.filter(({ node }) => partialNodes.includes(node));
+    const restarts: MissedRestarts["restarts"] = [...own, ...(missed?.restarts ?? [])];
+    if (own.length > 0) missed = { stage: mark.stage, restarts };
+  }
+  return missed;
 }
 
 /** Returns the state of every run, newest first. */

@@ -5,9 +5,11 @@ import type { RollbackImpact } from "../../core/model/rollback-impact.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { RunId, RunSummary } from "../../core/model/run.ts";
 import type { RunRecord } from "../../core/model/run-record.ts";
-import { refuseDamagedRestarts } from "../../core/plan/damaged-restarts.ts";
+import { refuseDamagedResume } from "../../core/plan/rotation/damage.ts";
+import { readStageProgress } from "../../core/plan/rotation/stage-progress.ts";
 import { systemClock } from "../../drivers/shared/system-ports.ts";
 import { closeRun } from "../../engine/close-run.ts";
+import type { RunView } from "../../engine/derive-run.ts";
 import { lockDirectory } from "../../engine/lock.ts";
 import { forecastRollback } from "../../engine/rollback-forecast.ts";
 import { resumeRun } from "../../engine/resume-run.ts";
@@ -23,8 +25,8 @@ import {
   unfinishedRun,
 } from "../../engine/runs.ts";
 import { endStaleCopies } from "../../engine/foreign-runs.ts";
-import { gather } from "../read/gather.ts";
-import { readPlaces } from "../read/read-places.ts";
+import { mergePlaceFacts } from "../read/read-places.ts";
+import { readStoredFacts } from "../read/stored-facts.ts";
 import { checkClockForRun, refuseOtherTarget } from "./apply.ts";
 import { findRuns, findOpenRun, runPlaces, readFromFirstPlace } from "./run-copies.ts";
 import { summarizeRun } from "./run-summary.ts";
@@ -53,7 +55,7 @@ export interface Resumed {
 export async function resume(
   session: Session,
   run: string | null,
-  options: RunOptions,
+  options: RunOptions & { readonly ignored?: readonly string[] | undefined },
 ): Promise<Resumed | null> {
   const id = run === null ? await unfinishedId(session) : await idOf(session, run);
   if (id === null) {
@@ -63,7 +65,7 @@ export async function resume(
   const { plan, view } = await showRunOf(session, id);
   refuseOtherTarget(session, plan);
   await refuseStrandedRun(session, { run: id, plan, view });
-  if (plan.rotation !== undefined && view.state !== "rolling-back") await refuseDamagedStage(session, plan);
+  await refuseDamagedStage(session, { plan, view }, options.ignored);
   // A rollback does not depend on the clock.
   const overruled = view.state === "rolling-back" ? [] : await checkClockForRun(session, plan, options);
   try {
@@ -76,14 +78,20 @@ export async function resume(
   }
 }
 
-/** Reads the nodes again, because a file may have been damaged since the stage was planned. @throws AppError `refused` */
-async function refuseDamagedStage(session: Session, { phases }: Plan): Promise<void> {
-  const { read } = await readPlaces(session, async (place) => {
-    const { facts } = await gather(place, session.choice, systemClock.now(), { wipe: true });
-    return { place, name: facts.inventory.nodes[0]?.node ?? "", facts };
-  });
-  const refusals = read.flatMap(({ facts }) => refuseDamagedRestarts(facts, phases));
-  if (refusals.length > 0) throw new AppError("refused", { refusals });
+/**
+ * Reads the nodes again before a stage of a rotation resumes, because a file may have been damaged since it was planned.
+ * @throws AppError `rotation-refused`
+ */
+async function refuseDamagedStage(
+  session: Session,
+  { plan, view }: { readonly plan: Plan; readonly view: RunView },
+  ignored: readonly string[] = [],
+): Promise<void> {
+  const { record, options } = plan.rotation ?? {};
+  if (record === undefined || view.state !== "running-or-crashed") return;
+  const facts = mergePlaceFacts(session, await readStoredFacts(session, systemClock.now()));
+  const scope = { ...record, ignored: [...(options?.ignored ?? []), ...ignored] };
+  if (facts !== null) refuseDamagedResume(facts, scope, readStageProgress(plan, view));
 }
 
 async function unfinishedId(session: Session): Promise<RunId | null> {

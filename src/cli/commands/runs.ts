@@ -64,13 +64,13 @@ export type ResumeOptions = NodeOptions & RunCommandOptions & { readonly output:
 
 export async function runResume(
   run: string | undefined,
-  options: ResumeOptions & PlanningOptions,
+  options: ResumeOptions & PlanningOptions & { readonly ignore?: readonly string[] },
   io: Io,
 ): Promise<number> {
   const overrides = parseMinReadyOption(options);
   const action = async (session: Session): Promise<number> => {
     const resumed = await runWithProgress({ options, io, session }, (runOptions) =>
-      resume(session, run ?? null, { ...runOptions, ...overrides }),
+      resume(session, run ?? null, { ...runOptions, ...overrides, ignored: options.ignore }),
     );
     const isRotating = resumed === null ? await isRotationOpen(session) : resumed.plan.rotation !== undefined;
     if (isRotating) return (await loadRotation()).resumeRotation(resumed, { options, io, session });

@@ -185,8 +185,8 @@ export type RotationRefusal =
   | { readonly why: "record-invalid"; readonly address: string }
   /** No node has the private key, and `--lost-key` was not given. */
   | { readonly why: "key-missing"; readonly key: RotatedKeyName }
-  /** Kubernetes components cannot load these files, each given as `NODE:PATH`. */
-  | { readonly why: "damaged-files"; readonly files: readonly string[] }
+  /** Kubernetes components cannot use these files, each given as `NODE:PATH`. `openRun` must be closed before their repair. */
+  | { readonly why: "damaged-files"; readonly files: readonly string[]; readonly openRun?: RunId }
   | { readonly why: "key-differs"; readonly key: RotatedKeyName; readonly nodes: readonly NodeName[] }
   /** The key or its CA has a layout that a rotation would break, such as an intermediate CA or a key that has two roles. */
   | { readonly why: "layout"; readonly key: RotatedKeyName; readonly address: string }

@@ -1,43 +1,34 @@
 // Refuses to restart a process that could not load its CA or service account key files. Pure.
-import { formatAddress, type NodeName } from "../model/address.ts";
+import { formatAddress } from "../model/address.ts";
 import { distinctBy } from "../model/distinct.ts";
-import type { AnyStep, Phase } from "../model/plan.ts";
+import type { LiveFacts } from "../model/live.ts";
+import type { Phase } from "../model/plan.ts";
 import type { Refusal } from "../model/refusal.ts";
-import { listReaders } from "../policy/damaged-files.ts";
+import { listDamagedSharedFiles } from "../policy/damaged-files.ts";
 import type { Facts } from "../policy/facts.ts";
+import { listNodeSteps } from "./steps.ts";
+import { refuseSharedFile } from "./wrong-shared-files.ts";
 
 /**
- * Returns a refusal for each damaged shared file that a restarted process reads, unless the plan replaces the file. A CA's private
- * key is exempt: only the leading controller-manager needs it, which must not delay a renewal.
- * @param isProtected selects the processes whose restart is refused
+ * Returns a refusal for each damaged shared file that a running process needs for its restart, unless the plan replaces the file.
+ * A CA's private key is exempt: only the leading controller-manager needs it, which must not delay a renewal.
  */
 export function refuseDamagedRestarts(
   facts: Facts,
-  phases: readonly Phase<AnyStep>[],
-  isProtected: (node: NodeName, consumer: string) => boolean = () => true,
+  phases: readonly Phase[],
+  live: readonly LiveFacts[],
 ): readonly Refusal[] {
-  const steps = phases.flatMap(({ nodes }) =>
-    nodes.flatMap((own) => own.steps.map((step) => ({ node: own.node, step }))),
-  );
-  const restarts = new Set(
-    steps.flatMap(({ node, step }) =>
-      step.kind === "bounce" && isProtected(node, step.consumer) ? [`${node}/${step.consumer}`] : [],
-    ),
-  );
-  const written = new Set(steps.flatMap(({ step }) => (step.kind === "swap" ? [step.object] : [])));
-  const damaged = [
-    ...[...facts.authorities.values()].map(({ certificate }) => certificate),
-    ...facts.keyPairs.flatMap(({ privateKey, publicKeys }) => [privateKey, publicKeys]),
-  ]
-    .flatMap((stored) => (stored.state === "missing" || stored.state === "broken" ? stored.address : []))
-    .filter((address) => !written.has(formatAddress(address)))
-    .filter((address) =>
-      listReaders(facts, address).some(({ component }) => restarts.has(`${address.node}/${component}`)),
+  const steps = listNodeSteps({ phases });
+  const addresses = listDamagedSharedFiles(facts).flatMap(({ kind, address, readers }) => {
+    const own = steps.flatMap(({ node, step }) => (node === address.node ? step : []));
+    const processes = live.find(({ inventory }) => inventory.node === address.node)?.processes;
+    const isReplaced = own.some((step) => step.kind === "swap" && step.object === formatAddress(address));
+    const isStopped = readers.some(
+      (reader) =>
+        processes?.get(reader)?.state === "running" &&
+        own.some((step) => step.kind === "bounce" && step.consumer === reader),
     );
-  return distinctBy(damaged, formatAddress).map((address) => ({
-    code: "shared-file-wrong",
-    nodes: [address.node],
-    address: formatAddress(address),
-    path: address.path,
-  }));
+    return kind !== "ca-key" && isStopped && !isReplaced ? address : [];
+  });
+  return distinctBy(addresses, formatAddress).map(refuseSharedFile);
 }

@@ -4,11 +4,11 @@ import type { AnyFinding, TruncationRepair } from "../model/finding.ts";
 import type { FileRepair, NextStep, Peers, Renewal } from "../model/next-step.ts";
 import type { ApiOutage } from "../model/outage.ts";
 import { type Facts, isSlotExpired } from "../policy/facts.ts";
-import { listDamagedFiles } from "../policy/damaged-files.ts";
 import { isEtcdFull } from "../policy/api-outage.ts";
 import { isFixedByRenewal, getObstacleCode } from "../policy/fixed-by-renewal.ts";
 import { isPermissionFinding } from "../policy/unreadable.ts";
-import { repairSharedFiles, repairSigningKeys, replacedAuthorities } from "./shared-file-repairs.ts";
+import { repairBeforeRestart, repairBeforeResume } from "./damage-steps.ts";
+import { repairSharedFiles, replacedAuthorities } from "./shared-file-repairs.ts";
 import { findRemedies } from "./copies/remedies.ts";
 import { inClusterStep, mayUseOldKey, rotationStep } from "./in-cluster-step.ts";
 import { loadedSlots } from "./kubelet-pair.ts";
@@ -41,7 +41,7 @@ export function nextStep(situation: Situation): NextStep {
   const findings = urgent.filter(({ isInCluster }) => isInCluster !== true);
   const blocked = blockingStep(findings) ?? catchUpStep(situation.facts, findings) ?? outageStep(situation);
   if (blocked !== null)
-    return (blocked.code === "resume" ? repairBeforeResume(situation.facts) : null) ?? blocked;
+    return (blocked.code === "resume" ? repairBeforeResume(situation.facts, findings) : null) ?? blocked;
   const { facts } = situation;
   const onNodes = facts === null ? firstCritical(findings) : recoveryStep({ ...situation, facts, findings });
   // A repair inside the cluster needs a working control plane.
@@ -65,24 +65,10 @@ function resolve(finding: AnyFinding | undefined): NextStep | null {
 
 /** Returns a step that must not delay a renewal. An open rotation comes last, because it can be paused for weeks. */
 function deferredStep(facts: Facts | null, findings: readonly AnyFinding[]): NextStep | null {
-  const repairs = facts === null ? [] : repairSigningKeys(facts);
-  if (repairs.length > 0) return { code: "repair-files", repairs };
-  return resolve(findings.find(({ code }) => code === "rotation-open" || code === "old-authority-trusted"));
-}
-
-/** Returns the repair of the damaged CA and service account key files. A resumed run would restart processes that need them. */
-function repairBeforeResume(facts: Facts | null): NextStep | null {
-  if (facts === null) return null;
-  const damage = listDamagedFiles(facts).flatMap(({ finding, isShared }) =>
-    // A run that was interrupted between a CA's certificate and its key leaves them mismatched.
-    isShared && finding.code !== "authority-key-does-not-match" ? finding : [],
+  return (
+    (facts && repairBeforeRestart(facts, findings)) ??
+    resolve(findings.find(({ code }) => code === "rotation-open" || code === "old-authority-trusted"))
   );
-  const repairs = [...repairSharedFiles(facts, damage), ...repairSigningKeys(facts)]
-    .filter((repair) => repair.code !== "lost")
-    .filter(({ file }) =>
-      damage.some(({ address }) => address.node === file.node && address.path === file.path),
-    );
-  return repairs.length === 0 ? null : { code: "repair-files", repairs };
 }
 
 /** Returns the step that must be taken before any new run, or null. */

@@ -82,7 +82,7 @@ export function planNodePhases(facts: Facts, input: NodesPlanInput): NodesPlan {
           ...refusalsOf(cluster, part, phases),
           ...nodeRefusals(facts, part, live),
           ...collectFromNodes(part, live, startRefusals),
-          ...refuseDamagedRestarts(facts, phases, (node, consumer) => isRunning(part, node, consumer)),
+          ...refuseDamagedRestarts(facts, phases, part.live),
           ...collectFromNodes(part, live, ({ restartSteps }, own) =>
             refuseWithoutKubelet(
               { facts, live: own, changed },
@@ -92,10 +92,6 @@ export function planNodePhases(facts: Facts, input: NodesPlanInput): NodesPlan {
         ]
       : [],
   };
-}
-
-function isRunning({ live }: ClusterPlanInput, node: NodeName, consumer: string): boolean {
-  return live.find(({ inventory }) => inventory.node === node)?.processes.get(consumer)?.state === "running";
 }
 
 /** Appends the steps that delete pending keys. They run last so that the signed certificates stay usable after a rollback. */

@@ -27,6 +27,15 @@ export function allSteps(plan: Plan): readonly Step[] {
   return plan.phases.flatMap(({ nodes }) => nodes.flatMap(({ steps }) => steps));
 }
 
+/** Returns all steps in execution order, each with its node. */
+export function listNodeSteps({
+  phases,
+}: Pick<Plan, "phases">): readonly { readonly node: NodeName; readonly step: Step }[] {
+  return phases.flatMap(({ nodes }) =>
+    nodes.flatMap(({ node, steps }) => steps.map((step) => ({ node, step }))),
+  );
+}
+
 /** Checks whether the plan would change anything. */
 export function hasChanges(plan: Plan): boolean {
   return allSteps(plan).length > 0 || plan.stages !== undefined;

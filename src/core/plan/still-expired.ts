@@ -2,11 +2,9 @@
 // processes to be healthy.
 import type { SlotId } from "../model/inventory.ts";
 import type { LiveFacts, ProcessSlot } from "../model/live.ts";
-import { neededBy } from "../policy/consumers.ts";
+import { isKubeletSlot, neededBy } from "../policy/consumers.ts";
+import { findLoadFault } from "../policy/damaged-files.ts";
 import { type Facts, isSlotExpired } from "../policy/facts.ts";
-import { hasMatchingKey } from "../policy/issuer-checks.ts";
-import { isReplacedByDirectory } from "../policy/truncated-certificate.ts";
-import { isLost } from "./recreate/decide.ts";
 import { loadedSlots } from "./kubelet-pair.ts";
 import { rootCaIdentity } from "../codec/anchors.ts";
 
@@ -55,14 +53,12 @@ export function findUnusableSlot(outcome: PlannedNodeState, component: ProcessSl
   return component.reads.find((id) => {
     const found = facts.slots.get(id);
     if (found === undefined || changed.has(id)) return false;
-    // A kubelet can fall back to another certificate and key, or request new ones.
-    if (found.slot.management !== "renew" || found.slot.optional) return false;
-    const { certificate, key } = found;
-    if (certificate.state !== "present")
-      return certificate.state === "broken" || isLost(found) || isReplacedByDirectory(found);
-    return (
-      key.state === "broken" || (key.state === "present" && !hasMatchingKey(certificate.value.leaf, key))
-    );
+    const { slot } = found;
+    // A kubelet may fall back to another certificate or request a new one, so a restart is worth trying unless it is healthy.
+    const isNeeded =
+      (slot.management === "renew" && !slot.optional) ||
+      (isKubeletSlot(slot) && isHealthy(outcome, component));
+    return isNeeded && findLoadFault(found) !== null;
   });
 }
 

@@ -1,5 +1,5 @@
 // Refuses to renew on a node whose CA or service account keys are not those of its cluster. Pure.
-import { fileAddress, formatAddress } from "../model/address.ts";
+import { type Address, fileAddress, formatAddress } from "../model/address.ts";
 import type { Decision } from "../model/decision.ts";
 import type { Refusal } from "../model/refusal.ts";
 import type { Facts } from "../policy/facts.ts";
@@ -26,12 +26,16 @@ export function wrongSharedFiles(facts: Facts, decisions: readonly Decision[]): 
   ]);
   return repairNamed(facts, names)
     .filter(({ code, file }) => code !== "lost" && dueNodes.has(file.node))
-    .map(({ file: { node, path } }) => ({
-      code: "shared-file-wrong",
-      nodes: [node],
-      address: formatAddress(fileAddress(node, path)),
-      path,
-    }));
+    .map(({ file }) => refuseSharedFile(fileAddress(file.node, file.path)));
+}
+
+export function refuseSharedFile(address: Address): Refusal {
+  return {
+    code: "shared-file-wrong",
+    nodes: [address.node],
+    address: formatAddress(address),
+    path: address.path,
+  };
 }
 
 function lacksAuthority(reason: Decision["reasons"][number]): boolean {

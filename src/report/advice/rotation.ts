@@ -119,7 +119,15 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
         ),
       ];
     case "damaged-files":
-      return [run("rotation-repair-first", tool("check"))];
+      return [
+        note("rotation-ignore-file"),
+        ...(refusal.openRun === undefined
+          ? [run("rotation-repair-first", tool("check"))]
+          : [
+              run("rotation-restore-files", retry()),
+              run("rotation-close-run", `${tool(`runs close ${refusal.openRun}`)} && ${tool("check")}`),
+            ]),
+      ];
     case "key-differs":
     case "layout":
       return [run("rotation-check", tool("check"))];

@@ -233,7 +233,7 @@ export const cliHelpEn = {
     restartOneForRotation:
       "In a key rotation, restart this workload, such as deployment/shop/web (repeatable)",
     ignoreDependant:
-      "Continue a key rotation although this depends on an old key, such as node/w1 (repeatable)",
+      "Continue a key rotation despite this dependant or damaged file, such as node/w1 (repeatable)",
     dryRunRotation: "Show the stages, or the status of an open rotation, without changing anything",
     acceptOutageOfRotation: "Continue a key rotation even if it needs an outage",
     noSnapshotOfRotation: "Skip the etcd snapshots in the remaining stages of a key rotation",

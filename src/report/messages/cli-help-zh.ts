@@ -210,7 +210,7 @@ export const cliHelpZh: typeof cliHelpEn = {
     kubeconfigOut: "将控制平面节点当前的 admin.conf 保存到此新文件（权限 0600）",
     restartForRotation: "密钥轮换时，同时重启 kube-system 之外使用旧 CA 或旧令牌的工作负载",
     restartOneForRotation: "密钥轮换时重启该工作负载，如 deployment/shop/web（可重复）",
-    ignoreDependant: "即使该对象仍依赖旧密钥也继续轮换，如 node/w1（可重复）",
+    ignoreDependant: "即使该对象仍依赖旧密钥或该文件已损坏也继续轮换，如 node/w1（可重复）",
     dryRunRotation: "显示各阶段或进行中轮换的状态，不做任何更改",
     acceptOutageOfRotation: "即使需要中断服务也继续密钥轮换",
     noSnapshotOfRotation: "在密钥轮换的剩余阶段跳过 etcd 快照",

@@ -1,5 +1,5 @@
 // A plan that leaves a damaged file as it is neither stops nor waits for the process that loads it.
-import { copyFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import type { Plan, RenewRequest } from "../../../src/core/model/plan.ts";
@@ -58,4 +58,18 @@ it("does not restart an API server with a mismatched key that is not selected", 
 
   expect(listRestartSteps(createPlan(unhealthy, { names: ["admin.conf"] }))).toEqual([]);
   expect(listRestartSteps(createPlan(unhealthy)).map(({ consumer }) => consumer)).toContain("kube-apiserver");
+});
+
+it("leaves a healthy kubelet running whose serving certificate is invalid", async () => {
+  const root = await controlPlane({ kubelet: "embedded" });
+  mkdirSync(join(root, "var/lib/kubelet/pki"), { recursive: true });
+  writeFileSync(join(root, "var/lib/kubelet/pki/kubelet.crt"), "not a certificate\n");
+
+  const plan = createPlan(await fakeLiveScan(root), { names: ["kubelet.conf"] });
+
+  expect(plan.restarts).toContainEqual({
+    consumer: "kubelet",
+    action: "keep",
+    reasons: [{ code: "cannot-load", slot: "m1/kubelet-server" }],
+  });
 });

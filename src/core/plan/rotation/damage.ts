@@ -1,34 +1,97 @@
-// Stops a rotation while a control-plane process could not survive a restart. Pure.
+// Stops a rotation while a Kubernetes component could not survive a restart. Pure.
 import { formatAddress } from "../../model/address.ts";
+import { distinct } from "../../model/distinct.ts";
 import { AppError } from "../../model/errors.ts";
-import type { AnyFinding } from "../../model/finding.ts";
 import type { RotatedKey, RotationRecord } from "../../model/key-rotation.ts";
-import { listDamagedFiles } from "../../policy/damaged-files.ts";
-import type { Facts } from "../../policy/facts.ts";
+import type { RunId } from "../../model/run.ts";
+import {
+  type DamagedFile,
+  listDamagedFiles,
+  mayBeTemporary,
+  needsRenewal,
+} from "../../policy/damaged-files.ts";
+import { type Facts, isSlotExpired } from "../../policy/facts.ts";
+import { nodeDifferences } from "../../policy/node-differences.ts";
+import type { StageChanges } from "./changes.ts";
+import type { StageProgress } from "./stage-progress.ts";
+
+/** The keys of a rotation, and the names that the operator passed to `--ignore`. */
+type Scope = Pick<RotationRecord, "keys"> & { readonly ignored?: readonly string[] };
 
 /**
- * Refuses a stage if a Kubernetes component cannot load one of its files. It does not matter which stage restarts that
+ * Refuses a stage if a Kubernetes component cannot use one of its files. It does not matter which stage restarts that
  * component, because a repair is simplest before the keys change.
  * @throws AppError `rotation-refused` (`damaged-files`)
  */
-export function refuseDamagedFiles(facts: Facts, { keys }: RotationRecord): void {
-  const files = listDamagedFiles(facts)
-    .filter(({ finding }) => !keys.some((key) => isLeftToRotation(facts, finding, key)))
-    .map(({ finding: { address } }) => `${address.node}:${address.path}`);
-  if (files.length > 0)
-    throw new AppError("rotation-refused", { why: "damaged-files", files: [...new Set(files)] });
+export function refuseDamagedFiles(facts: Facts, scope: Scope): void {
+  refuse(listBlockingFiles(facts, scope));
+}
+
+/**
+ * Refuses to resume the run of a stage if one of its remaining restarts would fail.
+ * @throws AppError `rotation-refused` (`damaged-files`)
+ */
+export function refuseDamagedResume(facts: Facts, scope: Scope, progress: StageProgress): void {
+  const files = listBlockingFiles(facts, scope).filter(
+    (file) =>
+      isReadBy(file, progress.pendingRestarts) &&
+      !(progress.partialNodes.includes(file.address.node) && mayBeTemporary(file)),
+  );
+  // `check` advises these repairs only after the run has ended.
+  const needsClose = files.some((file) => needsRenewal(file) || mayBeTemporary(file));
+  refuse(files, needsClose ? progress.run : undefined);
+}
+
+/**
+ * Refuses to roll back runs if that restarts a process which needs a damaged file. The rollback itself checks the files that
+ * it restores.
+ * @throws AppError `rotation-refused` (`damaged-files`)
+ */
+export function refuseDamagedRollback(facts: Facts, scope: Scope, runs: readonly StageProgress[]): void {
+  const restarts = runs.flatMap(({ startedRestarts }) => startedRestarts);
+  const restored = new Set(runs.flatMap(({ written }) => written));
+  refuse(
+    listBlockingFiles(facts, scope).filter(
+      (file) =>
+        isReadBy(file, restarts) && !mayBeTemporary(file) && !restored.has(formatAddress(file.address)),
+    ),
+  );
+}
+
+function refuse(damaged: readonly DamagedFile[], openRun?: RunId): void {
+  if (damaged.length === 0) return;
+  const files = distinct(damaged.map(formatName));
+  throw new AppError("rotation-refused", { why: "damaged-files", files, ...(openRun && { openRun }) });
+}
+
+function formatName({ address }: DamagedFile): string {
+  return `${address.node}:${address.path}`;
+}
+
+function isReadBy({ address, readers }: DamagedFile, processes: StageChanges["restarts"]): boolean {
+  return processes.some(
+    ({ node, consumer }) => node === address.node && readers.some((one) => one === consumer),
+  );
+}
+
+function listBlockingFiles(facts: Facts, { keys, ignored = [] }: Scope): readonly DamagedFile[] {
+  // `renew` is refused on a node that has missed stages, so only the rotation can replace its expired certificates.
+  const lagging = new Set(
+    nodeDifferences(facts).flatMap(({ node, name }) => (keys.some((key) => key.name === name) ? node : [])),
+  );
+  return listDamagedFiles(facts).filter(
+    (file) =>
+      !ignored.includes(formatName(file)) &&
+      !(file.fault === "rejected" && lagging.has(file.address.node)) &&
+      !keys.some((key) => isLeftToRotation(facts, file, key)),
+  );
 }
 
 /** Checks whether the damage cannot be repaired before `key` is replaced, or is repaired by repeating a stage. */
-function isLeftToRotation(facts: Facts, finding: AnyFinding, { name, isLost }: RotatedKey): boolean {
-  if (finding.code === "authority-key-does-not-match") return finding.name === name;
-  if (isLost !== true) return false;
-  const keyFiles = [
-    ...[...facts.authorities.values()].flatMap(({ slot }) => (slot.name === name ? slot.key : [])),
-    ...facts.keyPairs.flatMap(({ slot }) => (slot.name === name ? slot.privateKey : [])),
-  ];
-  return (
-    keyFiles.map(formatAddress).includes(formatAddress(finding.address)) ||
-    facts.slots.get(finding.slot ?? "")?.slot.authority === name
-  );
+function isLeftToRotation(facts: Facts, file: DamagedFile, { name, isLost }: RotatedKey): boolean {
+  if (file.kind === "ca-key" || file.kind === "token-key")
+    return file.name === name && (isLost === true || file.fault === "mismatched");
+  if (file.kind !== "leaf" || isLost !== true) return false;
+  // The rotation that ends an outage also renews the expired certificates of the other CAs.
+  return file.slot.authority === name || (file.fault === "rejected" && isSlotExpired(facts, file.slot.id));
 }

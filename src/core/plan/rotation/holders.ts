@@ -1,7 +1,7 @@
 // Finds by content the files that trust a rotated key, and the files that store its private key. Pure.
 import { parseKubeconfig } from "../../kubeconfig/kubeconfig.ts";
 import { spliceKubeconfig } from "../../kubeconfig/splice.ts";
-import { type Address, formatAddress } from "../../model/address.ts";
+import { type Address, formatAddress, parseAddress } from "../../model/address.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
 import type { RotatedKey } from "../../model/key-rotation.ts";
 import { equalBytes } from "../../pki/der.ts";
@@ -87,6 +87,14 @@ export function listKeyPlaces(facts: Facts, files: RotationFiles, key: RotatedKe
     return isPlace ? [{ ...own, standby }] : [];
   });
   return distinctFiles(places);
+}
+
+/** Returns the missing key files, as `NODE:PATH`, of the control-plane nodes that will not get a new CA key because they lack the old one. */
+export function listSkippedKeyFiles(facts: Facts, files: RotationFiles, key: RotatedKey): readonly string[] {
+  const owners = new Set(listKeyPlaces(facts, files, key).map(({ object }) => object.address.node));
+  return listExpectedKeyFiles(facts, key)
+    .map(([address]) => parseAddress(address))
+    .flatMap(({ node, path }) => (owners.has(node) ? [] : `${node}:${path}`));
 }
 
 /**

@@ -66,7 +66,7 @@ function describe(p: Worded<RotationRefusal>): string {
     case "key-missing":
       return `no node has the private key of ${p.key}; nothing was changed`;
     case "damaged-files":
-      return `the rotation restarts processes that could not start again, because these files are missing or damaged: ${p.files.join(", ")}`;
+      return `the rotation restarts processes that would fail afterwards, because these files are missing, damaged or invalid: ${p.files.join(", ")}`;
     case "key-differs":
       return `the nodes do not have the same ${p.key} key (${p.nodes.join(", ")}); nothing was changed`;
     case "layout":
@@ -143,6 +143,10 @@ export const rotationErrorActions = {
   "rotation-external-ca": `if an external CA has the key, do not rotate it; renew the certificates with ${flags.csrDir}`,
   "rotation-lost-key": "if the key is lost, replace it and restart the workloads that depend on it",
   "rotation-roll-back": "if no copy of the key exists, roll back the rotation",
+  "rotation-ignore-file": "if you know that the processes can start with such a file, add --ignore NODE:PATH",
+  "rotation-restore-files": "if you have a current backup of the files, restore them, then continue",
+  "rotation-close-run":
+    "otherwise, close the unfinished run and follow the repair that check prints. The rotation can then be resumed, but no longer rolled back",
   "rotation-repair-first": "repair the files, then repeat this command. To see how to repair them",
   "rotation-restore-standby": "otherwise, copy the file from another control-plane node, then continue",
   "rotation-without-chain":

@@ -37,6 +37,8 @@ export const rotationEn = {
   outagePods:
     "Running pods trust only the old CA, and cannot reach the API until they are restarted. Outside kube-system, that needs --restart-workloads.",
   lostKey: (key: string) => `No node has the old private key of ${key}. It is treated as lost.`,
+  skippedKey: (file: string) =>
+    `${file} is missing or damaged, so this node does not get the new key. If kubeadm must sign certificates there, first copy the file from another node.`,
   distrustWarning:
     "After the distrust stage, credentials that an old key signed are rejected, including those outside the cluster.",
   revocation: {

@@ -67,7 +67,7 @@ function describe(p: Worded<RotationRefusal>): string {
     case "key-missing":
       return `所有节点上都没有 ${p.key} 的私钥；未做任何更改`;
     case "damaged-files":
-      return `轮换要重启的进程将无法再次启动，因为以下文件缺失或已损坏：${p.files.join("、")}`;
+      return `轮换要重启的进程在重启后将无法工作，因为以下文件缺失、已损坏或无效：${p.files.join("、")}`;
     case "key-differs":
       return `各节点的 ${p.key} 密钥不一致（${p.nodes.join("、")}）；未做任何更改`;
     case "layout":
@@ -137,6 +137,9 @@ export const rotationErrorActions: typeof english = {
   "rotation-external-ca": `如果私钥由外部 CA 保管，请勿轮换；请用 ${flags.csrDir} 续期证书`,
   "rotation-lost-key": "如果私钥已丢失，请更换它并重启依赖它的工作负载",
   "rotation-roll-back": "如果该私钥没有任何副本，请回滚轮换",
+  "rotation-ignore-file": "如果确认某个文件不影响进程启动，请加上 --ignore NODE:PATH",
+  "rotation-restore-files": "如果有这些文件的最新备份，请先恢复，然后继续",
+  "rotation-close-run": "否则，请关闭未完成的运行，再按 check 的提示修复。之后可以继续轮换，但无法再回滚",
   "rotation-repair-first": "请先修复这些文件，再重新执行本命令。如需查看修复方法",
   "rotation-restore-standby": "否则，从其他控制平面节点复制该文件，然后继续",
   "rotation-without-chain": "如需在没有交叉签名证书链的情况下吊销旧 CA，请重启工作负载并完成轮换",

@@ -35,6 +35,8 @@ export const rotationZh: typeof rotationEn = {
   outagePods:
     "运行中的 Pod 只信任旧 CA，重启之前无法访问 API。重启 kube-system 之外的 Pod 需要 --restart-workloads。",
   lostKey: (key) => `所有节点上都没有 ${key} 的旧私钥，按已丢失处理。`,
+  skippedKey: (file) =>
+    `${file} 缺失或已损坏，因此该节点不会获得新私钥。如果需要在该节点上用 kubeadm 签发证书，请先从其他节点复制该文件。`,
   distrustWarning: "distrust 阶段之后，旧密钥签发的凭据都会被拒绝，包括集群之外的凭据。",
   revocation: {
     notYet: "在 distrust 阶段完成之前，泄露的 kubeconfig 仍然有效，这需要几分钟。",
