@@ -14,6 +14,7 @@ export function rotationRefusalSamples(text: string): readonly RotationRefusal[]
     "record-invalid": { why: "record-invalid", address: text },
     "key-missing": { why: "key-missing", key: "ca" },
     "damaged-files": { why: "damaged-files", files: [text] },
+    "duplicate-manifests": { why: "duplicate-manifests", files: [text] },
     "key-differs": { why: "key-differs", key: "ca", nodes: [text] },
     layout: { why: "layout", key: "ca", address: text },
     "standby-missing": { why: "standby-missing", address: text },

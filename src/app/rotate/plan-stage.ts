@@ -8,7 +8,7 @@ import type { PlanFrame } from "../../core/plan/build.ts";
 import { digestOfPlan } from "../../core/plan/digest.ts";
 import { buildMark } from "../../core/plan/rotation/approval.ts";
 import type { StageChanges } from "../../core/plan/rotation/changes.ts";
-import { refuseDamagedFiles } from "../../core/plan/rotation/damage.ts";
+import { refuseDamagedFiles, refuseDuplicateManifests } from "../../core/plan/rotation/damage.ts";
 import { listExpiredLeaves, listOutageRenewals, needsOutage } from "../../core/plan/rotation/outage.ts";
 import { listOldLeaves } from "../../core/plan/rotation/progress.ts";
 import { composeStage } from "../../core/plan/rotation/stage-changes.ts";
@@ -82,6 +82,7 @@ async function draftStage(
     return { plan: { ...marked, digest: digestOfPlan(marked) }, supplied: new Map() };
   }
   const changes = composeStage(facts, files, { record, stage, newKeys });
+  refuseDuplicateManifests(facts, changes);
   const frame = await frameOf(session, { request: asked, places, facts, members });
   return {
     plan: planSuppliedStage(facts, isDown ? withoutProcesses(frame) : frame, {

@@ -187,6 +187,8 @@ export type RotationRefusal =
   | { readonly why: "key-missing"; readonly key: RotatedKeyName }
   /** Kubernetes components cannot use these files, each given as `NODE:PATH`. `openRun` must be closed before their repair. */
   | { readonly why: "damaged-files"; readonly files: readonly string[]; readonly openRun?: RunId }
+  /** These files, each given as `NODE:PATH`, define the same pod as a manifest that the stage edits. */
+  | { readonly why: "duplicate-manifests"; readonly files: readonly string[] }
   | { readonly why: "key-differs"; readonly key: RotatedKeyName; readonly nodes: readonly NodeName[] }
   /** The key or its CA has a layout that a rotation would break, such as an intermediate CA or a key that has two roles. */
   | { readonly why: "layout"; readonly key: RotatedKeyName; readonly address: string }

@@ -67,6 +67,7 @@ function resolve(finding: AnyFinding | undefined): NextStep | null {
 function deferredStep(facts: Facts | null, findings: readonly AnyFinding[]): NextStep | null {
   return (
     (facts && repairBeforeRestart(facts, findings)) ??
+    resolve(findings.find(({ code }) => code === "manifest-copied")) ??
     resolve(findings.find(({ code }) => code === "rotation-open" || code === "old-authority-trusted"))
   );
 }

@@ -128,6 +128,8 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
               run("rotation-close-run", `${tool(`runs close ${refusal.openRun}`)} && ${tool("check")}`),
             ]),
       ];
+    case "duplicate-manifests":
+      return [run("rotation-repair-first", tool("check"))];
     case "key-differs":
     case "layout":
       return [run("rotation-check", tool("check"))];

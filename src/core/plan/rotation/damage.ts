@@ -58,6 +58,22 @@ export function refuseDamagedRollback(facts: Facts, scope: Scope, runs: readonly
   );
 }
 
+/**
+ * Refuses to edit a manifest that has a duplicate. The kubelet may keep running the duplicate, and a controller-manager with the
+ * previous flags looks healthy until it becomes the leader.
+ * @throws AppError `rotation-refused` (`duplicate-manifests`)
+ */
+export function refuseDuplicateManifests({ inventory }: Facts, { writes }: StageChanges): void {
+  const files = inventory.nodes.flatMap(({ node, copiedManifests = [] }) =>
+    copiedManifests
+      .filter(({ original }) =>
+        writes.some(({ object: { address } }) => address.node === node && address.path === original),
+      )
+      .map(({ path }) => `${node}:${path}`),
+  );
+  if (files.length > 0) throw new AppError("rotation-refused", { why: "duplicate-manifests", files });
+}
+
 function refuse(damaged: readonly DamagedFile[], openRun?: RunId): void {
   if (damaged.length === 0) return;
   const files = distinct(damaged.map(formatName));

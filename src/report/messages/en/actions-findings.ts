@@ -31,7 +31,8 @@ export const findingActions = {
     "this is not urgent; at the next renewal, choose a certificate lifetime of years instead of decades, and keep the key readable by root only",
   "search-manifest": (p: Texts<"path">) =>
     `the static pod manifest was not found in the usual directories: restore ${p.path} from a backup, or search the whole node`,
-  "move-manifest-copy": "move the duplicate manifest out of the kubelet's manifest directory",
+  "move-manifest-copy":
+    "move the duplicate manifest out of the kubelet's manifest directory (this can restart the pod, so change one node at a time)",
   "use-kubeadm-profile": "if kubeadm created this node, use the kubeadm profile",
   "set-platform-version": "if TKEStack has been upgraded to 1.2.5 or later, pass its current version",
   "renew-kubeadm-files": "to renew only the certificate files that kubeadm manages",

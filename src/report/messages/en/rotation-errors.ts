@@ -67,6 +67,8 @@ function describe(p: Worded<RotationRefusal>): string {
       return `no node has the private key of ${p.key}; nothing was changed`;
     case "damaged-files":
       return `the rotation restarts processes that would fail afterwards, because these files are missing, damaged or invalid: ${p.files.join(", ")}`;
+    case "duplicate-manifests":
+      return `the rotation must edit a static pod manifest, but the kubelet may run a duplicate of it instead: ${p.files.join(", ")}`;
     case "key-differs":
       return `the nodes do not have the same ${p.key} key (${p.nodes.join(", ")}); nothing was changed`;
     case "layout":

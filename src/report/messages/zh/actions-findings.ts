@@ -26,7 +26,7 @@ export const findingActions: typeof english = {
   "protect-admin-credentials": "请保持仅 root 可读，并为使用者单独签发 kubeconfig，不要分发副本",
   "shorten-lifetime": "并不紧急；下次续期时请把有效期缩短到几年，并保持私钥仅 root 可读",
   "search-manifest": (p) => `常见目录中没有找到该静态 Pod 清单：请从备份恢复 ${p.path}，或搜索整个节点`,
-  "move-manifest-copy": "把重复的清单移出 kubelet 的清单目录",
+  "move-manifest-copy": "把重复的清单移出 kubelet 的清单目录（Pod 可能因此重启，请逐个节点操作）",
   "use-kubeadm-profile": "如果该节点由 kubeadm 创建，请使用 kubeadm profile",
   "set-platform-version": "如果 TKEStack 已升级到 1.2.5 或更高版本，请指定当前版本",
   "renew-kubeadm-files": "若只续期由 kubeadm 管理的证书文件",

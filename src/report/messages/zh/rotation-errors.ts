@@ -68,6 +68,8 @@ function describe(p: Worded<RotationRefusal>): string {
       return `所有节点上都没有 ${p.key} 的私钥；未做任何更改`;
     case "damaged-files":
       return `轮换要重启的进程在重启后将无法工作，因为以下文件缺失、已损坏或无效：${p.files.join("、")}`;
+    case "duplicate-manifests":
+      return `轮换需要修改静态 Pod 清单，但 kubelet 可能会运行与其重复的清单：${p.files.join("、")}`;
     case "key-differs":
       return `各节点的 ${p.key} 密钥不一致（${p.nodes.join("、")}）；未做任何更改`;
     case "layout":

@@ -16,6 +16,7 @@ import {
   refuseDamagedFiles,
   refuseDamagedResume,
   refuseDamagedRollback,
+  refuseDuplicateManifests,
 } from "../../../../src/core/plan/rotation/damage.ts";
 import { listSkippedKeyFiles } from "../../../../src/core/plan/rotation/holders.ts";
 import type { StageProgress } from "../../../../src/core/plan/rotation/stage-progress.ts";
@@ -208,4 +209,21 @@ it("lists the control-plane nodes that will not get a new CA key", async () => {
   expect(record.keys.flatMap((key) => listSkippedKeyFiles(facts, files, key))).toEqual([
     "m2:/etc/kubernetes/pki/etcd/ca.key",
   ]);
+});
+
+it("refuses to edit a manifest that has a duplicate, and check advises moving it", async () => {
+  const { roots, file, cli } = await threeNodes();
+  const manifest = file("m2", "../manifests/kube-controller-manager.yaml");
+  copyFileSync(manifest, `${manifest}.bak`);
+  copyFileSync(file("m3", "../manifests/etcd.yaml"), file("m3", "../manifests/etcd.yaml.bak"));
+  const { facts } = await readTrees(roots);
+  const changes = await (await beginOnTrees(roots, ["ca"])).run("trust");
+
+  expect(attempt(() => refuseDuplicateManifests(facts, changes))).toMatchObject({
+    params: {
+      why: "duplicate-manifests",
+      files: ["m2:/etc/kubernetes/manifests/kube-controller-manager.yaml.bak"],
+    },
+  });
+  expect((await cli("check")).out).toMatch(/ mv \S+kube-controller-manager.yaml.bak \S+\n$/);
 });
