@@ -87,7 +87,7 @@ groups:
           summary: "Finding {{ $labels.code }}{{ with $labels.node }} on {{ . }}{{ end }} in cluster {{ $labels.cluster }}"
           description: "A copy is out of date, or a certificate expires after its CA.\nFor details and next steps, run:\nperennial check"
       - alert: PerennialCheckStale
-        expr: time() - max by (cluster, instance) (perennial_check_timestamp_seconds) > 2 * 86400
+        expr: time() - perennial_check_timestamp_seconds > 2 * 86400
         for: 1h
         labels: { severity: warning }
         annotations:

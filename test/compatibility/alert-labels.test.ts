@@ -1,4 +1,4 @@
-// In 4b34227, an alert about a certificate had all labels of its series. Alertmanager routes and templates may use any of them.
+// In 4b34227, an alert had all labels of its series. Alertmanager routes and templates may use any of them.
 import { describe, expect, it } from "vitest";
 import { needs } from "../support/prerequisites.ts";
 import { runPromtool, toInput } from "../support/promtool.ts";
@@ -56,5 +56,65 @@ describe("the alerts about certificates", needs("promtool"), () => {
     ["prometheus", daemonCases],
   ] as const)("keep the labels of 4b34227 (%s)", (form, cases) => {
     expect(runPromtool(form, cases.map(expectLabels))).toBe("passed");
+  });
+});
+
+const target = 'job="p",team="pay"';
+const run = 'cluster="a",run="r"';
+const stale = 'perennial_check_timestamp_seconds{cluster="a"} -200000';
+
+/** The alert has the labels of the first series, and `added`. */
+type ClusterCase = readonly [alert: string, added: string, ...series: string[]];
+
+const warning = 'severity="warning"';
+const clusterCases: readonly ClusterCase[] = [
+  ["PerennialCheckStale", warning, stale],
+  ["PerennialClusterSilent", `${warning},cluster="a"`, 'x509_source_up{source_kind="cluster",source_name="a"} 0'],
+  ["PerennialClockJumped", warning, 'perennial_clock_jump_seconds{cluster="a",node="m1"} 90000'],
+  ["PerennialLockHeld", warning, `perennial_lock_timestamp_seconds{${run},node="m1",holder="wang"} -90000`],
+  ["PerennialPlanWaits", 'severity="critical"', 'perennial_plan_latest_start_timestamp_seconds{cluster="a",plan="p"} 0'],
+  ["PerennialRunFailed", 'severity="critical"', `perennial_run{${run},state="failed"} 1`],
+  [
+    "PerennialRunSlow",
+    warning,
+    `perennial_run_started_timestamp_seconds{${run}} -90000`,
+    `perennial_run{${run},state="running"} 1`,
+  ],
+];
+
+/** Builds a promtool test that scrapes the series from each of `scraped`, and expects an alert for each of `expected`. */
+function expectTargets(
+  [alert, added, ...series]: ClusterCase,
+  scraped: readonly string[],
+  expected: readonly string[],
+): object {
+  const firing = `alertname="${alert}",alertstate="firing"`;
+  const own = /\{(.*)\}/.exec(series[0] ?? "")?.[1];
+  return {
+    ...toInput(
+      scraped.flatMap((labels) => series.map((line) => line.replace("{", `{${labels},`))),
+      70,
+    ),
+    promql_expr_test: [
+      {
+        expr: `ALERTS{${firing}}`,
+        eval_time: "70m",
+        exp_samples: expected.map((labels) => ({ labels: `ALERTS{${firing},${added},${own},${labels}}`, value: 1 })),
+      },
+    ],
+  };
+}
+
+describe("the alerts about clusters and runs", needs("promtool"), () => {
+  const instances = ["a", "b"].map((name) => `${target},instance="${name}:9793",pod="${name}"`);
+
+  it("keep the labels of 4b34227, and fire once for all replicas as in 6ed9d155", () => {
+    const tests = clusterCases.map((one) => expectTargets(one, instances, [target]));
+    expect(runPromtool("prometheus", tests)).toBe("passed");
+  });
+
+  it("keep the instance without the daemon, because each one checks its own cluster", () => {
+    const test = expectTargets(["PerennialCheckStale", warning, stale], instances, instances);
+    expect(runPromtool("check", [test])).toBe("passed");
   });
 });

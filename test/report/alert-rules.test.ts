@@ -143,7 +143,7 @@ const cases: readonly (readonly [series: Series, ...alerts: string[]])[] = [
     ],
     "PerennialRunSlow",
   ],
-  [onNodes('perennial_lock_timestamp_seconds{run="r"} -90000'), "PerennialLockHeld"],
+  [onNodes('perennial_lock_timestamp_seconds{run="r"} -90000'), ...times(3, "PerennialLockHeld")],
   [['perennial_plan_latest_start_timestamp_seconds{cluster="a",plan="p"} 90000'], "PerennialPlanWaits"],
   [['perennial_clock_jump_seconds{cluster="a",node="m1"} 90000'], "PerennialClockJumped"],
   [[status("down")], "PerennialClusterDown"],

@@ -13,6 +13,9 @@ export interface AlertRule {
   readonly description: readonly (AlertText | string)[];
 }
 
+/** Merges the series of the daemon's replicas, and keeps all other labels, which Alertmanager routes may use. */
+export const overReplicas = "without (instance, pod)";
+
 export const daySeconds = 86_400;
 
 /** The expiry of a certificate is a warning within this number of days. */

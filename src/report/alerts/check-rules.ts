@@ -1,9 +1,11 @@
 // The alerting rules for the metrics of `check -o prometheus`, most of which the daemon exports too.
-import { type AlertRule, criticalDays, daySeconds, warningDays } from "./alert-rule.ts";
+import { type AlertRule, criticalDays, daySeconds, overReplicas, warningDays } from "./alert-rule.ts";
 
 export interface RuleScope {
   /** The labels that identify a cluster. The rules about a whole cluster aggregate all others. */
   readonly by: string;
+  /** True if several scrape targets can export the same cluster. */
+  readonly hasReplicas: boolean;
   /** The template that is appended to a command to select the cluster. */
   readonly target: string;
 }
@@ -120,11 +122,13 @@ export function listFindingRules({ by, target }: RuleScope): readonly AlertRule[
   ];
 }
 
-export function listFreshnessRules({ by, target }: RuleScope): readonly AlertRule[] {
+export function listFreshnessRules({ hasReplicas, target }: RuleScope): readonly AlertRule[] {
+  const metric = "perennial_check_timestamp_seconds";
+  const lastCheck = hasReplicas ? `max ${overReplicas} (${metric})` : metric;
   return [
     {
       alert: "PerennialCheckStale",
-      expr: `time() - max by (${by}) (perennial_check_timestamp_seconds) > 2 * ${daySeconds}`,
+      expr: `time() - ${lastCheck} > 2 * ${daySeconds}`,
       for: "1h",
       severity: "warning",
       summary: {

@@ -1,5 +1,5 @@
 // The alerting rules for the metrics that only the daemon exports. Those about a whole cluster aggregate the series of all replicas.
-import { type AlertRule, daySeconds, warningDays } from "./alert-rule.ts";
+import { type AlertRule, daySeconds, overReplicas, warningDays } from "./alert-rule.ts";
 import { showCause } from "./check-rules.ts";
 
 /**
@@ -115,7 +115,7 @@ const statusRules: readonly AlertRule[] = [
   },
   {
     alert: "PerennialClusterSilent",
-    expr: 'label_replace(max by (source_name) (x509_source_up{source_kind="cluster"}), "cluster", "$1", "source_name", "(?s)(.*)") == 0',
+    expr: `label_replace(max ${overReplicas} (x509_source_up{source_kind="cluster"}), "cluster", "$1", "source_name", "(?s)(.*)") == 0`,
     for: "1h",
     severity: "warning",
     summary: {
@@ -143,7 +143,7 @@ const statusRules: readonly AlertRule[] = [
   },
   {
     alert: "PerennialClockJumped",
-    expr: `max by (cluster, node) (perennial_clock_jump_seconds) > ${daySeconds}`,
+    expr: `max ${overReplicas} (perennial_clock_jump_seconds) > ${daySeconds}`,
     for: "15m",
     severity: "warning",
     summary: {
@@ -163,7 +163,7 @@ const statusRules: readonly AlertRule[] = [
 const runRules: readonly AlertRule[] = [
   {
     alert: "PerennialPlanWaits",
-    expr: `min by (cluster) (perennial_plan_latest_start_timestamp_seconds) - time() < 3 * ${daySeconds}`,
+    expr: `min ${overReplicas} (perennial_plan_latest_start_timestamp_seconds) - time() < 3 * ${daySeconds}`,
     for: "15m",
     severity: "critical",
     summary: {
@@ -180,7 +180,7 @@ const runRules: readonly AlertRule[] = [
   },
   {
     alert: "PerennialRunFailed",
-    expr: 'max by (cluster, run, state) (perennial_run{state=~"failed|stopped"}) == 1',
+    expr: `max ${overReplicas} (perennial_run{state=~"failed|stopped"}) == 1`,
     for: "5m",
     severity: "critical",
     summary: { en: `Run ${run} failed or was interrupted`, zh: `运行 ${run} 失败或被中断` },
@@ -193,7 +193,7 @@ const runRules: readonly AlertRule[] = [
   },
   {
     alert: "PerennialRunSlow",
-    expr: 'time() - max by (cluster, run) (perennial_run_started_timestamp_seconds and on (cluster, run) perennial_run{state="running"}) > 2 * 3600',
+    expr: `time() - max ${overReplicas} (perennial_run_started_timestamp_seconds and ignoring (state) perennial_run{state="running"}) > 2 * 3600`,
     for: "5m",
     severity: "warning",
     summary: {
@@ -210,7 +210,7 @@ const runRules: readonly AlertRule[] = [
   },
   {
     alert: "PerennialLockHeld",
-    expr: "time() - min by (cluster, run, holder) (perennial_lock_timestamp_seconds) > 6 * 3600",
+    expr: `time() - min ${overReplicas} (perennial_lock_timestamp_seconds) > 6 * 3600`,
     for: "15m",
     severity: "warning",
     summary: {

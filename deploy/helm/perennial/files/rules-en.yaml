@@ -87,7 +87,7 @@ groups:
           summary: "Finding {{ $labels.code }}{{ with $labels.node }} on {{ . }}{{ end }} in cluster {{ $labels.cluster }}"
           description: "A copy is out of date, or a certificate expires after its CA.\nFor details and next steps, run:\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialCheckStale
-        expr: time() - max by (cluster) (perennial_check_timestamp_seconds) > 2 * 86400
+        expr: time() - max without (instance, pod) (perennial_check_timestamp_seconds) > 2 * 86400
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -150,7 +150,7 @@ groups:
           summary: "Cluster {{ $labels.cluster }} has had no current scan for an hour, so its state is unknown"
           description: "Check that a replica that selects this cluster is running. To check the cluster now, run:\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialClusterSilent
-        expr: label_replace(max by (source_name) (x509_source_up{source_kind="cluster"}), "cluster", "$1", "source_name", "(?s)(.*)") == 0
+        expr: label_replace(max without (instance, pod) (x509_source_up{source_kind="cluster"}), "cluster", "$1", "source_name", "(?s)(.*)") == 0
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -164,35 +164,35 @@ groups:
           summary: "{{ $labels.served_by }} on {{ $labels.node }} in cluster {{ $labels.cluster }} is serving a certificate that differs from the one on disk"
           description: "The process was not restarted after a renewal. The served certificate expires in {{ $value | humanizeDuration }}. To list the processes to restart, run:\nperennial verify{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialClockJumped
-        expr: max by (cluster, node) (perennial_clock_jump_seconds) > 86400
+        expr: max without (instance, pod) (perennial_clock_jump_seconds) > 86400
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: "The clock on {{ $labels.node }} in cluster {{ $labels.cluster }} may be ahead by {{ $value | humanizeDuration }}"
           description: "Certificates are validated and issued with this clock. To check it, run on the node:\ndate -u; chronyc tracking"
       - alert: PerennialPlanWaits
-        expr: min by (cluster) (perennial_plan_latest_start_timestamp_seconds) - time() < 3 * 86400
+        expr: min without (instance, pod) (perennial_plan_latest_start_timestamp_seconds) - time() < 3 * 86400
         for: 15m
         labels: { severity: critical }
         annotations:
           summary: "The plan for cluster {{ $labels.cluster }} must start {{ if gt $value 0.0 }}within {{ $value | humanizeDuration }}{{ else }}immediately{{ end }}"
           description: "The plan is not approved, and certificates will expire unless it runs. Approve it on the dashboard, or run:\nperennial renew{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialRunFailed
-        expr: max by (cluster, run, state) (perennial_run{state=~"failed|stopped"}) == 1
+        expr: max without (instance, pod) (perennial_run{state=~"failed|stopped"}) == 1
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: "Run {{ $labels.run }} ({{ $labels.cluster }}) failed or was interrupted"
           description: "The dashboard shows the incomplete steps. To resume, run:\nperennial resume{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}\nTo roll back, run:\nperennial rollback{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialRunSlow
-        expr: time() - max by (cluster, run) (perennial_run_started_timestamp_seconds and on (cluster, run) perennial_run{state="running"}) > 2 * 3600
+        expr: time() - max without (instance, pod) (perennial_run_started_timestamp_seconds and ignoring (state) perennial_run{state="running"}) > 2 * 3600
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "Run {{ $labels.run }} ({{ $labels.cluster }}) has been in progress for more than two hours"
           description: "The dashboard shows the current step. To list the runs, run:\nperennial runs list{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialLockHeld
-        expr: time() - min by (cluster, run, holder) (perennial_lock_timestamp_seconds) > 6 * 3600
+        expr: time() - min without (instance, pod) (perennial_lock_timestamp_seconds) > 6 * 3600
         for: 15m
         labels: { severity: warning }
         annotations:

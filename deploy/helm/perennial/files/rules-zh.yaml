@@ -87,7 +87,7 @@ groups:
           summary: "集群 {{ $labels.cluster }}{{ with $labels.node }} 的 {{ . }}{{ end }} 存在问题 {{ $labels.code }}"
           description: "有副本未更新，或证书的过期时间晚于其 CA。\n查看详情和后续步骤：\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialCheckStale
-        expr: time() - max by (cluster) (perennial_check_timestamp_seconds) > 2 * 86400
+        expr: time() - max without (instance, pod) (perennial_check_timestamp_seconds) > 2 * 86400
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -150,7 +150,7 @@ groups:
           summary: "集群 {{ $labels.cluster }} 已一小时没有最新的扫描结果，其状态未知"
           description: "请确认负责该集群的副本正在运行。立即检查该集群：\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialClusterSilent
-        expr: label_replace(max by (source_name) (x509_source_up{source_kind="cluster"}), "cluster", "$1", "source_name", "(?s)(.*)") == 0
+        expr: label_replace(max without (instance, pod) (x509_source_up{source_kind="cluster"}), "cluster", "$1", "source_name", "(?s)(.*)") == 0
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -164,35 +164,35 @@ groups:
           summary: "集群 {{ $labels.cluster }} 中 {{ $labels.node }} 上的 {{ $labels.served_by }} 使用的证书与磁盘上的不同"
           description: "证书已更换而进程未重启。正在使用的证书将在 {{ $value | humanizeDuration }} 后过期。查看需要重启的进程：\nperennial verify{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialClockJumped
-        expr: max by (cluster, node) (perennial_clock_jump_seconds) > 86400
+        expr: max without (instance, pod) (perennial_clock_jump_seconds) > 86400
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.cluster }} 的 {{ $labels.node }} 的时钟可能快了 {{ $value | humanizeDuration }}"
           description: "证书的验证和签发都依据该时钟。请在节点上核对：\ndate -u; chronyc tracking"
       - alert: PerennialPlanWaits
-        expr: min by (cluster) (perennial_plan_latest_start_timestamp_seconds) - time() < 3 * 86400
+        expr: min without (instance, pod) (perennial_plan_latest_start_timestamp_seconds) - time() < 3 * 86400
         for: 15m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.cluster }} 的计划必须{{ if gt $value 0.0 }}在 {{ $value | humanizeDuration }} 内{{ else }}立即{{ end }}开始"
           description: "该计划尚未批准，不执行则证书将过期。请在仪表板上批准，或执行：\nperennial renew{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialRunFailed
-        expr: max by (cluster, run, state) (perennial_run{state=~"failed|stopped"}) == 1
+        expr: max without (instance, pod) (perennial_run{state=~"failed|stopped"}) == 1
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: "运行 {{ $labels.run }} ({{ $labels.cluster }}) 失败或被中断"
           description: "未完成的步骤见仪表板。继续：\nperennial resume{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}\n回滚：\nperennial rollback{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialRunSlow
-        expr: time() - max by (cluster, run) (perennial_run_started_timestamp_seconds and on (cluster, run) perennial_run{state="running"}) > 2 * 3600
+        expr: time() - max without (instance, pod) (perennial_run_started_timestamp_seconds and ignoring (state) perennial_run{state="running"}) > 2 * 3600
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "运行 {{ $labels.run }} ({{ $labels.cluster }}) 已持续两个多小时"
           description: "当前步骤见仪表板。列出运行：\nperennial runs list{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialLockHeld
-        expr: time() - min by (cluster, run, holder) (perennial_lock_timestamp_seconds) > 6 * 3600
+        expr: time() - min without (instance, pod) (perennial_lock_timestamp_seconds) > 6 * 3600
         for: 15m
         labels: { severity: warning }
         annotations:
