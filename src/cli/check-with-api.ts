@@ -1,6 +1,7 @@
 // Adds the check inside the cluster to `check`, `verify` and the overview. Its code is loaded only if a kubeconfig selects the cluster.
 import { selectedKubeconfig, type Session } from "../app/session/session.ts";
 import type { CheckResult } from "../core/model/check.ts";
+import { withStepForNamedCluster } from "../core/policy/named-cluster.ts";
 import { parseScope, refuseScope, type ScopeOptions } from "./in-cluster-options.ts";
 import type { Io } from "./io.ts";
 import type { ClusterOutcomes } from "./sessions.ts";
@@ -30,6 +31,12 @@ export async function checkNodesAndApi(
   { options, io, at, withinMs }: Request,
   checkNodes: () => Promise<CheckResult>,
 ): Promise<CheckResult> {
+  if (session.otherCluster !== undefined) {
+    const request = { at, withinMs, ...parseScope(options, session, io), signal: io.signal };
+    const { withOtherCluster } = await import("../app/in-cluster/check-in-cluster.ts");
+    const { session: other, named } = session.otherCluster;
+    return withOtherCluster(withStepForNamedCluster(await checkNodes(), named), other, request);
+  }
   if (selectedKubeconfig(session) === null) {
     refuseScope(options, io);
     return checkNodes();

@@ -6,7 +6,7 @@ import { type Language, chooseLanguage, isLanguage } from "../report/language.ts
 import { exitCodeOfError, exitCodeOfSignal, exitCodes } from "./exit-codes.ts";
 import { translateKubeadmArgs } from "./kubeadm-syntax.ts";
 import type { Io } from "./io.ts";
-import { refuseUnusedFlags } from "./named-cluster.ts";
+import { reportUnusedFlags } from "./named-cluster.ts";
 import { nodeArgumentsIn } from "./options.ts";
 import { createProgram } from "./program.ts";
 import { terminal } from "./terminal.ts";
@@ -28,7 +28,7 @@ export async function main(typed: readonly string[], io: Io): Promise<number> {
     targetArgs = path[0] === "lab" ? [] : nodeArgumentsIn(command.optsWithGlobals());
     const { parent } = command;
     const name = parent && parent !== program ? `${parent.name()} ${command.name()}` : command.name();
-    refuseUnusedFlags(name, command.optsWithGlobals(), io);
+    reportUnusedFlags(name, command.optsWithGlobals(), io);
   });
   const changes = changing[path.join(" ")] ?? "nothing";
   try {

@@ -1,8 +1,8 @@
-// Handles `--kubeconfig` and `--context`. Every command either uses these options or rejects them.
+// Handles `--kubeconfig` and `--context`. Every command uses these options, rejects them, or warns that it does not use them.
 import type { Session } from "../app/session/session.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { NamedCluster } from "../core/model/named-cluster.ts";
-import { safeText } from "../report/escape.ts";
+import { safeData, safeText } from "../report/escape.ts";
 import { flags } from "../report/flags.ts";
 import { namedClusterEn, namedClusterZh } from "../report/messages/named-cluster.ts";
 import type { Io } from "./io.ts";
@@ -12,14 +12,15 @@ type ClusterOptions = Pick<NodeOptions, "kubeconfig" | "context">;
 const names = ["kubeconfig", "context"] as const;
 
 /**
- * Compares the cluster that `--kubeconfig` and `--context` name with the session's nodes. Returns null if neither is given, or
- * if the session has no nodes.
+ * Compares the cluster that `--kubeconfig` and `--context` name with the session's nodes. Returns null if no kubeconfig
+ * selects a cluster, or if the session has no nodes.
  */
 export async function compareWithFlags(
   session: Session,
   { kubeconfig, context }: ClusterOptions,
   io: Io,
 ): Promise<NamedCluster | null> {
+  if (session.otherCluster !== undefined) return session.otherCluster.named;
   if (kubeconfig === undefined && context === undefined) return null;
   if (session.kubeconfigOnly !== undefined) return null;
   if (session.sameCluster !== undefined) return session.sameCluster.named;
@@ -27,16 +28,26 @@ export async function compareWithFlags(
   return compareNamedCluster(session, { kubeconfig: kubeconfig ?? null, context: context ?? null }, io.now());
 }
 
+/** Warns that a read-only command reports nodes that do not belong to the selected cluster. */
+export function warnOfOtherCluster(named: NamedCluster, io: Io): void {
+  const { sentence, changeNodes } = messages(io);
+  io.err(`warning: ${sentence(safeData(named))}\nhint: ${changeNodes}\n`);
+}
+
+interface UnusedFlagOptions extends ClusterOptions {
+  readonly facts?: string;
+  readonly bundle?: string;
+  readonly script?: boolean;
+  readonly printRules?: boolean;
+}
+
 /**
- * Rejects `--kubeconfig` and `--context` for a command on which they have no effect.
+ * Handles `--kubeconfig` and `--context` for a command on which they have no effect. The daemon and the commands that change a
+ * lab reject them, and read-only commands warn.
  * The parser accepts both options for every command, because the root command declares them.
  * @throws AppError `usage`
  */
-export function refuseUnusedFlags(
-  command: string,
-  options: ClusterOptions & { readonly facts?: string; readonly bundle?: string; readonly script?: boolean },
-  io: Io,
-): void {
+export function reportUnusedFlags(command: string, options: UnusedFlagOptions, io: Io): void {
   const flagName = names.find((name) => options[name] !== undefined);
   if (flagName === undefined) return;
   const readsNodes =
@@ -45,7 +56,10 @@ export function refuseUnusedFlags(
       : clusterCommands.has(command) || command === "init" || command === "job";
   if (readsNodes && options.facts === undefined) return;
   const call = readsNodes ? `${command} ${flags.facts}` : command;
-  throw new AppError("usage", { reason: messages(io).unused(flags[flagName], call) });
+  const reason = messages(io).unused(flags[flagName], call);
+  const writes = command === "serve" ? options.printRules !== true : /^lab (?!status$)/.test(command);
+  if (writes) throw new AppError("usage", { reason });
+  io.err(`warning: ${reason}\n`);
 }
 
 /**

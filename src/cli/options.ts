@@ -22,6 +22,8 @@ export interface NodeOptions {
   readonly isAboutThisMachine?: boolean;
   /** Set by a repair and by the commands on existing runs, which must all use the same state directory. */
   readonly isForRuns?: boolean;
+  /** Set by a command that changes no node. If the kubeconfig selects another cluster, it warns and still reads the nodes. */
+  readonly isQuery?: boolean;
 }
 
 export interface RenewOptions extends NodeOptions {

@@ -6,6 +6,7 @@ import { isProfilePath } from "../core/profile/is-profile-path.ts";
 import { apiProfileIds, findProfile, isReadOnly } from "../app/session/profile-registry.ts";
 import { closeSession, openCluster, openNode, type Passwords, type Session } from "../app/session/session.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
+import type { NamedCluster } from "../core/model/named-cluster.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { type ClusterPart, clustersToJson, renderClusters } from "../report/clusters.ts";
 import { renderJson, renderYaml } from "../report/data-text.ts";
@@ -13,7 +14,7 @@ import { toolVersion } from "../app/version.ts";
 import { isKubectlPlugin } from "./called-name.ts";
 import { exitCodeOfError, exitCodes } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
-import { compareWithFlags, refuseOverriddenFlags } from "./named-cluster.ts";
+import { compareWithFlags, refuseOverriddenFlags, warnOfOtherCluster } from "./named-cluster.ts";
 import { type NodeOptions, nodeArguments } from "./options.ts";
 import { askPasswords } from "./passwords.ts";
 import { parseLiveChoice, parseProfileChoice } from "./requests.ts";
@@ -22,7 +23,7 @@ import { parseLiveChoice, parseProfileChoice } from "./requests.ts";
  * Opens the session, runs `action` and closes the session. It has no nodes if a kubeconfig selects the cluster and this machine is
  * not one of its nodes. Reading nodes then fails; see `requireNodes`.
  * @throws AppError `cluster-mismatch` if `--kubeconfig` or `--context` selects a cluster that the session's nodes do not belong
- *   to
+ *   to, unless `isQuery` is set
  */
 export async function withSession<T>(
   options: NodeOptions,
@@ -75,11 +76,19 @@ async function loadChoice(
  * Checks, before a command accesses nodes, that they belong to the cluster of `--kubeconfig` and `--context`. It is not called
  * for a hosted control plane, for which these options select the cluster.
  */
-type ClusterGuard = (session: Session, options: NodeOptions, io: Io) => Promise<void>;
+type ClusterGuard = (session: Session, options: NodeOptions, io: Io) => Promise<unknown>;
 
-async function refuseOtherCluster(session: Session, options: NodeOptions, io: Io): Promise<void> {
+/** Refuses the nodes of another cluster, or warns about them if the command only reads. Returns the comparison. */
+export async function guardCluster(
+  session: Session,
+  options: NodeOptions,
+  io: Io,
+): Promise<NamedCluster | null> {
   const named = await compareWithFlags(session, options, io);
-  if (named !== null && named.match !== "same") throw new AppError("cluster-mismatch", named);
+  if (named === null || named.match === "same") return named;
+  if (options.isQuery !== true) throw new AppError("cluster-mismatch", named);
+  warnOfOtherCluster(named, io);
+  return named;
 }
 
 interface OpenOptions {
@@ -95,7 +104,7 @@ interface OpenOptions {
  */
 async function withSessionOf<T>(
   file: string | null,
-  { options, io, passwords, guard = refuseOtherCluster, isProfileOptional = false }: OpenOptions,
+  { options, io, passwords, guard = guardCluster, isProfileOptional = false }: OpenOptions,
   action: (session: Session) => Promise<T>,
 ): Promise<T> {
   const { environment, isMachineClock } = io;
@@ -153,7 +162,7 @@ async function withSessionOf<T>(
 
 /** Replaces the session of this machine if `--kubeconfig`, `--context` or kubectl's own configuration selects the cluster. */
 async function followKubeconfig(local: Session, options: NodeOptions, io: Io): Promise<Session> {
-  const { kubeconfig = null, context = null, stateDir = null, isForRuns = false } = options;
+  const { kubeconfig = null, context = null, stateDir = null, isForRuns = false, isQuery = false } = options;
   const { environment, isMachineClock } = io;
   const isImplied = kubeconfig === null && context === null;
   if (options.root !== "/" || options.isAboutThisMachine === true) return local;
@@ -162,7 +171,7 @@ async function followKubeconfig(local: Session, options: NodeOptions, io: Io): P
   return selectByKubeconfig(
     local,
     { kubeconfig, context },
-    { environment, isMachineClock, stateDirectory: stateDir, isImplied, isForRuns, at: io.now() },
+    { environment, isMachineClock, stateDirectory: stateDir, isImplied, isForRuns, isQuery, at: io.now() },
   );
 }
 
@@ -199,10 +208,11 @@ export interface ClusterOutcomes<T> {
  * If `-f` names a directory of cluster files, errors are returned per file. Otherwise, errors are thrown.
  */
 export async function eachSession<T>(
-  { guard, ...options }: NodeOptions & Pick<OpenOptions, "guard">,
+  { guard, ...given }: NodeOptions & Pick<OpenOptions, "guard">,
   io: Io,
   query: (session: Session, targetArgs: readonly string[]) => Promise<QueryResult<T>>,
 ): Promise<ClusterOutcomes<T>> {
+  const options = { ...given, isQuery: true };
   if (options.file === undefined) {
     const targetArgs = nodeArguments(options);
     const opening = { options, io, guard, passwords: () => askPasswords(options, io) };

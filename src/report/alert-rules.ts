@@ -40,7 +40,9 @@ function listRules(form: RulesForm): readonly AlertRule[] {
   // kubeadm names every cluster `kubernetes`, so the name that `check` reports is unique only on one instance.
   // The daemon's replicas are different instances that export the same clusters.
   const scope: RuleScope =
-    form === "check" ? { by: "cluster, instance", hasReplicas: false, target: "" } : { by: "cluster", hasReplicas: true, target: clusterTarget };
+    form === "check"
+      ? { by: "cluster, instance", hasReplicas: false, target: "" }
+      : { by: "cluster", hasReplicas: true, target: clusterTarget };
   return [
     ...listExpiryRules(scope),
     ...listInClusterRules(scope),

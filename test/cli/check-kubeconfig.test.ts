@@ -12,7 +12,7 @@ import { builtCli, type CliResult, finished, runCli } from "../support/cli.ts";
 import { controlPlane, pki } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { makeCa, makeLeaf, now } from "../support/in-cluster-facts.ts";
-import { wholeTree } from "../support/operator.ts";
+import { expiredMaster, wholeTree } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
 import { localShell, typeAdvice } from "../support/type-advice.ts";
 
@@ -280,22 +280,57 @@ describe("a cluster with an expired webhook", needs("api-server"), () => {
       expect(result.certificates.length).toBeGreaterThan(0);
       expect(result).not.toHaveProperty("inCluster");
       const explicit = await runIsolated(asNode(root), [...check, "--kubeconfig", KUBECONFIG], options);
-      expect(parse(explicit)).toMatchObject({ skippedNodes: { named: { match: "unknown" } } });
+      expect(parse(explicit).certificates).toHaveLength(result.certificates.length);
+      expect(parse(explicit).findings[0]).toMatchObject({
+        code: "named-cluster",
+        params: { match: "unknown" },
+      });
+      expect(parse(explicit)).toHaveProperty("inCluster");
     });
 
-    it("is checked without a node of another cluster, which is never renewed", async () => {
+    it("is checked together with a node of another cluster, which is never renewed", async () => {
       const root = await controlPlane();
       const before = wholeTree(root);
       const options = { env: { ...plugin, KUBECONFIG: cluster.kubeconfig } };
-      const result = await runIsolated(asNode(root), check, options);
-      expect(parse(result)).toMatchObject({ certificates: [], skippedNodes: { because: "other-cluster" } });
-      expect(problems(result)).toEqual([failing]);
+      const { certificates } = parse(await runCli([...check, "--root", root]));
+      for (const args of [check, ["verify", "--read-only", ...check.slice(1)]]) {
+        const result = await runIsolated(asNode(root), args, {
+          ...options,
+          ...(args !== check && { wrapper: "unshare --net" }),
+        });
+        expect(result).toMatchObject({ code: 3, err: expect.stringMatching(/^warning: .*another cluster/) });
+        expect(parse(result).certificates.map(({ name }) => name)).toEqual(
+          certificates.map(({ name }) => name),
+        );
+        expect(parse(result)).toHaveProperty("inCluster");
+        if (args === check) expect(problems(result)).toContain(failing);
+      }
       const renewal = ["renew", "--all", "--yes", "--no-probe", "--state-dir", freshFolder()];
       expect(await runIsolated(asNode(root), renewal, options)).toMatchObject({
         code: 4,
         err: expect.stringContaining("points to another cluster"),
       });
       expect(wholeTree(root)).toEqual(before);
+    });
+
+    it("does not hide the plan, the diagnosis and the runs of a node of another cluster", async () => {
+      const root = expiredMaster();
+      expect(await runCli(["renew", "apiserver", "--yes", "--root", root])).toMatchObject({ code: 0 });
+      const prelude = `${asNode(root)}; mount --bind ${root}/var/lib /var/lib`;
+      const env = { ...plugin, KUBECONFIG: cluster.kubeconfig };
+      const query = async (code: number, ...args: readonly string[]): Promise<unknown> => {
+        const result = await runIsolated(prelude, [...args, "-o", "json"], { env, wrapper: "unshare --net" });
+        expect(result).toMatchObject({ code, err: expect.stringMatching(/^warning: .*another cluster/) });
+        return JSON.parse(result.out);
+      };
+      expect(await query(3, "check")).toMatchObject({
+        nextStep: { code: "resolve-finding" },
+        findings: expect.arrayContaining([expect.objectContaining({ code: "certificate-expired" })]),
+      });
+      expect(await query(0, "plan", "--no-probe")).toHaveProperty("digest");
+      expect(await query(3, "diagnose")).toHaveProperty("diagnoses");
+      expect(await query(0, "runs", "list")).toMatchObject([{ state: "succeeded" }]);
+      expect(await query(0, "runs", "show")).toMatchObject({ state: "succeeded" });
     });
 
     it("cannot be repaired from a node without an admin kubeconfig, whose check names that file", async () => {

@@ -1,4 +1,4 @@
-// `--kubeconfig` and `--context` are used or refused by every command, never ignored.
+// `--kubeconfig` and `--context` are never ignored silently: a command uses them, refuses them or warns.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -52,22 +52,17 @@ describe("a command on a node", () => {
     expect(await run("plan", "--out", join(out, "plan.json"))).toMatchObject({ code: 0 });
     const before = wholeTree(root);
     const commands = [
-      [],
       ["renew", "--yes"],
       ["renew", "--csr-dir", out],
       ["certs", "renew", "all", "--yes"],
-      ["plan"],
-      ["plan", "--script"],
       ["apply", join(out, "plan.json"), "--yes"],
       ["resume"],
       ["rollback", "--yes"],
-      ["runs", "list"],
       ["runs", "close", "--yes"],
       ["runs", "prune", "--keep", "0", "--older-than", "1s", "--yes"],
-      ["init", "--out", join(out, "cluster.yaml")],
-      ["verify"],
-      ["diagnose"],
-      ["collect", "--bundle", join(out, "bundle.tar.gz")],
+      ["rotate", "ca", "--yes"],
+      ["rotate", "status", "--kubeconfig-out", join(out, "admin.conf")],
+      ["plan", "webhook/policy"],
     ];
     for (const args of commands) {
       const { code, err } = await run(...args, "--context", context);
@@ -77,6 +72,35 @@ describe("a command on a node", () => {
         err: expect.stringContaining(`context ${context} in`),
       });
     }
+    expect(wholeTree(root)).toEqual(before);
+  });
+
+  it.each(["other", "insecure"])("only warns about the context %s if it is read-only", async (context) => {
+    const { root, run } = expiredNode();
+    expect(await run("renew", "apiserver", "--yes", "--key-algorithm", "ECDSA-P256")).toMatchObject({
+      code: 0,
+    });
+    const before = wholeTree(root);
+    const commands = [
+      [3],
+      [3, "check"],
+      [0, "plan"],
+      [0, "plan", "--script"],
+      [0, "renew", "--dry-run"],
+      [0, "runs", "list"],
+      [0, "runs", "show"],
+      [0, "runs", "report"],
+      [0, "init", "--out", join(freshFolder(), "cluster.yaml")],
+      [2, "verify"],
+      [3, "diagnose"],
+      [0, "collect", "--bundle", join(freshFolder(), "bundle.tar.gz")],
+    ] as const;
+    for (const [code, ...args] of commands)
+      expect({ args, ...(await run(...args, "--context", context)) }).toMatchObject({
+        args,
+        code,
+        err: expect.stringMatching(new RegExp(`^warning: .*context ${context} in`, "m")),
+      });
     expect(wholeTree(root)).toEqual(before);
   });
 
@@ -135,17 +159,18 @@ describe("a command with -f", () => {
 
 describe("check", () => {
   it.each([
-    ["own", "same", "info", 0],
-    ["other", "different", "warning", 3],
-    ["insecure", "unknown", "warning", 3],
-  ] as const)("with the context %s reports which cluster it read", async (context, match, severity, code) => {
+    ["own", "same"],
+    ["other", "different"],
+    ["insecure", "unknown"],
+  ] as const)("with the context %s reports which cluster it read", async (context, match) => {
     const { run } = expiredNode();
     await run("renew", "--yes", "--key-algorithm", "ECDSA-P256");
     const json = await run("check", "--context", context, "-o", "json");
-    expect(json.code).toBe(code);
+    expect(json.code).toBe(0);
+    expect(json.err.startsWith("warning: ")).toBe(match !== "same");
     expect(JSON.parse(json.out).findings[0]).toMatchObject({
       code: "named-cluster",
-      severity,
+      severity: "info",
       params: { match, context, server: `https://${context}.invalid`, nodes: ["m1"] },
     });
     const { out } = await run("check", "--context", context);
@@ -169,10 +194,18 @@ it.each([
   ["completion bash"],
   ["check --facts facts.txt"],
   ["diagnose --facts facts.txt"],
-])("%s rejects --context", async (command) => {
-  const { code, err } = await runCli([...command.split(" "), "--context", "prod", "--root", freshFolder()]);
+  ["serve --print-rules"],
+])("%s warns that it does not use --context", async (command) => {
+  const args = [...command.split(" "), "--root", otherCluster];
+  const [plain, { code, err }] = [await runCli(args), await runCli([...args, "--context", "prod"])];
+  expect(code).toBe(plain.code);
+  expect(err).toMatch(/^warning: .*--context/);
+});
+
+it.each([["serve"], ["lab", "down", "--dir"]])("%s rejects --context", async (...command) => {
+  const { code, err } = await runCli([...command, freshFolder(), "--context", "prod"]);
   expect(code).toBe(2);
-  expect(err).toMatch(catalogPattern(namedClusterEn.unused, "--context"));
+  expect(err).toMatch(/^error: .*--context/);
 });
 
 it("does not use a pod's service account in place of a named context", async () => {

@@ -56,6 +56,27 @@ export async function checkWithoutNodes(
 }
 
 /**
+ * Adds to the result of a node what {@link checkWithoutNodes} finds in `other`, the session of another cluster.
+ * @throws AppError `value-invalid`
+ */
+export async function withOtherCluster(
+  ofNode: CheckResult,
+  other: Session,
+  request: InClusterCheckRequest,
+): Promise<CheckResult> {
+  const [inCluster, runs] = await Promise.all([checkWithKubeconfig(other, request), runFindings(other, [])]);
+  // With `--state-dir`, both sessions have the same runs.
+  const known = new Set(ofNode.findings.map(({ code, name }) => `${code} ${name}`));
+  const repairs = runs.findings.filter(({ code, name }) => !known.has(`${code} ${name}`));
+  const findings = [...ofNode.findings, ...repairs];
+  const [repair] = repairs;
+  const isIdle = (ofNode.next?.code ?? "none") === "none";
+  const next =
+    isIdle && repair !== undefined && ({ next: { code: "resolve-finding", finding: repair } } as const);
+  return withInCluster({ ...ofNode, findings, worst: findWorstSeverity(findings), ...next }, inCluster);
+}
+
+/**
  * Checks the inside of a node's cluster with the operator's kubeconfig. Unusable credentials are a finding, so that the node's own
  * result is still printed.
  * @throws AppError `value-invalid`

@@ -44,11 +44,14 @@ export interface SelectionOptions extends KubeconfigSessionOptions {
   readonly isImplied: boolean;
   /** True for a repair and for the commands on its run. A user who cannot read the node's files cannot keep runs there either. */
   readonly isForRuns: boolean;
+  /** True for a read-only command, which also reports a node of another cluster. */
+  readonly isQuery: boolean;
 }
 
 /**
  * Returns `local`, the session of this machine, if the machine is a node of the kubeconfig's cluster. With an implied kubeconfig,
- * it is enough that no CA contradicts this. Otherwise, returns a session without nodes.
+ * it is enough that no CA contradicts this. Otherwise, returns a session without nodes, which a read-only command on a node
+ * gets as `otherCluster` of `local`.
  * @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable`
  */
 export async function selectByKubeconfig(
@@ -68,11 +71,18 @@ export async function selectByKubeconfig(
   const name = node.inventory.nodes[0]?.node ?? "";
   const compared = compareWithNodes(cluster.trusted, [{ name, facts: node }]);
   const isKept = compared.match === "same" || (compared.match === "unknown" && options.isImplied);
-  if (compared.match !== "different" && (options.isForRuns || !isKept) && hasForbiddenFiles(node))
-    return withoutNodes(cluster, { because: "unreadable" }, options);
   const { context, cluster: entry } = cluster.access;
   const named = { context: context ?? "", kubeconfig: entry.place.path, server: entry.server, ...compared };
-  if (!isKept) return withoutNodes(cluster, { because: "other-cluster", named }, options);
+  const isUnreadable =
+    named.match !== "different" && (options.isForRuns || !isKept) && hasForbiddenFiles(node);
+  if (!isKept || isUnreadable) {
+    const skipped: SkippedNodes = isUnreadable
+      ? { because: "unreadable" }
+      : { because: "other-cluster", named };
+    const session = withoutNodes(cluster, skipped, options);
+    const readsNode = options.isQuery && !(options.isForRuns && hasForbiddenFiles(node));
+    return readsNode ? { ...local, otherCluster: { session, named } } : session;
+  }
   // The clusters may differ. A check then covers only the node, and a repair only the cluster that kubectl would change.
   if (named.match === "unknown" && !options.isForRuns) return local;
   return { ...local, sameCluster: { selection, named } };

@@ -39,6 +39,8 @@ export interface Session {
   readonly skippedNodes?: SkippedNodes;
   /** Set if the operator selected a kubeconfig, and the local machine is a node of its cluster or, for a run, might be. */
   readonly sameCluster?: { readonly selection: KubeconfigSelection; readonly named: NamedCluster };
+  /** Set for a read-only command on a node that is not confirmed to belong to the selected cluster. `session` has no nodes. */
+  readonly otherCluster?: { readonly session: Session; readonly named: NamedCluster };
 }
 
 export interface SessionOptions {

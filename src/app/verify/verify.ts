@@ -137,7 +137,8 @@ async function verifyInCluster(
   nodes: ReadNodes,
   { at, withinMs, scope = wholeCluster, signal }: VerifyRequest,
 ): Promise<{ readonly result: InClusterResult; readonly isRead: boolean } | null> {
-  if (isHosted(session)) return null;
+  // With `otherCluster`, the caller checks the inside of the selected cluster.
+  if (isHosted(session) || session.otherCluster !== undefined) return null;
   const request = { at, withinMs, scope, signal, probes: true };
   return session.sameCluster === undefined
     ? checkThroughNodes(session, nodes, request)

@@ -7,8 +7,7 @@ import type { Session } from "../../app/session/session.ts";
 import { toolVersion } from "../../app/version.ts";
 import type { CheckResult } from "../../core/model/check.ts";
 import type { NamedCluster } from "../../core/model/named-cluster.ts";
-import { findWorstSeverity } from "../../core/policy/check.ts";
-import { namedClusterFinding } from "../../core/policy/named-cluster.ts";
+import { namedClusterFinding, withStepForNamedCluster } from "../../core/policy/named-cluster.ts";
 import { withSharedAuthorities } from "../../core/policy/shared-authorities.ts";
 import { checkToJson } from "../../report/check-json.ts";
 import { renderCheck } from "../../report/check-text.ts";
@@ -17,7 +16,6 @@ import { parseDuration, parseTimestampOption } from "../durations.ts";
 import { exitCodeOfFindings } from "../exit-codes.ts";
 import { refuseScope, type ScopeOptions, withScopeArguments } from "../in-cluster-options.ts";
 import type { Io } from "../io.ts";
-import { compareWithFlags } from "../named-cluster.ts";
 import { type NodeOptions, nodeArguments } from "../options.ts";
 import { loadFactsNode, parseProfileChoice } from "../requests.ts";
 import {
@@ -25,6 +23,7 @@ import {
   type ClusterOutcomes,
   combineOutcomes,
   eachSession,
+  guardCluster,
   singleOutcome,
   printOutcomes,
 } from "../sessions.ts";
@@ -78,31 +77,31 @@ export async function runCheck(options: CheckOptions, io: Io): Promise<number> {
   return printOutcomes(compared, forms, io);
 }
 
-/** With `-f` or `--root`, reads the nodes even if `--kubeconfig` or `--context` names another cluster, and reports which cluster it read. */
+/** Reads the nodes even if `--kubeconfig` or `--context` names another cluster, and reports which cluster it read. */
 function checkSessions(
   options: CheckOptions,
   request: CheckRequest,
   io: Io,
 ): Promise<ClusterOutcomes<CheckResult>> {
   const compared = new Map<Session, NamedCluster | null>();
-  const guard = async (session: Session): Promise<void> => {
-    compared.set(session, await compareWithFlags(session, options, io));
+  const guard = async (session: Session, own: NodeOptions): Promise<void> => {
+    compared.set(session, await guardCluster(session, own, io));
   };
   return eachSession({ ...options, guard }, io, async (session) => {
+    const named = compared.get(session);
+    const checkNodes = async (): Promise<CheckResult> => {
+      const result = await checkPlaces(session, request);
+      return named ? withStepForNamedCluster(result, named) : result;
+    };
     const withApi = { at: request.at, withinMs: request.withinMs, options, io };
     const result = await whileReading(io, () =>
       session.kubeconfigOnly === undefined
-        ? checkNodesAndApi(session, withApi, () => checkPlaces(session, request))
+        ? checkNodesAndApi(session, withApi, checkNodes)
         : checkOnlyApi(session, withApi),
     );
-    const named = compared.get(session);
     if (!named) return answered(result);
     // Put this finding first, because it states which cluster the other findings are about.
-    const finding = namedClusterFinding(named);
-    const findings = [finding, ...result.findings];
-    // Replace the next step, because any command that repeats `--kubeconfig` or `--context` would be refused.
-    const next = finding.severity === "info" ? {} : { next: { code: "resolve-finding", finding } as const };
-    return answered({ ...result, findings, worst: findWorstSeverity(findings), ...next });
+    return answered({ ...result, findings: [namedClusterFinding(named), ...result.findings] });
   });
 }
 

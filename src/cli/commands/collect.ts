@@ -106,7 +106,7 @@ async function captureTranscript(
 
 /** Collects the facts of every node. For a node that fails, the bundle contains the error instead. */
 async function collectNodeFacts({ options, io, logLines }: BundleContext): Promise<readonly BundledText[]> {
-  return withSession({ ...options, isAboutThisMachine: true }, io, async ({ places }) => {
+  return withSession({ ...options, isAboutThisMachine: true, isQuery: true }, io, async ({ places }) => {
     const texts = places.map(async (place): Promise<readonly BundledText[]> => {
       if (!place.collect) return [];
       const name = place.node?.name ?? "node";

@@ -38,24 +38,27 @@ export interface InitOptions extends NodeOptions {
 export async function runInit(options: InitOptions, io: Io): Promise<number> {
   const named = namedNodes(options);
   const at = io.now();
-  const { draft, next } = await withSession({ ...options, isAboutThisMachine: true }, io, (session) =>
-    // This can take a while, because control-plane nodes that are down have to time out.
-    whileReading(io, async () => {
-      const found = await draftCluster(session, { named, at, signal: io.signal });
-      const drafted = {
-        ...found,
-        name: nameByFile(options.out) ?? found.name,
-        profile: profileSeenFrom(options.out, found.profile),
-      };
-      const isOnNode = drafted.nodes.some(({ reach }) => reach !== null);
-      const withinMs = parseDuration(defaultWithin) * 1000;
-      return {
-        draft: drafted,
-        next: isOnNode
-          ? ((await checkPlaces(session, { at, withinMs, skipsProbe: true })).next ?? null)
-          : null,
-      };
-    }),
+  const { draft, next } = await withSession(
+    { ...options, isAboutThisMachine: true, isQuery: true },
+    io,
+    (session) =>
+      // This can take a while, because control-plane nodes that are down have to time out.
+      whileReading(io, async () => {
+        const found = await draftCluster(session, { named, at, signal: io.signal });
+        const drafted = {
+          ...found,
+          name: nameByFile(options.out) ?? found.name,
+          profile: profileSeenFrom(options.out, found.profile),
+        };
+        const isOnNode = drafted.nodes.some(({ reach }) => reach !== null);
+        const withinMs = parseDuration(defaultWithin) * 1000;
+        return {
+          draft: drafted,
+          next: isOnNode
+            ? ((await checkPlaces(session, { at, withinMs, skipsProbe: true })).next ?? null)
+            : null,
+        };
+      }),
   );
   const text = renderClusterDraft(draft, io.lang);
   // Validate the draft, because a name taken from a manifest may not be a valid node name.

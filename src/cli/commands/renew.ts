@@ -56,7 +56,9 @@ export async function runPlanCommand(
     throw new AppError("usage", {
       reason: cliMessages(io.lang).usage.excludes("--runbook --out", selection),
     });
-  return withSession(markRepair(options, names), io, async (session) => {
+  const marked = markRepair(options, names);
+  // A repair is planned for the cluster that the kubeconfig selects, and a renewal for the nodes.
+  return withSession({ ...marked, isQuery: marked.isForRuns !== true }, io, async (session) => {
     const selected = await findRepair(names, { options, io, session });
     if (selected !== null) return (await loadRepair()).printRepairPlan(selected, { options, io, session });
     if (options.script === true)

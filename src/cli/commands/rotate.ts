@@ -87,7 +87,9 @@ export function runRotateFinish(options: RotateCommandOptions, io: Io): Promise<
 }
 
 export function runRotateStatus(options: RotateCommandOptions, io: Io): Promise<number> {
-  return withJsonErrors({ options, io }, () => withRotationContext(options, io, showStatus));
+  // `--kubeconfig-out` issues a certificate.
+  const query = { ...options, isQuery: options.kubeconfigOut === undefined };
+  return withJsonErrors({ options, io }, () => withRotationContext(query, io, showStatus));
 }
 
 /** Validates the options before any node is contacted, and runs `action` in a session. */

@@ -10,7 +10,6 @@ import {
   rollback,
   rollbackOutlook,
   undoableRun,
-  listRunSummaries,
   readRunSummary,
 } from "../../app/run/runs.ts";
 import { clusterRunsOn } from "../../app/check/run-findings.ts";
@@ -57,6 +56,7 @@ import {
   formatRunError,
   runWithProgress,
 } from "../run-output.ts";
+import { findSessionOfRun, listSelectedRuns } from "../../app/run/selected-runs.ts";
 import { withRunSession } from "../sessions.ts";
 import { writeOut } from "../write-out.ts";
 
@@ -226,8 +226,8 @@ function reportRollback(result: RunResult, undone: RollbackOutputContext): numbe
 export type RunsOptions = NodeOptions & { readonly output: string };
 
 export async function runRunsList(options: RunsOptions, io: Io): Promise<number> {
-  return withRunSession(options, io, async (session) => {
-    const list = await listRunSummaries(session);
+  return withRunSession({ ...options, isQuery: true }, io, async (session) => {
+    const list = await listSelectedRuns(session);
     const isOneNode = session.cluster === null && session.places.length > 0;
     const { noRuns, noRunsOfCluster } = cliMessages(io.lang);
     if (options.output === "json") io.out(renderJson(list));
@@ -251,7 +251,9 @@ async function printClusterRuns(session: Session, options: RunsOptions, io: Io):
 }
 
 export async function runRunsShow(run: string, options: RunsOptions, io: Io): Promise<number> {
-  const summary = await withRunSession(options, io, (session) => readRunSummary(session, run));
+  const summary = await withRunSession({ ...options, isQuery: true }, io, async (session) =>
+    readRunSummary(await findSessionOfRun(session, run), run),
+  );
   if (options.output === "json") io.out(renderJson(summary));
   else if (options.output === "yaml") io.out(renderYaml(summary));
   else io.out(renderRun(summary, { lang: io.lang, targetArgs: nodeArguments(options) }));
@@ -262,7 +264,8 @@ export type RunsReportOptions = NodeOptions & { readonly format: "md" | "html"; 
 
 /** Runs `runs report`. Prints the report unless `--out` names a file. */
 export async function runRunsReport(run: string, options: RunsReportOptions, io: Io): Promise<number> {
-  const text = await withRunSession(options, io, async (session) => {
+  const text = await withRunSession({ ...options, isQuery: true }, io, async (selected) => {
+    const session = await findSessionOfRun(selected, run);
     const { stateDirectory } = session;
     return renderRunReport(await readRunRecord(session, run), {
       lang: io.lang,

@@ -2,7 +2,7 @@
 import { isHosted, type VerifyResult, verifyPlaces } from "../../app/verify/verify.ts";
 import { toolVersion } from "../../app/version.ts";
 import { renderVerify, verifyToJson } from "../../report/verify-text.ts";
-import { checkOnlyApi, loadKubeconfigText } from "../check-with-api.ts";
+import { checkNodesAndApi, checkOnlyApi, loadKubeconfigText } from "../check-with-api.ts";
 import { parseDuration } from "../durations.ts";
 import { exitCodeOfFindings } from "../exit-codes.ts";
 import { parseScope, refuseScope, type ScopeOptions, withScopeArguments } from "../in-cluster-options.ts";
@@ -31,13 +31,16 @@ export async function runVerify(options: VerifyOptions, io: Io): Promise<number>
   };
   const found = await eachSession(options, io, async (session) => {
     const answer = await whileReading(io, async (): Promise<VerifyResult> => {
+      const withApi = { at, withinMs: request.withinMs, options, io };
       if (session.kubeconfigOnly !== undefined)
-        return {
-          check: await checkOnlyApi(session, { at, withinMs: request.withinMs, options, io }),
-          proofs: [],
-        };
+        return { check: await checkOnlyApi(session, withApi), proofs: [] };
       if (isHosted(session)) refuseScope({ ...options, probe: true }, io);
-      return verifyPlaces(session, { ...request, scope: parseScope(options, session, io).scope });
+      const verified = await verifyPlaces(session, {
+        ...request,
+        scope: parseScope(options, session, io).scope,
+      });
+      if (session.otherCluster === undefined) return verified;
+      return { ...verified, check: await checkNodesAndApi(session, withApi, async () => verified.check) };
     });
     return { answer, exitCode: exitCodeOfFindings(answer.check.worst) };
   });

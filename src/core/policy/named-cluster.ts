@@ -1,5 +1,6 @@
 // Decides whether a kubeconfig names the cluster of the nodes that were read. Pure.
 import type { AnyFinding } from "../model/finding.ts";
+import type { CheckResult } from "../model/check.ts";
 import { fileAddress } from "../model/address.ts";
 import type { NamedCluster } from "../model/named-cluster.ts";
 import type { Certificate } from "../pki/certificate.ts";
@@ -37,16 +38,25 @@ export function compareWithNodes(
   };
 }
 
-/** Returns the finding that reports whether the nodes that `check` read belong to the cluster in the operator's kubeconfig. */
+/**
+ * Returns the finding that reports whether the nodes that `check` read belong to the cluster in the operator's kubeconfig.
+ * It is informational, so that a mismatch does not change the exit code for the nodes.
+ */
 export function namedClusterFinding(named: NamedCluster): AnyFinding {
   const [node = ""] = named.nodes;
   return {
     code: "named-cluster",
-    severity: named.match === "same" ? "info" : "warning",
+    severity: "info",
     node,
     slot: null,
     name: named.context,
     address: fileAddress(node, "/"),
     params: named,
   };
+}
+
+/** Replaces a next step for nodes of another cluster, because its command would repeat `--kubeconfig` and be refused. */
+export function withStepForNamedCluster(result: CheckResult, named: NamedCluster): CheckResult {
+  if (named.match === "same" || (result.next?.code ?? "none") === "none") return result;
+  return { ...result, next: { code: "resolve-finding", finding: namedClusterFinding(named) } };
 }

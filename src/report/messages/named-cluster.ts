@@ -11,6 +11,8 @@ export const namedClusterEn = {
       unknown: `Perennial read the files of ${read}, but failed to confirm that ${named} points to the same cluster: the kubeconfig or the nodes have no readable cluster CA certificate`,
     }[match];
   },
+  changeNodes:
+    "commands that change these nodes are refused; run them with perennial itself, without --kubeconfig and --context",
   unused: (flag: string, command: string): string => `${command} does not use ${flag}: omit it`,
   conflict: (flag: string, path: string): string =>
     `${flag} differs from the value in ${path}: omit the option, or pass that cluster file instead of its directory`,
@@ -29,6 +31,7 @@ export const namedClusterZh: typeof namedClusterEn = {
       unknown: `${read}；无法确认 ${named}是同一个集群：kubeconfig 或节点上没有可读的集群 CA 证书`,
     }[match];
   },
+  changeNodes: "修改这些节点的命令会被拒绝；请直接用 perennial 执行，并去掉 --kubeconfig 和 --context",
   unused: (flag, command) => `${command} 不使用 ${flag}，请去掉该选项`,
   conflict: (flag, path) => `${flag} 与 ${path} 中的值不同：请去掉该选项，或直接指定该文件而不是目录`,
 };

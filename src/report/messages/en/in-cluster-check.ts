@@ -51,13 +51,9 @@ export const inClusterCheck = {
     `The certificate served by ${counted(count, "pod")} was not read, so a pod that has not loaded its Secret may go unnoticed.`,
   skippedNodes: (skipped: SkippedNodes): string => {
     const start = "Only the cluster's API was checked, and not the certificate files on its nodes.";
-    if (skipped.because !== "other-cluster")
-      return skipped.because === "unreadable"
-        ? `${start} This user cannot read the files of this node: run as root to include them.`
-        : start;
-    return skipped.named.match === "different"
-      ? `${start} This machine is a node of another cluster (different CA key), and was not checked.`
-      : `${start} This machine was not checked: no CA certificate confirms that it is a node of this cluster.`;
+    return skipped.because === "unreadable"
+      ? `${start} This user cannot read the files of this node: run as root to include them.`
+      : start;
   },
   healthy: "No problems found",
   noProblems: (cluster: string, date: string) => `no problems found in ${cluster} as of ${date}`,

@@ -32,13 +32,9 @@ export const inClusterCheck: typeof en = {
   podsNotProbed: (count) => `未读取 ${count} 个 Pod 实际提供的证书，因此可能无法发现尚未加载 Secret 的 Pod。`,
   skippedNodes: (skipped) => {
     const start = "仅检查了集群的 API，未检查节点上的证书文件。";
-    if (skipped.because !== "other-cluster")
-      return skipped.because === "unreadable"
-        ? `${start}当前用户无权读取本节点的文件，如需一并检查，请以 root 身份执行。`
-        : start;
-    return skipped.named.match === "different"
-      ? `${start}本机是另一个集群的节点（CA 密钥不同），未作检查。`
-      : `${start}没有 CA 证书能确认本机属于该集群，因此未检查本机。`;
+    return skipped.because === "unreadable"
+      ? `${start}当前用户无权读取本节点的文件，如需一并检查，请以 root 身份执行。`
+      : start;
   },
   healthy: "未发现问题",
   noProblems: (cluster, date) => `截至 ${date}，${cluster} 中未发现问题`,
