@@ -86,8 +86,9 @@ const folder = mkdtempSync(join(tmpdir(), "perennial-image-"));
 try {
   mkdirSync(values.out, { recursive: true });
   const mtime = sourceDate();
-  const { files, metafiles } = await commonFiles(folder);
+  // Node.js comes first, so that an unsupported release is refused before the build.
   const node = nodeFiles(platform, folder, values["node-binary"]);
+  const { files, metafiles } = await commonFiles(folder);
   const libraries = collectBinaries(node[0], folder);
   const bill = billOfMaterials({
     version,

@@ -37,15 +37,15 @@ function write(name, bytes) {
 const folder = mkdtempSync(join(tmpdir(), "perennial-package-"));
 try {
   mkdirSync(values.out, { recursive: true });
+  // Node.js comes first, so that an unsupported release is refused before the build.
+  const nodes = values.platform.map((platform) =>
+    platform === "any" ? [] : nodeFiles(platform, folder, values["node-binary"]),
+  );
   const { files } = await commonFiles(folder);
   const mtime = sourceDate();
-  const sums = values.platform.map((platform) => {
+  const sums = values.platform.map((platform, index) => {
     const name = platform === "any" ? `perennial-${version}` : `perennial-${version}-${platform}`;
-    const isSelfContained = platform !== "any";
-    const own = [
-      licences(folder, isSelfContained),
-      ...(isSelfContained ? nodeFiles(platform, folder, values["node-binary"]) : []),
-    ];
+    const own = [licences(folder, platform !== "any"), ...nodes[index]];
     return write(
       `${name}.tar.gz`,
       gzipSync(tar(entriesOf([...files, ...own], `${name}/`), mtime), { level: 9 }),
