@@ -2,13 +2,25 @@ import { availableParallelism } from "node:os";
 import { configDefaults, defineConfig } from "vitest/config";
 import { SlowTestsSequencer } from "./test/support/slow-tests-sequencer.ts";
 
-/** What brings up clusters and container runtimes, or is about seconds: mostly waits. `npm test` runs it beside the others. */
+// A file's directory determines its tier. A directory that is not named here belongs to "parts", which `npm test` runs.
+
+/** `npm run test:quick`, and the first stage of `npm test`. */
+const quick = [
+  "test/*.test.ts",
+  "test/{app,contract,core,engine,in-cluster-cases,support}/**/*.test.ts",
+  "test/{drivers,report}/*.test.ts",
+];
+
+/** Tests that start clusters and container runtimes, and mostly wait. `npm test` runs them in parallel with "parts". */
 const labs = ["test/lab/**/*.test.ts", "test/drivers/{exec,process}/**/*.test.ts"];
 
-/** Real clusters take hours in total, so they run only on request: with `--project e2e`, or with a path in test/e2e. */
-const isE2eRequested = process.argv.slice(2).some((argument) => /(?:^|=|test\/)e2e(?:\/|$)/.test(argument));
+/** Checks whether the command line names a tier that runs only on request: with `--project NAME`, or a path in test/NAME. */
+function isRequested(name: "e2e" | "release"): boolean {
+  const pattern = new RegExp(`(?:^|=|test/)${name}(?:/|$)`);
+  return process.argv.slice(2).some((argument) => pattern.test(argument));
+}
 
-/** What holds for all groups; the rest is said once, below. */
+/** The settings of all projects. */
 const common = {
   setupFiles: ["test/support/each-file.ts"],
   // A process per core: descriptors, signals and native locks of one test are not another's, which they would be with threads.
@@ -21,6 +33,8 @@ const common = {
   // Against hanging: what takes a second alone takes twenty where others are at work on the same cores.
   testTimeout: 600_000,
   hookTimeout: 600_000,
+  // Each stage of `npm test` is a separate vitest process. With the cache, only the first one compiles the sources.
+  experimental: { fsModuleCache: true },
   expect: { poll: { timeout: 60_000, interval: 20 } },
 } as const;
 
@@ -37,16 +51,16 @@ export default defineConfig({
         ]
       : ["default"],
     sequence: { sequencer: SlowTestsSequencer },
+    // Many tests wait for child processes, so two workers would leave two cores idle at times.
+    maxWorkers: Math.max(3, availableParallelism()),
     projects: [
+      { test: { ...common, name: "quick", include: quick } },
       {
         test: {
           ...common,
           name: "parts",
           include: ["test/**/*.test.ts"],
-          exclude: [...configDefaults.exclude, ...labs, "test/e2e/**"],
-          // Many of these tests wait for others, so two workers leave two cores idle at times.
-          maxWorkers: Math.max(3, availableParallelism()),
-          sequence: { groupOrder: 0 },
+          exclude: [...configDefaults.exclude, ...quick, ...labs, "test/{e2e,release}/**"],
         },
       },
       // Two clusters at a time: each is busy while it starts and waits for most of the rest.
@@ -59,12 +73,22 @@ export default defineConfig({
           sequence: { groupOrder: 1 },
         },
       },
+      // The crash tests run again here, at every failpoint (test/support/crash-points.ts).
+      {
+        test: {
+          ...common,
+          name: "release",
+          include: isRequested("release") ? ["test/{crash,release}/**/*.test.ts"] : [],
+          provide: { isExhaustive: true },
+          testTimeout: 3_600_000,
+        },
+      },
       // One real cluster at a time, on an otherwise idle machine.
       {
         test: {
           ...common,
           name: "e2e",
-          include: isE2eRequested ? ["test/e2e/**/*.test.ts"] : [],
+          include: isRequested("e2e") ? ["test/e2e/**/*.test.ts"] : [],
           maxWorkers: 1,
           testTimeout: 1_800_000,
           hookTimeout: 1_200_000,

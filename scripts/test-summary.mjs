@@ -32,7 +32,6 @@ const table = programs;
  */
 const optIn = {
   chronyd: "unpack Debian's chrony and add it to the PATH",
-  "full-run": "set PERENNIAL_TEST_FULL=1",
 };
 
 /**

@@ -1,4 +1,5 @@
-// `npm test`: sets up, checks formatting, lint and types, builds, and runs the tests. The last line gives the counts.
+// `npm test [-- PATH...]`, `npm run test:quick` and `npm run test:release`: sets up, checks formatting, lint and types, builds, and
+// runs the tests of a tier (vitest.config.ts). The last line gives the counts.
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { getPriority, setPriority, tmpdir } from "node:os";
@@ -16,23 +17,26 @@ const options = { cwd: root };
 process.env["GOGC"] ??= "400";
 
 const isCi = process.env["CI"] === "true";
-const named = process.argv.slice(2);
+const words = process.argv.slice(2);
 
 /**
- * Stages run one after the other, and the vitest runs of one stage in parallel. A test that needs a quiet machine gets its own stage.
+ * Returns the stages, which run one after the other. The vitest runs of one stage run in parallel.
  * Labs mostly wait, so they share a stage with the other tests. They have priority, because a slowed-down lab uses more CPU in total.
  */
-const stages =
-  named.length > 0
-    ? [[{ args: named, nice: 0 }]]
-    : [
-        [
-          { args: ["--project", "labs"], nice: 0 },
-          { args: ["--project", "parts"], nice: 10 },
-        ],
-        // The other tests on real clusters belong to `npm run test:e2e`.
-        ...(isCi ? [[{ args: ["test/e2e/readme-recovery.test.ts"], nice: 0 }]] : []),
-      ];
+function selectStages([first, ...filters]) {
+  const project = (name) => ({ args: ["--project", name, ...filters] });
+  if (first === "--quick") return [[project("quick")]];
+  if (first === "--release") return [[project("release")]];
+  if (first !== undefined) return [[{ args: words }]];
+  return [
+    [project("quick")],
+    [project("labs"), { ...project("parts"), nice: 10 }],
+    // A real cluster needs a quiet machine. The other tests on real clusters belong to `npm run test:e2e`.
+    ...(isCi ? [[{ args: ["test/e2e/readme-recovery.test.ts"] }]] : []),
+  ];
+}
+
+const stages = selectStages(words);
 
 async function runTests() {
   // Named like the directories of test/support/temp-directory-setup.ts, which removes it if this process is killed.
@@ -41,13 +45,17 @@ async function runTests() {
   for (const runs of stages) {
     const files = runs.map((_, index) => join(folder, `${reports.length + index}.json`));
     reports.push(...(await Promise.all(runs.map((each, index) => runOnce(each, files[index])))));
+    if (runs !== stages.at(-1) && reports.some((report) => report?.status !== 0)) {
+      console.error("error: tests have failed, so the remaining stages are not run");
+      break;
+    }
   }
   rmSync(folder, { recursive: true, force: true });
   return reports;
 }
 
 /** Runs vitest and returns its report, or null if it wrote none. */
-function runOnce({ args, nice }, file) {
+function runOnce({ args, nice = 0 }, file) {
   const child = spawn(process.execPath, [join(root, "node_modules/vitest/vitest.mjs"), "run", ...args], {
     ...options,
     env: { ...process.env, PERENNIAL_TEST_JSON: file },

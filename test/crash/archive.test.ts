@@ -6,6 +6,7 @@ import { describe, expect, it } from "vitest";
 import { archiveFailpoints } from "../../src/engine/failpoints.ts";
 import { en } from "../../src/report/messages/en.ts";
 import { person, unpack } from "../support/age.ts";
+import { selectFailpoints } from "../support/crash-points.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import {
   expectNoKeys,
@@ -37,7 +38,7 @@ async function cutOff(at: string) {
 }
 
 describe.concurrent("an encrypted backup killed with SIGKILL", () => {
-  it.each(archiveFailpoints)(
+  it.each(selectFailpoints(archiveFailpoints))(
     "at %s is written completely and once by a resume, and the run is rolled back",
     async (at) => {
       const { root, out, reader, original, keys, killed } = await cutOff(at);
@@ -54,7 +55,7 @@ describe.concurrent("an encrypted backup killed with SIGKILL", () => {
     },
   );
 
-  it.each(["archive.after-first-bytes", "run.after-archive"] as const)(
+  it.each(selectFailpoints(["archive.after-first-bytes", "run.after-archive"]))(
     "at %s is rolled back although its destination is gone, while a resume changes nothing",
     async (at) => {
       const { root, out, original } = await cutOff(at);

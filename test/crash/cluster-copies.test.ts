@@ -7,6 +7,7 @@ import { describe, expect, it } from "vitest";
 import { en } from "../../src/report/messages/en.ts";
 import { cliEn } from "../../src/report/messages/cli-en.ts";
 import { runCli, spawnCli, type ProcessResult } from "../support/cli.ts";
+import { selectFailpoints } from "../support/crash-points.ts";
 import { fixture } from "../support/fixtures.ts";
 import { snapshotTree } from "../support/tree.ts";
 import { anyText, anyValue, messagePattern } from "../support/catalog-patterns.ts";
@@ -52,10 +53,10 @@ async function isRenewed({ at }: Scene): Promise<boolean> {
   return code === 0 && out.includes(en.plan.nothing);
 }
 
-const points = ["run.after-all-staged", "run.after-swap:20", "run.after-effect:2", "run.before-ended"];
+const points = ["run.after-swap:20", ...selectFailpoints(["run.after-all-staged", "run.after-effect:2"])];
 
 describe("a run whose original machine is lost", { timeout: 900_000 }, () => {
-  it.each(points)(
+  it.each([...points, ...selectFailpoints(["run.before-ended"])])(
     "resumes from the journal copies after a kill at %s, and rolls back to the original files",
     async (point) => {
       const scene = setUp();
@@ -74,17 +75,14 @@ describe("a run whose original machine is lost", { timeout: 900_000 }, () => {
     },
   );
 
-  it.each(["run.after-all-staged", "run.after-swap:20", "run.after-effect:2"])(
-    "rolls back from the journal copies after a kill at %s",
-    async (point) => {
-      const scene = setUp();
-      await killed([...renew, ...scene.at("first")], point);
-      const back = await runCli(["rollback", "--yes", ...scene.at("second")]);
-      expect([back.code, back.err]).toEqual([0, ""]);
-      expect(scene.trees()).toEqual(scene.before);
-      expect((await runCli(["resume", ...scene.at("second")])).out).toContain(cliEn.nothingToResume);
-    },
-  );
+  it.each(points)("rolls back from the journal copies after a kill at %s", async (point) => {
+    const scene = setUp();
+    await killed([...renew, ...scene.at("first")], point);
+    const back = await runCli(["rollback", "--yes", ...scene.at("second")]);
+    expect([back.code, back.err]).toEqual([0, ""]);
+    expect(scene.trees()).toEqual(scene.before);
+    expect((await runCli(["resume", ...scene.at("second")])).out).toContain(cliEn.nothingToResume);
+  });
 
   it("completes a rollback started on another machine, and the original machine detects it", async () => {
     const scene = setUp();

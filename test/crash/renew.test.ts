@@ -22,6 +22,7 @@ import {
   validPairs,
   wholeTree,
 } from "../support/operator.ts";
+import { selectFailpoints } from "../support/crash-points.ts";
 import { type CrashSnapshots, captureCrashSnapshots } from "../support/crash-snapshots.ts";
 
 /** Only a rollback hits these: see test/crash/rollback.test.ts. */
@@ -78,31 +79,34 @@ const points: readonly string[] = [
 async function renewalCopied(): Promise<CrashSnapshots & { readonly original: Record<string, string> }> {
   const root = expiredMaster();
   const original = wholeTree(root);
-  return { original, ...(await captureCrashSnapshots(root, points, ...renewal)) };
+  return { original, ...(await captureCrashSnapshots(root, selectFailpoints(points), ...renewal)) };
 }
 
 describe.concurrent("a renewal killed with SIGKILL", () => {
   const wrecks = renewalCopied();
 
-  it.each(points)("at %s is resumed, and rolled back to the original files", async (failpoint) => {
-    const { original, whole, at } = await wrecks;
-    const root = at(failpoint);
-    expect(brokenPairs(root)).toEqual(betweenHalves.has(failpoint) ? ["apiserver"] : []);
-    const run = await unfinishedBy(root);
-    expect(run !== null).toBe(!beforeRun.has(failpoint) && !failpointsAfterRun.has(failpoint));
-    const keys = keyPieces(root);
-    const second = run === null ? null : copyOf(root);
+  it.each(selectFailpoints(points))(
+    "at %s is resumed, and rolled back to the original files",
+    async (failpoint) => {
+      const { original, whole, at } = await wrecks;
+      const root = at(failpoint);
+      expect(brokenPairs(root)).toEqual(betweenHalves.has(failpoint) ? ["apiserver"] : []);
+      const run = await unfinishedBy(root);
+      expect(run !== null).toBe(!beforeRun.has(failpoint) && !failpointsAfterRun.has(failpoint));
+      const keys = keyPieces(root);
+      const second = run === null ? null : copyOf(root);
 
-    const output = [whole, await goOn(root, failpoint, original)];
-    expect(brokenPairs(root)).toEqual([]);
-    expect(pairsOfRenewal.filter((name) => !validPairs(root).includes(name))).toEqual([]);
-    if (!failpointsAfterRun.has(failpoint)) expectTidy(root, original);
-    expectNoKeys(root, output, keys);
-    output.push(await expectRolledBack(root, original));
-    expectNoKeys(root, output, keys);
+      const output = [whole, await goOn(root, failpoint, original)];
+      expect(brokenPairs(root)).toEqual([]);
+      expect(pairsOfRenewal.filter((name) => !validPairs(root).includes(name))).toEqual([]);
+      if (!failpointsAfterRun.has(failpoint)) expectTidy(root, original);
+      expectNoKeys(root, output, keys);
+      output.push(await expectRolledBack(root, original));
+      expectNoKeys(root, output, keys);
 
-    if (second !== null) await expectRolledBack(second, original);
-  });
+      if (second !== null) await expectRolledBack(second, original);
+    },
+  );
 });
 
 /** Runs `resume`. If no run had started, it reports that and changes nothing, and the renewal is repeated. */
@@ -126,23 +130,22 @@ describe("the failpoints tested in this directory", () => {
 });
 
 describe.concurrent("a renewal of every certificate killed with SIGKILL", () => {
-  it.each(["run.after-issue", "run.after-all-staged", "run.after-swap:9", "run.before-prove"])(
-    "at %s is resumed, and rolled back to the original files",
-    async (failpoint) => {
-      const root = expiredMaster();
-      const original = wholeTree(root);
-      const killed = await killedAt(root, failpoint, "renew", "--yes", "--key-algorithm", "ECDSA-P256");
-      expect(killed.signal).toBe("SIGKILL");
-      const keys = keyPieces(root);
-      const resumed = await on(root, "resume");
-      expect(resumed).toMatchObject({ code: 0, err: "" });
-      expect(validPairs(root)).toHaveLength(12);
-      expect(brokenPairs(root)).toEqual([]);
-      expectTidy(root, original);
-      const undone = await expectRolledBack(root, original);
-      expectNoKeys(root, [killed, resumed, undone], keys);
-    },
-  );
+  it.each(
+    selectFailpoints(["run.after-issue", "run.after-all-staged", "run.after-swap:9", "run.before-prove"]),
+  )("at %s is resumed, and rolled back to the original files", async (failpoint) => {
+    const root = expiredMaster();
+    const original = wholeTree(root);
+    const killed = await killedAt(root, failpoint, "renew", "--yes", "--key-algorithm", "ECDSA-P256");
+    expect(killed.signal).toBe("SIGKILL");
+    const keys = keyPieces(root);
+    const resumed = await on(root, "resume");
+    expect(resumed).toMatchObject({ code: 0, err: "" });
+    expect(validPairs(root)).toHaveLength(12);
+    expect(brokenPairs(root)).toEqual([]);
+    expectTidy(root, original);
+    const undone = await expectRolledBack(root, original);
+    expectNoKeys(root, [killed, resumed, undone], keys);
+  });
 
   it("keeps the existing keys when requested", async () => {
     const root = expiredMaster();

@@ -18,6 +18,7 @@ import {
   renewal,
   validPairs,
 } from "../support/operator.ts";
+import { selectFailpoints } from "../support/crash-points.ts";
 import { type CrashSnapshots, captureCrashSnapshots } from "../support/crash-snapshots.ts";
 
 /** A control-plane node on which the process was killed at the failpoint. Each is created once. */
@@ -62,7 +63,7 @@ interface Resume extends CrashSnapshots {
 async function resumeCopied(wreckAt: string, points: readonly string[]): Promise<Resume> {
   const { root, original } = await copyOfWreck(wreckAt);
   const keys = keyPieces(root);
-  return { original, keys, ...(await captureCrashSnapshots(root, points, "resume")) };
+  return { original, keys, ...(await captureCrashSnapshots(root, selectFailpoints(points), "resume")) };
 }
 
 async function expectResumable(resume: Promise<Resume>, failpoint: string): Promise<void> {
@@ -83,28 +84,37 @@ async function expectResumable(resume: Promise<Resume>, failpoint: string): Prom
 describe.concurrent("a resume that repeats its steps, killed with SIGKILL", () => {
   const resume = resumeCopied("file.after-first-bytes:2", startingAgain);
 
-  it.each(startingAgain)("at %s is resumed again", (failpoint) => expectResumable(resume, failpoint));
+  it.each(selectFailpoints(startingAgain))("at %s is resumed again", (failpoint) =>
+    expectResumable(resume, failpoint),
+  );
 });
 
 describe.concurrent("a resume that rolls forward, killed with SIGKILL", () => {
   const resume = resumeCopied("run.after-swap-intent", goingForward);
 
-  it.each(goingForward)("at %s is resumed again", (failpoint) => expectResumable(resume, failpoint));
+  it.each(selectFailpoints(goingForward))("at %s is resumed again", (failpoint) =>
+    expectResumable(resume, failpoint),
+  );
 
   const fromPair = ["journal.before-append", "file.after-rename", "run.after-effect"];
   const resumeFromPair = resumeCopied("run.between-pair", fromPair);
 
-  it.each(fromPair)("at %s is resumed again although it started in the middle of a key pair", (failpoint) =>
-    expectResumable(resumeFromPair, failpoint),
+  it.each(selectFailpoints(fromPair))(
+    "at %s is resumed again although it started in the middle of a key pair",
+    (failpoint) => expectResumable(resumeFromPair, failpoint),
   );
 
-  it.each(["rollback.before-ended", "rollback.after-undo", "rollback.after-started"])(
-    "leaves a run that can be rolled back, even if the rollback is killed at %s",
-    async (failpoint) => {
-      const { root, original } = await copyOfWreck("run.between-pair");
-      expect((await killedAt(root, failpoint, "rollback", "last", "--yes")).signal).toBe("SIGKILL");
-      await expectRolledBack(copyOf(root), original, "resume");
-      await expectRolledBack(root, original);
-    },
-  );
+  it.each(
+    selectFailpoints([
+      "rollback.before-ended",
+      "rollback.after-undo-intent",
+      "rollback.after-undo",
+      "rollback.after-started",
+    ]),
+  )("leaves a run that can be rolled back, even if the rollback is killed at %s", async (failpoint) => {
+    const { root, original } = await copyOfWreck("run.between-pair");
+    expect((await killedAt(root, failpoint, "rollback", "last", "--yes")).signal).toBe("SIGKILL");
+    await expectRolledBack(copyOf(root), original, "resume");
+    await expectRolledBack(root, original);
+  });
 });

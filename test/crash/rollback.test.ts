@@ -16,6 +16,7 @@ import {
   unfinishedBy,
   wholeTree,
 } from "../support/operator.ts";
+import { selectFailpoints } from "../support/crash-points.ts";
 import { type CrashSnapshots, captureCrashSnapshots } from "../support/crash-snapshots.ts";
 
 function renewed(): Promise<Master> {
@@ -52,46 +53,45 @@ const later = [
 ];
 const betweenHalves = new Set<string>(["file.after-rename:3", "rollback.after-undo:3"]);
 
+const selected = selectFailpoints([...points, ...later]);
+
 async function rollbackCopied(): Promise<CrashSnapshots & { readonly master: Master }> {
   const master = await renewed();
   return {
     master,
-    ...(await captureCrashSnapshots(copyOf(master.root), [...points, ...later], "rollback", "last", "--yes")),
+    ...(await captureCrashSnapshots(copyOf(master.root), selected, "rollback", "last", "--yes")),
   };
 }
 
 describe.concurrent("a rollback killed with SIGKILL", () => {
   const wrecks = rollbackCopied();
 
-  it.each([...points, ...later])(
-    "at %s restores the original files through rollback or resume",
-    async (failpoint) => {
-      const { master, whole, at } = await wrecks;
-      const { original } = master;
-      const after = wholeTree(master.root);
-      const keys = keyPieces(master.root);
-      const root = at(failpoint);
-      expect(brokenPairs(root)).toEqual(betweenHalves.has(failpoint) ? ["apiserver"] : []);
-      const isOpen = !beforeBegin.has(failpoint) && !behind.has(failpoint);
-      expect((await unfinishedBy(root)) !== null).toBe(isOpen);
+  it.each(selected)("at %s restores the original files through rollback or resume", async (failpoint) => {
+    const { master, whole, at } = await wrecks;
+    const { original } = master;
+    const after = wholeTree(master.root);
+    const keys = keyPieces(master.root);
+    const root = at(failpoint);
+    expect(brokenPairs(root)).toEqual(betweenHalves.has(failpoint) ? ["apiserver"] : []);
+    const isOpen = !beforeBegin.has(failpoint) && !behind.has(failpoint);
+    expect((await unfinishedBy(root)) !== null).toBe(isOpen);
 
-      if (isOpen) {
-        const other = copyOf(root);
-        const resumed = await expectRolledBack(other, original, "resume");
-        expectNoKeys(other, [whole, resumed], keys);
-      }
-      if (!behind.has(failpoint)) {
-        if (beforeBegin.has(failpoint)) expect(liveOf(wholeTree(root))).toEqual(liveOf(after));
-        expectNoKeys(root, [whole, await expectRolledBack(root, original)], keys);
-        return;
-      }
-      const again = await on(root, "rollback", "last", "--yes");
-      expect(again).toMatchObject({ code: 4, out: "" });
-      expect(again.err).toContain("error: ");
-      expect(wholeTree(root)).toEqual(original);
-      expectTidy(root, original);
-    },
-  );
+    if (isOpen) {
+      const other = copyOf(root);
+      const resumed = await expectRolledBack(other, original, "resume");
+      expectNoKeys(other, [whole, resumed], keys);
+    }
+    if (!behind.has(failpoint)) {
+      if (beforeBegin.has(failpoint)) expect(liveOf(wholeTree(root))).toEqual(liveOf(after));
+      expectNoKeys(root, [whole, await expectRolledBack(root, original)], keys);
+      return;
+    }
+    const again = await on(root, "rollback", "last", "--yes");
+    expect(again).toMatchObject({ code: 4, out: "" });
+    expect(again.err).toContain("error: ");
+    expect(wholeTree(root)).toEqual(original);
+    expectTidy(root, original);
+  });
 });
 
 /** Ignores temporary files, which the next run sweeps. */

@@ -18,6 +18,7 @@ import {
   wholeTree,
 } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
+import { selectFailpoints } from "../support/crash-points.ts";
 import { type CrashSnapshots, captureCrashSnapshots } from "../support/crash-snapshots.ts";
 
 const names = ["apiserver", "admin.conf"] as const;
@@ -54,7 +55,7 @@ const asking = [
 ] as const;
 
 describe.concurrent("CSR generation killed with SIGKILL", () => {
-  it.each(asking)(
+  it.each(selectFailpoints(asking))(
     "at %s is completed by repeating the command, and CSRs already written stay valid",
     needs("openssl"),
     async (at) => {
@@ -99,7 +100,14 @@ async function installationCopied(): Promise<CrashSnapshots & Site> {
   signAll(here.team);
   return {
     ...here,
-    ...(await captureCrashSnapshots(here.root, installing, "renew", "--signed", here.team.answers, "--yes")),
+    ...(await captureCrashSnapshots(
+      here.root,
+      selectFailpoints(installing),
+      "renew",
+      "--signed",
+      here.team.answers,
+      "--yes",
+    )),
   };
 }
 
@@ -109,21 +117,24 @@ describe.concurrent("an installation killed with SIGKILL", needs("openssl"), () 
     wrecks = await installationCopied();
   });
 
-  it.each(installing)("at %s is resumed, and rolled back to the original files", async (failpoint) => {
-    const { team, original, whole, at } = wrecks;
-    const root = at(failpoint);
-    expect(await unfinishedBy(root)).not.toBeNull();
-    const keys = keyPieces(root);
-    const resumed = await on(root, "resume");
-    expect(resumed).toMatchObject({ code: 0, err: "" });
-    expect(installed({ root, team })).toBe(true);
-    expect(leftovers(root)).toEqual([]);
-    expect(pending(root)).toEqual([]);
-    expect(await on(root, "rollback", "last", "--yes")).toMatchObject({ code: 0, err: "" });
-    expect(wholeTree(root)).toEqual(original);
-    expectTidy(root, original);
-    expectNoKeys(root, [whole, resumed], keys);
-  });
+  it.each(selectFailpoints(installing))(
+    "at %s is resumed, and rolled back to the original files",
+    async (failpoint) => {
+      const { team, original, whole, at } = wrecks;
+      const root = at(failpoint);
+      expect(await unfinishedBy(root)).not.toBeNull();
+      const keys = keyPieces(root);
+      const resumed = await on(root, "resume");
+      expect(resumed).toMatchObject({ code: 0, err: "" });
+      expect(installed({ root, team })).toBe(true);
+      expect(leftovers(root)).toEqual([]);
+      expect(pending(root)).toEqual([]);
+      expect(await on(root, "rollback", "last", "--yes")).toMatchObject({ code: 0, err: "" });
+      expect(wholeTree(root)).toEqual(original);
+      expectTidy(root, original);
+      expectNoKeys(root, [whole, resumed], keys);
+    },
+  );
 
   it("resumes without the signed certificates after staging, and changes nothing if killed before staging", async () => {
     for (const [at, code] of [

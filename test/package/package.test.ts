@@ -8,35 +8,12 @@ import { zh } from "../../src/report/messages/zh.ts";
 import { bundledNode } from "../../scripts/bundled-node.mjs";
 import { person } from "../support/age.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
+import { buildPackages, createFakeNode, unpack } from "../support/packages.ts";
 import { needs } from "../support/prerequisites.ts";
+import { describeBundles } from "./bundles-suite.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
-
-/** A small substitute for the downloaded Node.js that shows which binary ran. */
-function standIn(): string {
-  const path = join(freshFolder(), "node");
-  writeFileSync(path, `#!/bin/sh\nBUNDLED=yes exec '${process.execPath}' "$@"\n`, { mode: 0o755 });
-  writeFileSync(join(path, "../LICENSE"), "Node.js is licensed for use as follows\n");
-  return path;
-}
-
-function build(platforms: readonly string[], nodeBinary: string): string {
-  const out = join(freshFolder(), "out");
-  const words = platforms.flatMap((platform) => ["--platform", platform]);
-  execFileSync(
-    process.execPath,
-    [join(root, "scripts/package.mjs"), "--out", out, "--node-binary", nodeBinary, ...words],
-    { env: { PATH: process.env["PATH"] ?? "", GOGC: "400", SOURCE_DATE_EPOCH: "1700000000" } },
-  );
-  return out;
-}
-
-function unpack(archive: string): string {
-  const directory = freshFolder();
-  execFileSync("tar", ["-x", "-z", "-f", archive, "-C", directory]);
-  return join(directory, archive.replace(/^.*\/|\.tar\.gz$/g, ""));
-}
 
 /** Creates a directory that contains only these programs. */
 function pathWith(...programs: readonly string[]): string {
@@ -61,30 +38,18 @@ interface Loader {
   cacheOf(name: string): string;
 }
 
-/** Rebuilds the bundle and returns every file that esbuild read, relative to the root. */
-function inputsOfBundles(dist: string): readonly string[] {
-  const program = `import { bundle } from ${JSON.stringify(join(root, "scripts/bundle.mjs"))};
-    const metafiles = await bundle(${JSON.stringify(dist)});
-    console.log(JSON.stringify(metafiles.flatMap(({ inputs }) => Object.keys(inputs))));`;
-  const words = ["--input-type=module", "-e", program];
-  return JSON.parse(execFileSync(process.execPath, words, { encoding: "utf8" })) as readonly string[];
-}
-
 describe("the packages", () => {
   let out = "";
-  let again = "";
   let nodeBinary = "";
 
   beforeAll(() => {
-    nodeBinary = standIn();
-    out = build(["any", "linux-x64"], nodeBinary);
-    again = build(["any", "linux-x64"], nodeBinary);
+    nodeBinary = createFakeNode();
+    out = buildPackages(nodeBinary);
   });
 
-  it("are reproducible byte for byte, and match their listed checksums", () => {
-    for (const name of [`perennial-${version}.tar.gz`, `perennial-${version}-linux-x64.tar.gz`]) {
-      expect(readFileSync(join(again, name)).equals(readFileSync(join(out, name)))).toBe(true);
-    }
+  describeBundles(() => unpack(join(out, `perennial-${version}.tar.gz`)));
+
+  it("match their listed checksums", () => {
     const sums = spawnSync("sha256sum", ["-c", "SHA256SUMS"], { cwd: out, encoding: "utf8" });
     expect(sums.stdout).toBe(`perennial-${version}.tar.gz: OK\nperennial-${version}-linux-x64.tar.gz: OK\n`);
   });
@@ -192,33 +157,11 @@ describe("the packages", () => {
     expect(run(join(home, "bin/perennial"), ["check", "--root", tree], environment).code).toBe(3);
   });
 
-  it("include the licence of every bundled component", () => {
-    const dist = join(freshFolder(), "dist");
-    const inputs = inputsOfBundles(dist);
-    const directories = inputs.flatMap(
-      (path) => /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? [],
-    );
-    const bundled = [...new Set(directories)].map((directory) => join(root, directory));
-    expect(bundled.length).toBeGreaterThan(8);
+  it("include the licences of the bundles, and that of Node.js where it is bundled", () => {
     for (const name of [`perennial-${version}`, `perennial-${version}-linux-x64`]) {
       const home = unpack(join(out, `${name}.tar.gz`));
       const text = readFileSync(join(home, "THIRD-PARTY-LICENSES"), "utf8");
-      expect(text.startsWith(readFileSync(join(dist, "THIRD-PARTY-LICENSES"), "utf8"))).toBe(true);
-      for (const directory of bundled) {
-        const about = JSON.parse(readFileSync(join(directory, "package.json"), "utf8")) as Record<
-          string,
-          string
-        >;
-        expect(text).toContain(`\n${about["name"]} ${about["version"]} (`);
-        const file = readdirSync(directory).find((each) => /^licen[cs]e/i.test(each));
-        // If a package has no licence file, its licence is the last section of its README.
-        const licence =
-          file === undefined
-            ? readFileSync(join(directory, "README.md"), "utf8").split(/^#+ *licen[cs]e *$/im)[1]
-            : readFileSync(join(directory, file), "utf8");
-        expect(licence?.trim()).toMatch(/[^]{200}/);
-        expect(text).toContain(licence?.trim());
-      }
+      expect(text).toMatch(/^commander \S+ \(/m);
       expect(text.includes(`Node.js ${bundledNode.version}`)).toBe(name.endsWith("x64"));
       expect(existsSync(join(home, "node/LICENSE"))).toBe(name.endsWith("x64"));
     }

@@ -11,10 +11,10 @@ describe("needs", () => {
   it("skips a test and names the missing program, also behind a capability", () => {
     const directory = freshFolder();
     vi.stubEnv("KUBEBUILDER_ASSETS", directory);
-    vi.stubEnv("PERENNIAL_TEST_FULL", "");
-    expect(needs("kubernetes", "full-run")).toEqual({
+    vi.stubEnv("PATH", directory);
+    expect(needs("kubernetes", "cfssl")).toEqual({
       skip: true,
-      meta: { missing: ["kubernetes", "full-run"] },
+      meta: { missing: ["kubernetes", "cfssl"] },
     });
     expect(needs("api-server").meta?.missing).toContain("kubernetes");
     expect(() => programPath("kubernetes")).toThrow('declare it with needs("kubernetes")');

@@ -20,7 +20,6 @@ type CapabilityName =
   | "cluster"
   | "device-files"
   | "extended-attributes"
-  | "full-run"
   | "immutable-files"
   | "lab"
   | "lab-hosts"
@@ -78,7 +77,6 @@ const capabilities: Readonly<Record<CapabilityName, Capability>> = {
     requires: ["getfattr"],
     probe: () => inScratchDirectory("setfattr -n user.perennial -v x file"),
   },
-  "full-run": { probe: () => process.env["PERENNIAL_TEST_FULL"] === "1" },
   "immutable-files": {
     requires: ["root", "chattr"],
     probe: () => inScratchDirectory("chattr +i file && chattr -i file"),

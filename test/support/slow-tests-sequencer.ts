@@ -5,11 +5,11 @@ import { BaseSequencer } from "vitest/node";
 /** Path prefixes, slowest files first. Labs wait for clusters, crash tests try every step, and commands generate keys. */
 const longest = [
   "test/e2e/",
+  "test/release/",
   "test/lab/faults",
   "test/lab/hosts",
   "test/lab/one-host",
   "test/lab/",
-  "test/engine/cluster-crash",
   "test/package/",
   "test/crash/",
   "test/drivers/exec/",

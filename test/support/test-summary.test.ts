@@ -38,9 +38,9 @@ it("names each missing prerequisite with the number of its tests and a remedy", 
 });
 
 it("counts a skipped test as failed in CI, unless it is opt-in", () => {
-  const tests = [passing, lacking("kubernetes"), lacking("root"), lacking("full-run"), lacking("chronyd")];
+  const tests = [passing, lacking("kubernetes"), lacking("root"), lacking("chronyd")];
   const { lines, failed } = summarize([report(...tests)], { ...options, isCi: true });
-  expect([lines.at(-1), failed]).toEqual(["1 passed, 2 failed, 2 skipped", 2]);
+  expect([lines.at(-1), failed]).toEqual(["1 passed, 2 failed, 1 skipped", 2]);
 });
 
 it("counts failed tests, files that do not load and runs without a report", () => {

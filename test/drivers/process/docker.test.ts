@@ -1,10 +1,8 @@
 // docker against a real dockerd.
-import { execSync, spawn } from "node:child_process";
-import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { execSync } from "node:child_process";
+import { mkdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { followJob } from "../../../src/app/job/follow-job.ts";
 import { openLocalHost } from "../../../src/drivers/exec/local-host.ts";
 import { openProcesses } from "../../../src/drivers/process/open-processes.ts";
 import type { NodeProcesses } from "../../../src/engine/ports/node-processes.ts";
@@ -17,9 +15,6 @@ import { toolCommand } from "../../../src/report/tool-command.ts";
 import { deafLine, politeLine } from "./support/image.ts";
 import { startDocker, type Docker } from "./support/docker.ts";
 import { inScript } from "./support/script-functions.ts";
-import { finished } from "../../support/cli.ts";
-import { failureOf } from "../../support/errors.ts";
-import { memoryCluster } from "../../support/memory-cluster.ts";
 import { needs } from "../../support/prerequisites.ts";
 import { localShell, typeAdvice } from "../../support/type-advice.ts";
 import { lostLogin } from "./support/expired-kube-vip.ts";
@@ -94,32 +89,6 @@ describe("a real docker", needs("root", "dockerd", "docker", "containerd", "ctr"
       { shell },
     );
     expect(running()).toEqual(others);
-  });
-
-  // npm fetches Node.js for the image.
-  it("runs a Job's missing image after it is built and loaded as advised", needs("full-run"), async () => {
-    const root = join(import.meta.dirname, "../../..");
-    const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
-    const image = `perennial:${version}`;
-    const job = { metadata: { name: "renew", namespace: "default" } };
-    const status = { containerStatuses: [{ image, state: { waiting: { reason: "ErrImagePull" } } }] };
-    const kube = {
-      ...memoryCluster().client,
-      get: async () => job,
-      list: async () => ({ items: [{ ...job, spec: { nodeName: "m1" }, status }], resourceVersion: "1" }),
-    };
-    const timer = { elapsedMs: () => 0, sleep: (ms: number) => sleep(ms) };
-    const lacking = failureOf(() =>
-      followJob(kube, job, { timer, signal: AbortSignal.timeout(60_000), onText: () => {} }),
-    );
-    const FILE = join(root, `dist-packages/perennial-${version}-image-linux-${process.arch}.tar`);
-    rmSync(FILE, { force: true });
-    const env = { ...process.env, DOCKER_HOST: `unix://${docker.socket}` };
-    const shell = (command: string) => finished(spawn("sh", ["-c", command], { cwd: root, env }));
-    await typeAdvice("error job-not-started: npm, docker", lacking, { shell, fill: { FILE } });
-    expect(
-      docker.docker("run", "--rm", "--pull", "never", "--network", "none", image, "--version"),
-    ).toContain(version);
   });
 
   it("removes a container that has crashed", async () => {

@@ -5,14 +5,15 @@ import { chmodSync, existsSync, mkdtempSync, readFileSync, readdirSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { renderScript } from "../../../src/report/script/render-script.ts";
-import { scriptMessages } from "../../../src/report/script/messages.ts";
-import { runCli } from "../../support/cli.ts";
-import { fixture } from "../../support/fixtures.ts";
-import { needs } from "../../support/prerequisites.ts";
-import { planFor } from "../../support/script-plan.ts";
-import { faultsOf, keysLeft, killedAfter, runScript, withText, workOf } from "../../support/script-run.ts";
-import { snapshotTree } from "../../support/tree.ts";
+import { renderScript } from "../../src/report/script/render-script.ts";
+import { scriptMessages } from "../../src/report/script/messages.ts";
+import { runCli } from "../support/cli.ts";
+import { isExhaustive } from "../support/crash-points.ts";
+import { fixture } from "../support/fixtures.ts";
+import { needs } from "../support/prerequisites.ts";
+import { planFor } from "../support/script-plan.ts";
+import { faultsOf, keysLeft, killedAfter, runScript, withText, workOf } from "../support/script-run.ts";
+import { snapshotTree } from "../support/tree.ts";
 
 const tree = "kubeadm-ecdsa-expired/m1";
 const names = ["apiserver"];
@@ -46,6 +47,11 @@ async function wrecksOf(script: string, command: string, root: string): Promise<
   });
 }
 
+/** Selects the trees to test, with their indexes. A step changes the disk several times, so `npm test` takes one in three. */
+function select(wrecks: readonly string[]): readonly (readonly [number, string])[] {
+  return [...wrecks.entries()].filter(([index]) => isExhaustive || index % 3 === 1);
+}
+
 async function scriptFor(): Promise<string> {
   return renderScript(await planFor(fixture(tree), { names }), { lang: "en" });
 }
@@ -75,12 +81,12 @@ function copyOf(root: string): string {
 }
 
 describe("a script that is killed", needs("openssl"), () => {
-  it("resumes or rolls back from any point at which apply was killed", { timeout: 900_000 }, async () => {
+  it("resumes or rolls back from any point at which apply was killed", async () => {
     const script = await scriptFor();
     const before = snapshotTree(fixture(tree));
     const wrecks = await wrecksOf(script, "apply", fixture(tree));
     expect(wrecks.length).toBeGreaterThan(15);
-    for (const [killAt, root] of wrecks.entries()) {
+    for (const [killAt, root] of select(wrecks)) {
       const other = copyOf(root);
       const applied = await runScript(script, ["apply", "--yes", "--root", root]);
       expect({ killAt, ...applied }).toMatchObject({ code: 0 });
@@ -93,14 +99,14 @@ describe("a script that is killed", needs("openssl"), () => {
     }
   });
 
-  it("rolls back from any point at which undo was killed", { timeout: 900_000 }, async () => {
+  it("rolls back from any point at which undo was killed", async () => {
     const script = await scriptFor();
     const done = fixture(tree);
     const before = snapshotTree(done);
     expect(await runScript(script, ["apply", "--yes", "--root", done])).toMatchObject({ code: 0 });
     const wrecks = await wrecksOf(script, "undo", done);
     expect(wrecks.length).toBeGreaterThan(5);
-    for (const [killAt, root] of wrecks.entries()) {
+    for (const [killAt, root] of select(wrecks)) {
       const next = await runScript(script, ["undo", "--yes", "--root", root]);
       expect({ killAt, ...next }).toMatchObject({ code: 0 });
       expect({ killAt, tree: snapshotTree(root) }).toEqual({ killAt, tree: before });

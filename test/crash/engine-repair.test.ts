@@ -7,6 +7,7 @@ import { resumeRun } from "../../src/engine/resume-run.ts";
 import { rollbackRun } from "../../src/engine/rollback-run.ts";
 import { runPlan } from "../../src/engine/run-plan.ts";
 import { listRuns } from "../../src/engine/runs.ts";
+import { selectHits } from "../support/crash-points.ts";
 import { configuration, MemoryRepair, policyPointer, type WebhookSetup } from "../support/memory-repair.ts";
 import { Crash, type MemoryProcess } from "../support/memory-world.ts";
 
@@ -30,18 +31,32 @@ const scenarios: readonly Scenario[] = [
 
 const rollBack = ({ ports }: MemoryProcess) => rollbackRun(ports, "last", { acceptExpired: true });
 
-/** Runs `action` in a process that dies at its nth failpoint. Returns false if it has fewer. */
+/** Runs `action` to its end, which must pass more than `minimum` failpoints, and selects where to kill it. */
+async function selectKills(
+  cluster: MemoryRepair,
+  minimum: number,
+  action: (process: MemoryProcess) => Promise<unknown>,
+): Promise<readonly number[]> {
+  const process = cluster.spawn();
+  await action(process);
+  expect(process.hits.length).toBeGreaterThan(minimum);
+  const selected = selectHits(process.hits);
+  expect(selected).not.toEqual([]);
+  return selected;
+}
+
+/** Runs `action` in a process that dies at its nth failpoint. */
 async function dies(
   cluster: MemoryRepair,
   dieAt: number,
   action: (process: MemoryProcess) => Promise<unknown>,
-): Promise<boolean> {
+): Promise<void> {
   const process = cluster.spawn({ dieAt });
   await action(process).catch((error: unknown) => {
     if (!(error instanceof Crash) && !(process.isDead && isAppError(error))) throw error;
   });
   cluster.world.reboot(true);
-  return process.isDead;
+  expect(process.isDead, `at ${dieAt}`).toBe(true);
 }
 
 async function stateOf(cluster: MemoryRepair): Promise<string> {
@@ -69,13 +84,17 @@ function expectClean(cluster: MemoryRepair, { leafDays = 10 }: Scenario, label: 
 describe.each(scenarios)("a crash in the repair of $name", (scenario) => {
   const create = (): MemoryRepair =>
     Object.assign(new MemoryRepair(scenario), { reloadsItself: scenario.reloadsItself === true });
+  const selectKillsOfRun = (): Promise<readonly number[]> => {
+    const cluster = create();
+    const plan = cluster.plan();
+    return selectKills(cluster, 40, ({ ports }) => runPlan(ports, plan));
+  };
 
   it("is resumed", async () => {
-    for (let dieAt = 0; ; dieAt++) {
+    for (const dieAt of await selectKillsOfRun()) {
       const cluster = create();
       const plan = cluster.plan();
-      if (!(await dies(cluster, dieAt, ({ ports }) => runPlan(ports, plan))))
-        return expect(dieAt).toBeGreaterThan(40);
+      await dies(cluster, dieAt, ({ ports }) => runPlan(ports, plan));
       await finish(cluster, plan);
       expect([await stateOf(cluster), cluster.isTrusted(), cluster.bundle().length], `at ${dieAt}`).toEqual([
         "succeeded",
@@ -90,11 +109,10 @@ describe.each(scenarios)("a crash in the repair of $name", (scenario) => {
   });
 
   it("is rolled back", async () => {
-    for (let dieAt = 0; ; dieAt++) {
+    for (const dieAt of await selectKillsOfRun()) {
       const cluster = create();
       const [plan, before] = [cluster.plan(), cluster.snapshot()];
-      if (!(await dies(cluster, dieAt, ({ ports }) => runPlan(ports, plan))))
-        return expect(dieAt).toBeGreaterThan(40);
+      await dies(cluster, dieAt, ({ ports }) => runPlan(ports, plan));
       if ((await stateOf(cluster)) !== "none") expect((await rollBack(cluster.spawn())).error).toBeNull();
       expect(cluster.snapshot(), `at ${dieAt}`).toEqual(before);
       expectClean(cluster, scenario, `at ${dieAt}`);
@@ -102,11 +120,13 @@ describe.each(scenarios)("a crash in the repair of $name", (scenario) => {
   });
 
   it("leaves a rollback that can be finished", async () => {
-    for (let dieAt = 0; ; dieAt++) {
+    const repaired = create();
+    await finish(repaired, repaired.plan());
+    for (const dieAt of await selectKills(repaired, 20, rollBack)) {
       const cluster = create();
       const before = cluster.snapshot();
       await finish(cluster, cluster.plan());
-      if (!(await dies(cluster, dieAt, rollBack))) return expect(dieAt).toBeGreaterThan(20);
+      await dies(cluster, dieAt, rollBack);
       const state = await stateOf(cluster);
       if (state === "succeeded") await rollBack(cluster.spawn());
       if (state === "rolling-back") await resumeRun(cluster.spawn().ports, undefined);
@@ -118,12 +138,14 @@ describe.each(scenarios)("a crash in the repair of $name", (scenario) => {
 
 describe("a crash in the approval of CSRs", () => {
   it("is resumed", async () => {
-    for (let dieAt = 0; ; dieAt++) {
+    const whole = new MemoryRepair();
+    for (const node of ["w1", "w2"]) whole.requestCertificate(node);
+    const approval = whole.plan([{ kind: "kubelet-csrs" }]);
+    for (const dieAt of await selectKills(whole, 20, ({ ports }) => runPlan(ports, approval))) {
       const cluster = new MemoryRepair();
       const refs = ["w1", "w2"].map((node) => cluster.requestCertificate(node));
       const plan = cluster.plan([{ kind: "kubelet-csrs" }]);
-      if (!(await dies(cluster, dieAt, ({ ports }) => runPlan(ports, plan))))
-        return expect(dieAt).toBeGreaterThan(20);
+      await dies(cluster, dieAt, ({ ports }) => runPlan(ports, plan));
       await finish(cluster, plan);
       expect(refs.map((ref) => cluster.value(ref, "/status/conditions/0/type"))).toEqual([
         "Approved",

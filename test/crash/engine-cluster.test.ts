@@ -1,16 +1,15 @@
 // SIGKILL during a rolling renewal and an outage recovery of three control-plane nodes and a worker. All
 // nodes are consistent after a resume or rollback.
 import { beforeAll, describe, expect, it } from "vitest";
-import { rollFailpoints } from "../../src/engine/failpoints.ts";
+import { liveFailpoints, rollFailpoints } from "../../src/engine/failpoints.ts";
 import { resumeRun } from "../../src/engine/resume-run.ts";
 import { rollbackRun } from "../../src/engine/rollback-run.ts";
 import { runPlan } from "../../src/engine/run-plan.ts";
 import { listRuns, unfinishedRun } from "../../src/engine/runs.ts";
+import { isExhaustive, selectHits } from "../support/crash-points.ts";
 import { expectRunning, expectWhole } from "../support/multi-node-assertions.ts";
 import { type ManyScene, manyScene } from "../support/multi-node-plans.ts";
 import type { MemoryProcess } from "../support/memory-world.ts";
-
-const isFull = process.env["PERENNIAL_TEST_FULL"] === "1";
 
 /** etcd members need a restart, so every process is restarted. */
 const scenes: Readonly<Record<"roll" | "outage", () => ManyScene>> = {
@@ -51,22 +50,10 @@ async function rollBack(scene: ManyScene): Promise<void> {
 
 const traces = new Map<string, { readonly run: readonly string[]; readonly rollback: readonly string[] }>();
 
-/**
- * Selects the last hit of each failpoint and one in `stride`, or all hits in `full` runs. The single-node
- * tests already cover every failpoint of stores and state directories.
- */
-function places(
-  hits: readonly string[],
-  {
-    stride,
-    offset,
-    edges = false,
-  }: { readonly stride: number; readonly offset: number; readonly edges?: boolean },
-): readonly number[] {
-  return hits.flatMap((name, index) => {
-    const isEdge = edges && name.startsWith("run.") && hits.lastIndexOf(name) === index;
-    return isFull || isEdge || index % stride === offset ? [index] : [];
-  });
+/** The tests of a single node cover the steps on files, so `npm test` kills only the steps on processes here. */
+function places(hits: readonly string[]): readonly number[] {
+  const names = new Set<string>([...rollFailpoints, ...liveFailpoints, "run.between-pair"]);
+  return selectHits(hits).filter((index) => isExhaustive || names.has(hits[index]!));
 }
 
 beforeAll(async () => {
@@ -77,7 +64,7 @@ beforeAll(async () => {
     await rollbackRun(second.ports, "last", { acceptExpired: true });
     traces.set(name, { run: first.hits, rollback: second.hits });
   }
-}, 900_000);
+});
 
 const traceOf = (name: string) => traces.get(name) ?? { run: [], rollback: [] };
 
@@ -91,22 +78,18 @@ describe("the failpoints", () => {
 });
 
 describe.each(["roll", "outage"] as const)("a killed %s", (name) => {
-  it(
-    "resumes from any failpoint with new certificates in every process and no unnecessary member stop",
-    { timeout: 900_000 },
-    async () => {
-      for (const dieAt of places(traceOf(name).run, { stride: 211, offset: 0, edges: true })) {
-        const scene = scenes[name]();
-        await dies(scene, dieAt, ({ ports }) => runPlan(ports, scene.plan));
-        expect([dieAt, await goOn(scene)]).toMatchObject([dieAt, { outcome: "succeeded" }]);
-        expectRunning(scene);
-        if (name === "roll") expect([dieAt, scene.many.quorumLosses]).toEqual([dieAt, 0]);
-      }
-    },
-  );
+  it("resumes from any failpoint with new certificates in every process and no unnecessary member stop", async () => {
+    for (const dieAt of places(traceOf(name).run)) {
+      const scene = scenes[name]();
+      await dies(scene, dieAt, ({ ports }) => runPlan(ports, scene.plan));
+      expect([dieAt, await goOn(scene)]).toMatchObject([dieAt, { outcome: "succeeded" }]);
+      expectRunning(scene);
+      if (name === "roll") expect([dieAt, scene.many.quorumLosses]).toEqual([dieAt, 0]);
+    }
+  });
 
-  it("rolls back to the original files from any failpoint", { timeout: 900_000 }, async () => {
-    for (const dieAt of places(traceOf(name).run, { stride: 173, offset: 61 })) {
+  it("rolls back to the original files from any failpoint", async () => {
+    for (const dieAt of places(traceOf(name).run)) {
       const scene = scenes[name]();
       await dies(scene, dieAt, ({ ports }) => runPlan(ports, scene.plan));
       await rollBack(scene);
@@ -115,7 +98,7 @@ describe.each(["roll", "outage"] as const)("a killed %s", (name) => {
     }
   });
 
-  it("is resumed after a resume that was killed as well", { timeout: 900_000 }, async () => {
+  it("is resumed after a resume that was killed as well", async () => {
     const { length } = traceOf(name).run;
     for (const [first, second] of [
       [0.35, 40],
@@ -131,8 +114,8 @@ describe.each(["roll", "outage"] as const)("a killed %s", (name) => {
     }
   });
 
-  it("completes a rollback that was killed at any failpoint when resumed", { timeout: 900_000 }, async () => {
-    for (const dieAt of places(traceOf(name).rollback, { stride: 151, offset: 35 })) {
+  it("completes a rollback that was killed at any failpoint when resumed", async () => {
+    for (const dieAt of places(traceOf(name).rollback)) {
       const scene = scenes[name]();
       await runPlan(scene.many.spawn().ports, scene.plan);
       await dies(scene, dieAt, ({ ports }) => rollbackRun(ports, "last", { acceptExpired: true }));

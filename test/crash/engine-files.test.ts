@@ -8,6 +8,7 @@ import { rollbackRun } from "../../src/engine/rollback-run.ts";
 import { runPlan } from "../../src/engine/run-plan.ts";
 import { fileFailpoints } from "../../src/engine/failpoints.ts";
 import { listRuns, unfinishedRun } from "../../src/engine/runs.ts";
+import { isExhaustive, selectHits } from "../support/crash-points.ts";
 import { Crash, MemoryWorld, type MemoryProcess } from "../support/memory-world.ts";
 import { certificateAt, leaks, mismatches } from "../support/tiny-checks.ts";
 import { installTinyCluster, paths, planFor } from "../support/tiny-cluster.ts";
@@ -79,23 +80,6 @@ async function rollBack({ world, before }: Scene): Promise<void> {
 /** The file failpoints that a complete run and a complete rollback hit, in order. */
 const trace: { run: readonly string[]; rollback: readonly string[] } = { run: [], rollback: [] };
 
-/**
- * Testing every hit takes minutes. The default is the first, second and last hit of each name, plus a sample.
- */
-const isFull = process.env["PERENNIAL_TEST_FULL"] === "1";
-
-function places(
-  hits: readonly string[],
-  { stride, offset = 0 }: { readonly stride: number; readonly offset?: number },
-): readonly number[] {
-  const all = hits.map((_, index) => index);
-  if (isFull) return all;
-  return all.filter((index) => {
-    const isFirst = hits.indexOf(hits[index]!) === index;
-    return isFirst || hits.lastIndexOf(hits[index]!) === index || index % stride === offset;
-  });
-}
-
 beforeAll(async () => {
   const { world, plan } = setUp();
   const [first, second] = [world.spawn(), world.spawn()];
@@ -117,20 +101,20 @@ describe("a killed run", () => {
   it.each([false, true])(
     "resumes from any failpoint (power lost: %s), then rolls back to the original files",
     async (powerLoss) => {
-      for (const dieAt of places(trace.run, { stride: 9 })) {
+      for (const dieAt of selectHits(trace.run)) {
         // Power loss only affects files: every method of the state directory is durable.
         if (powerLoss && !trace.run[dieAt]!.startsWith("file.")) continue;
         const scene = setUp();
         expect(await dies(scene.world, dieAt, run(scene.plan), powerLoss)).toBe(true);
         expect(await goOn(scene, scene.world.spawn())).toMatchObject({ outcome: "succeeded" });
         expectRenewed(scene);
-        if (dieAt % 4 === 0) await rollBack(scene);
+        await rollBack(scene);
       }
     },
   );
 
   it("rolls back from any failpoint without a resume", async () => {
-    for (const dieAt of places(trace.run, { stride: 12, offset: 5 })) {
+    for (const dieAt of selectHits(trace.run)) {
       const scene = setUp();
       await dies(scene.world, dieAt, run(scene.plan), dieAt % 2 === 0);
       const { ports } = scene.world.spawn();
@@ -157,14 +141,14 @@ describe("a killed run", () => {
           await rollBack(scene);
         },
       ),
-      { numRuns: isFull ? 300 : 12, ...(isFull ? {} : { seed: 7 }) },
+      { numRuns: isExhaustive ? 300 : 12, ...(isExhaustive ? {} : { seed: 7 }) },
     );
   });
 });
 
 describe("a killed rollback", () => {
   it.each(["rollback", "resume"])("is completed from any failpoint by a %s", async (how) => {
-    for (const dieAt of places(trace.rollback, { stride: 20, offset: how === "resume" ? 3 : 11 })) {
+    for (const dieAt of selectHits(trace.rollback)) {
       const scene = setUp();
       const { world } = scene;
       await runPlan(world.spawn().ports, scene.plan);

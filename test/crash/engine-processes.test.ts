@@ -6,13 +6,12 @@ import { resumeRun } from "../../src/engine/resume-run.ts";
 import { rollbackRun } from "../../src/engine/rollback-run.ts";
 import { runPlan } from "../../src/engine/run-plan.ts";
 import { listRuns, unfinishedRun } from "../../src/engine/runs.ts";
+import { selectHits } from "../support/crash-points.ts";
 import { firstCertificate } from "../support/memory-live.ts";
 import { type MemoryProcess, MemoryWorld } from "../support/memory-world.ts";
 import { leaks, mismatches } from "../support/tiny-checks.ts";
 import { paths } from "../support/tiny-cluster.ts";
 import { consumers, type LiveScene, liveScene } from "../support/tiny-live.ts";
-
-const isFull = process.env["PERENNIAL_TEST_FULL"] === "1";
 
 /**
  * The old certificates are valid, so the node is healthy after a rollback. etcd does not reload, so every
@@ -80,12 +79,6 @@ function expectBack(scene: LiveScene): void {
 
 const trace: { run: readonly string[]; rollback: readonly string[] } = { run: [], rollback: [] };
 
-/** Every hit of a live failpoint, and one in `stride` of those between the first restart and the end. */
-function places(hits: readonly string[], stride: number): readonly number[] {
-  const isLive = (name: string): boolean => (liveFailpoints as readonly string[]).includes(name);
-  return hits.flatMap((name, index) => (isFull || isLive(name) || index % stride === 0 ? [index] : []));
-}
-
 beforeAll(async () => {
   const { world, plan } = setUp();
   const [first, second] = [world.spawn(), world.spawn()];
@@ -102,7 +95,7 @@ describe("a killed run on a live node", () => {
   });
 
   it("resumes from any failpoint with new certificates everywhere, without restarting healthy processes that have them", async () => {
-    for (const dieAt of places(trace.run, 70)) {
+    for (const dieAt of selectHits(trace.run)) {
       const scene = setUp();
       await dies(scene, dieAt, ({ ports }) => runPlan(ports, scene.plan));
       expect(await goOn(scene, scene.world.spawn())).toMatchObject({ outcome: "succeeded" });
@@ -114,7 +107,7 @@ describe("a killed run on a live node", () => {
           consumer,
           1,
         ]);
-      if (dieAt % 5 === 0) await rollBack(scene);
+      await rollBack(scene);
     }
   });
 
@@ -139,7 +132,7 @@ describe("a killed run on a live node", () => {
 
   it("rolls back without a resume from any failpoint after the first restart", async () => {
     const late = trace.run.indexOf("run.before-bounce");
-    for (const dieAt of places(trace.run, 15).filter((index) => index >= late)) {
+    for (const dieAt of selectHits(trace.run).filter((index) => index >= late)) {
       const scene = setUp();
       await dies(scene, dieAt, ({ ports }) => runPlan(ports, scene.plan));
       await rollBack(scene);
@@ -149,8 +142,7 @@ describe("a killed run on a live node", () => {
 
 describe("a killed rollback on a live node", () => {
   it.each(["rollback", "resume"])("is completed from any failpoint by a %s", async (how) => {
-    const rebounces = places(trace.rollback, 60);
-    for (const dieAt of rebounces) {
+    for (const dieAt of selectHits(trace.rollback)) {
       const scene = setUp();
       await runPlan(scene.world.spawn().ports, scene.plan);
       await dies(scene, dieAt, ({ ports }) => rollbackRun(ports, "last", { acceptExpired: true }));

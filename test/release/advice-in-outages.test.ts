@@ -1,5 +1,4 @@
-// Runs advice that needs a separate outage on a lab of three control-plane nodes. It takes minutes, and runs
-// with PERENNIAL_TEST_FULL=1.
+// Runs advice that needs a separate outage on a lab of three control-plane nodes.
 import { spawn } from "node:child_process";
 import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -16,7 +15,7 @@ import { bootMachine } from "../support/systemd-machine.ts";
 import { localShell, type Shell, typeAdvice } from "../support/type-advice.ts";
 import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 
-describe.sequential("advice for three control-plane nodes", needs("full-run", "lab-hosts"), () => {
+describe.sequential("advice for three control-plane nodes", needs("lab-hosts"), () => {
   let lab: FaultLab;
   const query =
     (...words: readonly string[]) =>
