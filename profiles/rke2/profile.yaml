@@ -25,12 +25,15 @@ exceptions:
         on: node
         run: ["systemctl stop rke2-server", "rke2 certificate rotate", "systemctl start rke2-server"]
   # Self-signed by the component when Rancher passes --cert-dir, and generated again only if the files are missing.
+  # From 1.33.1, 1.32.5, 1.31.9 and 1.30.13, the server CA signs these files and a restart renews them.
   - paths: [/var/lib/rancher/rke2/server/tls/kube-controller-manager/kube-controller-manager.crt]
+    onlySelfSigned: true
     procedures:
       - for: all
         on: node
         run: ["rm -f /var/lib/rancher/rke2/server/tls/kube-controller-manager/kube-controller-manager.crt /var/lib/rancher/rke2/server/tls/kube-controller-manager/kube-controller-manager.key", "/var/lib/rancher/rke2/bin/crictl -r unix:///run/k3s/containerd/containerd.sock stop $(/var/lib/rancher/rke2/bin/crictl -r unix:///run/k3s/containerd/containerd.sock ps -q --name kube-controller-manager)"]
   - paths: [/var/lib/rancher/rke2/server/tls/kube-scheduler/kube-scheduler.crt]
+    onlySelfSigned: true
     procedures:
       - for: all
         on: node
@@ -58,6 +61,11 @@ owner:
     - { for: sooner, on: node, run: ["systemctl stop rke2-server", "rke2 certificate rotate", "systemctl start rke2-server"] }
   order: servers-first
   stale: [/root/.kube/config, Secret kube-system/rke2-serving]
+# Members with expired certificates reject each other, and a server does not finish starting without a quorum.
+embeddedEtcd:
+  recognise: [/var/lib/rancher/rke2/server/db/etcd/name]
+  procedures:
+    - { for: etcd-down, on: node, run: ["systemctl stop rke2-server", "rke2 certificate rotate", "systemctl --no-block start rke2-server"] }
 # An agent has a unit of another name, and gets new certificates from a server at every start.
 agents:
   recognise: { any: [/var/lib/rancher/rke2/agent/client-kubelet.crt], none: [/var/lib/rancher/rke2/server/tls] }

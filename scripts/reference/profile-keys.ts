@@ -318,8 +318,12 @@ export const readOnlyKeys: Descriptions<keyof ReadOnlyProfile> = {
     zh: "默认的数据目录，以及可通过 `data-dir` 更改它的文件（`setIn`）",
   },
   exceptions: {
-    en: "Files that `owner.procedures` does not renew, each with its own procedures. If several certificates have expired, their procedures are joined into one command.",
-    zh: "`owner.procedures` 不会续期的文件及各自的步骤。多张证书过期时，其步骤合并为一条命令。",
+    en: "Files that `owner.procedures` does not renew, each with its own procedures. With `onlySelfSigned: true`, these apply only to a self-signed certificate. If several certificates have expired, their procedures are joined into one command.",
+    zh: "`owner.procedures` 不会续期的文件及各自的步骤。设置 `onlySelfSigned: true` 后，这些步骤只适用于自签名证书。多张证书过期时，其步骤合并为一条命令。",
+  },
+  embeddedEtcd: {
+    en: "How a member of the distribution's own etcd is detected, and the procedures that it has in addition to `owner.procedures`",
+    zh: "如何识别发行版内置 etcd 的成员，以及这类节点在 `owner.procedures` 之外的步骤",
   },
   arguments: {
     en: "Directories with an arguments file for each process, as in snap packages",
@@ -397,6 +401,10 @@ export const purposes: Descriptions<Procedure["for"]> = {
   rejoin: {
     en: "Joins the node to the cluster again to get new certificates",
     zh: "让节点重新加入集群以获取新证书",
+  },
+  "etcd-down": {
+    en: "Is suggested instead of the other procedures, for all servers together, if a server or peer certificate of etcd has expired",
+    zh: "etcd 的服务端证书或对等证书过期时，取代其他步骤，并在所有 server 上同时执行",
   },
   "api-down": {
     en: "Is suggested instead of the other procedures if the API server is down because its certificate or an etcd certificate has expired",

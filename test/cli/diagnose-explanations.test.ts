@@ -7,7 +7,7 @@ import { runCli } from "../support/cli.ts";
 import { controlPlane, findingsOf, pki } from "../support/control-plane.ts";
 import { diagnosed } from "../support/diagnosis.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
-import { expired, issueCertificatePem, k3sTls, treeOf } from "../support/owned-node.ts";
+import { expired, issueCertificatePem, k3sTls, selfSignedChainPem, treeOf } from "../support/owned-node.ts";
 import { localShell, typeAdvice } from "../support/type-advice.ts";
 
 const diagnosing = (root: string, line: string) => () =>
@@ -129,8 +129,8 @@ describe("on a read-only distribution", () => {
   it("one procedure covers every expired file", async () => {
     const tls = "var/lib/rancher/rke2/server/tls";
     const root = treeOf({
-      [`${tls}/kube-scheduler/kube-scheduler.crt`]: await issueCertificatePem(expired),
-      [`${tls}/kube-controller-manager/kube-controller-manager.crt`]: await issueCertificatePem(expired),
+      [`${tls}/kube-scheduler/kube-scheduler.crt`]: await selfSignedChainPem(),
+      [`${tls}/kube-controller-manager/kube-controller-manager.crt`]: await selfSignedChainPem(),
     });
     const { command } = (await diagnosed(root, "")).next;
     expect(command?.match(/(?<=--name )[\w-]+/g)).toEqual(["kube-controller-manager", "kube-scheduler"]);

@@ -190,11 +190,12 @@ it.each(Object.keys(ownedData))(
     const page = readFileSync(join(import.meta.dirname, "../../profiles", id, "README.md"), "utf8");
     // A URL, or a repository and a file in it.
     const rows = page.matchAll(/^\| `(.+)` \| (?:https:\/\/\S+|[\w-]+\/[\w-]+ \S+\.\w+) \|$/gm);
-    const { owner, agents, exceptions = [] } = ownedProfile(id).profile;
+    const { owner, agents, exceptions = [], embeddedEtcd } = ownedProfile(id).profile;
     const procedures = [
       ...owner.procedures,
       ...(agents?.owner.procedures ?? []),
       ...exceptions.flatMap((one) => one.procedures),
+      ...(embeddedEtcd?.procedures ?? []),
     ];
     expect([...rows].map(([, command]) => command)).toEqual([
       ...new Set(procedures.map(({ run }) => run.join(" && "))),

@@ -10,6 +10,7 @@ import {
   issueCertificatePem,
   k3sTls,
   k3sWithExpiredCache,
+  selfSignedChainPem,
   treeOf,
 } from "../support/owned-node.ts";
 
@@ -23,9 +24,9 @@ async function expiredWithProcedure(root: string) {
 }
 
 describe("the serving certificate that k3s caches", () => {
-  it("is reported when it has expired, with the removal of the file and the Secret", async () => {
+  it("is reported when it has expired, with the command that regenerates it", async () => {
     const root = await k3sWithExpiredCache();
-    const procedure = `k3s kubectl --insecure-skip-tls-verify -n kube-system delete secret k3s-serving --ignore-not-found && rm -f /${k3sTls}/dynamic-cert.json && systemctl restart k3s`;
+    const procedure = "systemctl stop k3s && k3s certificate rotate && systemctl start k3s";
     expect(await expiredWithProcedure(root)).toEqual([[`/${k3sTls}/dynamic-cert.json`, procedure]]);
     expect(await runCli(["--root", root])).toMatchObject({
       code: 3,
@@ -54,15 +55,11 @@ describe("an expired certificate", () => {
   const rke2 = "var/lib/rancher/rke2";
   const microk8s = "var/snap/microk8s/current";
   it.each([
-    [
-      `${k3sTls}/kube-scheduler/kube-scheduler.crt`,
-      [],
-      /^rm -f .*kube-scheduler\.key && systemctl restart k3s$/,
-    ],
+    [`${k3sTls}/kube-scheduler/kube-scheduler.crt`, [], /^systemctl restart k3s$/],
     [
       `${rke2}/server/tls/kube-controller-manager/kube-controller-manager.crt`,
       [],
-      /--name kube-controller-manager/,
+      /^systemctl restart rke2-server$/,
     ],
     [`${rke2}/agent/client-kubelet.crt`, [], /^systemctl restart rke2-agent$/],
     ["var/lib/k0s/kubelet/pki/kubelet-client-current.pem", ["var/lib/k0s/pki/.keep"], /^k0s token create/],
@@ -96,14 +93,14 @@ describe("a moved data directory", () => {
       "ExecStart=/usr/local/bin/k3s \\\n server \\\n\t'--data-dir' \\\n\t'/data/k3s' \\\n",
     ],
   ])("is followed from %s, also in the advised command", async (file, content) => {
-    const cache = "data/k3s/server/tls/dynamic-cert.json";
+    const path = "data/k3s/server/tls/kube-scheduler/kube-scheduler.crt";
     const root = treeOf({
       "etc/rancher/k3s/.keep": "",
       [file]: content,
-      [cache]: await cachedSecret(expired),
+      [path]: await selfSignedChainPem(),
     });
     expect(await expiredWithProcedure(root)).toEqual([
-      [`/${cache}`, expect.stringContaining(`rm -f /${cache} `)],
+      [`/${path}`, expect.stringContaining(`rm -f /${path} `)],
     ]);
   });
 

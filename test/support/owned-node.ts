@@ -38,6 +38,19 @@ export async function issueCertificatePem(request: Partial<LeafRequest> = {}): P
   return (await issuePem(request))[0];
 }
 
+/** Returns an expired serving certificate, followed by the certificate of its CA. */
+export async function issueChainPem(issuer: string, commonName: string): Promise<string> {
+  const authority = await makeAuthority(issuer, "ECDSA-P256", validity);
+  const request = { ...validity, ...expired, commonName, usages: ["serverAuth"], sans: [] } as const;
+  const leaf = await makeLeaf(authority, "ECDSA-P256", request);
+  return Buffer.concat([certificatePem(leaf), certificatePem(authority)]).toString();
+}
+
+/** Returns the expired file of a component that generated its own certificate (client-go: GenerateSelfSignedCertKey). */
+export function selfSignedChainPem(): Promise<string> {
+  return issueChainPem("localhost-ca@1700000000", "localhost@1700000001");
+}
+
 /** Returns the content of `dynamic-cert.json`. */
 export async function cachedSecret(request: Partial<LeafRequest> = {}): Promise<string> {
   const [certificate, key] = (await issuePem(request)).map((pem) => Buffer.from(pem).toString("base64"));

@@ -398,6 +398,8 @@ export type DiagnosisStep =
       readonly run: readonly string[];
       /** Set if the procedure replaces a copy of the admin kubeconfig. */
       readonly isCopy?: true;
+      /** Set if the procedure must run on all servers together. */
+      readonly isOnAllServers?: true;
       /** A name to add to the distribution's configuration first. */
       readonly addName?: { readonly name: string; readonly file: string; readonly setting: string };
     }

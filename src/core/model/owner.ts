@@ -38,6 +38,8 @@ export interface OwnerProcedure {
    * - `regenerate-authority`: the step of a manual CA replacement that creates the CA.
    * - `rejoin`: joins the node again, because it gets certificates only then.
    * - `api-down`: replaces the other procedures once an expired certificate has stopped the API.
+   * - `etcd-down`: replaces the other procedures once a certificate of an embedded etcd member has expired. It runs on all
+   *   servers together.
    */
   readonly for:
     | "all"
@@ -49,7 +51,8 @@ export interface OwnerProcedure {
     | "rotate-authority"
     | "regenerate-authority"
     | "rejoin"
-    | "api-down";
+    | "api-down"
+    | "etcd-down";
   /**
    * Where to run the procedure: `node` (on this node), `admin` (where the distribution's CLI is set up), or a path (on the
    * machine that has this file).

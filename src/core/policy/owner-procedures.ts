@@ -2,6 +2,8 @@
 import { type Owner, type OwnerProcedure, replacesAuthority } from "../model/owner.ts";
 import { equalBytes } from "../pki/der.ts";
 import { isAuthority } from "../pki/extensions.ts";
+import { commonName, parseName } from "../pki/names.ts";
+import { isSelfIssued } from "../pki/verify.ts";
 import { roleOfSlot } from "./diagnose/slot-roles.ts";
 import { type Facts, type SlotFacts, isSlotExpired } from "./facts.ts";
 
@@ -12,6 +14,9 @@ const apiRoles: ReadonlySet<string> = new Set([
   "etcd-server",
   "etcd-peer",
 ]);
+
+/** The roles whose expiry makes the members of etcd reject each other or their API servers. */
+const etcdRoles: ReadonlySet<string> = new Set(["etcd-server", "etcd-peer"]);
 
 /**
  * Returns the procedures for renewing a certificate with the distribution's own tools, most useful first. If the certificate has
@@ -28,9 +33,16 @@ export function chooseProcedures(facts: Facts, target: SlotFacts, owner: Owner):
   const expired = [...facts.slots.values()].filter(
     (other) => other.slot.node === slot.node && isSlotExpired(facts, other.slot.id),
   );
-  const usual = procedures.filter((procedure) => procedure.for !== "api-down");
-  if (expired.some((other) => apiRoles.has(roleOfSlot(facts, other))) && usual.length < procedures.length)
-    return procedures.filter((procedure) => procedure.for === "api-down");
+  const hasExpired = (roles: ReadonlySet<string>): boolean =>
+    expired.some((other) => roles.has(roleOfSlot(facts, other)));
+  // Every other procedure for a leaf certificate needs a server that starts, and would wait for a quorum forever.
+  const etcdDown = owner.ways.filter((procedure) => procedure.for === "etcd-down");
+  if (etcdDown.length > 0 && hasExpired(etcdRoles) && procedures.some(isOnNode)) return etcdDown;
+  const apiDown = procedures.filter((procedure) => procedure.for === "api-down");
+  if (apiDown.length > 0 && hasExpired(apiRoles)) return apiDown;
+  const usual = procedures.filter(
+    (procedure) => procedure.for !== "api-down" && procedure.for !== "etcd-down",
+  );
   const [first, ...others] = usual;
   if (first === undefined || !isOnNode(first) || !isSlotExpired(facts, slot.id)) return usual;
   // The usual procedure comes first, because the procedures for special files may need the API. Procedures that copy files come
@@ -42,6 +54,12 @@ export function chooseProcedures(facts: Facts, target: SlotFacts, owner: Owner):
     .filter(isOnNode)
     .toSorted((a, b) => rank(a) - rank(b));
   const distinct = new Map(all.map(({ run }) => [run.join("\n"), run]));
+  // The `sooner` procedure also renews what the usual one does. The usual one must not run first, because a restart can hang
+  // on the file that needs the other (rancher/rke2#8318).
+  const sooner = owner.ways.find((procedure) => procedure.for === "sooner");
+  const [main] = owner.ways;
+  if (sooner && main && main !== sooner && distinct.has(sooner.run.join("\n")))
+    distinct.delete(main.run.join("\n"));
   return [{ ...(all[0] ?? first), run: [...distinct.values()].flat() }, ...others];
 }
 
@@ -66,9 +84,22 @@ export function findExpiredIssuer(facts: Facts, { slot, certificate }: SlotFacts
  */
 function proceduresOf(facts: Facts, target: SlotFacts, owner: Owner): readonly OwnerProcedure[] {
   const subject = holdsAuthority(target) ? target : (findExpiredIssuer(facts, target) ?? target);
-  const { ownerWays } = subject.slot;
-  if (ownerWays !== undefined) return ownerWays;
+  const { ownerWays, ownerWaysNeedSelfSigned = false } = subject.slot;
+  if (ownerWays !== undefined && (!ownerWaysNeedSelfSigned || holdsSelfSigned(subject))) return ownerWays;
   return holdsAuthority(subject) ? owner.ways.filter(replacesAuthority) : owner.ways;
+}
+
+/**
+ * Checks whether a slot holds a certificate that its own process generated. Kubernetes components name it `HOST@TIME` and sign it
+ * with a single-use CA named `HOST-ca@TIME` (client-go: GenerateSelfSignedCertKey). The CA's name alone proves nothing, because
+ * k3s names its real CAs in the same way.
+ */
+function holdsSelfSigned({ certificate }: SlotFacts): boolean {
+  if (certificate.state !== "present") return false;
+  const { leaf } = certificate.value;
+  const host = /^(.+)@\d+$/.exec(commonName(parseName(leaf.subjectDer)) ?? "")?.[1];
+  const issuer = commonName(parseName(leaf.issuerDer)) ?? "";
+  return isSelfIssued(leaf) || (host !== undefined && issuer.startsWith(`${host}-ca@`));
 }
 
 /** Checks whether a slot holds a CA certificate. For a damaged file, only its name shows that. */

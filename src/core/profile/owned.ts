@@ -18,8 +18,10 @@ export interface OwnedProfile {
   /** The default data directory, and the files in which a `data-dir` setting or flag can override it. */
   readonly dataDirectory?: { readonly path: string; readonly setIn: readonly string[] } | undefined;
   /** Files that the owner's usual procedure does not renew, with the procedure that does. */
-  readonly exceptions?:
-    | readonly { readonly paths: readonly string[]; readonly procedures: readonly OwnerProcedure[] }[]
+  readonly exceptions?: readonly Exception[] | undefined;
+  /** How to recognize a server that is a member of the distribution's own etcd, and the additional procedures for it. */
+  readonly embeddedEtcd?:
+    | { readonly recognise: OwnedProfile["recognise"]; readonly procedures: readonly OwnerProcedure[] }
     | undefined;
   /** Directories with an arguments file for each process, as used by snaps. */
   readonly arguments?: readonly string[] | undefined;
@@ -28,6 +30,13 @@ export interface OwnedProfile {
   readonly owner: Omit<Owner, "id" | "title" | "ways"> & { readonly procedures: Owner["ways"] };
   /** How nodes without a control plane are recognised and renewed. */
   readonly agents?: Agents | undefined;
+}
+
+interface Exception {
+  readonly paths: readonly string[];
+  /** If true, a file gets the usual procedure unless its certificate is known to be self-signed. */
+  readonly onlySelfSigned?: boolean | undefined;
+  readonly procedures: readonly OwnerProcedure[];
 }
 
 interface Agents extends Pick<OwnedProfile, "recognise" | "owner"> {

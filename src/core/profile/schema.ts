@@ -194,6 +194,7 @@ const procedure = v.strictObject({
     "regenerate-authority",
     "rejoin",
     "api-down",
+    "etcd-down",
   ]),
   on: text,
   run: v.pipe(texts, v.minLength(1)),
@@ -218,7 +219,16 @@ export const ownedSchema = v.strictObject({
   expects: v.optional(path),
   kubeconfig: v.optional(path),
   dataDirectory: v.optional(v.strictObject({ path, setIn: v.array(path) })),
-  exceptions: v.optional(v.array(v.strictObject({ paths: v.array(path), procedures: v.array(procedure) }))),
+  exceptions: v.optional(
+    v.array(
+      v.strictObject({
+        paths: v.array(path),
+        onlySelfSigned: v.optional(v.boolean()),
+        procedures: v.array(procedure),
+      }),
+    ),
+  ),
+  embeddedEtcd: v.optional(v.strictObject({ recognise: recognition, procedures: v.array(procedure) })),
   arguments: v.optional(v.array(path)),
   manifests: v.optional(v.array(path)),
   owner,

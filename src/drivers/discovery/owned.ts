@@ -67,7 +67,7 @@ async function forNode(
   view: NodeView,
   baseProfile: OwnedProfile,
 ): Promise<{ readonly profile: OwnedProfile; readonly isAgent: boolean }> {
-  const profile = await withDataDirectory(view, baseProfile);
+  const profile = await withEmbeddedEtcd(view, await withDataDirectory(view, baseProfile));
   const { agents } = profile;
   if (agents === undefined) return { profile, isAgent: false };
   const { owner, formerServer } = agents;
@@ -80,9 +80,20 @@ async function forNode(
   return { profile: { ...profile, certificateFiles, owner: { ...owner, leftover } }, isAgent: true };
 }
 
+/** Adds the procedures for embedded etcd if the node is a member. */
+async function withEmbeddedEtcd(view: NodeView, profile: OwnedProfile): Promise<OwnedProfile> {
+  const { embeddedEtcd, owner } = profile;
+  if (embeddedEtcd === undefined || (await findIdentifyingFile(view, embeddedEtcd.recognise)) === null)
+    return profile;
+  const procedures = [...owner.procedures, ...embeddedEtcd.procedures];
+  return { ...profile, embeddedEtcd: undefined, owner: { ...owner, procedures } };
+}
+
 function withException(slot: CertificateSlot, { exceptions = [] }: OwnedProfile): CertificateSlot {
   const exception = exceptions.find(({ paths }) => paths.includes(pathOf(slot)));
-  return exception === undefined ? slot : { ...slot, ownerWays: exception.procedures };
+  if (exception === undefined) return slot;
+  const { procedures, onlySelfSigned = false } = exception;
+  return { ...slot, ownerWays: procedures, ...(onlySelfSigned && { ownerWaysNeedSelfSigned: true }) };
 }
 
 function pathOf({ holder }: CertificateSlot): string {

@@ -135,7 +135,7 @@ export function ownerProcedure({ renews, ways, order, title }: Owner): readonly 
     run("owner-procedure", procedure.run.join(" && "), {
       purpose: procedure.for,
       machineWith: procedure.on === "node" || procedure.on === "admin" ? null : procedure.on,
-      order: index === 0 && procedure.for !== "kubeconfig" ? (order ?? null) : null,
+      order: index === 0 && !["kubeconfig", "etcd-down"].includes(procedure.for) ? (order ?? null) : null,
     }),
   );
 }

@@ -41,12 +41,14 @@ export const stepNotesEn: StepNotes = {
     "lists the Secrets that hold etcd's CA or client certificates. Update the Secret that the client mounts. If no Secret is listed, update the certificate files on the client's host",
   "client-config": () =>
     "on the client's host: shows the CA and client certificate in the client's kubeconfig, with their dates. If they are outdated, replace the kubeconfig with a current one",
-  owner: ({ title, addName, isCopy }) =>
-    isCopy
-      ? `on the node: replaces the copied kubeconfig with the current kubeconfig of ${title}, and keeps the old file with the suffix .old`
-      : addName === undefined
-        ? `on the node: ${title} renews this certificate itself. Use the following procedure`
-        : `on the node: first add ${addName.name} to ${addName.setting} in ${addName.file}; ${title} then reissues the certificate`,
+  owner: ({ title, addName, isCopy, isOnAllServers }) =>
+    isOnAllServers
+      ? `on every server, without waiting in between: ${title} renews the certificates itself, but no server starts until etcd has a quorum. Then restart the agents`
+      : isCopy
+        ? `on the node: replaces the copied kubeconfig with the current kubeconfig of ${title}, and keeps the old file with the suffix .old`
+        : addName === undefined
+          ? `on the node: ${title} renews this certificate itself. Use the following procedure`
+          : `on the node: first add ${addName.name} to ${addName.setting} in ${addName.file}; ${title} then reissues the certificate`,
   verify: () =>
     "checks the health of the running processes and the certificates that they use, and suggests fixes",
   "verify-there": () =>

@@ -26,6 +26,8 @@ const purposes: Readonly<Record<OwnerProcedure["for"], string>> = {
   serving: "to renew only the API server's certificate",
   "after-outage": "after a long outage, approve the pending CSRs",
   "api-down": "if the API is down, to replace only the control-plane nodes without draining them",
+  "etcd-down":
+    "if the certificates of etcd have expired, run this on every server without waiting in between, because none starts without a quorum; then restart the agents and check again",
   kubeconfig: "to get a new kubeconfig",
   rejoin: "rejoin this node to the cluster; to get a join token, run on a control-plane node",
   "new-authority":

@@ -26,6 +26,8 @@ const purposes: Readonly<Record<OwnerProcedure["for"], string>> = {
   serving: "只续期 API 服务器的证书",
   "after-outage": "长时间停机之后，批准待处理的 CSR",
   "api-down": "API 不可用时，只替换控制平面节点且不腾空节点",
+  "etcd-down":
+    "如果 etcd 的证书已过期，请在每个 server 上执行，中间不要等待（没有法定人数时任何 server 都无法启动）；之后重启 agent 并再次检查",
   kubeconfig: "取得新的 kubeconfig",
   rejoin: "将本节点重新加入集群；在控制平面节点上执行以获取加入令牌",
   "new-authority":
