@@ -116,6 +116,10 @@ export const errorMeanings: Descriptions<ErrorCode> = {
   },
   "plan-done": { en: "An earlier run has already applied the plan.", zh: "该计划已由先前的运行执行。" },
   "plan-invalid": { en: "The file is not a plan that can be applied.", zh: "该文件不是可执行的计划。" },
+  "lifetime-too-short": {
+    en: "New certificates would be due for renewal as soon as they are issued.",
+    zh: "新证书一经签发就需要续期。",
+  },
   "outside-window": {
     en: "The current time is outside the maintenance window.",
     zh: "当前时间不在维护窗口内。",

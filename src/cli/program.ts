@@ -32,6 +32,7 @@ import {
   planningOptionIn,
   type PlanningOptions,
 } from "./options.ts";
+import { readAsMonths } from "./durations.ts";
 
 type Finish = (exitCode: number) => void;
 
@@ -84,6 +85,9 @@ export function createProgram(io: Io, finish: Finish, first?: string): Command {
     const { parent } = command;
     const name = parent && parent !== program ? `${parent.name()} ${command.name()}` : command.name();
     refuseMisplaced(name, command.optsWithGlobals<Partial<NodeOptions> & PlanningOptions>(), words);
+    const { within = "" } = command.opts<{ within?: string }>();
+    const months = readAsMonths(within);
+    if (months !== null) io.err(words.warning(words.minutesNotMonths("--within", within, months)));
   });
   for (const group of groupsFor(first)) group.add(program, { io, messages: words, done });
   localise(program, words, io);

@@ -44,7 +44,10 @@ export function refuseUnusedOptions(
   const other = certificates[0] ?? givenFlags.find((flag) => flag === "--all");
   if (other !== undefined) throw new AppError("usage", { reason: usage.mixed(named, safeText(other)) });
   const hasBackend = !targets.every(isCsrTarget);
-  const unused = givenFlags.find((flag) => !repairFlags.has(flag) && !(hasBackend && backendFlags.has(flag)));
+  // A repair selects nothing by date, so --within only states the threshold that a short --validity must exceed.
+  const isForBackend = (flag: string): boolean =>
+    backendFlags.has(flag) || (flag === flags.within && givenFlags.includes(flags.validity));
+  const unused = givenFlags.find((flag) => !repairFlags.has(flag) && !(hasBackend && isForBackend(flag)));
   if (unused !== undefined) throw new AppError("usage", { reason: usage.noEffect(unused, named) });
 }
 

@@ -140,6 +140,11 @@ async function withSessionOf<T>(
   }
   const { clusterFileOptions, readClusterFile } = await import("../app/session/cluster-files.ts");
   const cluster = await readClusterFile(file);
+  if (cluster.unsafeSettings !== undefined) {
+    const { renderError } = await import("../report/error-text.ts");
+    const problem = new AppError("cluster-invalid", { path: file, faults: cluster.unsafeSettings });
+    io.err(cliMessages(io.lang).warning(renderError(problem, io.lang).error));
+  }
   if (cluster.api !== undefined && cluster.scope !== undefined) {
     refuseOverriddenFlags(options, { ...clusterFileOptions(cluster), path: file }, io);
     const { openKubeconfigSession } = await import("../app/session/kubeconfig-session.ts");

@@ -13,6 +13,7 @@ import {
 import { defaultRenewalPolicy } from "../core/model/renewal-policy.ts";
 import type { ClusterFile, ClusterSource } from "./model/cluster-file.ts";
 import { localizeError } from "./model/localized-text.ts";
+import { AppError } from "../core/model/errors.ts";
 
 interface CachedFile {
   /** Changes whenever the file's content or permissions change. */
@@ -70,7 +71,7 @@ async function readIfChanged(name: FileName, cached: CachedFile | undefined): Pr
 async function parseFile({ id, path }: FileName): Promise<ClusterFile | null> {
   if (await isProfileFile(path)) return null;
   const cluster = await readClusterFile(path);
-  const { name, profile, params, nodes, api, scope, labels = {}, upkeep: policy } = cluster;
+  const { name, profile, params, nodes, api, scope, labels = {}, upkeep, unsafeSettings: faults } = cluster;
   const target = createHash("sha256")
     .update(
       JSON.stringify([
@@ -93,11 +94,13 @@ async function parseFile({ id, path }: FileName): Promise<ClusterFile | null> {
     path,
     targetArgs: clusterFileArguments(cluster, path),
     labels,
-    policy,
+    // The windows and the automatic renewal of a refused file must not be shown as if they applied.
+    policy: faults === undefined ? upkeep : { ...defaultRenewalPolicy, before: upkeep.before },
     target,
     isLive,
     ...(scope && { isScanOnly: true }),
-    error: null,
+    error:
+      faults === undefined ? null : localizeError(new AppError("cluster-invalid", { path, faults }), path),
   };
 }
 

@@ -160,6 +160,13 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
       expect(JSON.parse(out)).toMatchObject({ repair: { backends: [{ method: "new-ca" }] } });
     });
 
+    it("refuses a validity that would be due at once, unless --within is shorter", async () => {
+      const refused = await cli(["plan", "webhook/policy", "--validity", "12m"]);
+      expect(refused).toMatchObject({ code: 4, err: expect.stringContaining("--validity 1y") });
+      const { plan } = await savePlan("webhook/policy", "--validity", "12h", "--within", "4h");
+      expect(listRepairSteps(plan)[0]).toMatchObject({ validitySeconds: 12 * 3600 });
+    });
+
     it("lists one restart for two Services of one Deployment", async () => {
       const { plan } = await savePlan("webhook/policy");
       const steps = listRepairSteps(plan).flatMap((step): readonly (typeof step)[] =>

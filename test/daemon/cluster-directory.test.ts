@@ -38,6 +38,47 @@ it("shows a due cluster as invalid when the target of its link is removed, and l
   expect((await listNotifications(daemon)).map(({ row }) => row.en.status)).toEqual(["due", "invalid"]);
 });
 
+const withZone = (zone: string): string =>
+  `renewalPolicy: {renew: auto, windows: [{from: "00:00", to: "23:59", zone: ${zone}}]}\n`;
+
+it.each([
+  [withZone("CST"), /line 5: renewalPolicy\.windows\[0\]\.zone CST .*Asia\/Shanghai, America\/Chicago/],
+  [withZone("bst").replace("renewalPolicy", "upkeep"), /Europe\/London/],
+  [`validity: 12m\n${withZone("UTC")}`, /line 5: validity 12m .*1y/],
+])(
+  "scans a cluster with an unsafe setting, and renews it only after a correction: %s",
+  async (more, error) => {
+    const directory = freshFolder();
+    const path = join(directory, "edge-hz.yaml");
+    writeCluster(path, { more });
+    expect(await listErrors(directory)).toEqual({ "edge-hz": expect.stringMatching(error) });
+    const daemon = await simulated(12, () => ({ source: openClusterDirectory(directory, []) }));
+    const row = () => daemon.service.cluster("edge-hz", "en")?.row;
+    const countRuns = async () => (await daemon.query("SELECT * FROM runs")).length;
+    const scannedAt = row()?.readAt ?? Infinity;
+    await daemon.clock.pass(40 * 60_000);
+    await expect.poll(() => row()?.readAt).toBeGreaterThan(scannedAt);
+    expect([row()?.status, await countRuns()]).toEqual(["invalid", 0]);
+    expect((await listNotifications(daemon)).map((one) => one.row.en.status)).toEqual(["invalid"]);
+    writeCluster(path, { more: withZone("Asia/Shanghai") });
+    await expect
+      .poll(async () => {
+        await daemon.clock.pass(60_000);
+        return countRuns();
+      })
+      .toBe(1);
+  },
+);
+
+it.each(["UTC", "Asia/Calcutta", "PRC", "US/Central", "CET", "EST", "JST", "Etc/GMT-8"])(
+  "accepts the time zone %s",
+  async (zone) => {
+    const directory = freshFolder();
+    writeCluster(join(directory, "a.yaml"), { more: withZone(zone) });
+    expect(await listErrors(directory)).toEqual({ a: null });
+  },
+);
+
 it("reports a link into a directory that it may not read, and reads the other files", async () => {
   const directory = freshFolder();
   const closed = join(directory, "closed");

@@ -130,6 +130,17 @@ describe.sequential("a key rotation on a running node", needs("lab"), () => {
 
   afterAll(() => spawnCli(["lab", "down", "--dir", dir]));
 
+  it("refuses a lifetime that is too short before the first stage changes a file", async () => {
+    const config = join(root, "etc/kubernetes/kubeadm-config.yaml");
+    writeFileSync(config, "kind: ClusterConfiguration\ncertificateValidityPeriod: 120m\n", { flag: "wx" });
+    const environment = { PERENNIAL_ERROR_FORMAT: "json" };
+    const { code, err } = await spawnCli(["rotate", "all", "--yes", ...target], environment);
+    rmSync(config);
+    expect(err).toContain('"code":"lifetime-too-short"');
+    expect(code).toBe(4);
+    expect(snapshotFiles()).toEqual(original.files);
+  });
+
   it("restores every file with rollback after a SIGKILL in the clients stage", async () => {
     // Failpoints are counted per run, and `clients` is the first stage that reaches this one.
     await killAt("run.after-issue", 1, ["rotate", "all", "--yes"]);

@@ -358,6 +358,7 @@ export function errorSamples(text: string) {
     "plan-stale": { differences: [{ address: text, what: "bytes", planned: text, found: "" }] },
     "plan-invalid": { path: text, reason: reason },
     "outside-window": { fromAt: at, toAt: at + 3_600_000, at: at - 1 },
+    "lifetime-too-short": { seconds: 720, thresholdSeconds: 2_592_000, source: { kind: "cluster-file" } },
     "clock-stepped": { byMs: -7_200_000 },
     "digest-differs": { approved: text, found: text },
     "run-unfinished": { run: text },

@@ -31,6 +31,11 @@ import type { NextStep } from "../../core/model/next-step.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { planWithoutUnwritable } from "./unwritable-leaves.ts";
 import { checkStored, withRunRecords } from "../check/check-places.ts";
+import {
+  refuseShortLifetimes,
+  refuseShortRequest,
+  type LifetimeContext,
+} from "../../core/plan/short-lifetime.ts";
 
 export interface PlanRequest {
   readonly request: RenewRequest;
@@ -122,10 +127,34 @@ export async function planFrom(
       session.cluster === null
         ? build(facts)
         : await planWithoutUnwritable(facts, stores, build, planRequest.onUnwritable);
+    if (signed === undefined) refuseShortLifetimes(plan, toLifetimeContext(session, facts));
     const live = places.read.flatMap((each) => each.live?.facts ?? []);
     const { planStages } = await import("./plan-stages.ts");
     return planStages(session, plan, { facts, live, store: nodes.store }, planRequest.isByHand === true);
   });
+}
+
+/** Checks the configured lifetime ahead of the plan that will use it. @throws AppError `lifetime-too-short` */
+export function checkConfiguredLifetime(
+  session: Session,
+  request: RenewRequest,
+  { places, facts }: PlanInputs,
+): Promise<void> {
+  return withStores(places.read, async (stores) => {
+    const nodes = { facts, places: places.read, store: storeOfNodes(stores) };
+    refuseShortRequest(
+      await withConfiguredValidity(request, session, nodes),
+      toLifetimeContext(session, facts),
+    );
+  });
+}
+
+function toLifetimeContext({ cluster }: Session, { slots, authorities }: Facts): LifetimeContext {
+  const leaves = [...slots.values()].flatMap(({ certificate }) =>
+    certificate.state === "present" ? [certificate.value.leaf] : [],
+  );
+  const cas = [...authorities.values()].flatMap(({ signing }) => signing ?? []);
+  return { policy: cluster?.upkeep, existing: [...leaves, ...cas] };
 }
 
 /**

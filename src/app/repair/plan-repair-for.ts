@@ -7,10 +7,11 @@ import { toRepairPlan } from "../../core/plan/repair/to-plan.ts";
 import { type InClusterReading, readInClusterFacts } from "../in-cluster/read-facts.ts";
 import type { Session } from "../session/session.ts";
 import { toolVersion } from "../version.ts";
+import { refuseShortRequest } from "../../core/plan/short-lifetime.ts";
 
 export interface RepairRequest {
   readonly targets: readonly RepairTarget[];
-  /** The options as the plan records them. Only the validity period applies to a repair. */
+  /** The options as the plan records them. Only the validity period and its renewal threshold apply to a repair. */
   readonly request: RenewRequest;
   readonly suspendsWebhooks: boolean;
   /** The quoted arguments of the command, which the advice for a refusal repeats. */
@@ -25,7 +26,7 @@ const noProfile = { id: "in-cluster", digest: "" };
 
 /**
  * Returns the plan of a repair. Changes nothing.
- * @throws AppError `repair-refused`, `repair-needs-api`, and the errors of `readInClusterFacts`
+ * @throws AppError `repair-refused`, `repair-needs-api`, `lifetime-too-short`, and the errors of `readInClusterFacts`
  */
 export async function planRepairFor(session: Session, repairRequest: RepairRequest): Promise<Plan> {
   const { targets, request, suspendsWebhooks, typed, at } = repairRequest;
@@ -35,6 +36,8 @@ export async function planRepairFor(session: Session, repairRequest: RepairReque
     const refusals = targets.map((target) => ({ code: "not-read", target, what: server, reason }) as const);
     throw new AppError("repair-refused", { refusals, typed });
   }
+  const existing = facts.stored.flatMap(({ fields }) => fields.flatMap(({ certificates }) => certificates));
+  refuseShortRequest(request, { policy: session.cluster?.upkeep, existing });
   const validitySeconds = request.validityIsExplicit ? request.validitySeconds : null;
   const planned = planRepair(facts, { targets, validitySeconds, suspendsWebhooks });
   if ("refusals" in planned) throw new AppError("repair-refused", { refusals: planned.refusals, typed });

@@ -14,7 +14,7 @@ import { listOldLeaves } from "../../core/plan/rotation/progress.ts";
 import { composeStage } from "../../core/plan/rotation/stage-changes.ts";
 import { planSuppliedStage } from "../../core/plan/rotation/stage-plan.ts";
 import { listOutageRestarts } from "../../core/plan/rotation/stage-restarts.ts";
-import { frameOf, planFrom, type PlanRequest, workersOf } from "../plan/plan.ts";
+import { checkConfiguredLifetime, frameOf, planFrom, type PlanRequest, workersOf } from "../plan/plan.ts";
 import type { RotateOptions } from "./request.ts";
 import { type Snapshot, stageRequest } from "./snapshot.ts";
 
@@ -81,6 +81,8 @@ async function draftStage(
     };
     return { plan: { ...marked, digest: digestOfPlan(marked) }, supplied: new Map() };
   }
+  // Refuse the lifetime of the later stages before the first one changes anything.
+  if (stage === "trust") await checkConfiguredLifetime(session, asked.request, snapshot);
   const changes = composeStage(facts, files, { record, stage, newKeys });
   refuseDuplicateManifests(facts, changes);
   const frame = await frameOf(session, { request: asked, places, facts, members });

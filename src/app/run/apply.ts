@@ -33,6 +33,7 @@ import {
 import { preflightState } from "./state-preflight.ts";
 import type { KeyGenerator } from "../../engine/ports/environment.ts";
 import { refuseStrandedRun } from "./stranded-run.ts";
+import { refuseShortLifetimes } from "../../core/plan/short-lifetime.ts";
 
 export { checkWindow, type ChangeWindow, type RunOptions } from "../../engine/run-context.ts";
 export type { RunResult } from "../../engine/run-result.ts";
@@ -50,6 +51,7 @@ export async function applyPlan(
   }: RunOptions & { readonly keyGenerator?: KeyGenerator | undefined },
 ): Promise<RunResult> {
   checkPlan(plan);
+  refuseShortLifetimes(plan, { policy: session.cluster?.upkeep, existing: null });
   await refuseWhileOpen(session, plan);
   // Key generation is the slowest part, so start it early. The keys are discarded if the plan is refused below.
   const keys = startKeys({ keys: maker }, plan);
@@ -71,6 +73,7 @@ export async function applyPlan(
  */
 export async function dryRunPlan(session: Session, plan: Plan, options: RunOptions): Promise<void> {
   checkPlan(plan);
+  refuseShortLifetimes(plan, { policy: session.cluster?.upkeep, existing: null });
   await refuseWhileOpen(session, plan);
   await checkClockForRun(session, plan, options);
   if (plan.repair) {

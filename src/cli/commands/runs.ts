@@ -36,7 +36,7 @@ import { renderRunReport } from "../../report/run-report.ts";
 import { renderPrunable, renderRun, renderRuns } from "../../report/runs-text.ts";
 import { toolCommand } from "../../report/tool-command.ts";
 import { commandLine } from "../command-line.ts";
-import { parseDuration } from "../durations.ts";
+import { parseDuration, readAsMonths } from "../durations.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { RunRecord } from "../../core/model/run-record.ts";
@@ -324,6 +324,12 @@ export async function runRunsPrune(options: PruneOptions, io: Io): Promise<numbe
   }
   const choice = { keep: Number(options.keep), olderThanMs: parseDuration(options.olderThan) * 1000 };
   const messages = cliMessages(io.lang);
+  const months = readAsMonths(options.olderThan);
+  // A warning would come too late for deleted backups.
+  if (months !== null)
+    throw new AppError("usage", {
+      reason: messages.minutesNotMonths("--older-than", options.olderThan, months),
+    });
   const pruned = await withRunSession(options, io, async (session) => {
     const old = await prunableRuns(session, choice);
     if (old.length === 0) return old;

@@ -65,6 +65,8 @@ export interface Cluster {
   readonly labels?: Readonly<Record<string, string>>;
   /** The renewal policy that `perennial serve` applies to this cluster. */
   readonly upkeep: RenewalPolicy;
+  /** Settings that would make a renewal do harm. The daemon scans such a cluster, and starts no run. */
+  readonly unsafeSettings?: readonly ConfigProblem[];
 }
 
 /** One validation error in a cluster file or in a configuration file of the daemon. */
@@ -107,4 +109,6 @@ export type ConfigProblemCode =
   | "not-a-selector"
   | "duplicate-receiver"
   | "needs-nodes"
+  | "ambiguous-zone"
+  | "too-short"
   | "second-local";

@@ -30,6 +30,7 @@ import type { UnreadyNode } from "./readiness.ts";
 import type { RunState } from "./run.ts";
 import type { UnsupportedFormat } from "./unreadable-input.ts";
 import type { NamedCluster } from "./named-cluster.ts";
+import type { LifetimeSource } from "./plan.ts";
 
 export interface ManualSshArgs {
   /** The `ssh` arguments with which the operator can connect to the host in the same way. */
@@ -153,6 +154,12 @@ export interface ErrorParams {
   /** The plan is stale because `run` has already applied it. */
   "plan-done": { readonly run: string };
   "plan-invalid": { readonly path: string; readonly reason: Reason };
+  /** A certificate with a lifetime of `seconds` would be due for renewal at once. */
+  "lifetime-too-short": {
+    readonly seconds: number;
+    readonly thresholdSeconds: number;
+    readonly source: LifetimeSource;
+  };
   /** The check at time `at` was outside the maintenance window. Timestamps are ms since the epoch. */
   "outside-window": {
     readonly fromAt: number;

@@ -26,6 +26,9 @@ export interface RenewalPolicy {
   readonly afterCrash: "resume" | "wait";
 }
 
+/** A lifetime must exceed this, whatever the renewal threshold. It is the shortest `before`, and the daemon's pause after a failure. */
+export const minLifetimeSeconds = 3600;
+
 export const defaultRenewalPolicy: RenewalPolicy = {
   leaves: "ask",
   authorities: [],

@@ -35,6 +35,7 @@ import {
 } from "./config-values.ts";
 import { isProfilePath } from "./is-profile-path.ts";
 import { bareProblem, type LineFinder, parseConfig } from "./parse-config.ts";
+import { findUnsafeSettings } from "./unsafe-settings.ts";
 
 export interface KnownProfiles {
   /** The built-in profiles that a cluster file can name. */
@@ -149,9 +150,11 @@ export function parseClusterFile(source: string, path: string, profiles: KnownPr
       ...findInvalidLabelKeys(root, findLine),
       ...(isHosted(root) ? [] : findNodeConflicts(root, path, findLine)),
     ],
+    warnings: findUnsafeSettings,
   });
   if ("faults" in result) throw new AppError("cluster-invalid", { path, faults: result.faults });
-  return result.value;
+  const { value, warnings } = result;
+  return warnings.length === 0 ? value : { ...value, unsafeSettings: warnings };
 }
 
 function hasOnlyKubeconfig(root: YamlNode): boolean {

@@ -2,6 +2,7 @@
 import * as v from "valibot";
 import { defaultRenewalPolicy, type RenewalPolicy, type WeeklyWindow } from "../model/renewal-policy.ts";
 import { type ConfigSchema, list, mapping, matching, oneOf, parsed, text } from "./config-schema.ts";
+import { isZone } from "./time-zones.ts";
 
 /** The days of the week, indexed like the result of `Date.getDay`. */
 const weekdays = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
@@ -57,12 +58,4 @@ function tryParseBefore(value: string): RenewalPolicy["before"] | null {
 function tryParseMinutes(value: string): number | null {
   const [, hours, minutes] = /^([01]?\d|2[0-3]):([0-5]\d)$/.exec(value) ?? [];
   return hours === undefined ? null : Number(hours) * 60 + Number(minutes);
-}
-
-function isZone(zone: string): boolean {
-  try {
-    return new Intl.DateTimeFormat("en", { timeZone: zone }).resolvedOptions().timeZone !== "";
-  } catch {
-    return false;
-  }
 }

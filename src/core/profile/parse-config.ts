@@ -14,13 +14,17 @@ export interface ConfigFormat<T> {
   readonly schema: (root: YamlNode) => ConfigSchema<T>;
   /** Finds the problems that involve several fields. It also runs if the schema rejects the file. */
   readonly rules?: (root: YamlNode, findLine: LineFinder) => readonly ConfigProblem[];
+  /** Finds the problems that leave the file readable. They are returned with its value, or among its other problems. */
+  readonly warnings?: (root: YamlNode, findLine: LineFinder) => readonly ConfigProblem[];
 }
 
 /** Parses a configuration file. Returns its value, or all its problems in the order of their lines. */
 export function parseConfig<T>(
   source: string,
   format: ConfigFormat<T>,
-): { readonly value: T } | { readonly faults: readonly ConfigProblem[] } {
+):
+  | { readonly value: T; readonly warnings: readonly ConfigProblem[] }
+  | { readonly faults: readonly ConfigProblem[] } {
   // Some editors add a byte order mark.
   const text = source.replace(/^\ufeff/, "");
   const documents = attempt(() => parseYaml(text));
@@ -38,8 +42,9 @@ export function parseConfig<T>(
     ...(result.issues ?? []).map((issue) => toProblem(issue, root, findLine)),
     ...(format.rules?.(root, findLine) ?? []),
   ];
-  if (result.success && faults.length === 0) return { value: result.output };
-  return { faults: faults.toSorted((a, b) => a.line - b.line) };
+  const warnings = format.warnings?.(root, findLine) ?? [];
+  if (result.success && faults.length === 0) return { value: result.output, warnings };
+  return { faults: [...faults, ...warnings].toSorted((a, b) => a.line - b.line) };
 }
 
 /** Creates a validation error for a configuration file, with an empty value and detail. */

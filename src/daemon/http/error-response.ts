@@ -37,6 +37,7 @@ const conflicts = new Set<ErrorCode>([
   "plan-invalid",
   "digest-differs",
   "outside-window",
+  "lifetime-too-short",
   "refused",
   "run-unfinished",
   "run-unfinished-elsewhere",

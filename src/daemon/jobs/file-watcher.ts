@@ -6,7 +6,7 @@ import { type AppError, isAppError } from "../../core/model/errors.ts";
 import { formatSelector, matchesSelector } from "../../core/model/labels.ts";
 import type { Clock } from "../clock.ts";
 import type { Log } from "../log.ts";
-import { type ClusterFile, type ClusterSource, isSameFile } from "../model/cluster-file.ts";
+import { type ClusterFile, type ClusterSource, isParsed, isSameFile } from "../model/cluster-file.ts";
 import type { ClusterRecord } from "../model/records.ts";
 import type { DaemonSettings, TransitionContext } from "../model/settings.ts";
 import { recordFile, recordRemoval } from "../policy/files.ts";
@@ -50,10 +50,10 @@ export function createFileWatcher({
   let error: AppError | null = null;
   let queue: Promise<unknown> = Promise.resolve();
 
-  const isSelected = ({ id, labels, error: fileError }: ClusterFile): boolean => {
-    if (fileError === null) return matchesSelector(settings.selector, labels);
-    // The labels of an invalid file are unknown.
-    const record = store.get(id);
+  const isSelected = (file: ClusterFile): boolean => {
+    if (isParsed(file)) return matchesSelector(settings.selector, file.labels);
+    // The file's labels are unknown.
+    const record = store.get(file.id);
     return record === undefined || record.isRemoved || record.site === site;
   };
 
@@ -109,7 +109,7 @@ export function createFileWatcher({
   const serves = ({ file, site: owner, isRemoved }: ClusterRecord): boolean => {
     const local = stored?.get(file.id);
     if (local === undefined || owner !== site || isRemoved) return false;
-    return isSameFile(local.error === null ? local : { ...local, labels: file.labels }, file);
+    return isSameFile(isParsed(local) ? local : { ...local, labels: file.labels }, file);
   };
 
   return {
@@ -136,11 +136,11 @@ function belongsToOtherSite(
   { file, site }: { readonly file: ClusterFile; readonly site: string },
   context: TransitionContext,
 ): boolean {
-  if (record.site === site || record.isRemoved || record.file.error !== null) return false;
+  if (record.site === site || record.isRemoved || !isParsed(record.file)) return false;
   return isSiteActive(record, context) && record.file.target !== file.target;
 }
 
-/** Checks whether the cluster's site still scans it. An invalid file is never scanned, so its site counts as active. */
+/** Checks whether the cluster's site still scans it. A file that cannot be parsed is never scanned, so its site counts as active. */
 function isSiteActive({ file, scanning }: ClusterRecord, { now, settings }: TransitionContext): boolean {
-  return file.error !== null || now < staleAt({ at: scanning.dueAt }, settings);
+  return !isParsed(file) || now < staleAt({ at: scanning.dueAt }, settings);
 }

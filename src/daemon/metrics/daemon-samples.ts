@@ -10,6 +10,7 @@ import { scanDueAt } from "../policy/scans.ts";
 import { listBlockingRuns } from "../policy/waves.ts";
 import { findLatestStart } from "../views/plan.ts";
 import { toSourceLabels } from "./scan-samples.ts";
+import { isParsed } from "../model/cluster-file.ts";
 
 export function listClusterSamples({ record, assessment }: Reconciled, now: number): Samples {
   const {
@@ -20,7 +21,7 @@ export function listClusterSamples({ record, assessment }: Reconciled, now: numb
   const { id: cluster, labels, path } = file;
   const { status, severity, scan } = assessment;
   const source = toSourceLabels(cluster);
-  const isUp = scan !== null && scanning.failure === null && file.error === null;
+  const isUp = scan !== null && scanning.failure === null && isParsed(file);
   // As in kube-state-metrics, characters that a label name cannot have become underscores.
   const labelPairs = Object.entries(labels).map(
     ([key, value]) => [`label_${key.replace(/\W/g, "_")}`, value] as const,

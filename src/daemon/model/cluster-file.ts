@@ -11,13 +11,13 @@ export interface ClusterFile {
   readonly targetArgs: readonly string[];
   readonly labels: ClusterLabels;
   readonly policy: RenewalPolicy;
-  /** A hash of the fields that specify which cluster this is and how to reach it. Null if the file is invalid. */
+  /** A hash of the fields that specify which cluster this is and how to reach it. Null if the file cannot be parsed. */
   readonly target: string | null;
   /** False if the nodes are only directories, without running processes. */
   readonly isLive: boolean;
   /** Set if the file has only a kubeconfig. Such a cluster is scanned, and never renewed. */
   readonly isScanOnly?: true;
-  /** Why the file cannot be used; null if it is valid. */
+  /** Why the file is invalid, or null. No run starts while it is set. The cluster is still scanned if `target` is known. */
   readonly error: LocalizedText | null;
 }
 
@@ -26,6 +26,11 @@ export interface ClusterSource {
   /** The directory that is shown to users. */
   readonly directory: string;
   readonly list: () => Promise<readonly ClusterFile[]>;
+}
+
+/** Checks whether the file's labels and connection settings are known, which can be so for an invalid file. */
+export function isParsed({ target }: ClusterFile): boolean {
+  return target !== null;
 }
 
 export function isSameFile(one: ClusterFile, other: ClusterFile): boolean {

@@ -1,5 +1,5 @@
 // Records that a cluster file was added, edited or removed.
-import { type ClusterFile, isSameFile } from "../model/cluster-file.ts";
+import { type ClusterFile, isParsed, isSameFile } from "../model/cluster-file.ts";
 import type { ClusterRecord } from "../model/records.ts";
 import { requestScan } from "./scans.ts";
 
@@ -35,8 +35,8 @@ export function recordFile(
   { file: read, site, now }: { readonly file: ClusterFile; readonly site: string; readonly now: number },
 ): ClusterRecord {
   if (record === undefined) return createRecord(read, site, now);
-  // An invalid file keeps its labels, so that the same users see the cluster and the same receivers are notified.
-  const file = read.error === null ? read : { ...read, labels: record.file.labels };
+  // A file that cannot be parsed keeps its labels, so that the same users see the cluster and the same receivers are notified.
+  const file = isParsed(read) ? read : { ...read, labels: record.file.labels };
   if (!record.isRemoved && record.site === site && isSameFile(record.file, file)) return record;
   const edited = {
     ...record,

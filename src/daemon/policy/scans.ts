@@ -17,6 +17,7 @@ import { findFirstInClusterExpiry } from "./in-cluster.ts";
 import { withdrawUnneededPlan } from "./planning.ts";
 import { findOutage } from "./problems.ts";
 import { assess } from "./status.ts";
+import { isParsed } from "../model/cluster-file.ts";
 
 const minuteMs = 60_000;
 /** The interval for a cluster that is down or locked, if the configured one is longer. */
@@ -33,7 +34,7 @@ export interface ScanReport {
 
 /** Returns when the next scan is due, or null if the cluster cannot be scanned at present. */
 export function scanDueAt(record: ClusterRecord): number | null {
-  const isPossible = !record.isRemoved && record.file.error === null && findActiveRun(record) === null;
+  const isPossible = !record.isRemoved && isParsed(record.file) && findActiveRun(record) === null;
   return isPossible ? record.scanning.dueAt : null;
 }
 

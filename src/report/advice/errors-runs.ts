@@ -23,6 +23,7 @@ import {
   showRun,
 } from "./common.ts";
 import type { ErrorAdvisers } from "./errors.ts";
+import { adviseShortLifetime } from "./lifetimes.ts";
 
 export function awaitHolder({
   holder,
@@ -94,6 +95,7 @@ export const runAdvisers = {
   ],
   "plan-invalid": (_, tool) => [newPlan(tool)],
   "outside-window": adviseWindow,
+  "lifetime-too-short": adviseShortLifetime,
   "clock-stepped": () => [
     note("no-live-file-changed"),
     run("await-stable-clock", "date -u; chronyc tracking"),

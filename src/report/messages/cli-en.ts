@@ -166,6 +166,9 @@ export const cliEn = {
   closedWithout: (nodes: readonly string[], resume: string) =>
     `Temporary files of the run, including private keys, may remain on ${nodes.join(", ")}. When a node is reachable again, remove them with: ${resume}`,
   pruned: (count: number) => `${count} ${count === 1 ? "run" : "runs"} deleted.`,
+  warning: (text: string) => `warning: ${text}\n`,
+  minutesNotMonths: (flag: string, value: string, months: string) =>
+    `${flag} ${value} is in minutes, not months. For months, write ${months}; for minutes, write 0h${value}`,
   /** A short description of each profile. */
   profiles: {
     kubeadm: "control planes created by kubeadm",

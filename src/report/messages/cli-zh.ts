@@ -125,6 +125,9 @@ export const cliZh: typeof cliEn = {
   closedWithout: (nodes, resume) =>
     `${nodes.join("、")} 上可能还留有暂存文件（含私钥）。节点恢复连接后，用以下命令清除：${resume}`,
   pruned: (count) => (count === 0 ? "没有可以删除的运行记录。" : `已删除 ${count} 次运行的记录。`),
+  warning: (text) => `警告：${text}\n`,
+  minutesNotMonths: (flag, value, months) =>
+    `${flag} ${value} 的单位是分钟，不是月。如果指月，请写 ${months}；如果指分钟，请写 0h${value}`,
   profiles: {
     kubeadm: "由 kubeadm 创建的控制平面",
     tkestack: "TKEStack 1.2.5 及以上的 global 集群与独立集群",

@@ -5,6 +5,11 @@ export const planActions = {
   "split-signing-bundle":
     "before kube-controller-manager restarts, point its signing flag at a file that contains only the signing CA certificate",
   "keep-lifetime": (p: Texts<"option">) => `to keep the current validity period, add ${p.option}`,
+  "use-one-year": (p: Texts<"setting">) => `for a lifetime of one year, use ${p.setting}`,
+  "override-lifetime": (p: Texts<"option">) =>
+    `to override kubeadm's setting in one renewal, add ${p.option}`,
+  "shorten-threshold": (p: Texts<"option" | "setting">) =>
+    `if the short lifetime is intended, set a shorter threshold: ${p.option} for a renewal, or ${p.setting} in the cluster file's renewalPolicy`,
   "longest-lifetime": (p: Texts<"option">) => `for the longest validity that the CAs allow, add ${p.option}`,
   "keep-setting": (p: Texts<"option">) =>
     `to leave the distribution's validity setting unchanged, add ${p.option}`,

@@ -35,6 +35,10 @@ const faults: { readonly [C in ConfigProblemCode]: (fault: Worded<ConfigProblem>
   "needs-nodes": () =>
     "does not apply to a cluster file with only a kubeconfig, because no control plane is renewed: remove it, or list the nodes",
   "second-local": ({ value }) => `${value} cannot be local: another node is already local`,
+  "ambiguous-zone": ({ value, detail }) =>
+    `${value} is ambiguous; use the IANA name of the time zone that you mean: ${detail}`,
+  "too-short": ({ value }) =>
+    `${value} is too short for a certificate. The unit m means minutes, not months; for one year, write 1y`,
 };
 
 export function faultLine(fault: Worded<ConfigProblem>): string {

@@ -3,6 +3,7 @@ import type { PlanDifference } from "../../../core/model/faults.ts";
 import { formatDate } from "../../time.ts";
 import { staleFiles } from "../stale-files.ts";
 import type { ErrorMessages, StateFaultWords } from "../types.ts";
+import { lifetimes } from "./lifetimes.ts";
 
 const archiveProblems = {
   missing: "the directory does not exist",
@@ -56,6 +57,7 @@ export const errorsRuns = {
   "plan-stale": (p) => `the plan is stale:${staleFiles(p.differences, stale)}`,
   "plan-done": (p) => `run ${p.run} has already applied this plan; nothing was changed`,
   "plan-invalid": (p) => `${p.path} is not a valid plan: ${p.reason}`,
+  "lifetime-too-short": lifetimes.tooShort,
   "outside-window": (p) =>
     `the current time is ${formatDate(p.at)}, ${p.at < p.fromAt ? "before" : "after"} the maintenance window from ${formatDate(p.fromAt)} to ${formatDate(p.toAt)}`,
   "clock-stepped": (p) =>

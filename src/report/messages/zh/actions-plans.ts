@@ -4,6 +4,10 @@ import type { planActions as english } from "../en/actions-plans.ts";
 export const planActions: typeof english = {
   "split-signing-bundle": "请在 kube-controller-manager 重启之前，让其签名参数指向只含签名 CA 证书的文件",
   "keep-lifetime": (p) => `若要保持当前有效期，请加上 ${p.option}`,
+  "use-one-year": (p) => `如需一年的有效期，请使用 ${p.setting}`,
+  "override-lifetime": (p) => `如需在单次续期中覆盖 kubeadm 的设置，请加上 ${p.option}`,
+  "shorten-threshold": (p) =>
+    `如果确实需要这么短的有效期，请缩短续期阈值：续期时加上 ${p.option}，或在集群文件的 renewalPolicy 中设置 ${p.setting}`,
   "longest-lifetime": (p) => `若要使用 CA 允许的最长有效期，请加上 ${p.option}`,
   "keep-setting": (p) => `如需保持发行版的有效期设置不变，请加上 ${p.option}`,
   "shorten-ca-validity": (p) => `如需把 CA 有效期设为十年，请加上 ${p.option}`,

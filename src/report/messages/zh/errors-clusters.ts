@@ -34,6 +34,8 @@ const faults: { readonly [C in ConfigProblemCode]: (fault: Worded<ConfigProblem>
   duplicate: ({ value, detail }) => `${value} 已被另一个节点使用（第 ${detail} 行）`,
   "not-a-selector": ({ value, detail }) => `${value} 不是标签选择器，示例：${detail}`,
   "duplicate-receiver": ({ value, detail }) => `${value} 已被其他接收端使用（第 ${detail} 行）`,
+  "ambiguous-zone": ({ value, detail }) => `${value} 有歧义，请改用所指时区的 IANA 名称：${list(detail)}`,
+  "too-short": ({ value }) => `${value} 作为证书有效期太短。单位 m 表示分钟，不是月；一年请写 1y`,
   "needs-nodes": () =>
     "不适用于只有 kubeconfig 的集群文件，因为这类文件不续期控制平面：请删除该项，或列出节点",
   "second-local": ({ value }) => `${value === "" ? "" : `${value} `}不能设为 local：已有其他节点设为 local`,

@@ -5,6 +5,7 @@ import type { ErrorMessages, StateFaultWords } from "../types.ts";
 import { staleFiles } from "../stale-files.ts";
 import { runs } from "./runs.ts";
 import { kib } from "../en/errors-runs.ts";
+import { lifetimes } from "./lifetimes.ts";
 
 const whats = {
   bytes: "内容",
@@ -63,6 +64,7 @@ export const errorsRuns = {
   "plan-stale": (p) => `计划已过时：${staleFiles(p.differences, stale)}`,
   "plan-done": (p) => `运行 ${p.run} 已执行过这份计划；本次未做任何改动`,
   "plan-invalid": (p) => `${p.path} 不是可执行的计划：${p.reason}`,
+  "lifetime-too-short": lifetimes.tooShort,
   "outside-window": (p) =>
     `现在是 ${formatDateIso(p.at)}，${p.at < p.fromAt ? "早于" : "晚于"}允许的维护窗口（${formatDateIso(p.fromAt)} 至 ${formatDateIso(p.toAt)}）`,
   "clock-stepped": (p) =>
