@@ -93,7 +93,7 @@ export const cliHelpEn = {
     root: "Use DIR as the node's root file system (default: /)",
     askPass: "Prompt once for the SSH password; without a terminal, read it from standard input",
     askBecomePass: "Prompt once for the sudo password; leave it empty to use the SSH password",
-    file: "Use all nodes of a cluster file, or of a directory of cluster files (*.yaml), instead of this node",
+    file: "Use the nodes of a cluster file; check, verify, diagnose and copies also accept a directory of them",
     profile: "Use this built-in profile or profile file (default: detected)",
     set: "Set a profile parameter, such as pkiDir=/data/pki",
     lang: "Set the language of messages",

@@ -88,7 +88,7 @@ export const cliHelpZh: typeof cliHelpEn = {
     root: "将 DIR 用作节点的根文件系统（默认：/）",
     askPass: "提示输入一次 SSH 密码；没有终端时从标准输入读取",
     askBecomePass: "提示输入一次 sudo 密码；留空则使用 SSH 密码",
-    file: "处理集群文件或目录中各集群文件（*.yaml）的所有节点，而不是本节点",
+    file: "处理集群文件中的节点；check、verify、diagnose 和 copies 也接受存放集群文件的目录",
     profile: "使用指定的内置 profile 或 profile 文件（默认：自动识别）",
     set: "设置 profile 参数，如 pkiDir=/data/pki",
     lang: "设置消息的语言",

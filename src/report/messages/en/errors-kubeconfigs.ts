@@ -15,7 +15,7 @@ const faults: Readonly<Record<KubeconfigFault, (detail: string) => string>> = {
     detail === "" ? "it has no server" : `its server ${detail} is not an https URL`,
   "file-unreadable": (detail) => `failed to read a referenced file: ${detail}`,
   "proxy-unsupported": (detail) => `its proxy ${detail} is not supported`,
-  "auth-provider": (detail) => `it uses the auth-provider ${detail}, which Kubernetes has removed`,
+  "auth-provider": (detail) => `it uses the auth-provider ${detail}, which Perennial does not support`,
   "plugin-version": (detail) =>
     `its credential plugin has ${detail === "" ? "no apiVersion" : `the unsupported apiVersion ${detail}`}`,
   "plugin-interactive": (detail) => `its credential plugin ${detail} requires interactive input`,

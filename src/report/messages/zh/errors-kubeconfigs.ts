@@ -14,7 +14,7 @@ const faults: Readonly<Record<KubeconfigFault, (detail: string) => string>> = {
   "server-not-https": (detail) => (detail === "" ? "没有 server" : `server ${detail} 不是 https 地址`),
   "file-unreadable": (detail) => `无法读取其中指定的文件：${detail}`,
   "proxy-unsupported": (detail) => `无法使用其代理 ${detail}`,
-  "auth-provider": (detail) => `登录方式是 auth-provider ${detail}，Kubernetes 已将其移除`,
+  "auth-provider": (detail) => `登录方式是 auth-provider ${detail}，Perennial 不支持该方式`,
   "plugin-version": (detail) => `凭据插件的版本不受支持：${detail === "" ? "未写明" : detail}`,
   "plugin-interactive": (detail) => `凭据插件 ${detail} 需要人工交互`,
   "plugin-failed": (detail) => `凭据插件执行失败：${detail}`,
