@@ -122,8 +122,6 @@ export interface CertificateSlot {
   readonly keepsValidity?: true;
   /** The procedures that renew this certificate, if the distribution's usual procedure does not. Empty if no procedure is known. */
   readonly ownerWays?: readonly OwnerProcedure[];
-  /** If true, `ownerWays` applies only while the file holds a self-signed certificate. */
-  readonly ownerWaysNeedSelfSigned?: true;
   /** If true, it is not reported as a problem if the file is missing, as for super-admin.conf or ~/.kube/config. */
   readonly optional: boolean;
   /** The kubeconfig that names these files, and its entry below `clusters:`. */

@@ -60,6 +60,8 @@ export interface OwnerProcedure {
   readonly on: string;
   /** The commands in order. For `by-hand`, the pages of the distribution's guide. */
   readonly run: readonly string[];
+  /** If true, the procedure applies only to a file that holds a self-signed certificate. */
+  readonly onlySelfSigned?: true;
 }
 
 export function replacesAuthority(procedure: OwnerProcedure): boolean {

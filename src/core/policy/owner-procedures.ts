@@ -84,8 +84,8 @@ export function findExpiredIssuer(facts: Facts, { slot, certificate }: SlotFacts
  */
 function proceduresOf(facts: Facts, target: SlotFacts, owner: Owner): readonly OwnerProcedure[] {
   const subject = holdsAuthority(target) ? target : (findExpiredIssuer(facts, target) ?? target);
-  const { ownerWays, ownerWaysNeedSelfSigned = false } = subject.slot;
-  if (ownerWays !== undefined && (!ownerWaysNeedSelfSigned || holdsSelfSigned(subject))) return ownerWays;
+  const { ownerWays } = subject.slot;
+  if (ownerWays?.every(({ onlySelfSigned }) => !onlySelfSigned || holdsSelfSigned(subject))) return ownerWays;
   return holdsAuthority(subject) ? owner.ways.filter(replacesAuthority) : owner.ways;
 }
 

@@ -93,7 +93,7 @@ function withException(slot: CertificateSlot, { exceptions = [] }: OwnedProfile)
   const exception = exceptions.find(({ paths }) => paths.includes(pathOf(slot)));
   if (exception === undefined) return slot;
   const { procedures, onlySelfSigned = false } = exception;
-  return { ...slot, ownerWays: procedures, ...(onlySelfSigned && { ownerWaysNeedSelfSigned: true }) };
+  return { ...slot, ownerWays: procedures.map((one) => (onlySelfSigned ? { ...one, onlySelfSigned } : one)) };
 }
 
 function pathOf({ holder }: CertificateSlot): string {
