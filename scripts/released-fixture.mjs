@@ -1,5 +1,6 @@
 // Writes test/fixtures/released-COMMIT.tar.br: the files that users of a release have on disk, as written by that release.
-//   node scripts/released-fixture.mjs CHECKOUT      a built checkout of the release; needs root, etcd, kube-apiserver, MariaDB and tar
+//   node scripts/released-fixture.mjs CHECKOUT COMMIT
+// CHECKOUT is an unmodified, built checkout of COMMIT. Needs root, etcd, the Kubernetes servers, MariaDB, PostgreSQL and tar.
 //
 // OUTPUTS  one/            a control-plane node: before a run, after a finished and a killed run, with a renewed CA, with pending
 //                          signing requests; a saved plan, collected facts, and the record of a run on a running node
@@ -7,24 +8,28 @@
 //          ca-team/        the key of the CA, to sign the requests
 //          hosted-mesh/    the objects of a hosted mesh, with finished and killed runs
 //          tos/            a TOS manager and its database, with a finished and a killed run
-//          daemon/, http/  the daemon's state and history; its routes, fields and metrics
-//          configuration/  files that use every configuration key
+//          repair/, stage/ an interrupted repair of a webhook, and an interrupted API stage of a renewal, with their API objects
+//          rotation/       a paused rotation of all keys
+//          daemon/         the daemon's state and history in SQLite; daemon-postgresql/ has the same with a dump of PostgreSQL
+//          http/           the daemon's routes, fields and metrics
+//          configuration/  files that use every configuration key, and profile files
+//          rules.yaml      the alerting rules
 //          surface.json    commands, options, exit codes, JSON fields, metrics, profile and alert names
 //
 // A plan records its root, but the fixture is unpacked to a different place each time, so the root is /proc/self/cwd. Every leaf
 // certificate has expired, and its replacement is valid as long as its CA, until 2124, so the fixture does not age.
 import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { brotliCompressSync, constants } from "node:zlib";
 import { build } from "esbuild";
 import { run } from "./run.mjs";
 
 const root = resolve(import.meta.dirname, "..");
-const [checkout] = process.argv.slice(2);
-if (checkout === undefined) throw new Error("which checkout? node scripts/released-fixture.mjs CHECKOUT");
+const [checkout, commit] = process.argv.slice(2);
+if (commit === undefined) throw new Error("usage: node scripts/released-fixture.mjs CHECKOUT COMMIT");
 const perennial = resolve(checkout, "bin/perennial");
 const work = mkdtempSync(join(tmpdir(), "perennial-released-"));
 const folder = join(work, "released");
@@ -44,14 +49,30 @@ const withoutTestRunner = {
   },
 };
 
+/** Keeps `import.meta.dirname` of each module, which would otherwise become the directory of the bundle. */
+const withOwnDirectory = {
+  name: "with-own-directory",
+  setup(builder) {
+    builder.onLoad({ filter: /\.(?:ts|mjs)$/ }, ({ path }) => ({
+      contents: readFileSync(path, "utf8").replaceAll("import.meta.dirname", JSON.stringify(dirname(path))),
+      loader: "default",
+    }));
+  },
+};
+
 /** Bundles and imports a TypeScript module, which Node.js 20 cannot load directly. */
 async function load(path) {
   const outfile = join(work, `${path.replaceAll("/", "-")}.mjs`);
   const esm = { bundle: true, platform: "node", format: "esm", target: "node20", logLevel: "error" };
   // Bundled CommonJS libraries need `require`.
   const banner = { js: 'const require = process.getBuiltinModule("module").createRequire(import.meta.url);' };
-  const define = { "import.meta.dirname": JSON.stringify(join(root, "test/support")) };
-  await build({ ...esm, entryPoints: [path], outfile, banner, define, plugins: [withoutTestRunner] });
+  await build({
+    ...esm,
+    entryPoints: [path],
+    outfile,
+    banner,
+    plugins: [withoutTestRunner, withOwnDirectory],
+  });
   return import(pathToFileURL(outfile).href);
 }
 
@@ -134,11 +155,14 @@ async function makeOthers() {
   const release = { executable: perennial, directory: folder };
   const part = (name) => load(join(root, `test/compatibility/make/${name}.ts`));
   const released = (path) => load(resolve(checkout, "src", path));
-  (await part("configuration")).makeConfiguration(release, {
-    cluster: (await released("core/profile/cluster-file.ts")).parseClusterFile,
+  await (
+    await part("configuration")
+  ).makeConfiguration(release, {
+    cluster: (await released("app/session/cluster-files.ts")).parseCluster,
     web: (await released("daemon/http/web-config.ts")).parseWebConfig,
     notify: (await released("daemon/notify/config.ts")).parseNotifyConfig,
   });
+  await (await part("operations")).makeOperations(release);
   await (await part("tos")).makeTos(release);
   await (await part("hosted-mesh")).makeHostedMesh(release);
   await (await part("daemon")).makeDaemon(release);
@@ -175,7 +199,7 @@ async function withRunningNode(action) {
 }
 
 async function makeSurface(verify) {
-  const { answersTo, commandsOf, laterQuestionsIn, listNames, questionsIn } = await load(
+  const { answersTo, commandsOf, listNames, questionsFor } = await load(
     join(root, "test/compatibility/surface.ts"),
   );
   const asked = async (words) => {
@@ -183,13 +207,14 @@ async function makeSurface(verify) {
     return { code: status, out: stdout };
   };
   copy("one/before", "scratch");
-  const answers = await answersTo({ ...questionsIn(folder), ...laterQuestionsIn(folder), verify }, asked);
+  const answers = await answersTo({ ...questionsFor(commit, folder), verify }, asked);
   const surface = {
     commands: Object.fromEntries(await commandsOf(asked)),
     answers,
     names: await listNames(folder, asked),
   };
   writeFileSync(at("surface.json"), `${JSON.stringify(surface, null, 1)}\n`);
+  writeFileSync(at("rules.yaml"), tool("", "serve", "--print-rules"));
   rmSync(at("scratch"), { recursive: true });
 }
 
@@ -200,10 +225,6 @@ try {
   makeCaRenewals();
   await makeOthers();
   await withRunningNode(makeSurface);
-  const commit = execFileSync("git", ["rev-parse", "--short=7", "HEAD"], {
-    cwd: checkout,
-    encoding: "utf8",
-  }).trim();
   const owner = ["--sort=name", "--owner=0", "--group=0", "--numeric-owner"];
   const archive = execFileSync("tar", ["-c", ...owner, "-C", work, "released"], { maxBuffer: 2 ** 28 });
   // Most files are copies of each other. Brotli's window is large enough to find that, gzip's is not.

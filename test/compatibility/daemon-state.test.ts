@@ -1,8 +1,8 @@
-// The state that the daemon of 4b34227 kept in files is imported into the database.
+// The daemon opens the state of each release: the files of 4b34227, which it imports, and the SQLite and PostgreSQL databases.
 import { spawn } from "node:child_process";
 import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { machineClock } from "../../src/daemon/clock.ts";
 import { readStartTime } from "../../src/daemon/commands/process-identity.ts";
 import { openSqlite } from "../../src/daemon/store/sqlite.ts";
@@ -18,9 +18,11 @@ import type {
 import { listNotifications } from "../daemon/fake-fleet.ts";
 import { certificateIn, pki } from "../support/control-plane.ts";
 import { connectToDaemon, type DaemonClient, startNow } from "../support/daemon-client.ts";
+import { type DatabaseServer, startDatabase } from "../support/databases.ts";
 import { needs } from "../support/prerequisites.ts";
 import { startServe } from "../support/serve.ts";
-import { unpackRelease } from "./unpack-released.ts";
+import { restorePostgresql } from "./postgresql.ts";
+import { type ReleaseName, releasesSince, unpackRelease } from "./unpack-released.ts";
 
 interface Expected {
   /** When the daemon of the release was stopped. */
@@ -32,8 +34,15 @@ interface Expected {
 }
 
 /** Unpacks the release's state, and sets the clock to the time of the upgrade, because plans and history expire. */
-function unpackState() {
-  const directory = join(unpackRelease("4b34227", "daemon"), "daemon");
+function unpackState(release: ReleaseName = "4b34227", postgresql?: DatabaseServer) {
+  const base = postgresql === undefined ? "daemon" : "daemon-postgresql";
+  const directory = join(unpackRelease(release, base), base);
+  const urlFile = join(directory, "database.url");
+  if (postgresql !== undefined) {
+    const url = restorePostgresql(postgresql, readFileSync(join(directory, "database.sql"), "utf8"));
+    writeFileSync(urlFile, url, { mode: 0o600 });
+  }
+  const args = postgresql === undefined ? [] : ["--database", urlFile];
   const expected = JSON.parse(readFileSync(join(directory, "expected.json"), "utf8")) as Expected;
   const [cwd, offset] = [process.cwd(), expected.now - Date.now()];
   const clock = vi.spyOn(machineClock, "now").mockImplementation(() => Date.now() + offset);
@@ -53,16 +62,11 @@ function unpackState() {
       certificateIn(pki(join(directory, "nodes", cluster), "apiserver.crt")).notAfter > expected.now,
     start: async () => {
       // A later planner may find better plans, which would replace the stored ones.
-      const options = { state, journals: join(directory, "journals"), canPlan: false };
+      const options = { state, journals: join(directory, "journals"), canPlan: false, args };
       const { address, stop } = await startServe("/proc/self/cwd/clusters", options);
       return { api: await connectToDaemon(`http://${address}`), stop };
     },
   };
-}
-
-async function upgrade() {
-  const unpacked = unpackState();
-  return { ...unpacked, ...(await unpacked.start()) };
 }
 
 /** Removes the last lines of a file, and returns them. */
@@ -78,62 +82,74 @@ function waitForScans(api: DaemonClient): Promise<Overview> {
   );
 }
 
+const stores = [
+  ...releasesSince("4b34227").map((release) => ({ release, store: "its state directory" })),
+  ...releasesSince("6ed9d155").map((release) => ({ release, store: "PostgreSQL" })),
+];
+
 // Plans and journals name root as the owner of every file.
-describe("the state of the daemon of 4b34227", needs("root"), () => {
-  it("keeps its plans under their old ids, with their approvals, and its runs and history", async () => {
-    const { api, expected } = await upgrade();
-    await waitForScans(api);
-    const plan = (id: string): Promise<PlanView> => api.get(`/api/plans/${id}`);
-    const { waiting, scheduled, rejected, renewed } = expected.plans;
-    expect(await Promise.all([waiting, scheduled, rejected, renewed].map(plan))).toMatchObject([
-      { cluster: "waiting", state: "waiting", printed: expect.stringContaining(waiting) },
-      { cluster: "scheduled", state: "approved", answeredBy: "root" },
-      { cluster: "rejected", state: "rejected", answeredBy: "root" },
-      { cluster: "renewed", state: "done", run: expected.run },
-    ]);
-    expect(await api.get(`/api/runs/${expected.run}`)).toMatchObject({
-      cluster: "renewed",
-      state: "succeeded",
-      plan: (await plan(renewed)).id,
-    });
-    // The wording may improve. What happened, and the notes that users typed, may not change.
-    const { entries } = await api.get<HistoryPage>("/api/history");
-    expect(entries.filter(({ at }) => at <= expected.now)).toMatchObject(
-      expected.history.map(({ id, at, cluster, standing, run, text }) => ({
-        id,
-        at,
-        cluster,
-        standing,
-        run,
-        text: expect.stringContaining(/CHG-\d|not this week/.exec(text)?.[0] ?? " "),
-      })),
-    );
-  });
+for (const { release, store } of stores)
+  describe(
+    `the daemon of ${release} with ${store}`,
+    store === "PostgreSQL" ? needs("root", "postgres") : needs("root"),
+    () => {
+      let postgresql: DatabaseServer | undefined;
+      beforeAll(async () => {
+        if (store === "PostgreSQL") postgresql = await startDatabase("postgresql");
+      });
+      afterAll(() => postgresql?.stop());
 
-  it("runs a stored plan that is approved by its old id", async () => {
-    const { api, expected, isValid } = await upgrade();
-    expect((await api.post(`/api/plans/${expected.plans.waiting}/approve`, startNow)).status).toBe(204);
-    const run = await api.waitForItem<RunRow>(
-      "/api/runs",
-      ({ id, state }) => id !== expected.run && state !== "running",
-    );
-    expect(run).toMatchObject({ cluster: "waiting", state: "succeeded" });
-    expect(["waiting", "scheduled", "rejected"].map(isValid)).toEqual([true, false, false]);
-  });
+      it("keeps its plans, approvals, runs and history under their old ids, runs a stored plan and rolls back a stored run", async () => {
+        const { start, expected, isValid } = unpackState(release, postgresql);
+        const { api } = await start();
+        await waitForScans(api);
+        const plan = (id: string): Promise<PlanView> => api.get(`/api/plans/${id}`);
+        const { waiting, scheduled, rejected, renewed } = expected.plans;
+        expect(await Promise.all([waiting, scheduled, rejected, renewed].map(plan))).toMatchObject([
+          {
+            cluster: "waiting",
+            state: "waiting",
+            printed: expect.stringContaining(waiting.replace(/-.*/, "")),
+          },
+          { cluster: "scheduled", state: "approved", answeredBy: "root" },
+          { cluster: "rejected", state: "rejected", answeredBy: "root" },
+          { cluster: "renewed", state: "done", run: expected.run },
+        ]);
+        expect(await api.get(`/api/runs/${expected.run}`)).toMatchObject({
+          cluster: "renewed",
+          state: "succeeded",
+          plan: (await plan(renewed)).id,
+        });
+        // The wording may improve. What happened, and the notes that users typed, may not change.
+        const { entries } = await api.get<HistoryPage>("/api/history");
+        expect(entries.filter(({ at }) => at <= expected.now)).toMatchObject(
+          expected.history.map(({ id, at, cluster, standing, run, text }) => ({
+            id,
+            at,
+            cluster,
+            standing,
+            run,
+            text: expect.stringContaining(/CHG-\d|not this week/.exec(text)?.[0] ?? " "),
+          })),
+        );
 
-  it("rolls back a stored run", async () => {
-    const { api, expected, isValid } = await upgrade();
-    await api.waitForItem<RunRow>("/api/runs", ({ state }) => state === "succeeded");
-    expect(isValid("renewed")).toBe(true);
-    expect((await api.post(`/api/runs/${expected.run}/undo`)).status).toBe(202);
-    const run = await api.waitForItem<RunRow>(
-      "/api/runs",
-      ({ id, state }) => id !== expected.run && state !== "running",
-    );
-    expect(run.state).toBe("rolled-back");
-    expect(isValid("renewed")).toBe(false);
-  });
+        const clusters = ["waiting", "scheduled", "rejected", "renewed"];
+        expect(clusters.map(isValid)).toEqual([false, false, false, true]);
+        const waitForRun = (name: string): Promise<RunRow> =>
+          api.waitForItem<RunRow>(
+            "/api/runs",
+            ({ id, cluster, state }) => id !== expected.run && cluster === name && state !== "running",
+          );
+        expect((await api.post(`/api/plans/${waiting}/approve`, startNow)).status).toBe(204);
+        expect(await waitForRun("waiting")).toMatchObject({ state: "succeeded" });
+        expect((await api.post(`/api/runs/${expected.run}/undo`)).status).toBe(202);
+        expect(await waitForRun("renewed")).toMatchObject({ state: "rolled-back" });
+        expect(clusters.map(isValid)).toEqual([true, false, false, false]);
+      });
+    },
+  );
 
+describe("the files of the daemon of 4b34227", needs("root"), () => {
   it("keeps a rejection until it is withdrawn, and imports nothing again at the second start", async () => {
     const { state, expected, start } = unpackState();
     const { rejected, waiting } = expected.plans;

@@ -11,7 +11,7 @@ export interface Listed {
 
 /**
  * Sends a request to every route of a daemon that has two clusters with expired certificates, `one` and
- * `two`. In each result, `exit` is the HTTP status and `names` are the metrics.
+ * `two`. In each result, `exit` is the HTTP status and `names` are the metrics and the entries of the OpenAPI document.
  */
 export async function recordHttpSurface(api: DaemonClient): Promise<Omit<Surface, "commands">> {
   const answers: Record<string, Answer> = {};
@@ -64,5 +64,39 @@ export async function recordHttpSurface(api: DaemonClient): Promise<Omit<Surface
   await post("/api/runs/ID/stop", run.id);
   await post("/api/runs/ID/undo", run.id);
   await api.waitForItem<Listed>("/api/runs", ({ state }) => state === "rolled-back");
-  return { answers, names: listMetrics(`${whileWaiting}\n${afterRun}`) };
+  await post("/api/plans/ID/reopen", two.id);
+  await post("/api/clusters/ID/scan", "two");
+  await post("/api/clusters/ID/acknowledge", "two");
+  for (const route of ["/api/login", "/api/tokens"]) await get(route);
+  const openApi = listOpenApiNames(await api.get("/api/openapi.json"));
+  return { answers, names: [...listMetrics(`${whileWaiting}\n${afterRun}`), ...openApi] };
+}
+
+interface OpenApi {
+  readonly paths: Readonly<Record<string, Readonly<Record<string, object>>>>;
+  readonly components?: { readonly schemas?: Readonly<Record<string, unknown>> };
+}
+
+/** Lists each operation with its parameters, status codes and fields, including those that the fixture's clusters do not produce. */
+function listOpenApiNames({ paths, components }: OpenApi): readonly string[] {
+  const list = (value: unknown, at: string, seen: readonly string[]): readonly string[] => {
+    if (typeof value !== "object" || value === null) return [];
+    return Object.entries(value).flatMap(([key, inner]): readonly string[] => {
+      if (key === "$ref") {
+        const name = String(inner).replace(/.*\//, "");
+        return seen.includes(name) ? [] : list(components?.schemas?.[name], at, [...seen, name]);
+      }
+      if (key === "parameters") return (inner as { name: string }[]).map(({ name }) => `${at}?${name}`);
+      if (key !== "properties" && key !== "responses") return list(inner, at, seen);
+      return Object.entries(inner as object).flatMap(([name, field]) =>
+        [`${at}.${name}`].concat(list(field, `${at}.${name}`, seen)),
+      );
+    });
+  };
+  const names = Object.entries(paths).flatMap(([path, methods]) =>
+    Object.entries(methods).flatMap(([method, operation]) =>
+      list(operation, `${method.toUpperCase()} ${path} `, []),
+    ),
+  );
+  return [...new Set(names)];
 }

@@ -13,14 +13,13 @@ import { freshFolder } from "../support/fixtures.ts";
 import { copyOf, wholeTree } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
 import { openOnlyRun, runIn } from "./run-tool.ts";
-import { releases, surfaceIn, unpackRelease } from "./unpack-released.ts";
+import { releases, releasesSince, surfaceIn, unpackRelease } from "./unpack-released.ts";
 import {
   answersTo,
   brokenPromises,
   commandsOf,
-  laterQuestionsIn,
   listNames,
-  questionsIn,
+  questionsFor,
   type Run,
   type Surface,
 } from "./surface.ts";
@@ -56,10 +55,7 @@ describe("the CLI surface of a release", () => {
       const then = surfaceIn(released);
       execFileSync("cp", ["-a", join(released, "one/before"), join(released, "scratch")]);
       const commands = Object.fromEntries(await commandsOf(requested));
-      const answers = await answersTo(
-        { ...questionsIn(released), ...(release !== "3ac8961" && laterQuestionsIn(released)) },
-        requested,
-      );
+      const answers = await answersTo(questionsFor(release, released), requested);
       const names = await listNames(released, requested);
       // test/lab/one-host.test.ts covers the output for a live node.
       const { verify: _, ...others } = then.answers;
@@ -177,32 +173,40 @@ describe.each(releases)("what %s wrote", needs("root"), (release) => {
   );
 });
 
-describe.each(places)("a CA renewal of 4b34227 on $place", needs("root"), ({ place, options }) => {
-  let released = "";
-  beforeAll(() => {
-    released = join(unpackRelease("4b34227", place), place);
-  });
-  const caIn = (directory: string) =>
-    certificateIn(join(directory, place === "one" ? "" : "m2", "etc/kubernetes/pki/ca.crt"));
+const caRenewals = releasesSince("4b34227").flatMap((release) =>
+  places.map(({ place, options }) => ({ release, place, options })),
+);
 
-  it.each([
-    ["ca-finished", "succeeded"],
-    ["ca-cut-off", "running-or-crashed"],
-  ])("%s: is shown and rolled back", async (name, state) => {
-    const directory = copyOf(join(released, name));
-    expect(await openOnlyRun(directory, options)).toBe(state);
-    await runIn(directory, "rollback", "--yes", "--break-lock", ...options);
-    expect(nodesIn(directory)).toEqual(nodesIn(join(released, "before")));
-  });
+describe.each(caRenewals)(
+  "a CA renewal of $release on $place",
+  needs("root"),
+  ({ release, place, options }) => {
+    let released = "";
+    beforeAll(() => {
+      released = join(unpackRelease(release, place), place);
+    });
+    const caIn = (directory: string) =>
+      certificateIn(join(directory, place === "one" ? "" : "m2", "etc/kubernetes/pki/ca.crt"));
 
-  it("is resumed, and keeps the key of the CA", async () => {
-    const [directory, old] = [copyOf(join(released, "ca-cut-off")), caIn(join(released, "before"))];
-    await runIn(directory, "resume", "--break-lock", ...options);
-    expect(await openOnlyRun(directory, options)).toBe("succeeded");
-    expect(caIn(directory).spkiDer).toEqual(old.spkiDer);
-    expect(caIn(directory).notAfter).toBeGreaterThan(old.notAfter);
-  });
-});
+    it.each([
+      ["ca-finished", "succeeded"],
+      ["ca-cut-off", "running-or-crashed"],
+    ])("%s: is shown and rolled back", async (name, state) => {
+      const directory = copyOf(join(released, name));
+      expect(await openOnlyRun(directory, options)).toBe(state);
+      await runIn(directory, "rollback", "--yes", "--break-lock", ...options);
+      expect(nodesIn(directory)).toEqual(nodesIn(join(released, "before")));
+    });
+
+    it("is resumed, and keeps the key of the CA", async () => {
+      const [directory, old] = [copyOf(join(released, "ca-cut-off")), caIn(join(released, "before"))];
+      await runIn(directory, "resume", "--break-lock", ...options);
+      expect(await openOnlyRun(directory, options)).toBe("succeeded");
+      expect(caIn(directory).spkiDer).toEqual(old.spkiDer);
+      expect(caIn(directory).notAfter).toBeGreaterThan(old.notAfter);
+    });
+  },
+);
 
 /** The holder of the fixture's CA key. */
 function caTeam(released: string, requests: string): CaTeam {

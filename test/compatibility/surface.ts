@@ -62,8 +62,21 @@ function optionsIn(help: string): readonly string[] {
   });
 }
 
-/** The invocations whose output the fixture records, for the directory that it is unpacked in. */
-export function questionsIn(directory: string): Readonly<Record<string, readonly string[]>> {
+type Questions = Readonly<Record<string, readonly string[]>>;
+
+/** The invocations whose output the fixture of a release records, for the directory that it is unpacked in. */
+export function questionsFor(release: string, directory: string): Questions {
+  const added = Object.entries({
+    "3ac8961": questionsOf3ac8961,
+    "4b34227": questionsOf4b34227,
+    "6ed9d155": questionsOf6ed9d155,
+  });
+  const last = added.findIndex(([name]) => name === release);
+  const known = last === -1 ? added : added.slice(0, last + 1);
+  return Object.fromEntries(known.flatMap(([, list]) => Object.entries(list(directory))));
+}
+
+function questionsOf3ac8961(directory: string): Questions {
   const at = (path: string): string => join(directory, path);
   const json = ["-o", "json"];
   const node = ["--root", at("one/before")];
@@ -95,8 +108,7 @@ export function questionsIn(directory: string): Readonly<Record<string, readonly
   };
 }
 
-/** The invocations that were added with the fixture of 4b34227. */
-export function laterQuestionsIn(directory: string): Readonly<Record<string, readonly string[]>> {
+function questionsOf4b34227(directory: string): Questions {
   const at = (path: string): string => join(directory, path);
   const json = ["-o", "json"];
   const node = ["--root", at("one/before")];
@@ -113,10 +125,25 @@ export function laterQuestionsIn(directory: string): Readonly<Record<string, rea
   };
 }
 
-export async function answersTo(
-  questions: Readonly<Record<string, readonly string[]>>,
-  run: Run,
-): Promise<Readonly<Record<string, Answer>>> {
+function questionsOf6ed9d155(directory: string): Questions {
+  const at = (path: string): string => join(directory, path);
+  const json = ["-o", "json"];
+  const node = ["--root", at("one/before")];
+  const kubeconfig = (root: string) => ["--kubeconfig", at(`${root}/etc/kubernetes/admin.conf`)];
+  return {
+    version: ["version", ...json],
+    "certs check-expiration": ["certs", "check-expiration", ...node, ...json],
+    "renew --dry-run": ["renew", "--dry-run", ...node, ...json],
+    "check with the node's kubeconfig": ["check", ...node, ...kubeconfig("one/before"), ...json],
+    "check with another kubeconfig": ["check", ...node, ...kubeconfig("repair/m1"), ...json],
+    "renew with another kubeconfig": ["renew", "--yes", ...node, ...kubeconfig("repair/m1"), ...json],
+    "check of an interrupted run": ["check", "--root", at("one/cut-off"), ...json],
+    "rotate without --probe": ["rotate", "ca", "--yes", ...node, ...json],
+    "profile lint": ["profile", "lint", at("configuration/profile-extended.yaml")],
+  };
+}
+
+export async function answersTo(questions: Questions, run: Run): Promise<Readonly<Record<string, Answer>>> {
   const answers: Record<string, Answer> = {};
   for (const [name, words] of Object.entries(questions)) {
     const { code, out } = await run(words);

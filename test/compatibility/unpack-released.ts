@@ -10,11 +10,17 @@ import type { Surface } from "./surface.ts";
 const archives = {
   "3ac8961": { file: "released-0.1.0.tar.gz", decompress: gunzipSync },
   "4b34227": { file: "released-4b34227.tar.br", decompress: brotliDecompressSync },
+  "6ed9d155": { file: "released-6ed9d155.tar.br", decompress: brotliDecompressSync },
 };
 
 export type ReleaseName = keyof typeof archives;
 
 export const releases = Object.keys(archives) as readonly ReleaseName[];
+
+/** Returns `first` and all later releases, whose fixtures have every part that its fixture has. */
+export function releasesSince(first: ReleaseName): readonly ReleaseName[] {
+  return releases.slice(releases.indexOf(first));
+}
 
 /** Returns a new directory with the whole fixture, or with the given paths of it. */
 export function unpackRelease(release: ReleaseName, ...only: readonly string[]): string {

@@ -20,6 +20,7 @@ export interface RealApiServer {
   readonly kubeconfig: string;
   /** The kubeconfig of a user without permissions. */
   readonly strangerKubeconfig: string;
+  readonly etcdPort: number;
   readonly etcdDataDir: string;
   stop(): Promise<void>;
 }
@@ -84,7 +85,7 @@ export async function startApiServer(flags: readonly string[] = []): Promise<Rea
     if (child.exitCode !== null) throw new Error(`kube-apiserver ended:\n${output.join("").slice(-4000)}`);
     await sleep(200);
   }
-  return { port, kubeconfig, strangerKubeconfig, etcdDataDir: etcd.dataDir, stop };
+  return { port, kubeconfig, strangerKubeconfig, etcdPort: etcd.port, etcdDataDir: etcd.dataDir, stop };
 }
 
 /** Checks that the server is fully ready. RBAC rules and the default namespaces appear some time after it starts listening. */

@@ -25,6 +25,8 @@ export const base64 = (value: Uint8Array | string): string => Buffer.from(value)
 export interface WebhookOptions {
   /** The validity of the serving certificate. By default, it has expired. */
   readonly validity?: Validity;
+  /** The days until its CA expires. */
+  readonly caDays?: number;
   /** The resource whose writes the webhook intercepts. */
   readonly resource?: string;
   /** The namespaces in which it does so. The default is its own. */
@@ -50,6 +52,7 @@ export async function createWebhook(
 ): Promise<void> {
   const {
     validity = expired,
+    caDays = 900,
     resource = "configmaps",
     namespaces = [name],
     secret = {},
@@ -57,7 +60,7 @@ export async function createWebhook(
   } = options;
   const authority = await makeAuthority(`${name}-ca`, "ECDSA-P256", {
     notBefore: now - 9 * day,
-    notAfter: now + 900 * day,
+    notAfter: now + caDays * day,
   });
   const host = `${name}.${name}.svc`;
   const pair = await makeLeaf(authority, "ECDSA-P256", {

@@ -1,7 +1,7 @@
-// Writes configuration/ of the fixture: files that use every configuration key. The release must accept each of them.
+// Writes configuration/ of the fixture: files that use every configuration key, and profile files. The release must accept each of them.
 import { join } from "node:path";
 import { type ConfigurationReaders, readConfiguration } from "../configuration.ts";
-import { type Release, write } from "./release.ts";
+import { type Release, run, write } from "./release.ts";
 
 const hash = `$2y$10$${"a".repeat(53)}`;
 
@@ -36,6 +36,41 @@ kubeconfig: kube/management
 context: management
 upkeep: {renew: ask, before: 30d, afterCrash: wait}
 `,
+  "cluster-policy.yaml": `apiVersion: perennial/v1
+kind: Cluster
+name: business
+profile: tkestack
+labels: {env: prod, example.com/team: payments}
+validity: 730d
+copies: [secret/monitoring/etcd-client]
+globalCluster: {kubeconfig: kube/global, context: global}
+nodes: [{name: m1, local: true}]
+renewalPolicy: {renew: auto, authorities: [etcd-ca], before: 45d, afterCrash: wait, windows: [{from: "22:00", to: "02:00"}]}
+`,
+  "cluster-kubeconfig.yaml": `apiVersion: perennial/v1
+kind: Cluster
+name: managed
+kubeconfig: kube/managed
+context: prod
+namespaces: [cert-manager, payments]
+selector: team=payments
+`,
+  "web-oidc.yaml": `basic_auth_users: {wang: "${hash}"}
+perennial_roles:
+  wang: [{role: approver, selector: "env=staging,site in (bj,sh)"}, {role: viewer}]
+perennial_oidc:
+  issuer: https://id.example.com
+  client_id: perennial
+  client_secret_file: oidc-secret
+  ca_file: company-ca.crt
+  scopes: [profile, email, groups]
+  user_claim: email
+  groups_claim: groups
+  groups: {sre: admin, developers: [{role: approver, selector: env=staging}]}
+`,
+  "notify-routed.yaml": `receivers:
+- {name: on-call, kind: slack, url_file: url, ca_file: company-ca.crt, selector: env=prod, min_severity: warning}
+`,
   "web-files.yaml": `tls_server_config:
   cert_file: tls.crt
   key_file: tls.key
@@ -58,8 +93,29 @@ receivers:
 `,
 };
 
+const extendedProfile = `id: gateway
+extends: kubeadm
+params: {gatewayPort: "8443"}
+certificates:
+- {name: gateway, certificate: /etc/gateway/tls.crt, key: /etc/gateway/tls.key, authority: ca, usages: [serverAuth]}
+consumers:
+- name: gateway
+  unit: gateway.service
+  reads: [gateway]
+  needs: kube-apiserver
+  serves: [{address: "127.0.0.1:{gatewayPort}", certificate: gateway}]
+`;
+
+/** The profiles whose copies, as `profile show` prints them, are the starting point of a profile file. */
+const copiedProfiles = ["kubeadm", "tkestack", "tos", "units", "hosted-mesh", "karmada"];
+
 /** `readers` are those of the release. */
-export function makeConfiguration(release: Release, readers: ConfigurationReaders): void {
+export async function makeConfiguration(release: Release, readers: ConfigurationReaders): Promise<void> {
+  for (const id of ["extended", ...copiedProfiles]) {
+    const path = `configuration/profile-${id}.yaml`;
+    write(release, path, id === "extended" ? extendedProfile : await run(release, ["profile", "show", id]));
+    await run(release, ["profile", "lint", path]);
+  }
   for (const [name, text] of Object.entries(files)) {
     write(release, `configuration/${name}`, text);
     readConfiguration(join(release.directory, "configuration", name), readers);

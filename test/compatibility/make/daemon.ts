@@ -1,17 +1,40 @@
-// Writes daemon/ of the fixture: cluster files, their nodes, the daemon's state and history, and its HTTP surface.
+// Writes daemon/, daemon-postgresql/ and http/ of the fixture: cluster files, their nodes, the daemon's state, and its HTTP surface.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, mkdirSync, rmSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { connectToDaemon, type DaemonClient, startNow } from "../../support/daemon-client.ts";
+import { startDatabase } from "../../support/databases.ts";
+import { databaseUrl, dumpPostgresql } from "../postgresql.ts";
 import { type Listed, recordHttpSurface } from "../http-surface.ts";
 import { copy, environment, type Release, write } from "./release.ts";
 
 export async function makeDaemon(release: Release): Promise<void> {
+  await makeState(release, "daemon");
+
+  const server = await startDatabase("postgresql");
+  try {
+    write(release, "daemon-postgresql/database.url", databaseUrl(server));
+    await makeState(release, "daemon-postgresql");
+    write(release, "daemon-postgresql/database.sql", dumpPostgresql(server));
+    rmSync(join(release.directory, "daemon-postgresql/database.url"));
+  } finally {
+    await server.stop();
+  }
+
+  addClusters(release, "http", { names: ["one", "two"], upkeep: "" });
+  copy(release, "http", "scratch");
+  await withDaemon(release, "scratch", async (api) =>
+    write(release, "http/surface.json", await recordHttpSurface(api)),
+  );
+  rmSync(join(release.directory, "scratch"), { recursive: true });
+}
+
+async function makeState(release: Release, base: string): Promise<void> {
   const day = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"][(new Date().getUTCDay() + 3) % 7];
   const upkeep = `upkeep: {windows: [{days: [${day}], from: "02:00", to: "05:00", zone: UTC}]}\n`;
-  addClusters(release, "daemon", { names: ["waiting", "scheduled", "rejected", "renewed"], upkeep });
-  await withDaemon(release, "daemon", async (api) => {
+  addClusters(release, base, { names: ["waiting", "scheduled", "rejected", "renewed"], upkeep });
+  await withDaemon(release, base, async (api) => {
     const planOf = async (cluster: string): Promise<string> =>
       (await api.waitForItem<Listed>("/api/plans", (plan) => plan.cluster === cluster)).id;
     const plans = {
@@ -34,15 +57,8 @@ export async function makeDaemon(release: Release): Promise<void> {
       ({ row }) => row.standing === "well",
     );
     const { entries } = await api.get<{ entries: readonly object[] }>("/api/history");
-    write(release, "daemon/expected.json", { now: Date.now(), plans, run: id, history: entries });
+    write(release, `${base}/expected.json`, { now: Date.now(), plans, run: id, history: entries });
   });
-
-  addClusters(release, "http", { names: ["one", "two"], upkeep: "" });
-  copy(release, "http", "scratch");
-  await withDaemon(release, "scratch", async (api) =>
-    write(release, "http/surface.json", await recordHttpSurface(api)),
-  );
-  rmSync(join(release.directory, "scratch"), { recursive: true });
 }
 
 /** Gives every cluster its own admin.conf: 4b34227 confuses clusters with equal files. */
@@ -82,6 +98,7 @@ async function withDaemon(
     "state",
     "--listen",
     "127.0.0.1:0",
+    ...(existsSync(join(cwd, "database.url")) ? ["--database", "database.url"] : []),
   ];
   const child = spawn("unshare", ["--mount", "sh", "-c", script, "sh", ...serve], {
     cwd,
