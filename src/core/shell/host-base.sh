@@ -4,7 +4,7 @@
 
 umask 077
 set -f
-owed=0 reader=none me='' group='' safe='' rooms='' lives='' sums='' bare=0 code=0 nl='
+owed=0 foreign=0 reader=none me='' group='' safe='' rooms='' lives='' sums='' bare=0 code=0 opened=/proc/self/fd/4 nl='
 '
 
 # Ends a task; every task must exit through here. Discards unread input, so that the next task does not receive it.
@@ -111,8 +111,17 @@ survey() {
   unset IFS
 }
 
+# may_be_foreign FOLDER MODE: checks whether another user may own this directory. Kubespray gives the cluster's configuration to the
+# users kube and etcd. They can exchange entries at any time, so the caller must hold the directory, change a new file only
+# through its descriptor, and rename it with mv -T.
+may_be_foreign() {
+  case ${1#"$ROOT"} in /etc/kubernetes/* | /etc/etcd/* | /etc/ssl/etcd/*) ;; *) return 1 ;; esac
+  case $(mv -fT 2>&1) in *' option'*) return 1 ;; esac
+  is_safe 0 "$2"
+}
+
 # safe_folders FOLDER...: responds with the directories that another user can write to, outermost first, if there are any. Such a
-# user could redirect a path.
+# user could redirect a path. If $foreign is 1, it accepts the directories that may_be_foreign accepts.
 safe_folders() {
   for each; do
     shift
@@ -123,7 +132,7 @@ safe_folders() {
   modes=$(stat -L -c '%u %a' "$@" 2>&1) || answer failed open-directory "$modes"
   IFS=$nl unsafe=0
   for line in $modes; do
-    if ! is_safe "${line%% *}" "${line#* }"; then
+    if ! is_safe "${line%% *}" "${line#* }" && ! { [ "$foreign" = 1 ] && may_be_foreign "$1" "${line#* }"; }; then
       [ "$unsafe" = 1 ] || out unsafe
       unsafe=1
       out "$1" "$line"
@@ -142,52 +151,56 @@ drop() {
 }
 
 # put NAME: writes the input to a new file, which has mode 0600 before its first byte and is complete and synced on return.
+# The file is opened once, and then changed only through descriptor 4, because its name may meanwhile refer to another file.
 put() {
   draft=$1
   if [ -e "./$draft" ] || [ -L "./$draft" ]; then err=$(rm -f "./$draft" 2>&1) || answer failed create "$err"; fi
   set -C
-  { { :; } >"./$draft"; } 2>/dev/null || err=$( { { :; } >"./$draft"; } 2>&1) || answer failed create "$err"
-  set +C
-  { fill; } 4>>"./$draft" || answer failed create unknown
+  { { fill; } 4>"./$draft"; } 2>/dev/null && return 0
+  err=$( { { :; } >"./$draft"; } 2>&1) || answer failed create "$err"
+  drop failed create unknown
 }
 
 fill() {
+  set +C
+  # With set -C, the shell still opens an existing device or FIFO.
+  [ -f "$opened" ] || drop failed create 'File exists'
   size=$owed
   err=$(take 2>&1 >&4) || { owed=0; drop failed write "$err"; }
   owed=0
   is_owned || own
   label
-  err=$(chmod "$mode" "./$draft" 2>&1) || drop failed chmod "$err"
+  err=$(chmod "$mode" "$opened" 2>&1) || drop failed chmod "$err"
   [ -z "$mtime" ] || age
   # The dd of uutils opens the file again, which the mode may forbid.
-  sync_open_file || { failed_with "$err" 'Permission denied' && err=$(sync "./$draft" 2>&1); } || drop failed fsync "$err"
-  err=$( { sha256sum <"./$draft"; } 2>&1) || drop failed read-back "$err"
+  sync_open_file || { failed_with "$err" 'Permission denied' && err=$(sync "$opened" 2>&1); } || drop failed fsync "$err"
+  err=$( { sha256sum <"$opened"; } 2>&1) || drop failed read-back "$err"
   [ "${err%% *}" = "$sha" ] || drop mismatch "${err%% *}"
 }
 
 # Checks, without forking, that the new file already has the required owner and group.
 is_owned() {
-  [ -z "$uid" ] || { [ "$uid" = "$me" ] && [ -O "./$draft" ]; } || return 1
-  [ -z "$gid" ] || { [ "$gid" = "$group" ] && [ -G "./$draft" ]; }
+  [ -z "$uid" ] || { [ "$uid" = "$me" ] && [ -O "$opened" ]; } || return 1
+  [ -z "$gid" ] || { [ "$gid" = "$group" ] && [ -G "$opened" ]; }
 }
 
 own() {
-  ids=$(stat -c '%u:%g' "./$draft" 2>&1) || drop failed chown "$ids"
+  ids=$(stat -L -c '%u:%g' "$opened" 2>&1) || drop failed chown "$ids"
   wanted=${uid:-${ids%:*}}:${gid:-${ids#*:}}
-  [ "$ids" = "$wanted" ] || err=$(chown "$wanted" "./$draft" 2>&1) || drop failed chown "$err"
+  [ "$ids" = "$wanted" ] || err=$(chown "$wanted" "$opened" 2>&1) || drop failed chown "$err"
 }
 
 # Sets the modification time. Falls back to whole seconds for a touch that accepts no fractions.
 age() {
-  touch -c -d "@$mtime" "./$draft" 2>/dev/null && return 0
-  err=$(touch -c -d "@${mtime%.*}" "./$draft" 2>&1) || drop failed utimes "$err"
+  touch -c -d "@$mtime" "$opened" 2>/dev/null && return 0
+  err=$(touch -c -d "@${mtime%.*}" "$opened" 2>&1) || drop failed utimes "$err"
 }
 
 label() {
   if [ -n "$xattrs" ]; then
     if has setfattr; then restore_labels "$xattrs"
     elif [ -n "$context" ] && [ -e /sys/fs/selinux/enforce ]; then
-      err=$(chcon -- "$context" "./$draft" 2>&1) || drop failed labels "$err"
+      err=$(chcon -- "$context" "$opened" 2>&1) || drop failed labels "$err"
     fi
   elif [ -n "$like" ] && [ "$bare" = 0 ]; then copy_labels
   fi
@@ -208,12 +221,12 @@ copy_labels() {
     labels=$(getfattr -d -m - -e base64 --absolute-names "$like" 2>/dev/null) || drop failed labels getfattr
     case $labels in *"$nl"*) restore_labels "${labels#*"$nl"}" ;; esac
   elif [ -e /sys/fs/selinux/enforce ]; then
-    err=$(cp --attributes-only --preserve=context,xattr "$like" "./$draft" 2>&1) || drop failed labels "$err"
+    err=$(cp --attributes-only --preserve=context,xattr "$like" "$opened" 2>&1) || drop failed labels "$err"
   fi
 }
 
 restore_labels() {
-  err=$(printf '# file: /proc/self/fd/4\n%s\n' "$1" | setfattr --restore=- 2>&1) || drop failed labels "$err"
+  err=$(printf '# file: %s\n%s\n' "$opened" "$1" | setfattr --restore=- 2>&1) || drop failed labels "$err"
 }
 
 # move FROM TO: renames like rename(2), and never moves into a directory. Sets err.

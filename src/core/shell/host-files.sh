@@ -194,7 +194,7 @@ forget() { err=$(rm -f "./$1" 2>&1) || answer failed unlink-temporary "$err"; }
 
 # Gives the file the name $file and leaves a symlink to it at the old name, or reverts that if $undone is 1.
 link_file() {
-  aim "$path"
+  aim "$path" all
   [ "$state" = found ] || answer failed open-directory 'No such file or directory'
   if [ "$undone" = 1 ]; then
     [ "$name" = "$file" ] || answer linked
@@ -224,7 +224,7 @@ remove() {
 # --- files staged earlier: $folder is their directory, and their names are $prefix, the lock token and $suffix
 
 hold() {
-  walk "$folder/." all
+  walk "$folder/." held
   [ "$state" != found ] || enter
 }
 

@@ -62,9 +62,12 @@ may_create() {
   [ -w . ] && [ -x . ] || answer failed create 'Permission denied'
 }
 
+# Opens the file for writing through a descriptor, because opening its name would create the target of a dangling link.
+reopen() { { { :; } <>/proc/self/fd/3; } 3<"./$name"; }
+
 # An immutable file refuses to be opened for writing; a mount point cannot be renamed over.
 may_replace() {
-  { { :; } <>"./$name"; } 2>/dev/null || err=$( { { :; } <>"./$name"; } 2>&1) ||
+  { reopen; } 2>/dev/null || err=$(reopen 2>&1) ||
     case $err in
     *'Permission denied') ;;
     *) answer failed rename "$err" ;;

@@ -15,13 +15,14 @@ trim() {
 
 # walk PATH KEEP: resolves PATH. Sets at (its directory on the node), name, linked, dangling, and state (found, absent, or nowhere
 # if the directory is missing).
-# KEEP=all rejects directories on the path that others can write to. KEEP=folders stores their modes and owners in $folders.
+# KEEP=all rejects directories on the path that others can write to, and KEEP=held does so with the exception of may_be_foreign.
+# KEEP=folders stores their modes and owners in $folders.
 walk() {
   rest=$1 keep=$2 link='' at='' name='' linked=0 hops=0 dangling='' folders='' target=''
   set --
   [ -d "$ROOT/" ] || answer rootless
   while :; do
-    if [ "$keep" = all ] || { [ "$keep" = folders ] && [ -z "$link" ]; }; then set -- "$@" "$ROOT$at/"; fi
+    if [ "$keep" = all ] || [ "$keep" = held ] || { [ "$keep" = folders ] && [ -z "$link" ]; }; then set -- "$@" "$ROOT$at/"; fi
     if [ -n "$link" ]; then
       part=${link%%/*} from=link
       case $link in */*) link=${link#*/} ;; *) link='' ;; esac
@@ -54,7 +55,8 @@ walk() {
     [ "$from" = path ] || dangling=$at/$part${link:+/$link}
   fi
   case $keep in
-  all) safe_root && safe_folders "$@" ;;
+  all) foreign=0; safe_root && safe_folders "$@" ;;
+  held) foreign=0; safe_root && foreign=1 && safe_folders "$@" ;;
   folders) folders=$(stat -c '%a %u %g' "$@" 2>&1) || answer unreadable "$folders" ;;
   esac
 }
@@ -73,12 +75,14 @@ follow() {
 enter() {
   cd -P "$ROOT/" 2>/dev/null && real=$PWD && cd -P "$ROOT$at/" 2>/dev/null || answer unreadable 'Permission denied'
   [ "$PWD" = "${real%/}$at" ] || [ "$PWD" = "${real%/}$at/" ] || answer unreadable again
+  # bash resolves the path before it changes the directory, so its PWD does not show a link that appeared in between.
+  [ -z "${BASH_VERSION:-}" ] || [ "$(readlink /proc/self/cwd)" = "$PWD" ] || answer unreadable again
 }
 
-# aim PATH: resolves a path for writing and enters its directory. Rejects dangling symlinks and those that leave the allowed
+# aim PATH [KEEP]: resolves a path for writing and enters its directory. Rejects dangling symlinks and those that leave the allowed
 # trees.
 aim() {
-  walk "$1" all
+  walk "$1" "${2:-held}"
   [ -z "$dangling" ] || answer refused "$dangling"
   [ "$state" != nowhere ] || return 0
   [ "$linked" = 0 ] || in_trees "$at/$name" || answer refused "$at/$name"
@@ -88,6 +92,7 @@ aim() {
 # to_missing: after a walk with state nowhere, enters the parent of the missing directory $part. Responds with an error unless
 # only that directory is missing, it is inside an allowed tree, and the path has no symlink.
 to_missing() {
+  walk "$path" all
   [ "$linked" = 0 ] && [ -n "$rest" ] && in_trees "$at/$part" || answer failed open-directory 'No such file or directory'
   case $rest in */*) answer failed open-directory 'No such file or directory' ;; esac
   enter

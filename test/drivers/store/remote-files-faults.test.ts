@@ -16,7 +16,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { fileAddress } from "../../../src/core/model/address.ts";
 import {
   openRemoteFileStore,
@@ -370,20 +370,23 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       "are all reported, and the advised fix secures them without locking out their user",
       needs("root"),
       async () => {
-        const [outer, inner] = [join(root, "etc"), join(root, "etc/kubernetes")];
+        const [outer, inner] = [join(root, "opt"), join(root, "opt/app")];
+        mkdirSync(inner, { recursive: true });
+        const file = fileAddress("m1", "/opt/app/tls.key");
         for (const directory of [outer, inner]) chownSync(directory, 65_534, 0);
         chmodSync(inner, 0o700);
         const traits = () =>
           [outer, inner].map((directory) => [statSync(directory).uid, statSync(directory).mode & 0o777]);
         const before = traits();
-        const error = (await store.preflight(address))!;
+        const error = (await store.preflight(file))!;
         const commands = new Map(
           adviseError(error, toolCommand([])).map(({ code, command }) => [code, command]),
         );
 
         execFileSync("sh", ["-c", commands.get("take-directory")!]);
         expect(statSync(inner)).toMatchObject({ uid: 0, gid: 65_534, mode: 0o40_750 });
-        expect(await replace()).toBe("written");
+        const staged = await store.stage(file, bytesOf("new\n"), staging("absent"));
+        expect(await store.commit(staged, { fence })).toBe("written");
 
         execFileSync("sh", ["-c", commands.get("return-directory")!]);
         expect(traits()).toEqual(before);
@@ -407,12 +410,47 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       expect(await failure(replace())).toEqual(refused("0", "775"));
       expect(await foreseen()).toEqual(refused("0", "775"));
       expect(treeOf(root)).toEqual(before);
-      chmodSync(directory, 0o755);
       chownSync(directory, 1234, 0);
-      expect(await failure(replace())).toEqual(refused("1234", "755"));
+      expect(await failure(replace())).toEqual(refused("1234", "775"));
       chownSync(directory, 0, 0);
       chmodSync(directory, 0o1777);
       expect(await replace()).toBe("written");
+    });
+  });
+
+  describe("a directory of another user", needs("root"), () => {
+    const giveAway = (directory: string): void => chownSync(join(root, directory), nobody, 0);
+
+    it("is written inside the cluster's configuration, but gets no new directory", async () => {
+      for (const name of ["etc/kubernetes", "etc/kubernetes/pki", path]) giveAway(name);
+      expect(await foreseen()).toBeNull();
+      expect(await replace()).toBe("written");
+      expect(statSync(live())).toMatchObject({ uid: nobody, gid: 0, mode: 0o100_600, size: 4 });
+      expect(await store.preflight(fileAddress("m1", "/etc/kubernetes/new/tls.key"))).toMatchObject({
+        params: { unsafeDirectories: [{ path: join(root, "etc/kubernetes") }] },
+      });
+    });
+
+    it("cannot redirect a write by exchanging the temporary file for a link", async () => {
+      for (const name of ["etc/kubernetes/pki", path]) giveAway(name);
+      const victim = join(root, "victim");
+      writeFileSync(victim, "root's\n", { mode: 0o644 });
+      const before = statSync(victim);
+      // The exchange happens right after the file was created, before any program has changed it.
+      const exchange = `fill() { rm "./$draft"; ln -s '${victim}' "./$draft";`;
+      const tampered = openLocalShell({
+        shell,
+        tamper: (script, input) => [script.replace("fill() {", () => exchange), input],
+      });
+      onTestFinished(() => tampered.close());
+
+      expect(await failure(replace(open({ host: tampered })))).toEqual(
+        writeFailure("verify-temporary", "not-regular"),
+      );
+
+      const { uid, mode, ctimeMs } = before;
+      expect(statSync(victim)).toMatchObject({ uid, mode, ctimeMs });
+      expect(readFileSync(live(), "utf8")).toBe("old\n");
     });
   });
 
