@@ -173,6 +173,14 @@ describe("after a renewal of the cluster CA", needs("api-server"), () => {
       "perennial renew --restart pod/default/bare --restart statefulset/default/cache",
     ]);
   });
+
+  it("restarts a workload with the update strategy OnDelete only if it is named", async () => {
+    await made.kube.patch(`${apps}/daemonsets/legacy`, { spec: { updateStrategy: { type: "OnDelete" } } });
+    const [survey] = await search();
+    expect(survey?.workloads.find(({ workload }) => workload.name === "legacy")?.verdict).toBe(
+      "needs-naming",
+    );
+  });
 });
 
 it("an upgrade that rewrote kube-root-ca.crt does not count as a renewal of the CA", () => {

@@ -20,6 +20,13 @@ export interface Workload {
   readonly hasEmptyDir: boolean;
   /** Set if the pods use the node's network, as those of a network plugin do. */
   readonly usesHostNetwork?: true | undefined;
+  /** Set if the update strategy is `OnDelete`. Storage plugins use it, because their restart breaks mounted volumes. */
+  readonly isOnDelete?: true | undefined;
+}
+
+/** Checks whether a restart can lose data or break other pods, so that the operator has to name the workload. */
+export function mustBeNamed({ kind, hasEmptyDir, isOnDelete }: Workload): boolean {
+  return kind === "pod" || hasEmptyDir || isOnDelete === true;
 }
 
 /** A pod with the Secrets, ConfigMaps and CA certificate that it loads. Static, terminating and completed pods are excluded. */

@@ -150,7 +150,7 @@ export interface StaleWorkload {
   readonly loopbackNotAfter?: number;
   /** When the outdated certificate in the workload's memory expires, or null if that is unknown. */
   readonly failsAt: number | null;
-  /** `needs-naming`: a restart may lose data. `not-published`: a new pod would get the old CA certificate again. */
+  /** `needs-naming`: see `mustBeNamed`. `not-published`: a new pod would get the old CA certificate again. */
   readonly verdict: "restart" | "not-selected" | "needs-naming" | "not-published";
 }
 

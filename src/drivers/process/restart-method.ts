@@ -5,7 +5,7 @@ import type { KubeClient } from "../shared/kubernetes/client.ts";
 import { type EtcdContainer, findEtcdContainers } from "../shared/kubernetes/etcd-containers.ts";
 import type { ObjectPath } from "../shared/kubernetes/paths.ts";
 import { readClaimNames } from "../shared/kubernetes/pod-of-workload.ts";
-import { isActive, isReady, readTemplateSpec } from "../shared/kubernetes/pods.ts";
+import { isActive, isOnDelete, isReady, readTemplateSpec } from "../shared/kubernetes/pods.ts";
 
 /** A workload and its pods, read together. */
 export interface WorkloadState {
@@ -41,10 +41,6 @@ export async function chooseRestartMethod(client: KubeClient, state: WorkloadSta
 /** Returns the etcd containers of a workload that must never be restarted, because their data is not on a volume and would be lost. */
 export function findUnrestartable(state: WorkloadState): ReadonlySet<string> {
   return new Set(findEtcd(state).flatMap(({ name, lifetime }) => (lifetime === "container" ? [name] : [])));
-}
-
-export function isOnDelete({ spec }: Json): boolean {
-  return objectOrEmpty(objectOrEmpty(spec)["updateStrategy"])["type"] === "OnDelete";
 }
 
 export function readPartition({ spec }: Json): number {

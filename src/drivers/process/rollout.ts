@@ -11,6 +11,7 @@ import { type Reason, type ReasonOrText, makeReason } from "../../core/model/rea
 import type { KubeClient } from "../shared/kubernetes/client.ts";
 import { type ObjectPath, objectApiPath } from "../shared/kubernetes/paths.ts";
 import {
+  isOnDelete,
   findCondition,
   isActive,
   isReady,
@@ -19,7 +20,7 @@ import {
   listWorkloadPods,
 } from "../shared/kubernetes/pods.ts";
 import { canBlockOwnPods, countUnavailable } from "../shared/kubernetes/restart-gap.ts";
-import { isOnDelete, readPartition } from "./restart-method.ts";
+import { readPartition } from "./restart-method.ts";
 import { waitUntil, type WorkloadRestart } from "./workload-restart.ts";
 
 const notObserved: Reason = "its controller has not started the rollout";

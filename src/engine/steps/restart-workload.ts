@@ -16,8 +16,15 @@ export const restartWorkload: StepHandler<RestartWorkloadStep> = {
 
 const atOnce = 8;
 
+/** Single pods restart one after the other, because they can be the replicas of an operator. */
 function inOrder(steps: readonly RestartWorkloadStep[]): readonly (readonly RestartWorkloadStep[])[] {
-  return groupByRestartOrder(steps).flatMap((group) => splitIntoBatches(group, atOnce));
+  return groupByRestartOrder(steps).flatMap((group) => [
+    ...splitIntoBatches(
+      group.filter(({ workload }) => workload.kind !== "pod"),
+      atOnce,
+    ),
+    ...group.filter(({ workload }) => workload.kind === "pod").map((step) => [step]),
+  ]);
 }
 
 async function restartAll(context: RunContext, steps: readonly RestartWorkloadStep[]): Promise<void> {

@@ -1,5 +1,5 @@
 // Advice for outdated certificate copies in Kubernetes API objects, and for workloads that still use an old certificate.
-import { formatWorkload, type Workload } from "../../core/model/ca-copies.ts";
+import { formatWorkload, mustBeNamed, type Workload } from "../../core/model/ca-copies.ts";
 import type { StaleCopy } from "../../core/model/stage.ts";
 import { workloadRemedy } from "../../core/plan/copies/remedies.ts";
 import { flags } from "../flags.ts";
@@ -15,7 +15,7 @@ const maxSeparate = 5;
 /** Returns the suggested action that restarts `workloads`, with a warning if a restart may lose data. */
 export function restartNamed(workloads: readonly Workload[], tool: Tool): Action {
   const options = workloads.map((one) => `${flags.restart} ${shellQuote(formatWorkload(one))}`);
-  const mayLoseData = workloads.some(({ kind, hasEmptyDir }) => kind === "pod" || hasEmptyDir);
+  const mayLoseData = workloads.some(mustBeNamed);
   return run(mayLoseData ? "restart-named-pods" : "restart-workload", tool(["renew", ...options].join(" ")));
 }
 

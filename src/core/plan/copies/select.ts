@@ -3,6 +3,7 @@ import { hashFields } from "../../codec/object-field.ts";
 import { type ApiObject, type FieldRef, formatObjectName, isSameObject } from "../../model/api-object.ts";
 import {
   formatWorkload,
+  mustBeNamed,
   type PodInputs,
   type PublishedCa,
   type Workload,
@@ -152,9 +153,9 @@ export function decideRestart(
   { oldCa }: WorkloadRule,
   isPublished: boolean,
 ): StaleWorkload["verdict"] {
-  const { kind, namespace, hasEmptyDir } = found.workload;
+  const { kind, namespace } = found.workload;
   if (found.isNamed) return "restart";
-  if (kind === "pod" || hasEmptyDir) return "needs-naming";
+  if (mustBeNamed(found.workload)) return "needs-naming";
   if (found.loads.length > 0 || found.hasOldLoopback) return "restart";
   if (!isPublished) return "not-published";
   return oldCa === "all" || (namespace === "kube-system" && kind !== "statefulset")

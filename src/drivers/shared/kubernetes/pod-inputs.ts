@@ -1,8 +1,14 @@
 // Determines which Secrets and ConfigMaps each pod loads, and when the pod loaded the cluster's CA certificate.
-import type { PodInputs, PublishedCa, Workload } from "../../../core/model/ca-copies.ts";
+import {
+  formatWorkload,
+  type PodInputs,
+  type PublishedCa,
+  type Workload,
+} from "../../../core/model/ca-copies.ts";
+import { isAppError } from "../../../core/model/errors.ts";
 import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 import type { KubeRequestOptions, KubeClient } from "./client.ts";
-import { isActive } from "./pods.ts";
+import { isActive, isOnDelete } from "./pods.ts";
 
 export const rootCa = "kube-root-ca.crt";
 
@@ -32,7 +38,39 @@ export async function listPodInputs(
     pods.push(
       ...page.filter((pod) => isActive(pod) && !isStatic(pod)).map((pod) => parsePodInputs(pod, tokens)),
     );
-  return { pods, published: configMaps.items.map(parsePublished) };
+  return {
+    pods: await withUpdateStrategies(client, pods, requestOptions),
+    published: configMaps.items.map(parsePublished),
+  };
+}
+
+/** Sets `isOnDelete`, which only the workload's own object shows. A user who may not list these objects still gets the pods. */
+async function withUpdateStrategies(
+  client: KubeClient,
+  pods: readonly PodInputs[],
+  requestOptions: KubeRequestOptions,
+): Promise<readonly PodInputs[]> {
+  const listOnDelete = async (kind: "daemonset" | "statefulset"): Promise<readonly string[]> => {
+    if (!pods.some(({ workload }) => workload.kind === kind)) return [];
+    try {
+      const { items } = await client.list(`/apis/apps/v1/${kind}s`, requestOptions);
+      return items
+        .filter(isOnDelete)
+        .map(({ metadata }) => objectOrEmpty(metadata))
+        .map(({ namespace, name }) =>
+          formatWorkload({ kind, namespace: stringOrEmpty(namespace), name: stringOrEmpty(name) }),
+        );
+    } catch (error) {
+      if (isAppError(error, "api-refused") && error.params.status === 403) return [];
+      throw error;
+    }
+  };
+  const names = new Set((await Promise.all([listOnDelete("daemonset"), listOnDelete("statefulset")])).flat());
+  return pods.map((pod) =>
+    names.has(formatWorkload(pod.workload))
+      ? { ...pod, workload: { ...pod.workload, isOnDelete: true } }
+      : pod,
+  );
 }
 
 export function isStatic({ metadata }: Json): boolean {

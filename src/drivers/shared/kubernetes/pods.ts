@@ -96,3 +96,7 @@ export function resolveTargetPort({ spec }: Json, targetPort: unknown): number |
     .find(({ name }) => name === targetPort)?.["containerPort"];
   return typeof port === "number" ? port : null;
 }
+
+export function isOnDelete({ spec }: Json): boolean {
+  return objectOrEmpty(objectOrEmpty(spec)["updateStrategy"])["type"] === "OnDelete";
+}

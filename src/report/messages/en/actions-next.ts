@@ -3,7 +3,8 @@ import type { Texts } from "../types.ts";
 
 export const nextActions = {
   next: "",
-  "restart-named-pods": "to restart the pods (a pod that is replaced loses the data in its emptyDir volumes)",
+  "restart-named-pods":
+    "to restart the pods (a replaced pod loses the data in its emptyDir volumes, and the restart of a storage plugin can break mounts)",
   "describe-workload": "find out why the workload is not Ready",
   "restart-workloads-again": "to restart the workloads again once the cause is fixed",
   "close-without-api":

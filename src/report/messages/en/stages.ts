@@ -72,7 +72,7 @@ export const stages = {
     restart: "Workloads to restart, within their disruption budgets:",
     "not-selected": "Workloads that keep the old CA certificate until they are restarted:",
     "needs-naming":
-      "Pods that are restarted only when named with --restart, because they have an emptyDir or no controller that replaces them:",
+      "Pods that are restarted only when named with --restart, because they have an emptyDir, the update strategy OnDelete, or no controller that replaces them:",
     "not-published":
       "Workloads that are not restarted, because their namespace does not have the new CA certificate yet:",
   } satisfies Record<StaleWorkload["verdict"], string>,

@@ -3,7 +3,8 @@ import type { nextActions as english } from "../en/actions-next.ts";
 
 export const nextActions: typeof english = {
   next: "",
-  "restart-named-pods": "如需重启这些 Pod（被替换的 Pod 会丢失 emptyDir 中的数据）",
+  "restart-named-pods":
+    "如需重启这些 Pod（被替换的 Pod 会丢失 emptyDir 中的数据；重启存储插件可能使已挂载的卷失效）",
   "describe-workload": "查看工作负载未就绪的原因",
   "restart-workloads-again": "排除原因后再次重启这些工作负载",
   "close-without-api": "如果 API 服务器无法恢复，可不更新 Kubernetes API 对象，直接把该运行标记为已关闭",

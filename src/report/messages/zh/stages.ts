@@ -50,7 +50,8 @@ export const stages: typeof english = {
   workloads: {
     restart: "将在干扰预算范围内重启的工作负载：",
     "not-selected": "重启前一直持有旧 CA 证书的工作负载：",
-    "needs-naming": "使用 emptyDir 或没有控制器重建、只有用 --restart 指定后才会重启的 Pod：",
+    "needs-naming":
+      "使用 emptyDir、更新策略为 OnDelete 或没有控制器重建、只有用 --restart 指定后才会重启的 Pod：",
     "not-published": "所在命名空间还没有新 CA 证书、因而不会重启的工作负载：",
   },
   loads: (objects) => `加载 ${objects}`,
