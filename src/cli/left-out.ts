@@ -17,6 +17,7 @@ import { renderReasons } from "../report/plan-text.ts";
 import { commandLine } from "./command-line.ts";
 import { exitCodes } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
+import { messagesFor } from "../report/messages.ts";
 import { type NodeOptions, nodeArguments } from "./options.ts";
 
 type PlanDecisions = Pick<Plan, "decisions" | "request" | "notices">;
@@ -83,6 +84,12 @@ function reportLeftOutCertificates(
   if (unread.length > 0) io.err(`error: ${messages.leftOutUnread(unread.length)}\n`);
   for (const name of missingAuthorities(leftOut))
     io.err(`hint: ${commandLine(["renew", flags.recreateAuthority, name], targetArgs)}\n`);
+  if (awaitsOnlyCsrs(plan, leftOut) && code === exitCodes.ok && options.root === "/") {
+    const command = commandLine(["renew", "kubelet-csrs"], targetArgs);
+    if (options.output === "json") io.err(`hint: ${command}\n`);
+    else io.out(`${messagesFor(io.lang).nextStep.here(command)}\n`);
+    return exitCodes.attention;
+  }
   const untraced = leftOut.flatMap(({ decision: { slot, reasons } }) =>
     reasons.flatMap((reason) => (reason.code === "untraced" ? { slot, ...reason } : [])),
   );
@@ -113,6 +120,14 @@ function reportLeftOutCertificates(
   const next = isPlanSaved ? messages.leftOutPlan(commandLine(["plan"], targetArgs)) : repeat;
   io.err(`hint: ${messages.leftOutHint(commandLine(["check"], targetArgs), next)}\n`);
   return code === exitCodes.ok ? exitCodes.attention : code;
+}
+
+/** Checks whether only kubelet serving certificates remain, and the plan has a control-plane node that can approve their CSRs. */
+function awaitsOnlyCsrs({ decisions }: PlanDecisions, leftOut: readonly SkippedCertificate[]): boolean {
+  return (
+    leftOut.every(({ code }) => code === "kubelet-request-overdue") &&
+    decisions.some(({ slot }) => slot.endsWith("/apiserver"))
+  );
 }
 
 /** Checks whether the command has renewed or recreated a CA, which repeating it would do again. */

@@ -188,6 +188,8 @@ function staysExpiredNotice(outcome: PlannedNodeState, known: readonly ProcessSl
     .filter(({ slot }) => slot.node === node && slot.management !== "copy" && staysExpired(outcome, slot.id))
     // Files found only by scanning are never renewed, and verification does not need them.
     .filter(({ slot }) => slot.management !== "observe" || (slot.origin.kind !== "scan" && !slot.isUntraced))
+    // The kubelet replaces this one when its CSR is approved, which the decision to skip it reports.
+    .filter(({ slot }) => slot.isRotatedByKubelet !== true)
     .map(({ slot }) => slot.id);
   if (slots.length === 0) return [];
   const unproven = known.filter(
