@@ -72,9 +72,9 @@ export function otherTable(context: TableContext): string {
  */
 export function findOriginalRow(row: CertificateRow, result: CheckResult): CertificateRow | null {
   if (row.management !== "copy") return null;
-  const originals = result.certificates.filter(
-    (other) => other.management !== "copy" && other.node === row.node,
-  );
+  const originals = result.certificates
+    .filter((other) => other.management !== "copy")
+    .toSorted((a, b) => Number(b.node === row.node) - Number(a.node === row.node));
   const mismatch = result.findings.find(
     (finding) => finding.code === "replica-differs" && finding.slot === row.slot,
   );
@@ -83,7 +83,9 @@ export function findOriginalRow(row: CertificateRow, result: CheckResult): Certi
       (other) => mismatch?.code === "replica-differs" && other.slot === mismatch.params.original,
     ) ??
     originals.find((other) => row.sha256 !== "" && other.sha256 === row.sha256) ??
-    originals.find((other) => row.subject !== "" && other.subject === row.subject) ??
+    originals.find(
+      (other) => row.subject !== "" && other.subject === row.subject && other.node === row.node,
+    ) ??
     null
   );
 }

@@ -156,11 +156,12 @@ function rowsOf(plan: Plan): readonly Row[] {
 function decisionsOf(plan: Plan, object: string, stage: StageStep | undefined): readonly Decision[] {
   if (stage === undefined) return [];
   const { content } = stage;
+  const { node, path } = parseAddress(object);
   if (content.form !== "kubeconfig") {
     const [own] = slotsOfContent(content);
-    return plan.decisions.filter(({ slot }) => slot === own);
+    const copy = own?.startsWith(`${node}/`) === false ? findCopyOnNode(plan, own, node) : undefined;
+    return copy ? [copy] : plan.decisions.filter(({ slot }) => slot === own);
   }
-  const { node, path } = parseAddress(object);
   const follows = plan.decisions.filter(
     ({ slot, action }) => action === "follow" && slot.replace(/#.*$/, "") === `${node}${path}`,
   );
@@ -169,6 +170,16 @@ function decisionsOf(plan: Plan, object: string, stage: StageStep | undefined): 
       action === "renew" && isInside(plan, slot, object) && content.users.some((user) => user.slot === slot),
   );
   return [...own, ...follows];
+}
+
+/** Returns the decision to update the node's copy of another node's certificate. */
+function findCopyOnNode(plan: Plan, original: string, node: string): Decision | undefined {
+  return plan.decisions.find(
+    ({ slot, action, reasons }) =>
+      action === "follow" &&
+      slot.startsWith(`${node}/`) &&
+      reasons.some((reason) => reason.code === "follows" && reason.original === original),
+  );
 }
 
 function isInside(plan: Plan, slot: string, object: string): boolean {

@@ -26,6 +26,7 @@ import { on } from "../support/operator.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { snapshotTree } from "../support/tree.ts";
 import { typeAdvice } from "../support/type-advice.ts";
+import { etcdSsl, installUnitEtcd, issueEtcdFiles } from "../support/unit-etcd.ts";
 import {
   addKonnectivity,
   changesOf,
@@ -181,59 +182,18 @@ describe("a certificate that a process names", () => {
 describe("KubeKey's etcd after its ten-year certificates have expired", () => {
   it("has etcdctl's certificate renewed with the others, and shortened lifetimes reported", async () => {
     const root = await controlPlane();
-    const ssl = "/etc/ssl/etcd/ssl";
     const tenYears = { ...expired, notBefore: expired.notAfter - 3650 * day };
     const authority = await makeAuthority("etcd-ca", "ECDSA-P256", tenYears);
-    putPair(root, [`${ssl}/ca.pem`, `${ssl}/ca-key.pem`], authority);
-    for (const name of ["member-m1", "node-m1", "admin-m1"]) {
-      const sans = [{ kind: "ip", value: "127.0.0.1" }] as const;
-      const leaf = await expiredClient(authority, {
-        ...tenYears,
-        commonName: `etcd-${name}`,
-        usages: ["serverAuth", "clientAuth"],
-        sans,
-      });
-      putPair(root, [`${ssl}/${name}.pem`, `${ssl}/${name}-key.pem`], leaf);
-    }
-    for (const name of [
-      "pki/etcd",
-      "pki/apiserver-etcd-client.crt",
-      "pki/apiserver-etcd-client.key",
-      "manifests/etcd.yaml",
-    ])
-      rmSync(join(root, "etc/kubernetes", name), { recursive: true });
-    const manifest = "etc/kubernetes/manifests/kube-apiserver.yaml";
-    edit(root, manifest, "/etc/kubernetes/pki/etcd/ca.crt", `${ssl}/ca.pem`);
-    edit(root, manifest, "/etc/kubernetes/pki/apiserver-etcd-client.crt", `${ssl}/node-m1.pem`);
-    edit(root, manifest, "/etc/kubernetes/pki/apiserver-etcd-client.key", `${ssl}/node-m1-key.pem`);
-    edit(root, manifest, "    volumeMounts:", `    volumeMounts:\n    - {name: etcd, mountPath: ${ssl}}`);
-    edit(root, manifest, "  volumes:", `  volumes:\n  - {name: etcd, hostPath: {path: ${ssl}}}`);
-    put(
-      root,
-      "etc/systemd/system/etcd.service",
-      "[Service]\nEnvironmentFile=/etc/etcd.env\nExecStart=/usr/local/bin/etcd\n",
-    );
-    const variables = ["ETCD_", "ETCD_PEER_"].flatMap((prefix) => [
-      `${prefix}TRUSTED_CA_FILE=${ssl}/ca.pem`,
-      `${prefix}CERT_FILE=${ssl}/member-m1.pem`,
-      `${prefix}KEY_FILE=${ssl}/member-m1-key.pem`,
-    ]);
-    put(
-      root,
-      "etc/etcd.env",
-      [...variables, `ETCDCTL_CERT=${ssl}/admin-m1.pem`, `ETCDCTL_KEY=${ssl}/admin-m1-key.pem`, ""].join(
-        "\n",
-      ),
-    );
+    installUnitEtcd(root, "m1", await issueEtcdFiles(authority, ["m1"], tenYears));
     expect(await linesOf(root)).toContain("critical certificate-expired etc/ssl/etcd/ssl/admin-m1.pem");
 
     const { code, out } = await on(root, "renew", "--authority", "etcd-ca", "--yes");
 
     expect(code).toBe(0);
     expect(out).toMatch(/^Lifetime: +365 days instead of 3650 days .* add --validity 36\d\dd$/m);
-    const admin = certificateIn(join(root, ssl, "admin-m1.pem"));
+    const admin = certificateIn(join(root, etcdSsl, "admin-m1.pem"));
     expect(admin.notAfter).toBeGreaterThan(today + 3600 * day);
-    expect(isSignedBy(admin, certificateIn(join(root, ssl, "ca.pem")))).toBe(true);
+    expect(isSignedBy(admin, certificateIn(join(root, etcdSsl, "ca.pem")))).toBe(true);
     const etcd = (await fakeLiveScan(root)).live.inventory.processes.find(
       ({ consumer }) => consumer === "etcd",
     );

@@ -39,7 +39,7 @@ export async function draftCluster(session: Session, request: InitRequest): Prom
   const { members, registered, noMemberList } = await findClusterNodes(session, signs, request);
   const own = ownNode(place, signs);
   assertOthers(own, named);
-  const memberNodes = members.map((member) => memberNode(member, signs, registered));
+  const memberNodes = members.flatMap((member) => memberNode(member, signs, registered) ?? []);
   const others = withoutRepeats([own, ...memberNodes, ...registeredNodes(registered)])
     .slice(1)
     .toSorted(
@@ -132,16 +132,24 @@ function namedNode(
   };
 }
 
-/** Returns the draft entry for an etcd member. If a Node object has the member's address, the entry gets that Node's name. */
+/**
+ * Returns the draft entry for an etcd member. If a Node object has the member's address, the entry gets that Node's name.
+ * Returns null if only the Node objects could identify the member, and they were not read.
+ */
 function memberNode(
   { name, address }: ClusterNodes["members"][number],
-  { hasApiServer }: ClusterHints,
+  { hasApiServer, isEtcdSeparate }: ClusterHints,
   registered: ClusterNodes["registered"],
-): DraftNode {
+): DraftNode | null {
+  if (isEtcdSeparate && registered === null) return null;
+  const node = registered?.nodes.find((one) => one.address === address?.value);
   return {
-    name: registered?.nodes.find((node) => node.address === address?.value)?.name ?? name,
+    name: node?.name ?? name,
     address,
-    roles: rolesOf({ hasApiServer, hasEtcd: true }),
+    roles: rolesOf({
+      hasApiServer: isEtcdSeparate ? node?.isControlPlane === true : hasApiServer,
+      hasEtcd: true,
+    }),
     source: address?.source ?? { kind: "member-list" },
     reach: null,
   };

@@ -94,6 +94,8 @@ export interface CertificateSlot {
   readonly management: Management;
   /** Whether each node has its own certificate, with its own names, or all nodes share one. */
   readonly sharing: "per-node" | "shared";
+  /** Limits `shared` to the nodes that store the certificate under this path. */
+  readonly sharedPath?: string;
   /** Set when the kubelet's configuration does not have it rotate its client certificate. */
   readonly isRotationOff?: true;
   /** Set for a certificate that kubeadm does not manage, such as the client certificate for an external etcd. */
@@ -253,6 +255,8 @@ export interface NodeInventory extends Capabilities {
   readonly isWorker?: true;
   readonly authorities: readonly AuthoritySlot[];
   readonly certificates: readonly CertificateSlot[];
+  /** The etcd certificates of other nodes that an installer stores on this one; see core/policy/etcd-installer-files.ts. */
+  readonly filesOfOtherNodes?: readonly CertificateSlot[];
   readonly keyPairs: readonly KeyPairSlot[];
   readonly consumers: readonly Consumer[];
   readonly notes: readonly DiscoveryNote[];

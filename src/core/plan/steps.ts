@@ -127,6 +127,20 @@ export function planOfNode(plan: Plan, node: NodeName): Plan {
   };
 }
 
+/** Omits the steps that read an unchanged certificate if the plan writes no copy of it. Its copies are then on other nodes. */
+export function withoutUnusedReuse(plan: Plan): Plan {
+  const slots = new Set(stageSteps(plan).flatMap(({ content }) => slotsOfContent(content)));
+  return filterSteps(plan, (step) => step.kind !== "take" || slots.has(step.slot));
+}
+
+function filterSteps(plan: Plan, isKept: (step: Step) => boolean): Plan {
+  const phases = plan.phases.map(({ id, nodes }) => ({
+    id,
+    nodes: nodes.map(({ node, steps }) => ({ node, steps: steps.filter(isKept) })),
+  }));
+  return { ...plan, phases };
+}
+
 /**
  * Returns the part of a plan that can be verified when the step `id` runs. Omits the steps that issue and stage files that
  * a later phase replaces, because those files are still unchanged at that point.
@@ -147,11 +161,7 @@ export function planUpTo(plan: Plan, id: string): Plan {
       ? slots.has(step.slot)
       : true;
   };
-  const phases = plan.phases.map(({ id: phase, nodes }) => ({
-    id: phase,
-    nodes: nodes.map(({ node, steps }) => ({ node, steps: steps.filter(isDue) })),
-  }));
-  return { ...plan, phases };
+  return filterSteps(plan, isDue);
 }
 
 /** Returns the addresses of the objects that hold a template's certificate and key. */

@@ -152,6 +152,8 @@ export interface Facts {
   /** The profile with which the inventory was built. Absent for a distribution that Perennial only monitors. */
   readonly profile?: Profile;
   readonly slots: ReadonlyMap<SlotId, SlotFacts>;
+  /** The contents of `NodeInventory.filesOfOtherNodes`. Merging the facts of a cluster turns them into slots. */
+  readonly filesOfOtherNodes?: readonly SlotFacts[];
   /** The CAs, by `NODE/NAME`. */
   readonly authorities: ReadonlyMap<SlotId, AuthorityFacts>;
   readonly keyPairs: readonly KeyPairFacts[];

@@ -1,5 +1,6 @@
 // Merges the facts of several nodes into the facts of their cluster.
 import { adoptAcrossNodes } from "./adoption.ts";
+import { relateInstallerFiles } from "./etcd-installer-files.ts";
 import type { Facts, RecreationSources } from "./facts.ts";
 import { withSharedNames } from "./shared-certificates.ts";
 
@@ -23,18 +24,23 @@ export function mergeFacts(cluster: string, parts: readonly Facts[]): Facts {
   const settings = parts.flatMap((part) => part.settings ?? []);
   const movedManifests = parts.flatMap((part) => part.movedManifests ?? []);
   const openRotations = parts.flatMap((part) => part.openRotations ?? []);
-  return adoptAcrossNodes({
+  const merged: Facts = {
     at,
     inventory: { cluster, profile, nodes },
     ...(first.profile && { profile: first.profile }),
-    slots: withSharedNames(slots, authorities),
+    slots,
     authorities,
     keyPairs: parts.flatMap(({ keyPairs }) => keyPairs),
     ...(settings.length === 0 ? {} : { settings }),
     ...(movedManifests.length === 0 ? {} : { movedManifests }),
     ...(openRotations.length === 0 ? {} : { openRotations }),
     ...(remains === null ? {} : { recreationSources: remains }),
-  });
+  };
+  const related = relateInstallerFiles(
+    merged,
+    parts.flatMap((part) => part.filesOfOtherNodes ?? []),
+  );
+  return adoptAcrossNodes({ ...related, slots: withSharedNames(related.slots, authorities) });
 }
 
 function mergedRemains(parts: readonly Facts[]): RecreationSources | null {

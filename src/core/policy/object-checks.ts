@@ -49,7 +49,8 @@ export function objectFindings(
   const isReadOnly = facts.inventory.nodes.some(
     ({ node, owner }) => node === subject.node && owner !== undefined,
   );
-  const isTooPermissive = (mode & 0o777 & ~atMost) !== 0;
+  // The owner's permission to execute exposes nothing. Kubespray sets it on all of etcd's files.
+  const isTooPermissive = (mode & 0o677 & ~atMost) !== 0;
   return [
     ...(isTooPermissive
       ? [report("mode-too-open", "warning", { path, mode: octal(mode), atMost: octal(atMost) })]
@@ -63,13 +64,19 @@ export function objectFindings(
 
 /**
  * Accepts root or the owner of the node's CA files, as in a directory unpacked by an ordinary user. Files under /home are exempt.
+ * Next to the CA of an etcd that kubeadm did not set up, only that CA's owner counts, because Kubespray gives its files to `etcd`.
  */
 function ownerIsExpected(object: ObjectFacts, facts: Facts): boolean {
   if (object.permissions?.uid === 0 || object.address.path.startsWith("/home/")) return true;
   if (isReadWithoutRoot(object, facts)) return true;
-  const owners = [...facts.authorities.values()]
-    .filter(({ slot }) => slot.node === object.address.node)
-    .flatMap((authority) => authority.objects.flatMap(({ permissions }) => permissions?.uid ?? []));
+  const ofNode = [...facts.authorities.values()].filter(({ slot }) => slot.node === object.address.node);
+  const directory = object.address.path.replace(/[^/]*$/, "");
+  const ofEtcd = ofNode.filter(
+    ({ slot }) => slot.isOutsideKubeadm && slot.certificate.path.replace(/[^/]*$/, "") === directory,
+  );
+  const owners = (ofEtcd.length > 0 ? ofEtcd : ofNode).flatMap((authority) =>
+    authority.objects.flatMap(({ permissions }) => permissions?.uid ?? []),
+  );
   return owners.length > 0 && owners.every((uid) => uid === object.permissions?.uid);
 }
 

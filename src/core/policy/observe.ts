@@ -43,9 +43,13 @@ export function observe(inventory: Inventory, readings: Readings, at: number): F
     node.keyPairs.map((slot) => observeKeyPair(slot, readings)),
   );
   const signers = authorities.map((authority) => withIntermediate(authority, slots));
+  const filesOfOtherNodes = inventory.nodes
+    .flatMap((node) => node.filesOfOtherNodes ?? [])
+    .map((slot) => observeSlot(slot, readings));
   return {
     at,
     inventory,
+    ...(filesOfOtherNodes.length > 0 && { filesOfOtherNodes }),
     slots: new Map(slots.map((facts) => [facts.slot.id, facts])),
     authorities: new Map(signers.map((facts) => [facts.slot.id, facts])),
     keyPairs,

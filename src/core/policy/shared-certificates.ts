@@ -43,7 +43,8 @@ export function sharesCertificate(
   { slot: one }: SlotFacts,
   { slot: other }: SlotFacts,
 ): boolean {
-  if (one.sharing !== "shared" || other.sharing !== "shared") return false;
+  if (one.sharing !== "shared" || other.sharing !== "shared" || one.sharedPath !== other.sharedPath)
+    return false;
   const [a, b] = [one, other].map(
     ({ node, authority }) => authorities.get(`${node}/${authority ?? ""}`)?.signing,
   );

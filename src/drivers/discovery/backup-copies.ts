@@ -1,5 +1,6 @@
 // Recognizes files in certificate directories that no program of the node uses: backups, and the certificates of other nodes.
 import { posix } from "node:path";
+import { parseInstallerPath } from "../../core/policy/etcd-installer-files.ts";
 
 export interface StoredLeaf {
   readonly path: string;
@@ -46,8 +47,8 @@ export function isBackupCopy(
  * `admin-NODE.pem` and `node-NODE.pem` on each node.
  */
 export function isOfOtherNode(path: string, node: string, paths: ReadonlySet<string>): boolean {
-  const [, prefix, name] = /^(.*\/(?:member|admin|node)-)([^/]+)\.pem$/.exec(path) ?? [];
-  return prefix !== undefined && name !== node && paths.has(`${prefix}${node}.pem`);
+  const file = parseInstallerPath(path);
+  return file !== null && file.node !== node && paths.has(`${file.prefix}${node}.pem`);
 }
 
 function stemOf(path: string): string {

@@ -16,6 +16,8 @@ export interface ClusterHints {
   readonly address: SourcedValue | null;
   readonly hasApiServer: boolean;
   readonly hasEtcd: boolean;
+  /** True for a systemd etcd next to an API server. Its members need not be control-plane nodes, or have their names. */
+  readonly isEtcdSeparate: boolean;
   /** The database of the node's etcd member; null if there is none. */
   readonly database: EtcdDatabase | null;
   /** The etcd members in this node's manifest, including its own. */
@@ -33,8 +35,8 @@ export async function discoverClusterHints(
   const address = flagSign(discovery, "kube-apiserver", "advertise-address") ?? peerSign(discovery);
   const hasApiServer = discovery.pods.has("kube-apiserver");
   const etcd = discovery.pods.get("etcd");
-  // Ignore a systemd etcd next to an API server: its member names need not match the node names.
-  const hasEtcd = etcd !== undefined && (etcd.unit === undefined || !hasApiServer);
+  const hasEtcd = etcd !== undefined;
+  const isEtcdSeparate = etcd?.unit !== undefined && hasApiServer;
   const kubeconfigs = await clustersOf(discovery);
   const hosts = new Set([address?.value, "127.0.0.1", "localhost", "::1"]);
   return {
@@ -43,6 +45,7 @@ export async function discoverClusterHints(
     address,
     hasApiServer,
     hasEtcd,
+    isEtcdSeparate,
     database: etcd === undefined ? null : etcdDatabase(view, etcd.pod),
     members: hasEtcd ? membersOf(discovery) : [],
     servers: unique(kubeconfigs.flatMap(({ server }) => (server === null ? [] : [server]))).filter(

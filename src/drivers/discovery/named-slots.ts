@@ -1,7 +1,10 @@
 // Builds certificate locations (slots) for files that processes refer to but the profile does not list. These files are checked,
 // and reported if missing, but not renewed.
+import { posix } from "node:path";
 import type { CertificateSlot, Origin } from "../../core/model/inventory.ts";
 import type { NamedFile, ConfiguredProcess } from "../../core/model/processes.ts";
+import type { NodeView } from "../../engine/ports/node-view.ts";
+import { resolvePath } from "./adopt.ts";
 import type { DiscoveryContext } from "./context.ts";
 import { readKubeconfigUserSlots } from "./kubeconfigs.ts";
 import { observedSlot } from "./observed-slot.ts";
@@ -20,6 +23,7 @@ export async function namedSlots(
   for (const file of processes.flatMap(({ files }) => files)) {
     // The system CA bundle is maintained by the operating system.
     if (file.role === "token-key" || known.has(file.path) || isOfSystem(file)) continue;
+    if (file.role === "authority" && (await isOtherNameOf(discovery.view, file.path, taken))) continue;
     known.add(file.path);
     for (const slot of await slotsOf(discovery, file)) {
       const { holder } = slot;
@@ -30,6 +34,14 @@ export async function namedSlots(
     }
   }
   return slots;
+}
+
+/** Checks whether a link makes the file one of `paths`. Kubespray links /etc/kubernetes/pki to /etc/kubernetes/ssl. */
+async function isOtherNameOf(view: NodeView, path: string, paths: ReadonlySet<string>): Promise<boolean> {
+  const sameName = [...paths].filter((other) => posix.basename(other) === posix.basename(path));
+  if (sameName.length === 0) return false;
+  const [own, ...others] = await Promise.all([path, ...sameName].map((one) => resolvePath(view, one)));
+  return others.some((other) => other === own);
 }
 
 function isOfSystem({ role, path }: NamedFile): boolean {

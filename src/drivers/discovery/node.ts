@@ -223,20 +223,25 @@ export async function discoverNode(
     [...own, ...slots.filter(({ isAdopted }) => isAdopted)].map((one) => one.authority),
   );
   const isUsed = ({ name }: AuthoritySlot): boolean => isControlPlane || name === "ca" || issuers.has(name);
-  const certificates = await withUntracedLeaves(discovery, { ...adoption, isControlPlane }, [
-    ...slots,
-    ...(
-      await scanUnlistedCertificates(discovery, [...shown, ...named, ...byRequest], {
-        authorities,
-        tokenKeys,
-      })
-    ).filter(({ id }) => !slots.some((slot) => slot.id === id)),
-  ]);
+  const { certificates, ...ofOtherNodes } = await withUntracedLeaves(
+    discovery,
+    { ...adoption, isControlPlane },
+    [
+      ...slots,
+      ...(
+        await scanUnlistedCertificates(discovery, [...shown, ...named, ...byRequest], {
+          authorities,
+          tokenKeys,
+        })
+      ).filter(({ id }) => !slots.some((slot) => slot.id === id)),
+    ],
+  );
   return {
     node: view.node,
     ...(isWorkerNode ? { isWorker: true } : {}),
     authorities: adoption.authorities.filter(isUsed),
     certificates,
+    ...ofOtherNodes,
     ...(paths.length === 0 ? {} : { requested: await matchRequested(view, paths, certificates) }),
     keyPairs,
     consumers: await withReaders(discovery, {

@@ -2,15 +2,17 @@
 // operator specifies them. Kubernetes cannot revoke a client certificate, so one may have been left to expire on purpose.
 import { posix } from "node:path";
 import { hasInvalidUtf8 } from "../../core/model/file-name-encoding.ts";
-import type { CertificateSlot } from "../../core/model/inventory.ts";
+import type { CertificateSlot, NodeInventory } from "../../core/model/inventory.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
 import { commonName, parseName } from "../../core/pki/names.ts";
+import { parseInstallerPath } from "../../core/policy/etcd-installer-files.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import {
   adoptSlot,
   type AdoptionContext,
   hasOriginal,
   resolveHolderLocation,
+  resolvePath,
   readCertificates,
 } from "./adopt.ts";
 import { isBackupCopy, isBackupName, isOfOtherNode, type StoredLeaf } from "./backup-copies.ts";
@@ -32,18 +34,19 @@ const limits = { levels: 4, entries: 512 };
  */
 const unsearched =
   /^\/(?:root|home|etc\/ssl\/certs|etc\/pki\/tls\/certs)(?:\/|$)|\/kubelet\/pki$|^\/(?:etc)?$/;
+const installerOrigin = { kind: "default" } as const;
 const credentialName = /\.(?:crt|cer|cert|pem|conf|config|ya?ml)$|kubeconfig|^[^.]+$/;
 const fileName = /\.(?:crt|cer|cert|pem|key|pub|csr|srl|conf|cnf|ya?ml|json|env|sh)$/;
 
 /**
  * Searches the certificate directories for leaf certificates that no known program uses. Returns `slots` with `isUntraced` set on
- * those certificates, and appends any that were not in `slots`.
+ * those certificates, and appends any that were not in `slots`. The certificates of other nodes are returned separately.
  */
 export async function withUntracedLeaves(
   discovery: Discovery,
   context: AdoptionContext & { readonly isControlPlane: boolean },
   slots: readonly CertificateSlot[],
-): Promise<readonly CertificateSlot[]> {
+): Promise<Pick<NodeInventory, "certificates" | "filesOfOtherNodes">> {
   const { view } = discovery;
   const isTraced = await Promise.all(slots.map((slot) => hasKnownUse(view, slot, slots)));
   const traced = slots.filter((_, index) => isTraced[index]);
@@ -56,9 +59,12 @@ export async function withUntracedLeaves(
   // Skip the profile's kubeconfigs, whose consumers are known. If one has no slot, its component does not run on this node.
   const declared = discovery.profile.kubeconfigs.map(({ path }) => expandPathTemplate(discovery, path));
   const tracedFiles = new Set([...traced.map(fileOf), ...declared]);
-  const own = paths.filter((path) => !tracedFiles.has(path) && !isOfOtherNode(path, view.node, listed));
+  const untraced = paths.filter((path) => !tracedFiles.has(path));
+  const ofOtherNodes = untraced.filter((path) => isOfOtherNode(path, view.node, listed));
+  const others = await describeFilesOfOtherNodes(discovery, ofOtherNodes);
+  const own = untraced.filter((path) => !ofOtherNodes.includes(path));
   const inFiles = (await Promise.all(own.map((path) => slotsInFile(discovery, path)))).flat();
-  if (inFiles.length === 0) return slots;
+  if (inFiles.length === 0) return { certificates: slots, ...others };
   const [found, used] = [await describe(view, inFiles), await describe(view, traced)];
   const taken = new Set(await Promise.all(traced.map(({ holder }) => resolveHolderLocation(view, holder))));
   const result = new Map(slots.map((slot) => [slot.id, slot]));
@@ -70,15 +76,47 @@ export async function withUntracedLeaves(
     if (taken.has(location) || traced.some(({ id }) => id === slot.id)) continue;
     if (isBackupCopy(one, { found, used }) || (await usesKeyOfOther(view, slot, traced))) continue;
     if (slot.holder.form === "pem" && slot.holder.key === null) continue;
-    const { isAdopted, isSignerUnknown } = await adoptSlot(context, slot);
+    const adopted = await adoptSlot(context, slot);
+    const { isAdopted, isSignerUnknown } = adopted;
     // A worker has no copy of most CAs.
     const isOfCluster = isAdopted ?? (isSignerUnknown && !context.isControlPlane && hasClusterIssuer(leaf));
     if (isOfCluster !== true) continue;
     taken.add(location);
     const known = result.get(slot.id);
-    result.set(slot.id, { ...(known?.management === "copy" ? known : slot), isUntraced: true });
+    if (isAdopted === true && isIssuedWithMember(fileOf(slot), view.node, tracedFiles))
+      result.set(slot.id, { ...adopted, origin: installerOrigin });
+    else result.set(slot.id, { ...(known?.management === "copy" ? known : slot), isUntraced: true });
   }
-  return [...result.values()];
+  return { certificates: [...result.values()], ...others };
+}
+
+/**
+ * Checks whether a file is the `admin-NODE.pem` or `node-NODE.pem` next to the certificate that this node's etcd uses. The
+ * installer's next run uses these files, so they were not left to expire on purpose.
+ */
+function isIssuedWithMember(path: string, node: string, tracedFiles: ReadonlySet<string>): boolean {
+  return (
+    parseInstallerPath(path)?.node === node && tracedFiles.has(`${posix.dirname(path)}/member-${node}.pem`)
+  );
+}
+
+/** Omits symbolic links, which Kubespray creates on a node that has only its own files. */
+async function describeFilesOfOtherNodes(
+  discovery: Discovery,
+  paths: readonly string[],
+): Promise<Pick<NodeInventory, "filesOfOtherNodes">> {
+  const described = await Promise.all(
+    paths
+      .filter((path) => !path.endsWith("-key.pem"))
+      .map(async (path) =>
+        (await resolvePath(discovery.view, path)) === path ? slotsInFile(discovery, path) : [],
+      ),
+  );
+  const filesOfOtherNodes = described
+    .flat()
+    .filter(({ holder }) => holder.form === "pem" && holder.key !== null)
+    .map((slot) => ({ ...slot, origin: installerOrigin }));
+  return filesOfOtherNodes.length === 0 ? {} : { filesOfOtherNodes };
 }
 
 async function hasKnownUse(

@@ -10,6 +10,7 @@ import {
   planUpTo,
   stageSteps,
   takeSteps,
+  withoutUnusedReuse,
 } from "../../core/plan/steps.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { verifySet } from "../../core/plan/verify-set.ts";
@@ -43,7 +44,9 @@ async function verifyAll(context: RunContext, steps: readonly VerifyStoredStep[]
   // Other nodes, and deferred swaps on this node, may not have reached this point yet.
   const plan = planUpTo(context.plan, steps[0]?.id ?? "");
   const nodes = [...new Set(steps.map(({ id }) => nodeOf(context, id)))];
-  await mapInParallel(nodes, (node) => verifyLive(context.ports, planOfNode(plan, node), view));
+  await mapInParallel(nodes, (node) =>
+    verifyLive(context.ports, withoutUnusedReuse(planOfNode(plan, node)), view),
+  );
   // Use one write, so that a crash leaves all of these entries or none.
   await journal.append(
     ...steps.map((step) => ({ type: "proof", step: step.id, sha256: verifiedHash(view, step) }) as const),
