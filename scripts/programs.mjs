@@ -14,6 +14,7 @@ import { condaBinDirectory } from "./conda.mjs";
 
 export const kubernetesVersion = "1.34.3";
 const etcd = { name: "etcd", version: "3.4.16" };
+const coredns = { name: "coredns", version: "1.8.4" };
 const helm = { name: "kubernetes-helm", version: "4.2.0" };
 const mysqlServer = { name: "mysql-server", version: "8.4.2" };
 const kubernetesClient = { name: "kubernetes-client", version: kubernetesVersion };
@@ -41,6 +42,7 @@ export const programs = {
   "cni-plugins": { debian: "containernetworking-plugins", locate: () => existing("/usr/lib/cni/ptp") },
   conntrack: { debian: "conntrack" },
   containerd: { debian: "containerd" },
+  coredns: { conda: coredns, locate: () => existing(join(condaBinDirectory(coredns), "coredns")) },
   ctr: { debian: "containerd" },
   curl: { debian: "curl" },
   dash: { debian: "dash" },

@@ -8,6 +8,12 @@ export interface ClusterOptions {
   readonly masters?: number;
   /** The default is 1. */
   readonly workers?: number;
+  /** The paths and names of the nodes' files; the default is kubeadm's. */
+  readonly layout?: "kubeadm" | "kubespray";
+  /** Adds CoreDNS, `serverTLSBootstrap` and the production workloads. Requires two workers. */
+  readonly isProduction?: boolean;
+  /** Names what the caller adds to the cluster, so that it is shared only with callers that add the same. */
+  readonly addOn?: string;
   /** The directory of the Kubernetes binaries. The default is KUBEBUILDER_ASSETS, or else the fetched version. */
   readonly binaries?: string;
   /** A directory that the hosts see read-only as /mnt. */
@@ -47,7 +53,12 @@ export interface Cluster extends Hosts {
 /** Creates a cluster; see `startHosts` for its lifetime. */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
   const { masters = 3, workers = 1, binaries = locateProgram("kubernetes") ?? "", share = "" } = options;
+  const { layout = "kubeadm", isProduction = false, addOn = "" } = options;
   const hosts = await startHosts("ha.sh", {
+    ADD_ON: addOn,
+    HA_CONTAINERD: process.env["HA_CONTAINERD"] ?? "1",
+    HA_LAYOUT: layout,
+    ...(isProduction && { HA_PRODUCTION: "1", HA_COREDNS: locateProgram("coredns") ?? "" }),
     MASTERS: String(masters),
     WORKERS: String(workers),
     KUBEBUILDER_ASSETS: binaries,

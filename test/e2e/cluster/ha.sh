@@ -8,13 +8,16 @@ HERE=$(dirname "$SELF")
 WORK=$(readlink -m "${HA_DIR:-/tmp/ha-rig}")
 SUBNET=10.78.0
 GATEWAY=$SUBNET.10 # also the address of the load balancer
+NAME_SERVER=10.96.0.10
 REGISTRY=rig.invalid
 KUBE=etc/kubernetes
-PKI=$WORK/m1/$KUBE/pki
 
 . "$HERE/lib/common.sh"
 . "$HERE/lib/hosts.sh"
 . "$HERE/lib/programs.sh"
+. "$HERE/lib/saved.sh"
+. "$HERE/kubeadm/kubespray.sh"
+. "$HERE/kubeadm/layout.sh"
 . "$HERE/kubeadm/clients.sh"
 . "$HERE/kubeadm/nodes.sh"
 . "$HERE/kubeadm/up.sh"
@@ -23,11 +26,14 @@ PKI=$WORK/m1/$KUBE/pki
 . "$HERE/kubeadm/check-running.sh"
 . "$HERE/kubeadm/check-rotation.sh"
 . "$HERE/kubeadm/prove.sh"
+. "$HERE/production/objects.sh"
+. "$HERE/production/up.sh"
+. "$HERE/production/prove.sh"
 
 usage() {
   cat >&2 <<'TEXT'
 Usage: ha.sh COMMAND
-  up                              Create the cluster in HA_DIR
+  up                              Create the cluster in HA_DIR, or restore it from HA_SAVED
   expire [-soon] [-ca] [-reboot]  Let its certificates expire
   status                          Print expiry dates, processes, etcd members and nodes
   load [SECONDS]                  Write through the load balancer and count failures

@@ -1,7 +1,7 @@
 // The typed interface to what ha.sh and tos.sh have in common: hosts, commands on them, `expire`, `prove` and `down`.
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import {
   type CommandOptions,
@@ -47,13 +47,16 @@ export interface Hosts {
   }): Promise<void>;
   /** Installs `perennial` on all hosts: the package in PERENNIAL_E2E_PACKAGE, or else this checkout's build. */
   installCli(): Promise<void>;
+  /** Records whether a later `startHosts` with the same HA_DIR may use the cluster as it is. */
+  setReusable(isReusable: boolean): void;
   /** Removes the cluster, unless it is the caller's own (HA_DIR). */
   down(): Promise<void>;
 }
 
 /**
  * Runs the script's `up`. The cluster is removed when this process exits, even after SIGKILL.
- * If HA_DIR is set, the cluster there is used, or created if there is none, and is left running.
+ * If HA_DIR is set, the cluster there is used and left running. If an earlier call created it with other arguments, or marked it as
+ * not reusable, it is replaced. A cluster that was created manually is never replaced.
  */
 export async function startHosts(script: string, env: Readonly<Record<string, string>>): Promise<Hosts> {
   const given = process.env["HA_DIR"];
@@ -66,8 +69,18 @@ export async function startHosts(script: string, env: Readonly<Record<string, st
     requireSuccess(`${script} ${args.join(" ")}`, await start(args, options).result);
   const down = given ? () => Promise.resolve() : removeAtExit(file, directory);
 
+  const kind = JSON.stringify([script, env]);
+  const kindFile = join(directory, "kind");
+  const setReusable = (isReusable: boolean): void => {
+    if (existsSync(kindFile)) writeFileSync(kindFile, isReusable ? kind : "");
+  };
+
   try {
-    if ((await start(["net", "true"]).result).code !== 0) await run(["up"]);
+    if (existsSync(kindFile) && readFileSync(kindFile, "utf8") !== kind) await run(["down"]);
+    if ((await start(["net", "true"]).result).code !== 0) {
+      await run(["up"]).finally(() => existsSync(directory) && writeFileSync(kindFile, ""));
+      setReusable(true);
+    }
   } catch (error) {
     await down();
     throw error;
@@ -92,6 +105,7 @@ export async function startHosts(script: string, env: Readonly<Record<string, st
       if (!/^ok /m.test(out)) throw new Error(`no check of ${script} prove matches ${only}`);
     },
     installCli: () => installCli(join(directory, "local")),
+    setReusable,
     down,
   };
 }

@@ -32,7 +32,12 @@ export async function startTkeStack({
   standalone = false,
   ...options
 }: TkeStackOptions = {}): Promise<TkeStack> {
-  const cluster = await startCluster({ masters: 1, workers: 0, ...options });
+  const cluster = await startCluster({
+    masters: 1,
+    workers: 0,
+    ...options,
+    addOn: standalone ? "tkestack-standalone" : "tkestack",
+  });
   const script = join(import.meta.dirname, "tkestack.sh");
   const start = (...args: readonly string[]): Promise<CommandResult> =>
     startCommand([script, ...args], { env: { HA_DIR: cluster.directory } }).result;
@@ -42,6 +47,7 @@ export async function startTkeStack({
   try {
     await run("up", ...(standalone ? ["-standalone"] : []));
   } catch (error) {
+    cluster.setReusable(false);
     await cluster.down();
     throw error;
   }

@@ -11,21 +11,15 @@ key_path() { echo "${1/etcd-/etcd\/}"; }
 # kubeconfig_data FIELD [FILE]
 kubeconfig_data() { awk -v key="$1-data:" '$1 == key {print $2}' "${2:--}" | base64 -d; }
 
-# Resolves the link here, because its target is a path on the host.
-kubelet_pem() {
-  local directory=$WORK/$1/var/lib/kubelet/pki
-  echo "$directory/$(basename "$(readlink -m "$directory/kubelet-client-current.pem")")"
-}
-
 # verifies_in_30_days CA_FILE [CERTIFICATE_FILE]
 verifies_in_30_days() { openssl verify -no-CApath -no-CAstore -attime $((EPOCHSECONDS + 30 * DAY)) -CAfile "$@"; }
 
 leaves_are_valid() {
-  local leaf file pki=$WORK/$1/$KUBE/pki
+  local leaf certificate key
   for leaf in $LEAVES; do
-    file=$pki/${leaf%:*}
-    verifies_in_30_days "$pki/${leaf#*:}.crt" "$file.crt" || return 1
-    [ "$(certificate_key_hash <"$file.crt")" = "$(key_hash -in "$file.key")" ] || fail "$file.key does not match" || return 1
+    certificate=$(stored "$1" "${leaf%:*}.crt") key=$(stored "$1" "${leaf%:*}.key")
+    verifies_in_30_days "$(stored "$1" "${leaf#*:}.crt")" "$certificate" || return 1
+    [ "$(certificate_key_hash <"$certificate")" = "$(key_hash -in "$key")" ] || fail "$key does not match" || return 1
   done
 }
 
@@ -34,8 +28,8 @@ names_and_usages() { openssl x509 -noout -subject -ext subjectAltName,extendedKe
 leaves_keep_names() {
   local leaf lost
   for leaf in $LEAVES; do
-    leaf=pki/${leaf%:*}.crt
-    lost=$(comm -23 <(names_and_usages "$WORK/base/$1/$leaf") <(names_and_usages "$WORK/$1/$KUBE/$leaf") | xargs)
+    leaf=${leaf%:*}.crt
+    lost=$(comm -23 <(names_and_usages "$(marked "$1" "$leaf")") <(names_and_usages "$(stored "$1" "$leaf")") | xargs)
     [ -z "$lost" ] || fail "$1: $leaf lost $lost" || return 1
   done
 }
@@ -58,11 +52,11 @@ kubeconfigs_work() {
 shared_files_match() {
   local file files=(ca.crt)
   ! is_control_plane "$1" || files+=(ca.key {etcd/ca,front-proxy-ca}.{crt,key} sa.{key,pub})
-  for file in "${files[@]}"; do cmp "$PKI/$file" "$WORK/$1/$KUBE/pki/$file" || return 1; done
+  for file in "${files[@]}"; do cmp "$(stored m1 "$file")" "$(stored "$1" "$file")" || return 1; done
 }
 
-marked_key_hash() { key_hash -in "$WORK/base/m1/pki/$(key_path "$1").key"; }
-current_key_hash() { key_hash -in "$PKI/$(key_path "$1").key"; }
+marked_key_hash() { key_hash -in "$(marked m1 "$(key_path "$1").key")"; }
+current_key_hash() { key_hash -in "$(stored m1 "$(key_path "$1").key")"; }
 key_is_unchanged() { [ "$(current_key_hash "$1")" = "$(marked_key_hash "$1")" ] || fail "$1 has another key"; }
 
 keys_are_private() {
@@ -70,4 +64,4 @@ keys_are_private() {
     \( -perm /077 -o -path "$WORK/w*ca.key" \) | grep .
 }
 
-manifests_are_unchanged() { diff -rq "$WORK/base/$1/manifests" "$WORK/$1/$KUBE/manifests"; }
+manifests_are_unchanged() { diff -rq "$WORK/base/$1/$KUBE/manifests" "$WORK/$1/$KUBE/manifests"; }

@@ -4,7 +4,7 @@
 key_is_replaced() {
   local public
   [ "$(current_key_hash "$1")" != "$(marked_key_hash "$1")" ] || fail "it is the old key" || return 1
-  if [ "$1" = sa ]; then public=$(key_hash -pubin -in "$PKI/sa.pub"); else public=$(certificate_key_hash <"$PKI/$(key_path "$1").crt"); fi
+  if [ "$1" = sa ]; then public=$(key_hash -pubin -in "$PKI/sa.pub"); else public=$(certificate_key_hash <"$(stored m1 "$(key_path "$1").crt")"); fi
   [ "$(current_key_hash "$1")" = "$public" ] || fail "the public key does not match"
 }
 
@@ -58,10 +58,10 @@ kubelet_is_newer_than_kubeconfig() {
 issue_probes() {
   local pair ca directory=$WORK/local/probe
   mkdir -p "$directory"
-  for pair in "old:$WORK/base/m1/pki" "new:$PKI"; do
-    ca=${pair#*:}/$(key_path "$1")
+  ca=$(key_path "$1")
+  for pair in old:marked new:stored; do
     create_csr "$2" "$directory/${pair%%:*}.key" |
-      openssl x509 -req -days 1 -set_serial "$RANDOM" -CA "$ca.crt" -CAkey "$ca.key" \
+      openssl x509 -req -days 1 -set_serial "$RANDOM" -CA "$("${pair#*:}" m1 "$ca.crt")" -CAkey "$("${pair#*:}" m1 "$ca.key")" \
         -extfile <(echo extendedKeyUsage=clientAuth) -out "$directory/${pair%%:*}.crt" 2>/dev/null || true
   done
 }
@@ -102,7 +102,7 @@ token_secrets_work() {
 
 prove_rotation() {
   local modulus servers="HOST:6443/api 127.0.0.1:10257/metrics"
-  modulus=$(openssl rsa -noout -modulus -in "$WORK/base/m1/pki/$(key_path "$1").key" | cut -d= -f2)
+  modulus=$(openssl rsa -noout -modulus -in "$(marked m1 "$(key_path "$1").key")" | cut -d= -f2)
   check "$1: the key is new" key_is_replaced "$1"
   check "$1: no file of a node or of a pod's volume contains the old key" each "$NODES" files_lack_key "$modulus"
   check "$1: no ConfigMap, Secret or caBundle contains the old key" api_lacks_key "$modulus"

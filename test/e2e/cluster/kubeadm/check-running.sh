@@ -3,26 +3,34 @@
 
 # ---- Control plane
 
-# serves_file HOST PORT FILE: connects from the host itself, because etcd logs a peer with a foreign address as an error.
+# serves_file HOST PORT NAME: connects from the host itself, because etcd logs a peer with a foreign address as an error.
 serves_file() {
   local served identity=()
-  [[ $2 != 23* ]] || identity=(-cert "/$KUBE/pki/etcd/peer.crt" -key "/$KUBE/pki/etcd/peer.key")
+  [[ $2 != 23* ]] || identity=(-cert "/$(pki_path "$1" etcd/peer.crt)" -key "/$(pki_path "$1" etcd/peer.key)")
   served=$(on "$1" timeout 5 openssl s_client -connect "$1:$2" "${identity[@]}" 2>/dev/null | openssl x509) ||
     fail "$1:$2 does not respond" || return 1
-  [ "$served" = "$(openssl x509 -in "$WORK/$1/$3")" ] || fail "$1:$2 serves another certificate" || return 1
+  [ "$served" = "$(openssl x509 -in "$(stored "$1" "$3")")" ] || fail "$1:$2 serves another certificate" || return 1
   openssl x509 -noout -checkend 0 <<<"$served" || fail "$1:$2 serves an expired certificate"
 }
 
 # Includes controllers on standby: nothing else shows which files they have loaded.
-static_pods_are_newer_than_files() {
-  local pair pod file started
-  for pair in kube-scheduler:scheduler.conf kube-controller-manager:{controller-manager.conf,pki/ca.crt,pki/sa.key} \
-    kube-apiserver:pki/{etcd/ca.crt,sa.pub} etcd:pki/etcd/ca.crt; do
-    pod=${pair%:*}-$1 file=${pair#*:}
-    started=$(kube -n kube-system get pod "$pod" -o jsonpath='{.status.containerStatuses[0].state.running.startedAt}') || return 1
-    [ "$started" ] && [ "$(date -d "$started" +%s)" -ge "$(stat -c %Z "$WORK/$1/$KUBE/$file")" ] ||
-      fail "$pod has not started since $file changed" || return 1
+components_are_newer_than_files() {
+  local pair started
+  for pair in kube-scheduler:scheduler.conf kube-controller-manager:{controller-manager.conf,ca.crt,sa.key} \
+    kube-apiserver:{etcd/ca.crt,sa.pub} etcd:etcd/ca.crt; do
+    started=$(start_time "$1" "${pair%:*}") || return 1
+    [ "$started" ] && [ "$(date -d "$started" +%s)" -ge "$(stat -c %Z "$(stored "$1" "${pair#*:}")")" ] ||
+      fail "${pair%:*} on $1 has not started since ${pair#*:} changed" || return 1
   done
+}
+
+# start_time HOST COMPONENT
+start_time() {
+  if [ "$2" = etcd ] && is_kubespray; then
+    on "$1" systemctl show --value -p ExecMainStartTimestamp etcd
+  else
+    kube -n kube-system get pod "$2-$1" -o jsonpath='{.status.containerStatuses[0].state.running.startedAt}'
+  fi
 }
 
 etcd_is_healthy() {
@@ -68,6 +76,13 @@ nodes_are_healthy() { leases_are_renewed 15 -n kube-node-lease && each "$NODES" 
 # system_pods_are_ready SECONDS
 system_pods_are_ready() { LIMIT=110 kube -n kube-system wait --timeout="$1s" --for=condition=Ready pods --all >/dev/null; }
 
+# pods_have_started_since SECONDS: after a power cut, the API reports the previous state of a pod until its kubelet is back.
+pods_have_started_since() {
+  local pods status='.status.containerStatuses[0]'
+  pods=$(kube get pods -A -o jsonpath="{range .items[*]}{.metadata.name} {$status.ready} {$status.state.running.startedAt}{\"\\n\"}{end}") &&
+    ! awk -v since="$(date -u -d "@$1" +%FT%TZ)" '$2 != "true" || $3 < since {print $1 " has not started"}' <<<"$pods" | grep .
+}
+
 new_pod_runs() {
   kube create deployment "$PROBE" --image "$REGISTRY/tool:1" -- /ha-tool api &&
     LIMIT=50 kube rollout status deployment "$PROBE" --timeout=45s
@@ -82,7 +97,10 @@ new_service_works() {
     retry 15 each "$NODES" reaches_service "$address"
 }
 
-api_reaches_kubelets() {
+# An API server closes these connections once, when it notices its new client certificate.
+api_reaches_kubelets() { query_kubelets "$1" || retry 15 query_kubelets "$1"; }
+
+query_kubelets() {
   local node
   for node in $NODES; do kube_at "$1" get --raw "/api/v1/nodes/$node/proxy/healthz" >/dev/null || return 1; done
   kube_at "$1" -n shop logs deploy/business | grep started &&
@@ -109,7 +127,7 @@ client_trusts_api_in_30_days() {
 
 proxy_has_current_ca() {
   local started
-  cmp -s "$WORK/base/$1/pki/ca.crt" "$WORK/$1/$KUBE/pki/ca.crt" && return
+  cmp -s "$(marked "$1" ca.crt)" "$(stored "$1" ca.crt)" && return
   started=$(kube -n kube-system get pods -l k8s-app=kube-proxy --field-selector "spec.nodeName=$1" \
     -o jsonpath='{.items[0].status.containerStatuses[0].state.running.startedAt}') || return 1
   [ "$started" ] || fail "kube-proxy is not running on $1" || return 1

@@ -14,8 +14,8 @@ etcd_endpoints() {
 }
 
 etcd_client() {
-  net timeout 20 "$WORK/local/bin/etcdctl" --endpoints "$(etcd_endpoints)" --cacert "$PKI/etcd/ca.crt" \
-    --cert "$PKI/etcd/healthcheck-client.crt" --key "$PKI/etcd/healthcheck-client.key" "$@"
+  net timeout 20 "$WORK/local/bin/etcdctl" --endpoints "$(etcd_endpoints)" --cacert "$(stored m1 etcd/ca.crt)" \
+    --cert "$(stored m1 etcd/healthcheck-client.crt)" --key "$(stored m1 etcd/healthcheck-client.key)" "$@"
 }
 
 # query_client APP PATH: queries the newest pod of an in-cluster client (tool/workloads.go).

@@ -4,7 +4,7 @@
 # redate leaves|cas LIFETIME_IN_DAYS NOT_AFTER FILE...: signs the certificates in the files again, with other dates.
 redate() {
   local tool
-  tool=$(tool_path) && "$tool" redate "$1" $(($3 - $2 * DAY)) "$3" "$PKI"/{ca,etcd/ca,front-proxy-ca}.crt -- "${@:4}"
+  tool=$(tool_path) && "$tool" redate "$1" $(($3 - $2 * DAY)) "$3" "$PKI"/{ca,front-proxy-ca}.crt "$(stored m1 etcd/ca.crt)" -- "${@:4}"
 }
 
 expire() {
@@ -36,6 +36,7 @@ expire() {
   [ -z "$ca" ] || redate cas 3650 "$not_after" "${files[@]}"
 
   if [ "$not_after" -gt "$EPOCHSECONDS" ]; then
+    ! is_kubespray || in_parallel "$CONTROL" on systemctl restart etcd
     in_parallel "$NODES" restart_containers etcd kube-apiserver kube-controller-manager kube-scheduler
     wait_for "the API servers are ready" 120 each "$CONTROL" api_is_ready
     wait_for "the controllers have leaders" 90 leaders_renew_leases
@@ -45,13 +46,14 @@ expire() {
   fi
   if [ "$power_cut" ]; then
     # The hosts were off for so long that no kubelet could rotate its certificate.
-    [ "$soon" ] || for host in $NODES; do redate leaves 365 "$not_after" "$(kubelet_pem "$host")"; done
+    [ "$soon" ] || for host in $NODES; do
+      redate leaves 365 "$not_after" "$(kubelet_pem "$host")" ${PRODUCTION:+"$(kubelet_pem "$host" server)"}
+    done
     reboot "$NODES"
   fi
-  status
 }
 
-certificate_files() { find "$WORK/$1"/{"$KUBE",root/.kube} -name '*.crt' -o -name '*.conf' -o -name config; }
+certificate_files() { find "$WORK/$1"/{"$KUBE",etc/ssl,root/.kube} -name '*.crt' -o -name '*.pem' -o -name '*.conf' -o -name config; }
 
 # Brings m1's ca.crt into the API and into running pods.
 distribute_ca() {
@@ -61,6 +63,7 @@ distribute_ca() {
   wait_for "the API has the CA" 90 api_holds_stored_cas
   kube -n clients delete pods --all --wait=false >/dev/null
   kube -n kube-system delete pods -l k8s-app=kube-proxy --wait=false >/dev/null
+  [ -z "$PRODUCTION" ] || reload_production_cas
 }
 
 # No controller updates cluster-info.

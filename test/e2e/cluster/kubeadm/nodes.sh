@@ -36,6 +36,7 @@ write_node_units() {
   printf '%s\n' '[Service]' Type=notify ExecStart=/usr/local/bin/containerd Delegate=yes KillMode=process Restart=always >units/containerd.service
   printf '%s\n' '[Unit]' After=containerd.service StartLimitIntervalSec=0 \
     '[Service]' ExecStart=/usr/local/bin/kubelet Restart=always RestartSec=10 >units/kubelet.service
+  ! is_kubespray || return 0
   mkdir units/kubelet.service.d
   cat >units/kubelet.service.d/10-kubeadm.conf <<'TEXT'
 [Service]
@@ -50,6 +51,7 @@ TEXT
 create_node() {
   create_root "$1" containerd.service kubelet.service
   mkdir -p "$1"/{etc/containerd,etc/cni/net.d,"$KUBE/manifests"}
+  # containerd 2 converts this format when it starts.
   cat >"$1/etc/containerd/config.toml" <<TEXT
 version = 2
 [plugins."io.containerd.grpc.v1.cri"]
@@ -65,22 +67,26 @@ TEXT
   "plugins": [{"type": "ptp", "ipam": {"type": "host-local", "subnet": "$(pod_subnet "$1")", "routes": [{"dst": "0.0.0.0/0"}]}}]
 }
 TEXT
+  ! is_kubespray || create_kubespray_node "$1"
 }
 
 # Kubernetes 1.22 and later get etcd 3.5 and containerd 1.7 from Debian 13; conda-forge has neither.
-# Earlier versions get etcd 3.4 and containerd 1.6 from Debian 12.
+# Earlier versions get etcd 3.4 and containerd 1.6 from Debian 12. HA_CONTAINERD=2 selects containerd 2 from Debian unstable.
 install_programs() {
-  local suite=trixie debian tool name
+  local suite=trixie debian runtime tool name
   [ "$MINOR" -ge 22 ] || suite=bookworm
   debian=$(cached "$suite" unpack_debian "$suite" etcd-server etcd-client containerd)/usr/bin
+  runtime=$debian
+  [ "${HA_CONTAINERD:-1}" = 1 ] || runtime=$(cached sid unpack_debian sid containerd)/usr/bin
   tool=$(tool_path)
-  cp "$debian"/{containerd,containerd-shim-runc-v2,ctr,etcdctl} "$BIN"/{kubeadm,kubelet} "$KUBECTL" local/bin/
+  cp "$runtime"/{containerd,containerd-shim-runc-v2,ctr} "$debian"/{etcd,etcdctl} "$tool" "$BIN"/{kubeadm,kubelet} "$KUBECTL" local/bin/
   ETCD_TAG=$("$debian/etcd" --version | awk 'NR == 1 {print $3}')-0
 
   mkdir -p local/images/{all,control-plane}
   build_image local/images/all/tool.tar "$REGISTRY/tool:1" "/ha-tool=$tool"
   build_image local/images/all/proxy.tar "$REGISTRY/kube-proxy:$VERSION" "$BIN/kube-proxy" \
     /usr/sbin/{ip{,6}tables{,-save,-restore},conntrack} /usr/lib/x86_64-linux-gnu/xtables/*.so
+  [ -z "$PRODUCTION" ] || build_coredns_image local/images/all/coredns.tar
   build_image local/images/control-plane/etcd.tar "$REGISTRY/etcd:$ETCD_TAG" "$debian"/{etcd,etcdctl}
   for name in kube-apiserver kube-controller-manager kube-scheduler; do
     build_image "local/images/control-plane/$name.tar" "$REGISTRY/$name:$VERSION" "$BIN/$name"

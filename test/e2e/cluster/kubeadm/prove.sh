@@ -7,9 +7,13 @@ mark() {
   local host
   rm -rf "$WORK/base"
   mkdir "$WORK/base"
-  for host in $NODES; do cp -a "$WORK/$host/$KUBE" "$WORK/base/$host"; done
+  for host in $NODES; do
+    mkdir "$WORK/base/$host"
+    (cd "$WORK/$host" && cp -a --parents "$KUBE" etc/ssl "$WORK/base/$host")
+  done
   business_pods >"$WORK/base/business"
   legacy_token >"$WORK/base/token"
+  [ -z "$PRODUCTION" ] || mark_production
 }
 
 prove() {
@@ -30,11 +34,12 @@ prove() {
   done
   check "keys are private, and no worker has a CA key" each "$NODES" keys_are_private
   check "the manifests directory is unchanged" each "$NODES" manifests_are_unchanged
+  ! is_kubespray || prove_kubespray
 
-  check "port 6443 serves the stored, valid certificate" each "$CONTROL" serves_file 6443 "$KUBE/pki/apiserver.crt"
-  check "port 2379 serves the stored, valid certificate" each "$CONTROL" serves_file 2379 "$KUBE/pki/etcd/server.crt"
-  check "port 2380 serves the stored, valid certificate" each "$CONTROL" serves_file 2380 "$KUBE/pki/etcd/peer.crt"
-  check "port 10250 serves the stored, valid certificate" each "$NODES" serves_file 10250 var/lib/kubelet/pki/kubelet.crt
+  check "port 6443 serves the stored, valid certificate" each "$CONTROL" serves_file 6443 apiserver.crt
+  check "port 2379 serves the stored, valid certificate" each "$CONTROL" serves_file 2379 etcd/server.crt
+  check "port 2380 serves the stored, valid certificate" each "$CONTROL" serves_file 2380 etcd/peer.crt
+  check "port 10250 serves the stored, valid certificate" each "$NODES" serves_file 10250 kubelet.crt
   check "etcd has healthy members, one leader and no alarm" etcd_is_healthy
   check "every API server is ready" each "$CONTROL" api_is_ready
   check "every API server and the load balancer accept a write" each "$CONTROL" api_accepts_write
@@ -44,9 +49,8 @@ prove() {
   check "all nodes renew their leases and are Ready" nodes_are_healthy
   check "the pod of a new Deployment is scheduled and runs" new_pod_runs
   check "kube-proxy on every node programs a new Service" new_service_works
-  # An API server closes these connections once, when it notices its new client certificate.
-  check "every API server reaches every kubelet; logs and exec work" retry 15 each "$CONTROL" api_reaches_kubelets
-  check "no static pod is older than a file that it reads only once" each "$CONTROL" static_pods_are_newer_than_files
+  check "every API server reaches every kubelet; logs and exec work" each "$CONTROL" api_reaches_kubelets
+  check "no component is older than a file that it reads only once" each "$CONTROL" components_are_newer_than_files
   # On 1.20, a restarted pod becomes Ready late.
   check "all pods in kube-system are Ready" system_pods_are_ready 100
   check "the business pods were neither restarted nor evicted" business_is_undisturbed
@@ -59,6 +63,7 @@ prove() {
   check "a CSR is signed by the CA in ca.crt" csr_is_signed
   check "kube-root-ca.crt, the token Secret and extension-apiserver-authentication hold the stored CAs" api_holds_stored_cas
   check "cluster-info holds the stored CA and is signed for the bootstrap token" discovery_works
+  [ -z "$PRODUCTION" ] || prove_production
 
   LIMIT=5 kube delete --wait=false "deployment/$PROBE" "csr/$PROBE" >/dev/null 2>&1 || true
   LIMIT=5 kube -n clients delete service "$PROBE" >/dev/null 2>&1 || true

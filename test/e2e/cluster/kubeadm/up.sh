@@ -4,12 +4,34 @@
 CRI_SOCKET=unix:///run/containerd/containerd.sock
 
 up() {
-  local host certificate_key
+  local saved
   find_kubernetes
   [[ ${MASTERS:-3} =~ ^[1-9]$ && ${WORKERS:-1} =~ ^[0-9]$ ]] || die "MASTERS must be 1 to 9, and WORKERS 0 to 9"
   CONTROL=$(seq -f m%g "${MASTERS:-3}" | xargs)
   NODES=$({ echo "$CONTROL" && seq -f w%g "${WORKERS:-1}"; } | xargs)
   SHARE=${HA_SHARE:+$(readlink -f "$HA_SHARE")}
+  PRODUCTION=${HA_PRODUCTION:-}
+  select_layout "${HA_LAYOUT:-kubeadm}"
+  [[ ${HA_CONTAINERD:-1} =~ ^[12]$ ]] || die "HA_CONTAINERD must be 1 or 2"
+  [[ -z $PRODUCTION || ($NODES = *w2* && $MINOR -ge 29) ]] || die "HA_PRODUCTION requires WORKERS=2 and Kubernetes 1.29 or later"
+
+  saved=$(saved_directory "$VERSION $NODES $SHARE $LAYOUT $PRODUCTION ${HA_CONTAINERD:-1}")
+  if [ -d "$saved" ]; then restore_cluster "$saved"; else create_cluster; fi
+  wait_for "the cluster is healthy" 240 cluster_is_healthy
+  [ -z "$saved" ] || [ -d "$saved" ] || save_hosts "$saved"
+  mark
+  echo "The cluster is up. Try: ha.sh ssh m1 kubectl get nodes; perennial -f $WORK/cluster.yaml"
+}
+
+restore_cluster() {
+  local booted=$EPOCHSECONDS
+  restore_hosts "$1"
+  wait_for "the pods have started" 240 pods_have_started_since "$booted"
+  wait_for "the controllers have leaders" 90 leaders_renew_leases
+}
+
+create_cluster() {
+  local host certificate_key
   TOKEN=e2ee2e.$(openssl rand -hex 8)
   certificate_key=$(openssl rand -hex 32)
 
@@ -21,39 +43,43 @@ up() {
   write_cluster_file ha
   ln -s "m1/$KUBE/admin.conf" kubeconfig
   for host in $NODES; do create_node "$host"; done
+  ! is_kubespray || create_etcd_certificates
   start_hosts
   wait_for "the hosts have booted" 60 each "$NODES" on ctr version
   in_parallel "$NODES" import_images
   rm -r local/images
 
   init_first_node "$certificate_key"
-  for host in ${NODES#m1}; do join_node "$host" "$certificate_key"; done
+  for host in ${CONTROL#m1}; do join_node "$host" "$certificate_key"; done
+  in_parallel "${NODES#"$CONTROL"}" join_node
   # Before 1.29, etcd briefly loses its quorum when the second member joins, which can leave the first API server with dead watches.
   [ "$MINOR" -ge 29 ] || [ "$CONTROL" = m1 ] || restart_containers m1 kube-apiserver
   for host in $CONTROL; do cp "$host/$KUBE/admin.conf" "$host/root/.kube/config"; done
 
   wait_for "the workload is applied" 60 kube apply -f "$HERE/kubeadm/workload.yaml"
-  wait_for "the cluster is healthy" 240 cluster_is_healthy
-  mark
-  echo "The cluster is up. Try: ha.sh ssh m1 kubectl get nodes; perennial -f $WORK/cluster.yaml"
+  [ -z "$PRODUCTION" ] || deploy_production
 }
 
 init_first_node() {
-  local ca
-  kubeadm_config "$1" >m1/root/kubeadm.yaml
-  for ca in ca etcd-ca front-proxy-ca; do run_kubeadm m1 init phase certs "$ca" --config kubeadm.yaml; done
+  local ca cas="ca front-proxy-ca" config=/root/kubeadm.yaml
+  if is_kubespray; then config=/$KUBE/kubeadm-config.yaml; else cas+=" etcd-ca"; fi
+  kubeadm_config "$1" >"m1/$config"
+  for ca in $cas; do run_kubeadm m1 init phase certs "$ca" --config "$config"; done
   # The CAs must be older than any leaf certificate that `expire` backdates.
-  redate cas 3650 $((EPOCHSECONDS + 3200 * DAY)) "$PKI"/{ca,etcd/ca,front-proxy-ca}.crt
-  run_kubeadm m1 init --config kubeadm.yaml --upload-certs --skip-phases=preflight,addon/coredns
-  progress "m1 runs Kubernetes $VERSION and etcd $ETCD_TAG"
+  redate cas 3650 $((EPOCHSECONDS + 3200 * DAY)) "$PKI"/{ca,front-proxy-ca}.crt "$(stored m1 etcd/ca.crt)"
+  ! is_kubespray || start_external_etcd
+  run_kubeadm m1 init --config "$config" --upload-certs --skip-phases=preflight,addon/coredns
+  progress "m1 runs Kubernetes $VERSION, etcd $ETCD_TAG and containerd $(local/bin/containerd --version | cut -d' ' -f3)"
 }
 
-# join_node HOST CERTIFICATE_KEY
+# join_node HOST [CERTIFICATE_KEY]
 join_node() {
   local role=()
   ! is_control_plane "$1" || role=(--control-plane --certificate-key "$2")
   run_kubeadm "$1" join "$GATEWAY:6443" --token "$TOKEN" --skip-phases=preflight --cri-socket "$CRI_SOCKET" \
     --discovery-token-ca-cert-hash "sha256:$(certificate_key_hash <"$PKI/ca.crt")" "${role[@]}"
+  # kubeadm has rewritten etcd's CA file with the same content, which `prove` would take for a change.
+  ! is_control_plane "$1" || ! is_kubespray || on "$1" systemctl restart etcd
   progress "$1 has joined"
 }
 
@@ -78,14 +104,10 @@ kubernetesVersion: $VERSION
 imageRepository: $REGISTRY
 controlPlaneEndpoint: $GATEWAY:6443
 networking: {podSubnet: 10.244.0.0/16}
-etcd: {local: {imageTag: $ETCD_TAG}}
+$(if is_kubespray; then kubespray_cluster_settings; else echo "etcd: {local: {imageTag: $ETCD_TAG}}"; fi)
+${PRODUCTION:+$(verify_kubelets_setting)}
 ---
-apiVersion: kubelet.config.k8s.io/v1beta1
-kind: KubeletConfiguration
-cgroupDriver: cgroupfs
-failSwapOn: false
-imageGCHighThresholdPercent: 100
-evictionHard: {memory.available: 1Mi}
+$(kubelet_config)
 ---
 apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
@@ -93,18 +115,31 @@ conntrack: {maxPerCore: 0}
 YAML
 }
 
+kubelet_config() {
+  cat <<YAML
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+cgroupDriver: cgroupfs
+failSwapOn: false
+imageGCHighThresholdPercent: 100
+evictionHard: {memory.available: 1Mi}
+${PRODUCTION:+serverTLSBootstrap: true}
+YAML
+}
+
 cluster_is_healthy() {
-  each "$CONTROL" api_is_ready && client_works client && client_works legacy && each "$CONTROL" aggregated_api_responds && system_pods_are_ready 0
+  each "$CONTROL" api_is_ready && client_works client && client_works legacy && each "$CONTROL" aggregated_api_responds &&
+    system_pods_are_ready 0 && { [ -z "$PRODUCTION" ] || production_is_healthy; }
 }
 
 status() {
   local host processes=kubelet,etcd,kube-apiserver,kube-controller,kube-scheduler,kube-proxy
   echo "Kubernetes $VERSION, load average $(cut -d' ' -f1-3 /proc/loadavg)"
   for host in $NODES; do
-    echo "$host: CA until $(expiry_date "$WORK/$host/$KUBE/pki/ca.crt"), kubelet until $(expiry_date "$(kubelet_pem "$host")");" \
+    echo "$host: CA until $(expiry_date "$(stored "$host" ca.crt)"), kubelet until $(expiry_date "$(kubelet_pem "$host")");" \
       "running: $(on "$host" ps -o comm= -C "$processes" | sort | xargs)"
     is_control_plane "$host" || continue
-    echo "    API server until $(expiry_date "$WORK/$host/$KUBE/pki/apiserver.crt")," \
+    echo "    API server until $(expiry_date "$(stored "$host" apiserver.crt)")," \
       "readyz: $(net curl -sk --max-time 3 "https://$(host_address "$host"):6443/readyz" | tail -1)"
   done
   etcd_client --command-timeout=2s endpoint health 2>&1 | grep '^https' || true

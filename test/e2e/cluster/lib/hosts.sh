@@ -25,6 +25,17 @@ on() { ssh -F "$WORK/ssh_config" "$@"; }
 
 # Creates the work directory, with the files that all hosts share, and changes into it.
 create_work_directory() {
+  local host
+  enter_empty_work_directory
+  mkdir -p local/bin
+  write_base_units
+  ssh-keygen -qt ed25519 -N '' -f key
+  ssh-keygen -qt ed25519 -N '' -f hostkey
+  for host in $NODES; do echo "$host,$(host_address "$host") $(cut -d' ' -f1,2 hostkey.pub)"; done >known_hosts
+}
+
+# Writes only the files that depend on the directory's path or on the caller.
+enter_empty_work_directory() {
   local controller
   ! is_running || die "a cluster is already running in $WORK"
   [ "$EUID" = 0 ] || die "creating namespaces requires root"
@@ -39,8 +50,6 @@ create_work_directory() {
   for controller in $CONTROLLERS; do
     echo "/sys/fs/cgroup/$controller$(sed -n "s/^.*[:=]$controller://p" /proc/self/cgroup)/perennial-e2e-$$"
   done >cgroups
-  mkdir -p local/bin
-  write_base_units
   write_ssh_config
 }
 
@@ -58,12 +67,7 @@ write_base_units() {
 
 write_ssh_config() {
   local host
-  ssh-keygen -qt ed25519 -N '' -f key
-  ssh-keygen -qt ed25519 -N '' -f hostkey
-  for host in $NODES; do
-    echo "$host,$(host_address "$host") $(cut -d' ' -f1,2 hostkey.pub)" >>known_hosts
-    printf 'Host %s\n  HostName %s\n' "$host" "$(host_address "$host")" >>ssh_config
-  done
+  for host in $NODES; do printf 'Host %s\n  HostName %s\n' "$host" "$(host_address "$host")"; done >ssh_config
   cat >>ssh_config <<TEXT
 Host *
   User root
@@ -131,16 +135,17 @@ start_hosts() {
 }
 
 destroy_hosts() {
-  local freezer
   [ -f "$WORK/settings" ] || return 0 # never remove a directory that `up` did not create
   ! is_running || kill -KILL "$(cat "$WORK/pid")"
   if [ -f "$WORK/cgroups" ]; then
-    freezer=$(grep /freezer "$WORK/cgroups")/freezer.state
-    [ ! -f "$freezer" ] || echo THAWED >"$freezer" # frozen processes cannot exit
+    [ ! -f "$(freezer)" ] || echo THAWED >"$(freezer)" # frozen processes cannot exit
     retry 30 remove_cgroups '' 2>/dev/null || echo "warning: failed to remove the cgroup $(tail -1 "$WORK/cgroups")" >&2
   fi
   rm -rf --one-file-system "$WORK"
 }
+
+# Prints the path of the file that freezes and thaws all hosts.
+freezer() { echo "$(grep /freezer "$WORK/cgroups")/freezer.state"; }
 
 # Kills the host's systemd, and with it all its processes. run_network boots the host again.
 cut_power() { kill -KILL "$(head -1 "$(tail -1 "$WORK/cgroups")/$1/init.scope/cgroup.procs")"; }

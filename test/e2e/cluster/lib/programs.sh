@@ -28,7 +28,7 @@ cached() {
 # unpack_debian SUITE PACKAGE...: unpacks packages from this machine's Debian mirror into the current directory, without installing them.
 unpack_debian() {
   local mirror package
-  local apt=(apt-get -o "Dir::Etc::SourceList=$PWD/apt/list" -o Dir::Etc::SourceParts=/dev/null
+  local apt=(env -u SSL_CERT_FILE apt-get -o "Dir::Etc::SourceList=$PWD/apt/list" -o Dir::Etc::SourceParts=/dev/null
     -o "Dir::State::Lists=$PWD/apt/lists" -o "Dir::Cache=$PWD/apt" -o Acquire::Retries=3)
   # shellcheck disable=SC2016 # apt expands it
   mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' | grep -v security | grep -m1 '/debian/*$') ||

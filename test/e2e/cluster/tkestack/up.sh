@@ -31,7 +31,7 @@ tke_up() {
   create_other_credential
 
   in_parallel "$NODES" convert_node
-  wait_for "the controllers have restarted" 90 each "$CONTROL" static_pods_are_newer_than_files
+  wait_for "the controllers have restarted" 90 each "$CONTROL" components_are_newer_than_files
   wait_for "the controllers have leaders" 90 leaders_renew_leases
   mark
   record_case ''

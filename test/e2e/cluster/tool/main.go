@@ -7,6 +7,10 @@
 //	ha-tool platform DIR ENDPOINTS   run TKEStack's platform API with the etcd certificates in DIR
 //	ha-tool monitor DIR ENDPOINTS    run an etcd client with the certificates in DIR
 //	ha-tool webhook DIR [-reload]    run webhooks and an aggregated API with DIR/tls.crt and DIR/tls.key
+//	ha-tool member GROUP [FLAG...]   run a replica of a production workload
+//	ha-tool operator                 create a pod for each Volume object
+//	ha-tool traffic URL SERVER NAME  request the URL and resolve the name, and print the results
+//	ha-tool resolve NAME             print the addresses of the name
 //	ha-tool call KUBECONFIG SECONDS PATH BODY
 //	                                 send requests that depend on that server and count the failures
 //	ha-tool load KUBECONFIG SECONDS  write to the API and count the failures
@@ -21,6 +25,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"net"
 	"net/http"
 	"os"
 	"os/signal"
@@ -61,6 +66,16 @@ func main() {
 	case "monitor":
 		go runEtcdMonitor(newEtcdClient(args[0], args[1]))
 		idle(ctx)
+	case "member":
+		runMember(ctx, args)
+	case "operator":
+		go runOperator()
+		idle(ctx)
+	case "traffic":
+		go sendTraffic(args[0], args[1], args[2])
+		<-ctx.Done()
+	case "resolve":
+		fmt.Println(must(net.LookupHost(args[0])))
 	case "":
 		idle(ctx)
 	default:

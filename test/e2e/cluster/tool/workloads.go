@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"log"
 	"math/big"
 	"net/http"
@@ -19,40 +20,47 @@ import (
 	"time"
 )
 
+type apiCall = func(method, path string, body io.Reader) ([]byte, error)
+
 // inClusterClient reads the CA once and the token for every request, as client-go does.
 // It keeps no connection open, because an old connection would hide an outdated CA.
-func inClusterClient(dir string) (ca []byte, get func(path string) ([]byte, error)) {
+func inClusterClient(dir string) (ca []byte, call apiCall) {
 	ca = must(os.ReadFile(dir + "/ca.crt"))
 	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: certPool(ca)}}
 	client := &http.Client{Timeout: 5 * time.Second, Transport: transport}
-	return ca, func(path string) ([]byte, error) {
+	return ca, func(method, path string, body io.Reader) ([]byte, error) {
 		token, err := os.ReadFile(dir + "/token")
 		if err != nil {
 			return nil, err
 		}
-		request := must(http.NewRequest("GET", "https://"+os.Getenv("KUBERNETES_SERVICE_HOST")+path, nil))
+		request := must(http.NewRequest(method, "https://"+os.Getenv("KUBERNETES_SERVICE_HOST")+path, body))
+		request.Header.Set("Content-Type", "application/json")
 		request.Header.Set("Authorization", "Bearer "+string(token))
 		return send(client, request)
 	}
 }
 
-// runClient queries the API every two seconds and logs failures.
-// On port 8080, /try queries the API now and /ca returns the CA that the client trusts.
-func runClient(dir string) {
-	ca, get := inClusterClient(dir)
+// handleClientQueries adds the paths /try, which queries the API now, and /ca, which returns the CA that the client trusts.
+func handleClientQueries(ca []byte, call apiCall) {
 	http.HandleFunc("/ca", func(w http.ResponseWriter, _ *http.Request) { w.Write(ca) })
 	http.HandleFunc("/try", func(w http.ResponseWriter, _ *http.Request) {
 		for i := 0; i < 12; i++ { // often enough to reach every API server behind the Service
-			if _, err := get("/api"); err != nil {
+			if _, err := call("GET", "/api", nil); err != nil {
 				fmt.Fprintln(w, err)
 				return
 			}
 		}
 		fmt.Fprintln(w, "ok")
 	})
+}
+
+// runClient queries the API every two seconds and logs failures. It listens on port 8080.
+func runClient(dir string) {
+	ca, call := inClusterClient(dir)
+	handleClientQueries(ca, call)
 	go http.ListenAndServe(":8080", nil)
 	for range time.Tick(2 * time.Second) {
-		if _, err := get("/api"); err != nil {
+		if _, err := call("GET", "/api", nil); err != nil {
 			log.Print(err)
 		}
 	}
@@ -98,10 +106,10 @@ func frontProxyAuthenticator() func(*http.Request) error {
 }
 
 func followFrontProxyCA(trusted *atomic.Pointer[x509.CertPool]) {
-	_, get := inClusterClient("/var/run/secrets/kubernetes.io/serviceaccount")
+	_, call := inClusterClient(serviceAccount)
 	for ; ; time.Sleep(3 * time.Second) {
 		var configMap struct{ Data map[string]string }
-		if body, err := get("/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"); err != nil {
+		if body, err := call("GET", "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication", nil); err != nil {
 			log.Print(err)
 		} else if json.Unmarshal(body, &configMap) == nil {
 			trusted.Store(certPool([]byte(configMap.Data["requestheader-client-ca-file"])))
