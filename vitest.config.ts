@@ -88,6 +88,7 @@ export default defineConfig({
         test: {
           ...common,
           name: "e2e",
+          tags: [{ name: "default" }, { name: "platforms" }],
           include: isRequested("e2e") ? ["test/e2e/**/*.test.ts"] : [],
           maxWorkers: 1,
           testTimeout: 1_800_000,

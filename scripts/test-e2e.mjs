@@ -1,119 +1,147 @@
-// `npm run test:e2e [-- [--kubernetes VERSION]... [SCENARIO]...]`: runs the tests on real clusters, one cluster at a time.
+// @ts-check
+// `npm run test:e2e`: runs the tests on real clusters, one cluster at a time, and records the results. See docs/development/testing.md.
 // It installs the missing programs: with apt-get from Debian, and with micromamba from conda-forge into .cache/.
-import { spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { parseArgs } from "node:util";
 import { fetchCondaPackage } from "./conda.mjs";
+import { freshMachine, platforms } from "./e2e/matrix.mjs";
+import { mergeResults, readResults, resultsFile, writeResults } from "./e2e/results.mjs";
+import { selectRuns, usage } from "./e2e/selection.mjs";
 import { installPrograms } from "./install-programs.mjs";
 import { kubernetesVersion } from "./programs.mjs";
 import { run } from "./run.mjs";
 import { ensureDependencies } from "./setup.mjs";
 import { summarize } from "./test-summary.mjs";
 
+/**
+ * @typedef {import("./e2e/matrix.mjs").Run} Run
+ * @typedef {Readonly<Record<string, Omit<import("./e2e/results.mjs").CaseResult, "commit"> | null>>} Cases
+ * @typedef {{ readonly isPassed: boolean, readonly cases: Cases }} Outcome
+ */
+
 const root = resolve(import.meta.dirname, "..");
+const generatedFiles = [resultsFile, "docs/compatibility.md", "docs/zh/compatibility.md"];
 
-const releases = new Map([
-  ["1.34", kubernetesVersion],
-  ["1.29", "1.29.4"],
-  ["1.20", "1.20.3"],
-]);
-const allVersions = [...releases.keys()];
-const [newest] = allVersions;
-
-/** A scenario is a test file in test/e2e. Those that are not listed here run with the newest version. */
-const versionsOfScenario = {
-  "readme-recovery": allVersions,
-  recovery: allVersions,
-  maintenance: allVersions,
-  "single-node": allVersions,
-  rotate: ["1.34", "1.20"],
-  tkestack: ["1.34", "1.20"],
-  "workload-restarts": ["1.34", "1.20"],
-  tos: ["1.20"],
-};
-
-/** This scenario is `npm test` with the optional programs hidden. */
-const freshMachine = "fresh-machine";
-const scenarios = [
-  ...readdirSync(join(root, "test/e2e")).flatMap((file) => /^(.+)\.test\.ts$/.exec(file)?.[1] ?? []),
-  freshMachine,
-];
-
-function exitWithUsage(problem) {
-  console.error(`error: ${problem}`);
-  console.error("usage: npm run test:e2e -- [--list] [--kubernetes VERSION]... [SCENARIO]...");
-  console.error(`versions: ${allVersions.join(", ")}\nscenarios: ${scenarios.join(", ")}`);
-  process.exit(2);
+/**
+ * Creates the directory for the shared cluster and the saved ones. A detached process removes it when its input closes, which also
+ * happens if this process is killed.
+ */
+function createWorkDirectory() {
+  // Not the system's temporary directory, which may be in memory.
+  const directory = mkdtempSync("/tmp/perennial-e2e-");
+  const script = 'read -r _; HA_DIR=$1/cluster "$0" down; rm -rf --one-file-system "$1"';
+  const guard = spawn("sh", ["-c", script, join(root, "test/e2e/cluster/ha.sh"), directory], {
+    stdio: ["pipe", "ignore", "inherit"],
+    detached: true,
+  });
+  return { directory, remove: () => (guard.stdin.end(), once(guard, "exit")) };
 }
 
-function parseSelection() {
-  const options = { kubernetes: { type: "string", multiple: true }, list: { type: "boolean" } };
-  try {
-    return parseArgs({ options, allowPositionals: true });
-  } catch (error) {
-    return exitWithUsage(error.message);
-  }
-}
-
-function selectRuns(versions, names) {
-  const unknown = [
-    ...versions.filter((version) => !allVersions.includes(version)),
-    ...names.filter((name) => !scenarios.includes(name)),
-  ];
-  if (unknown.length > 0) exitWithUsage(`unknown version or scenario: ${unknown.join(", ")}`);
-  const runs = versions.flatMap((version) =>
-    names
-      .filter((name) => (versionsOfScenario[name] ?? [newest]).includes(version))
-      .map((name) => ({ version, name })),
-  );
-  if (runs.length === 0) exitWithUsage("none of these scenarios runs with these versions");
-  return runs.toSorted((a, b) => Number(a.name === freshMachine) - Number(b.name === freshMachine));
-}
-
-/** Returns whether the scenario passed. A skipped test counts as failed. */
-function runScenario({ version, name }) {
-  if (name === freshMachine) return runNode(["scripts/fresh-machine.mjs"], {}) === 0;
-  const binaries = fetchCondaPackage({ name: "kubernetes-server", version: releases.get(version) });
-  const directory = mkdtempSync(join(tmpdir(), `perennial-${process.pid}-`));
-  try {
-    const file = join(directory, "report.json");
-    const started = performance.now();
-    const status = runNode(["node_modules/vitest/vitest.mjs", "run", `test/e2e/${name}.test.ts`], {
-      KUBEBUILDER_ASSETS: binaries,
+/**
+ * A test that is skipped for a missing prerequisite counts as failed, and so does a run without any test.
+ * @param {Run} run
+ * @param {string} directory
+ * @returns {Outcome}
+ */
+function runScenario({ scenario, platform, tag }, directory) {
+  const started = performance.now();
+  const { kubernetes = kubernetesVersion, containerd = "1" } = platforms.get(platform) ?? {};
+  const file = join(directory, "report.json");
+  rmSync(file, { force: true });
+  const filter = tag === null ? [] : [`--tags-filter=${tag}`];
+  const status = runNode(
+    ["node_modules/vitest/vitest.mjs", "run", `test/e2e/${scenario}.test.ts`, ...filter],
+    {
+      HA_DIR: join(directory, "cluster"),
+      HA_SAVED: join(directory, "saved"),
+      ...process.env,
+      HA_CONTAINERD: containerd,
+      KUBEBUILDER_ASSETS: fetchCondaPackage({ name: "kubernetes-server", version: kubernetes }),
       PERENNIAL_TEST_JSON: file,
-    });
-    const report = existsSync(file) ? { ...JSON.parse(readFileSync(file, "utf8")), status } : null;
-    const { lines, failed } = summarize([report], {
-      root,
-      isCi: true,
-      elapsedMs: performance.now() - started,
-    });
-    if (failed > 0) console.log(lines.join("\n"));
-    return failed === 0;
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
+    },
+  );
+  /** @type {import("./test-summary.mjs").Report | null} */
+  const report = existsSync(file) ? { ...JSON.parse(readFileSync(file, "utf8")), status } : null;
+  const { lines, failed } = summarize([report], { root, isCi: true, elapsedMs: performance.now() - started });
+  if (failed > 0) console.log(lines.join("\n"));
+  const tests = report?.testResults.flatMap(({ assertionResults }) => assertionResults) ?? [];
+  const cases = Object.fromEntries(
+    tests.map(({ fullName, status: result, duration = 0 }) => [
+      fullName,
+      result === "passed" || result === "failed" ? toCase(result === "passed", duration) : null,
+    ]),
+  );
+  return { isPassed: failed === 0 && tests.some((test) => test.status === "passed"), cases };
+}
+
+/** @returns {Outcome} */
+function runOnFreshMachine() {
+  const started = performance.now();
+  const isPassed = runNode(["scripts/fresh-machine.mjs"], process.env) === 0;
+  return { isPassed, cases: { "npm test": toCase(isPassed, performance.now() - started) } };
+}
+
+/**
+ * @param {boolean} isPassed
+ * @param {number} ms
+ */
+function toCase(isPassed, ms) {
+  return /** @type {const} */ ({ status: isPassed ? "passed" : "failed", seconds: Math.round(ms / 1000) });
+}
+
+/**
+ * @param {readonly string[]} args
+ * @param {NodeJS.ProcessEnv} env
+ */
+function runNode(args, env) {
+  return spawnSync(process.execPath, args, { cwd: root, env, stdio: "inherit" }).status;
+}
+
+/** Returns the commit that the checkout equals, apart from recorded results; null if there is none. */
+function findCleanCommit() {
+  const git = (/** @type {string[]} */ ...args) =>
+    execFileSync("git", args, { cwd: root, encoding: "utf8" }).trim();
+  if (!existsSync(join(root, ".git"))) return null;
+  const changes = git("status", "--porcelain", "--", ".", ...generatedFiles.map((file) => `:!${file}`));
+  return changes === "" ? git("rev-parse", "--short=8", "HEAD") : null;
+}
+
+/**
+ * Records a run at once, so that an interruption does not lose it.
+ * @param {Run} run
+ * @param {Cases} cases
+ * @param {string} commit
+ */
+function record({ scenario, platform }, cases, commit) {
+  const [results, key] = [readResults(root), `${scenario} ${platform}`];
+  const latest = Object.fromEntries(
+    Object.entries(cases).map(([name, one]) => [name, one && { ...one, commit }]),
+  );
+  writeResults(root, { ...results, [key]: mergeResults(results[key] ?? {}, latest) });
+  run(process.execPath, [join(root, "scripts/generate.mjs")], { cwd: root });
+}
+
+/** @param {Run} run */
+function describeRun({ scenario, platform, tag }) {
+  return `${scenario} (${platform}, ${tag === null ? "all cases" : `cases tagged ${tag}`})`;
+}
+
+function parseArguments() {
+  try {
+    return selectRuns(process.argv.slice(2));
+  } catch (error) {
+    console.error(`error: ${error instanceof Error ? error.message : String(error)}\n${usage}`);
+    return process.exit(2);
   }
 }
 
-function runNode(args, env) {
-  return spawnSync(process.execPath, args, { cwd: root, env: { ...process.env, ...env }, stdio: "inherit" })
-    .status;
-}
-
-function describeRun({ version, name }) {
-  return name === freshMachine ? name : `${name} (Kubernetes ${version})`;
-}
-
-const { values, positionals } = parseSelection();
-const runs = selectRuns(values.kubernetes ?? allVersions, positionals.length > 0 ? positionals : scenarios);
-if (values.list) {
+const { runs, isListed } = parseArguments();
+if (isListed) {
   console.log(runs.map(describeRun).join("\n"));
   process.exit(0);
 }
-if (process.env["HA_DIR"] && runs.length > 1)
-  exitWithUsage("HA_DIR is one cluster: select one version and one scenario");
 if (process.geteuid?.() !== 0) {
   console.error("error: the end-to-end tests install packages and create namespaces\nhint: run them as root");
   process.exit(1);
@@ -122,11 +150,21 @@ if (process.geteuid?.() !== 0) {
 ensureDependencies();
 installPrograms({ isCi: true });
 run(process.execPath, [join(root, "scripts/build.mjs")], { cwd: root });
+const commit = findCleanCommit();
+const work = createWorkDirectory();
 const results = runs.map((each) => {
   console.log(`\n==> ${describeRun(each)}`);
   const started = performance.now();
-  return { ...each, isPassed: runScenario(each), minutes: (performance.now() - started) / 60_000 };
+  const { isPassed, cases } =
+    each.scenario === freshMachine ? runOnFreshMachine() : runScenario(each, work.directory);
+  if (commit === null || findCleanCommit() !== commit)
+    console.error(
+      "warning: the result is not recorded, because the checkout differs from the commit that was built",
+    );
+  else if (Object.keys(cases).length > 0) record(each, cases, commit);
+  return { ...each, isPassed, minutes: (performance.now() - started) / 60_000 };
 });
+await work.remove();
 
 console.log("");
 for (const result of results)
@@ -134,5 +172,6 @@ for (const result of results)
     `${result.isPassed ? "passed" : "FAILED"} ${result.minutes.toFixed(1).padStart(6)} min  ${describeRun(result)}`,
   );
 const failed = results.filter(({ isPassed }) => !isPassed).length;
+console.log(`Total time: ${(performance.now() / 60_000).toFixed(1)} min`);
 console.log(`${results.length - failed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;

@@ -7,6 +7,7 @@ import { programs } from "./programs.mjs";
  * @typedef {object} TestResult
  * @property {string} fullName
  * @property {string} status
+ * @property {number} [duration] In milliseconds.
  * @property {{ readonly missing?: readonly string[] }} [meta] Set by `needs` (test/support/prerequisites.ts).
  *
  * @typedef {object} FileResult

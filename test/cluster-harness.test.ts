@@ -1,8 +1,12 @@
 // The parts of the cluster harness (test/e2e/cluster) that can be tested without a cluster.
 import { spawnSync } from "node:child_process";
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { freshMachine, scenarioNames } from "../scripts/e2e/matrix.mjs";
+import { type CaseResult, mergeResults } from "../scripts/e2e/results.mjs";
+import { selectRuns } from "../scripts/e2e/selection.mjs";
+import { describeCases } from "../scripts/reference/compatibility-blocks.ts";
 import { recoveryTimes, type Sample } from "./e2e/cluster/timeline.ts";
 import { freshFolder } from "./support/fixtures.ts";
 import { needs } from "./support/prerequisites.ts";
@@ -24,6 +28,67 @@ describe.each(["ha.sh", "tos.sh"])("%s down", (name) => {
     writeFileSync(join(directory, "file"), "");
     expect(spawnSync(script, ["down"], { env: { ...process.env, HA_DIR: directory } }).status).toBe(0);
     expect(existsSync(join(directory, "file"))).toBe(true);
+  });
+});
+
+describe("the end-to-end matrix", () => {
+  const describeRuns = (...args: string[]) =>
+    selectRuns(args).runs.map(({ scenario, platform, tag }) => `${scenario} ${platform} ${tag}`);
+
+  it("has every scenario file", () => {
+    const files = readdirSync(join(harness, "..")).flatMap(
+      (file) => /^(.+)\.test\.ts$/.exec(file)?.[1] ?? [],
+    );
+    expect(scenarioNames.filter((name) => name !== freshMachine).toSorted()).toEqual(files.toSorted());
+  });
+
+  it.each([2, 7, 12])("is covered exactly once by %i shards", (count) => {
+    const shards = Array.from({ length: count }, (_, index) =>
+      describeRuns("--all", `--shard=${index + 1}/${count}`),
+    );
+    expect(shards.flat()).toEqual(describeRuns("--all"));
+  });
+
+  it("runs all cases on a scenario's first platform, and the tagged ones elsewhere and by default", () => {
+    expect(describeRuns("--all", "rotate", "tos")).toEqual([
+      "rotate 1.34 null",
+      "rotate 1.20 platforms",
+      "tos 1.20 null",
+    ]);
+    expect(describeRuns("rotate")).toEqual(["rotate 1.34 default"]);
+  });
+
+  it.each([
+    [["--shard=3/2"], "invalid shard 3/2"],
+    [["--all", "rotation"], "unknown platform or scenario: rotation"],
+    [["rotate", "tos"], "no case of tos is selected: add --all"],
+  ])("refuses %j", (args, message) => {
+    expect(() => selectRuns(args)).toThrow(message);
+  });
+});
+
+describe("the recorded results", () => {
+  const result = (status: CaseResult["status"], commit: string): CaseResult => ({
+    status,
+    commit,
+    seconds: 1,
+  });
+
+  it("keep the commit of a case that did not run, and drop a case that no longer exists", () => {
+    const earlier = {
+      kept: result("passed", "old"),
+      rerun: result("failed", "old"),
+      removed: result("passed", "old"),
+    };
+    const merged = mergeResults(earlier, { kept: null, rerun: result("passed", "new"), added: null });
+    expect(describeCases(merged, "en")).toBe("1/3 passed (`old`); 1/3 passed (`new`)");
+    expect(describeCases({ added: null }, "en")).toBe("not run");
+  });
+
+  it("do not hide a failure behind repetitions on the same commit", () => {
+    const passed = { one: result("passed", "a") };
+    const repeated = mergeResults(mergeResults({ one: result("failed", "a") }, passed), passed);
+    expect(describeCases(repeated, "en")).toBe("1/1 **flaky** (`a`)");
   });
 });
 

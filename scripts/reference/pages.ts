@@ -1,14 +1,15 @@
-// Lists the generated pages of the reference. scripts/generate.mjs writes and checks them.
+// Lists the pages that have generated parts. scripts/generate.mjs writes and checks them.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Language } from "../../src/report/language.ts";
+import { readResults } from "../e2e/results.mjs";
 import { cliBlocks } from "./cli-blocks.ts";
 import { codeBlocks } from "./code-blocks.ts";
+import { compatibilityBlocks } from "./compatibility-blocks.ts";
 import { fillBlocks } from "./markdown.ts";
 import { profileBlocks } from "./profile-blocks.ts";
 
-const directories: Readonly<Record<Language, string>> = { en: "docs/reference", zh: "docs/zh/reference" };
-const generators = { "cli.md": cliBlocks, "codes.md": codeBlocks, "profile-schema.md": profileBlocks };
+const directories: Readonly<Record<Language, string>> = { en: "docs", zh: "docs/zh" };
 
 export interface Page {
   readonly path: string;
@@ -18,6 +19,12 @@ export interface Page {
 
 /** Returns the generated pages of the repository at `root`, in every language. */
 export function referencePages(root: string): readonly Page[] {
+  const generators = {
+    "compatibility.md": (lang: Language) => compatibilityBlocks(lang, readResults(root)),
+    "reference/cli.md": cliBlocks,
+    "reference/codes.md": codeBlocks,
+    "reference/profile-schema.md": profileBlocks,
+  };
   return (Object.keys(directories) as Language[]).flatMap((lang) =>
     Object.entries(generators).map(([name, blocks]) => {
       const path = join(root, directories[lang], name);

@@ -19,6 +19,7 @@ import {
 } from "./cluster/daemon-client.ts";
 import { requireSuccess, startCommand } from "./cluster/process.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
+import { byDefault } from "./tags.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const namespace = "perennial";
@@ -132,7 +133,7 @@ describe("the deployed daemon", needs("cluster"), () => {
     "renews from a Helm release, and rolls back, renews and resumes from new pods",
     needs("helm"),
     async () => {
-      const cluster = await getCluster();
+      const cluster = await getCluster({ leavesChange: true });
       const kubectl = (...args: string[]) => cluster.kubectl(["--namespace", namespace, ...args]);
       await Promise.all([makeCertificatesDue(cluster), importImage(cluster)]);
       const certificate = await prepareNamespace(cluster);
@@ -194,8 +195,8 @@ describe("the deployed daemon", needs("cluster"), () => {
     },
   );
 
-  it("finishes a run although systemd restarts the service", async () => {
-    const cluster = await getCluster();
+  it("finishes a run although systemd restarts the service", byDefault, async () => {
+    const cluster = await getCluster({ leavesChange: true });
     await makeCertificatesDue(cluster);
     await installService(cluster);
     const daemon = createDaemonClient((args, path) =>

@@ -21,6 +21,7 @@ import { choice, controlPlane, nodeAt, pki } from "../support/control-plane.ts";
 import { errorOf } from "../support/errors.ts";
 import { type EtcdProcess, freePorts, startEtcd } from "../support/etcd-server.ts";
 import { freshFolder } from "../support/fixtures.ts";
+import { byDefault } from "./tags.ts";
 
 /** conda-forge has no 3.5, so it comes from Debian 13, through the cache of the cluster harness. */
 function fetchFromDebian(): string {
@@ -38,7 +39,7 @@ const releases = [
 
 const client = openEtcdMember("/");
 
-describe.each(releases)("etcd $version", ({ version, fetch }) => {
+describe.each(releases)("etcd $version", byDefault, ({ version, fetch }) => {
   const made = {} as { bin: string; root: string; access: EtcdAccess; members: readonly EtcdProcess[] };
   const tlsFiles = () => ({
     ca: pki(made.root, "etcd/ca.crt"),

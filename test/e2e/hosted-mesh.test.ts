@@ -19,6 +19,7 @@ import {
 } from "./hosted-mesh-objects.ts";
 import { createHostedNamespace, importImages } from "./hosted-namespace.ts";
 import { anyText, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
+import { byDefault } from "./tags.ts";
 
 const hostPath = (): Json => ({
   hostPath: { path: `/var/lib/mesh-${Date.now()}`, type: "DirectoryOrCreate" },
@@ -79,7 +80,7 @@ describe("a hosted mesh", { ...needs("cluster"), timeout: 1_200_000 }, () => {
     };
   }
 
-  it("recovers from expiry with one command, and rolls back with another", async () => {
+  it("recovers from expiry with one command, and rolls back with another", byDefault, async () => {
     const { namespace, ...test } = await install(hostPath());
     await test.expire();
     const expired = await namespace.values();

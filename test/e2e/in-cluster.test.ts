@@ -8,6 +8,7 @@ import { type Cluster, startCluster } from "./cluster/cluster.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { deployScenario, type Scenario } from "./cluster/webhooks.ts";
 import { type Cli, createReader, type Finding, openCli } from "./in-cluster-cli.ts";
+import { byDefault } from "./tags.ts";
 
 const configurations = "validatingwebhookconfigurations,mutatingwebhookconfigurations";
 const podsRejected = { code: "requests-rejected", resources: ["pods"] };
@@ -190,7 +191,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       expect(after.pods).toHaveLength(1);
     });
 
-    it("is rolled back without a failed request", async () => {
+    it("is rolled back without a failed request", byDefault, async () => {
       const cluster = await getCluster();
       const scenario = await deployScenario(cluster, "expiring");
       const cli = openCli(cluster);
@@ -220,7 +221,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       return { cluster, scenario, cli, before };
     }
 
-    it("is suspended only with --suspend-webhooks", async () => {
+    it("is suspended only with --suspend-webhooks", byDefault, async () => {
       const cluster = await getCluster();
       const scenario = await deployScenario(cluster, "self-blocking");
       const cli = openCli(cluster);
@@ -332,40 +333,45 @@ describe("certificates inside a cluster", needs("cluster"), () => {
     const deleteCsrs = (cluster: Cluster): Promise<string> =>
       cluster.kubectl(["delete", "csr", "--field-selector=spec.signerName=kubernetes.io/kubelet-serving"]);
 
-    it("is approved by a plan and never by --yes, and the kubelet serves the certificate", async () => {
-      const cluster = await getCluster();
-      const cli = openCli(cluster);
-      const config = cluster.path("m1", "/var/lib/kubelet/config.yaml");
-      const original = readFileSync(config, "utf8");
-      onTestFinished(async () => {
-        writeFileSync(config, original);
-        await cluster.exec("m1", "rm -f /var/lib/kubelet/pki/kubelet-server-*; systemctl restart kubelet");
-        await deleteCsrs(cluster);
-      });
-      writeFileSync(config, `${original}serverTLSBootstrap: true\n`);
-      await cluster.exec("m1", "systemctl restart kubelet");
-      const handshake = "openssl s_client -connect m1:10250 -verify_hostname m1 -verify_return_error";
-      const isServed = async (): Promise<boolean> =>
-        (await cluster.ssh("m1", `${handshake} -CAfile /etc/kubernetes/pki/ca.crt`)).code === 0;
-      const readLogs = (): Promise<string> => cluster.kubectl(["-n", "shop", "logs", "deployment/business"]);
+    it(
+      "is approved by a plan and never by --yes, and the kubelet serves the certificate",
+      byDefault,
+      async () => {
+        const cluster = await getCluster();
+        const cli = openCli(cluster);
+        const config = cluster.path("m1", "/var/lib/kubelet/config.yaml");
+        const original = readFileSync(config, "utf8");
+        onTestFinished(async () => {
+          writeFileSync(config, original);
+          await cluster.exec("m1", "rm -f /var/lib/kubelet/pki/kubelet-server-*; systemctl restart kubelet");
+          await deleteCsrs(cluster);
+        });
+        writeFileSync(config, `${original}serverTLSBootstrap: true\n`);
+        await cluster.exec("m1", "systemctl restart kubelet");
+        const handshake = "openssl s_client -connect m1:10250 -verify_hostname m1 -verify_return_error";
+        const isServed = async (): Promise<boolean> =>
+          (await cluster.ssh("m1", `${handshake} -CAfile /etc/kubernetes/pki/ca.crt`)).code === 0;
+        const readLogs = (): Promise<string> =>
+          cluster.kubectl(["-n", "shop", "logs", "deployment/business"]);
 
-      await expect
-        .poll(() => listCsrAlarms(cli))
-        .toMatchObject([{ code: "kubelet-csr-pending", params: { nodes: ["m1"] } }]);
-      expect(await isServed()).toBe(false);
-      await expect(readLogs()).rejects.toThrow("tls: internal error");
-      expect((await cli.run("renew kubelet-csrs --yes")).code).toBe(4);
-      expect(await listApproved(cluster)).toBe("");
+        await expect
+          .poll(() => listCsrAlarms(cli))
+          .toMatchObject([{ code: "kubelet-csr-pending", params: { nodes: ["m1"] } }]);
+        expect(await isServed()).toBe(false);
+        await expect(readLogs()).rejects.toThrow("tls: internal error");
+        expect((await cli.run("renew kubelet-csrs --yes")).code).toBe(4);
+        expect(await listApproved(cluster)).toBe("");
 
-      const plan = join(freshFolder(), "plan.json");
-      await cli.succeed(`plan kubelet-csrs --out ${plan}`);
-      const { digest } = JSON.parse(readFileSync(plan, "utf8")) as { digest: string };
-      await cli.succeed(`apply ${plan} --approved ${digest}`);
+        const plan = join(freshFolder(), "plan.json");
+        await cli.succeed(`plan kubelet-csrs --out ${plan}`);
+        const { digest } = JSON.parse(readFileSync(plan, "utf8")) as { digest: string };
+        await cli.succeed(`apply ${plan} --approved ${digest}`);
 
-      expect(await listApproved(cluster)).toBe("Approved");
-      await expect.poll(isServed, { timeout: 30_000 }).toBe(true);
-      expect(await readLogs()).toContain("started");
-    });
+        expect(await listApproved(cluster)).toBe("Approved");
+        await expect.poll(isServed, { timeout: 30_000 }).toBe(true);
+        expect(await readLogs()).toContain("started");
+      },
+    );
 
     it("is refused if the node reports the address of the API as its own", async () => {
       const cluster = await getCluster();

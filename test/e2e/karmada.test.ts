@@ -9,6 +9,7 @@ import { startCluster } from "./cluster/cluster.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { createHostedNamespace, importImages } from "./hosted-namespace.ts";
 import { anyText, anyValue, messagePattern } from "../support/catalog-patterns.ts";
+import { byDefault } from "./tags.ts";
 
 describe("Karmada", { ...needs("cluster"), timeout: 1_200_000 }, () => {
   const getCluster = useCluster(() => startCluster({ masters: 1, workers: 0 }));
@@ -58,18 +59,22 @@ describe("Karmada", { ...needs("cluster"), timeout: 1_200_000 }, () => {
     };
   }
 
-  it("recovers an expired installation of karmadactl on a cluster without a spare node", async () => {
-    const { namespace, ...test } = await install("karmadactl");
-    const strategies = () =>
-      namespace.kubectl("get", "deployments", "-o", "jsonpath={.items[*].spec.strategy}");
-    const before = await strategies();
-    await test.expire();
-    await test.renew("");
-    expect(await strategies()).toBe(before);
-    expect(await namespace.succeed("verify")).toMatch(
-      messagePattern(`etcd :2379 ${anyText}${verifyEn.skipped["pod-ip-only"]}`),
-    );
-  });
+  it(
+    "recovers an expired installation of karmadactl on a cluster without a spare node",
+    byDefault,
+    async () => {
+      const { namespace, ...test } = await install("karmadactl");
+      const strategies = () =>
+        namespace.kubectl("get", "deployments", "-o", "jsonpath={.items[*].spec.strategy}");
+      const before = await strategies();
+      await test.expire();
+      await test.renew("");
+      expect(await strategies()).toBe(before);
+      expect(await namespace.succeed("verify")).toMatch(
+        messagePattern(`etcd :2379 ${anyText}${verifyEn.skipped["pod-ip-only"]}`),
+      );
+    },
+  );
 
   it("renews an installation of the Helm chart with etcd on a claim, and rolls it back", async () => {
     const { namespace, ...test } = await install("helm");

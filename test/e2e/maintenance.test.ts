@@ -1,35 +1,30 @@
 // Planned renewals of a running cluster: under load, interrupted, and rolled back.
 import { describe, expect, it } from "vitest";
 import { needs } from "../support/prerequisites.ts";
-import { type Cluster, startCluster } from "./cluster/cluster.ts";
+import { startCluster } from "./cluster/cluster.ts";
 import { followAdvice, type Step, transcript } from "./cluster/operator.ts";
 import { expectNoRequestLost, initOnM1 } from "./cluster/planned-change.ts";
-import { storedFiles } from "./cluster/stored-files.ts";
+import { expectReplaced, storedFiles } from "./cluster/stored-files.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
+import { byDefaultAndOnAllPlatforms, onAllPlatforms } from "./tags.ts";
 
 const renewAll = "perennial renew --all -f cluster.yaml --yes";
-
-function expectRenewed(cluster: Cluster, before: ReturnType<typeof storedFiles>, file: string): void {
-  const after = storedFiles(cluster);
-  for (const host of cluster.controlPlane)
-    expect(after[host]?.[file], host).not.toEqual(before[host]?.[file]);
-}
 
 describe("three control-plane nodes and a worker", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);
 
-  it("lose no request during renew --all", async () => {
+  it("lose no request during renew --all", onAllPlatforms, async () => {
     const cluster = await getCluster();
     const enter = await initOnM1(cluster);
     const before = storedFiles(cluster);
 
     expectNoRequestLost(await cluster.underLoad(() => cluster.exec("m1", `${enter} && ${renewAll}`)));
 
-    expectRenewed(cluster, before, "pki/apiserver.crt");
+    expectReplaced(cluster, before, "pki/apiserver.crt");
     await cluster.prove();
   });
 
-  it("finish a killed renewal with the advised command", async () => {
+  it("finish a killed renewal with the advised command", byDefaultAndOnAllPlatforms, async () => {
     const cluster = await getCluster();
     const enter = await initOnM1(cluster);
     const before = storedFiles(cluster);
@@ -47,16 +42,16 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     const steps = await followAdvice(cluster, "m1", { first: "perennial -f cluster.yaml", enter });
 
     expect(steps.at(-1)?.command, transcript(steps)).toMatch(/^perennial resume/);
-    expectRenewed(cluster, before, "pki/apiserver.crt");
+    expectReplaced(cluster, before, "pki/apiserver.crt");
     await cluster.prove();
   });
 
-  it("have and serve their previous files after a rollback", async () => {
+  it("have and serve their previous files after a rollback", onAllPlatforms, async () => {
     const cluster = await getCluster();
     const enter = await initOnM1(cluster);
     const before = storedFiles(cluster);
     await cluster.exec("m1", `${enter} && ${renewAll}`);
-    expectRenewed(cluster, before, "pki/apiserver.crt");
+    expectReplaced(cluster, before, "pki/apiserver.crt");
 
     await followAdvice(cluster, "m1", { first: "perennial rollback last -f cluster.yaml", enter });
 
@@ -74,7 +69,7 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
 
     expect(steps.at(-1)?.command, transcript(steps)).toContain("--restart-workloads");
     expectNoRequestLost(load);
-    expectRenewed(cluster, before, "pki/ca.crt");
+    expectReplaced(cluster, before, "pki/ca.crt");
     await cluster.prove();
   });
 

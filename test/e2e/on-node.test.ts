@@ -46,7 +46,7 @@ describe("a control-plane node", needs("cluster", "busybox"), () => {
   });
 
   it.each(["advice-suite.ts", "processes-suite.ts"])("passes on-node/%s", async (suite) => {
-    const cluster = await getCluster();
+    const cluster = await getCluster({ leavesChange: true });
     copyCheckout(cluster);
     const vitest = "./node node_modules/vitest/vitest.mjs run --config test/e2e/on-node/vitest.config.ts";
 

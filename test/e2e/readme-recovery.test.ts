@@ -4,11 +4,12 @@ import { needs } from "../support/prerequisites.ts";
 import { startCluster } from "./cluster/cluster.ts";
 import { enterNewDirectory, followAdvice, transcript } from "./cluster/operator.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
+import { onAllPlatforms } from "./tags.ts";
 
 describe("three control-plane nodes and a worker, expired and rebooted", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);
 
-  it("are recovered from m1 by the commands of the README", async () => {
+  it("are recovered from m1 by the commands of the README", onAllPlatforms, async () => {
     const cluster = await getCluster();
     await cluster.expire("-reboot");
     await expect(cluster.prove({ only: "leaf certificate matches" })).rejects.toThrow("FALSE");

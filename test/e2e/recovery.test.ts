@@ -7,18 +7,26 @@ import { expectRecovery } from "./cluster/expect-recovery.ts";
 import { enterNewDirectory } from "./cluster/operator.ts";
 import { expireKubeletServing } from "./cluster/unlisted-leaves.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
+import { onAllPlatforms } from "./tags.ts";
 
 describe("three control-plane nodes and a worker", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);
 
-  it.each([
-    { state: "expired while running", flags: [], host: "m2" },
-    { state: "about to expire", flags: ["-soon"], host: "w1" },
-  ] as const)("$state: the advice that starts on $host recovers the cluster", async ({ flags, host }) => {
-    const cluster = await getCluster();
-    await cluster.expire(...flags);
-    await expectRecovery(cluster, host);
-  });
+  // The remaining combinations are readme-recovery.test.ts (rebooted, from m1) and the next test (running, from m1).
+  for (const { state, flags, host, options } of [
+    { state: "expired while running", flags: [], host: "m2", options: onAllPlatforms },
+    { state: "expired while running", flags: [], host: "w1", options: {} },
+    { state: "expired and rebooted", flags: ["-reboot"], host: "m2", options: {} },
+    { state: "expired and rebooted", flags: ["-reboot"], host: "w1", options: {} },
+    { state: "about to expire", flags: ["-soon"], host: "m1", options: {} },
+    { state: "about to expire", flags: ["-soon"], host: "m2", options: {} },
+    { state: "about to expire", flags: ["-soon"], host: "w1", options: onAllPlatforms },
+  ] as const)
+    it(`${state}: the advice that starts on ${host} recovers the cluster`, options, async () => {
+      const cluster = await getCluster();
+      await cluster.expire(...flags);
+      await expectRecovery(cluster, host);
+    });
 
   it("expired while running, with the kubelets' serving certificates: one renewal replaces these too", async () => {
     const cluster = await getCluster();
@@ -28,19 +36,23 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     await expectRecovery(cluster, "m1");
   });
 
-  it("expired and rebooted, with files that the power failure truncated: one renewal recovers the cluster", async () => {
-    const cluster = await getCluster();
-    await cluster.expire("-reboot");
-    truncateSync(cluster.path("m2", "/etc/kubernetes/scheduler.conf"));
-    truncateSync(cluster.path("m2", "/etc/kubernetes/pki/etcd/peer.key"));
-    truncateSync(cluster.path("m3", "/etc/kubernetes/pki/apiserver-etcd-client.crt"), 200);
+  it(
+    "expired and rebooted, with files that the power failure truncated: one renewal recovers the cluster",
+    onAllPlatforms,
+    async () => {
+      const cluster = await getCluster();
+      await cluster.expire("-reboot");
+      truncateSync(cluster.path("m2", "/etc/kubernetes/scheduler.conf"));
+      truncateSync(cluster.path("m2", "/etc/kubernetes/pki/etcd/peer.key"));
+      truncateSync(cluster.path("m3", "/etc/kubernetes/pki/apiserver-etcd-client.crt"), 200);
 
-    // Without --yes, a second question asks to confirm the recreated files.
-    await cluster.exec(
-      "m3",
-      `${enterNewDirectory()} && perennial init && perennial renew -f cluster.yaml --yes`,
-    );
+      // Without --yes, a second question asks to confirm the recreated files.
+      await cluster.exec(
+        "m3",
+        `${enterNewDirectory()} && perennial init && perennial renew -f cluster.yaml --yes`,
+      );
 
-    await cluster.prove();
-  });
+      await cluster.prove();
+    },
+  );
 });

@@ -8,6 +8,7 @@ import { type Cluster, startCluster } from "./cluster/cluster.ts";
 import { expectNoRequestLost } from "./cluster/planned-change.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { perennial, tryPerennial } from "./cluster/workstation.ts";
+import { byDefault, onAllPlatforms } from "./tags.ts";
 
 const flags = "--restart-workloads --yes";
 const caPath = "/etc/kubernetes/pki/ca.crt";
@@ -28,19 +29,20 @@ async function removeCaKeys(cluster: Cluster): Promise<void> {
 describe("a key rotation", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);
 
-  it.each(["all", ...rotatedKeyNames])("replaces %s without losing a request", async (key) => {
-    const cluster = await getCluster();
-    await cluster.mark();
+  for (const key of ["all", ...rotatedKeyNames])
+    it(`replaces ${key} without losing a request`, key === "all" ? onAllPlatforms : {}, async () => {
+      const cluster = await getCluster();
+      await cluster.mark();
 
-    const load = await cluster.underLoad(() => perennial(cluster, `rotate ${key} --finish ${flags}`));
+      const load = await cluster.underLoad(() => perennial(cluster, `rotate ${key} --finish ${flags}`));
 
-    console.log(`rotate ${key}:`, load.writers, load.errors);
-    await cluster.prove({ rolled: key === "all" ? [] : [key] });
-    expectNoRequestLost(load);
-  });
+      console.log(`rotate ${key}:`, load.writers, load.errors);
+      await cluster.prove({ rolled: key === "all" ? [] : [key] });
+      expectNoRequestLost(load);
+    });
 
   it("installs a supplied CA, after which kubeadm joins a node with the printed hash", async () => {
-    const cluster = await getCluster();
+    const cluster = await getCluster({ leavesChange: true });
     await cluster.mark();
     await cluster.exec(
       "m1",
@@ -72,24 +74,28 @@ describe("a key rotation", needs("cluster"), () => {
     expect(readCa(cluster, "w1").fingerprint256).toBe(fingerprint256);
   });
 
-  it("refuses a leaked kubeconfig after --revoke-now, while a pod from before keeps working", async () => {
-    const cluster = await getCluster();
-    await cluster.mark();
-    const listPods = (): Promise<string> => cluster.kubectl(["-n", "clients", "get", "pods", "-o", "name"]);
-    const pods = await listPods();
-    await cluster.exec("m1", "cp /etc/kubernetes/admin.conf leaked");
+  it(
+    "refuses a leaked kubeconfig after --revoke-now, while a pod from before keeps working",
+    byDefault,
+    async () => {
+      const cluster = await getCluster();
+      await cluster.mark();
+      const listPods = (): Promise<string> => cluster.kubectl(["-n", "clients", "get", "pods", "-o", "name"]);
+      const pods = await listPods();
+      await cluster.exec("m1", "cp /etc/kubernetes/admin.conf leaked");
 
-    await perennial(cluster, "rotate ca --revoke-now --yes");
-    await perennial(cluster, "renew apiserver --yes");
+      await perennial(cluster, "rotate ca --revoke-now --yes");
+      await perennial(cluster, "renew apiserver --yes");
 
-    const thief = await cluster.ssh("m1", "kubectl --kubeconfig leaked get --raw /api");
-    expect(thief.err).toContain("You must be logged in");
-    expect(await listPods()).toBe(pods);
-    await cluster.prove({ only: "the client with" });
-    expect((await tryPerennial(cluster, "rotate finish --yes")).err).toContain("deployment/clients/client");
-    await perennial(cluster, `rotate finish ${flags}`);
-    await cluster.prove({ rolled: ["ca"] });
-  });
+      const thief = await cluster.ssh("m1", "kubectl --kubeconfig leaked get --raw /api");
+      expect(thief.err).toContain("You must be logged in");
+      expect(await listPods()).toBe(pods);
+      await cluster.prove({ only: "the client with" });
+      expect((await tryPerennial(cluster, "rotate finish --yes")).err).toContain("deployment/clients/client");
+      await perennial(cluster, `rotate finish ${flags}`);
+      await cluster.prove({ rolled: ["ca"] });
+    },
+  );
 
   it("continues without an offline node only if it is named, and lets the node catch up", async () => {
     const cluster = await getCluster();

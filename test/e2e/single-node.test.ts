@@ -22,6 +22,7 @@ import {
 } from "./cluster/unlisted-leaves.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { anyExcept, messagePattern } from "../support/catalog-patterns.ts";
+import { byDefaultAndOnAllPlatforms, onAllPlatforms } from "./tags.ts";
 
 function storedCertificate(cluster: Cluster, file: string): X509Certificate {
   return new X509Certificate(readFileSync(cluster.path("m1", `/etc/kubernetes/pki/${file}`)));
@@ -43,7 +44,7 @@ describe("a single node", needs("cluster"), () => {
   const getCluster = useCluster(() => startCluster({ masters: 1, workers: 0 }));
 
   it("healthy, has no cause in its logs, and attributes lines about other clients to them", async () => {
-    const cluster = await getCluster();
+    const cluster = await getCluster({ leavesChange: true });
     const shell = (command: string) => cluster.ssh("m1", command);
     const reported = (line: string) => shell(`echo '${line}' | perennial diagnose - -o json`);
 
@@ -120,7 +121,7 @@ describe("a single node", needs("cluster"), () => {
     },
   );
 
-  it("expired and rebooted, is recovered by the advised commands", async () => {
+  it("expired and rebooted, is recovered by the advised commands", byDefaultAndOnAllPlatforms, async () => {
     const cluster = await getCluster();
     await cluster.expire("-reboot");
 
@@ -173,25 +174,29 @@ describe("a single node", needs("cluster"), () => {
     expect(storedFiles(cluster)).toEqual(renewed);
   });
 
-  it("gets a new loopback certificate if the current one would expire before the renewed certificates", async () => {
-    const cluster = await getCluster();
-    const loopbackCertificate = () =>
-      cluster.exec(
-        "m1",
-        "openssl s_client -connect 127.0.0.1:6443 -servername apiserver-loopback-client </dev/null 2>/dev/null | openssl x509 -noout -serial -dates",
-      );
-    const before = await loopbackCertificate();
+  it(
+    "gets a new loopback certificate if the current one would expire before the renewed certificates",
+    onAllPlatforms,
+    async () => {
+      const cluster = await getCluster();
+      const loopbackCertificate = () =>
+        cluster.exec(
+          "m1",
+          "openssl s_client -connect 127.0.0.1:6443 -servername apiserver-loopback-client </dev/null 2>/dev/null | openssl x509 -noout -serial -dates",
+        );
+      const before = await loopbackCertificate();
 
-    // The loopback certificate lives for one year before Kubernetes 1.33, and for three years since.
-    const output = await cluster.exec("m1", "perennial renew apiserver --validity 1200d --yes");
+      // The loopback certificate lives for one year before Kubernetes 1.33, and for three years since.
+      const output = await cluster.exec("m1", "perennial renew apiserver --validity 1200d --yes");
 
-    expect(output).toContain("loopback");
-    expect(await loopbackCertificate()).not.toBe(before);
-    expect(await cluster.ssh("m1", "perennial verify")).toMatchObject({ code: 0 });
-  });
+      expect(output).toContain("loopback");
+      expect(await loopbackCertificate()).not.toBe(before);
+      expect(await cluster.ssh("m1", "perennial verify")).toMatchObject({ code: 0 });
+    },
+  );
 
   it("gets the lifetime that kubeadm's ConfigMap sets, from Kubernetes 1.31 on", async () => {
-    const cluster = await getCluster();
+    const cluster = await getCluster({ leavesChange: true });
     await cluster.exec(
       "m1",
       "kubectl -n kube-system get configmap kubeadm-config -o yaml | sed 's/8760h0m0s/17520h/' | kubectl replace -f -",
@@ -205,7 +210,7 @@ describe("a single node", needs("cluster"), () => {
   });
 
   it("serves a renewed self-signed kubelet certificate, and the expired one after a rollback", async () => {
-    const cluster = await getCluster();
+    const cluster = await getCluster({ leavesChange: true });
     await expireKubeletServing(cluster);
     const old = await servedByKubelet(cluster);
     expect(Date.parse(old.validTo)).toBeLessThan(Date.now());
@@ -233,7 +238,7 @@ describe("a single node", needs("cluster"), () => {
   });
 
   it("restarts a static pod and a pod from the API whose certificates no profile lists", async () => {
-    const cluster = await getCluster();
+    const cluster = await getCluster({ leavesChange: true });
     await addUnlistedReaders(cluster);
     const before = await unlistedReaderIds(cluster);
 
@@ -251,7 +256,7 @@ describe("a single node", needs("cluster"), () => {
   });
 
   it("repairs kubectl logs if the API server verifies kubelets, by the CA or by an approved request", async () => {
-    const cluster = await getCluster();
+    const cluster = await getCluster({ leavesChange: true });
     await verifyKubelets(cluster);
     await expireKubeletServing(cluster, "cluster-ca");
     await expect(readPodLog(cluster)).rejects.toThrow(/certificate has expired/);
@@ -279,8 +284,8 @@ describe("a single node", needs("cluster"), () => {
   });
 
   // This test is the last one, because it leaves the cluster expired.
-  it("with expired CAs, is left unchanged by renew, which advises --authority", async () => {
-    const cluster = await getCluster();
+  it("with expired CAs, is left unchanged by renew, which advises --authority", onAllPlatforms, async () => {
+    const cluster = await getCluster({ leavesChange: true });
     await cluster.expire("-ca");
     const before = storedFiles(cluster);
     const advice = "perennial renew --authority ca --authority etcd-ca --authority front-proxy-ca";

@@ -5,6 +5,7 @@ import { needs } from "../support/prerequisites.ts";
 import { storedFiles } from "./cluster/stored-files.ts";
 import { startTkeStack, type TkeStack } from "./cluster/tkestack.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
+import { byDefault } from "./tags.ts";
 
 const renew = "perennial renew apiserver-etcd-client etcd-healthcheck-client --copies all --yes";
 const secret = ["-n", "monitoring", "secret", "etcd-client-cert"];
@@ -47,32 +48,37 @@ async function renewWithPause(cluster: TkeStack, point: string, meanwhile: () =>
 describe("a run with stages", needs("cluster"), () => {
   const getCluster = useCluster(startTkeStack);
 
-  it.each([
+  for (const [moment, point] of [
     ["within the nodes' stage", "run.after-swap"],
     ["before the second stage", "stage.after-ended:1"],
     ["between two writes of the second stage", "object.after-write:1"],
     ["during its restarts", "workload.after-restart:1"],
     ["before the third stage", "stage.after-ended:2"],
     ["within the third stage", "object.after-write:3"],
-  ])("is resumed and rolled back after SIGKILL %s", async (_, point) => {
-    const cluster = await getCluster();
-    const kill = async (): Promise<void> => {
-      const { code, out, err } = await cluster.ssh("m1", `PERENNIAL_FAILPOINT=${point} exec ${renew}`);
-      // ssh exits with 255 when the command dies from a signal.
-      expect(code, out + err).toBe(255);
-    };
-    const first = await readState(cluster);
+  ] as const)
+    it(
+      `is resumed and rolled back after SIGKILL ${moment}`,
+      point === "object.after-write:1" ? byDefault : {},
+      async () => {
+        const cluster = await getCluster();
+        const kill = async (): Promise<void> => {
+          const { code, out, err } = await cluster.ssh("m1", `PERENNIAL_FAILPOINT=${point} exec ${renew}`);
+          // ssh exits with 255 when the command dies from a signal.
+          expect(code, out + err).toBe(255);
+        };
+        const first = await readState(cluster);
 
-    await kill();
-    await cluster.exec("m1", "perennial resume");
-    const resumed = await readState(cluster);
-    expect(resumed.copies).toEqual(await readSources(cluster));
-    for (const [index, copy] of resumed.copies.entries()) expect(copy).not.toBe(first.copies[index]);
+        await kill();
+        await cluster.exec("m1", "perennial resume");
+        const resumed = await readState(cluster);
+        expect(resumed.copies).toEqual(await readSources(cluster));
+        for (const [index, copy] of resumed.copies.entries()) expect(copy).not.toBe(first.copies[index]);
 
-    await kill();
-    await cluster.exec("m1", "perennial rollback last --yes");
-    expect(await readState(cluster)).toEqual(resumed);
-  });
+        await kill();
+        await cluster.exec("m1", "perennial rollback last --yes");
+        expect(await readState(cluster)).toEqual(resumed);
+      },
+    );
 
   it("is rolled back to equality after it has succeeded, even if the rollback is killed", async () => {
     const cluster = await getCluster();

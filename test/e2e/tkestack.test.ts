@@ -5,6 +5,7 @@ import { enterNewDirectory, followAdvice, transcript } from "./cluster/operator.
 import { storedFiles } from "./cluster/stored-files.ts";
 import { startTkeStack, type TkeStack } from "./cluster/tkestack.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
+import { byDefaultAndOnAllPlatforms, onAllPlatforms } from "./tags.ts";
 
 async function expectAllFacts(cluster: TkeStack, count: number, output = ""): Promise<void> {
   const { passed, failed } = await cluster.facts();
@@ -15,15 +16,15 @@ async function expectAllFacts(cluster: TkeStack, count: number, output = ""): Pr
 describe("a TKEStack global cluster", needs("cluster"), () => {
   const getCluster = useCluster(startTkeStack);
 
-  it("is recovered by renew --yes --copies all", async () => {
+  it("is recovered by renew --yes --copies all", byDefaultAndOnAllPlatforms, async () => {
     const cluster = await getCluster();
-    await cluster.expire();
+    await cluster.expire("-reboot");
     const output = await cluster.exec("m1", "perennial renew --yes --copies all");
     await expectAllFacts(cluster, 7, output);
     await cluster.prove();
   });
 
-  it("keeps only Prometheus's copy without that flag, and advises it", async () => {
+  it("keeps only Prometheus's copy without that flag, and advises it", onAllPlatforms, async () => {
     const cluster = await getCluster();
     await cluster.expire();
 
@@ -46,7 +47,7 @@ describe("a TKEStack global cluster", needs("cluster"), () => {
   });
 
   it("renews a CA in files, cluster-info, tke/certs and a caBundle with a snapshot, and rolls all of it back", async () => {
-    const cluster = await getCluster();
+    const cluster = await getCluster({ leavesChange: true });
     const enter = enterNewDirectory();
     const caBundle = await cluster.exec(
       "m1",

@@ -1,8 +1,9 @@
 // Restarts of the workloads that load an updated copy: disruption budgets, emptyDir volumes and pods without a controller.
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { needs } from "../support/prerequisites.ts";
 import { type Cluster, startCluster } from "./cluster/cluster.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
+import { byDefaultAndOnAllPlatforms, onAllPlatforms } from "./tags.ts";
 
 const renew = "perennial renew etcd-healthcheck-client --copy secret/apps/etcd --yes";
 
@@ -42,8 +43,8 @@ function budget(cluster: Cluster, name: string, minAvailable: number): object {
 
 async function createWorkloads(cluster: Cluster, items: readonly object[]): Promise<void> {
   const pair = "/etc/kubernetes/pki/etcd/healthcheck-client";
-  await cluster.kubectl(["delete", "namespace", "apps", "--ignore-not-found"]);
   await cluster.kubectl(["create", "namespace", "apps"]);
+  onTestFinished(async () => void (await cluster.kubectl(["delete", "namespace", "apps"])));
   const [cert, key] = ["crt", "key"].map((ending) => cluster.path("m1", `${pair}.${ending}`));
   await cluster.kubectl(["-n", "apps", "create", "secret", "tls", "etcd", `--cert=${cert}`, `--key=${key}`]);
   await expect
@@ -93,64 +94,72 @@ async function readyReplicasSince(
 describe("workloads that load an updated Secret", needs("cluster"), () => {
   const getCluster = useCluster(() => startCluster({ masters: 1, workers: 0 }));
 
-  it("are restarted within their budgets, and those that may hold data only when named", async () => {
-    const cluster = await getCluster();
-    const spec = podSpec(cluster);
-    await createWorkloads(cluster, [
-      // A rollout would stop both replicas at once.
-      deployment("budgeted", spec, { replicas: 2, strategy: { type: "Recreate" } }),
-      budget(cluster, "budgeted", 1),
-      // An eviction would never be allowed.
-      deployment("single", spec),
-      budget(cluster, "single", 1),
-      deployment("scratch", podSpec(cluster, [{ name: "data", emptyDir: {} }])),
-      { apiVersion: "v1", kind: "Pod", metadata: { name: "bare", labels: { app: "bare" } }, spec },
-    ]);
-    const read = async () =>
-      Promise.all(["budgeted", "single", "scratch", "bare"].map((app) => instances(cluster, app)));
-    const before = await read();
-    const version = await cluster.kubectl([
-      "-n",
-      "apps",
-      "get",
-      "deployment",
-      "budgeted",
-      "-o",
-      "jsonpath={.metadata.resourceVersion}",
-    ]);
+  it(
+    "are restarted within their budgets, and those that may hold data only when named",
+    byDefaultAndOnAllPlatforms,
+    async () => {
+      const cluster = await getCluster();
+      const spec = podSpec(cluster);
+      await createWorkloads(cluster, [
+        // A rollout would stop both replicas at once.
+        deployment("budgeted", spec, { replicas: 2, strategy: { type: "Recreate" } }),
+        budget(cluster, "budgeted", 1),
+        // An eviction would never be allowed.
+        deployment("single", spec),
+        budget(cluster, "single", 1),
+        deployment("scratch", podSpec(cluster, [{ name: "data", emptyDir: {} }])),
+        { apiVersion: "v1", kind: "Pod", metadata: { name: "bare", labels: { app: "bare" } }, spec },
+      ]);
+      const read = async () =>
+        Promise.all(["budgeted", "single", "scratch", "bare"].map((app) => instances(cluster, app)));
+      const before = await read();
+      const version = await cluster.kubectl([
+        "-n",
+        "apps",
+        "get",
+        "deployment",
+        "budgeted",
+        "-o",
+        "jsonpath={.metadata.resourceVersion}",
+      ]);
 
-    const output = await cluster.exec("m1", renew);
+      const output = await cluster.exec("m1", renew);
 
-    const after = await read();
-    expect(
-      after
-        .slice(0, 2)
-        .flat()
-        .filter((pod) => before.flat().includes(pod)),
-      output,
-    ).toEqual([]);
-    expect(new Set(await readyReplicasSince(cluster, "budgeted", version))).toEqual(new Set([1, 2]));
-    expect(after.slice(2)).toEqual(before.slice(2));
+      const after = await read();
+      expect(
+        after
+          .slice(0, 2)
+          .flat()
+          .filter((pod) => before.flat().includes(pod)),
+        output,
+      ).toEqual([]);
+      expect(new Set(await readyReplicasSince(cluster, "budgeted", version))).toEqual(new Set([1, 2]));
+      expect(after.slice(2)).toEqual(before.slice(2));
 
-    const [advised = ""] = /perennial renew --restart .*/.exec(output.slice(output.indexOf("Done:"))) ?? [];
-    await cluster.exec("m1", `${advised} --yes`);
+      const [advised = ""] = /perennial renew --restart .*/.exec(output.slice(output.indexOf("Done:"))) ?? [];
+      await cluster.exec("m1", `${advised} --yes`);
 
-    expect(await instances(cluster, "scratch")).not.toEqual(before[2]);
-    expect(await instances(cluster, "bare")).toEqual([before[3]?.[0]?.replace(/ 0$/, " 1")]);
-  });
+      expect(await instances(cluster, "scratch")).not.toEqual(before[2]);
+      expect(await instances(cluster, "bare")).toEqual([before[3]?.[0]?.replace(/ 0$/, " 1")]);
+    },
+  );
 
-  it("stay running if their budget allows no eviction, and the run reports that", async () => {
-    const cluster = await getCluster();
-    const strict = deployment("strict", podSpec(cluster), { strategy: { type: "Recreate" } });
-    await createWorkloads(cluster, [strict, budget(cluster, "strict", 1)]);
-    const before = await instances(cluster, "strict");
+  it(
+    "stay running if their budget allows no eviction, and the run reports that",
+    onAllPlatforms,
+    async () => {
+      const cluster = await getCluster();
+      const strict = deployment("strict", podSpec(cluster), { strategy: { type: "Recreate" } });
+      await createWorkloads(cluster, [strict, budget(cluster, "strict", 1)]);
+      const before = await instances(cluster, "strict");
 
-    const { code, out } = await cluster.ssh("m1", `${renew} -o json`);
+      const { code, out } = await cluster.ssh("m1", `${renew} -o json`);
 
-    expect(code, out).toBe(3);
-    expect(JSON.parse(out.trimEnd().split("\n").at(-1) ?? "")).toMatchObject({
-      stages: [{ failedWorkloads: [{ workload: { name: "strict" } }] }],
-    });
-    expect(await instances(cluster, "strict")).toEqual(before);
-  });
+      expect(code, out).toBe(3);
+      expect(JSON.parse(out.trimEnd().split("\n").at(-1) ?? "")).toMatchObject({
+        stages: [{ failedWorkloads: [{ workload: { name: "strict" } }] }],
+      });
+      expect(await instances(cluster, "strict")).toEqual(before);
+    },
+  );
 });

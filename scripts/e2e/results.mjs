@@ -1,0 +1,50 @@
+// @ts-check
+// The recorded results of the end-to-end tests, from which docs/compatibility.md is generated.
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+/**
+ * @typedef {object} CaseResult
+ * @property {"passed" | "failed" | "flaky"} status `flaky` means that the case has both passed and failed on this commit.
+ * @property {string} commit
+ * @property {number} seconds
+ *
+ * @typedef {Readonly<Record<string, CaseResult | null>>} CaseResults By the case's name; null if it has never run.
+ * @typedef {Readonly<Record<string, CaseResults | undefined>>} Results By `SCENARIO PLATFORM`.
+ */
+
+export const resultsFile = "docs/development/e2e-results.json";
+
+/**
+ * @param {string} root
+ * @returns {Results}
+ */
+export function readResults(root) {
+  return JSON.parse(readFileSync(join(root, resultsFile), "utf8"));
+}
+
+/**
+ * @param {string} root
+ * @param {Results} results
+ */
+export function writeResults(root, results) {
+  const sorted = Object.entries(results).toSorted(([a], [b]) => a.localeCompare(b, "en"));
+  writeFileSync(join(root, resultsFile), `${JSON.stringify(Object.fromEntries(sorted), null, 2)}\n`);
+}
+
+/**
+ * Returns the results of the cases that exist now. A case that did not run keeps its earlier result, with that result's commit.
+ * Repeating a failed case on the same commit does not hide the failure.
+ * @param {CaseResults} earlier
+ * @param {CaseResults} latest
+ * @returns {CaseResults}
+ */
+export function mergeResults(earlier, latest) {
+  return Object.fromEntries(
+    Object.entries(latest).map(([name, result]) => {
+      const before = earlier[name] ?? null;
+      const isFlaky = result !== null && before?.commit === result.commit && before.status !== result.status;
+      return [name, isFlaky ? { ...result, status: "flaky" } : (result ?? before)];
+    }),
+  );
+}

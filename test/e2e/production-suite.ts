@@ -1,0 +1,73 @@
+// Maintenance and recovery of a cluster with production workloads. `prove` judges what happened to them; see cluster/README.md.
+import { expect, it } from "vitest";
+import { type ClusterOptions, startCluster } from "./cluster/cluster.ts";
+import { enterNewDirectory, followAdvice, transcript } from "./cluster/operator.ts";
+import { expectNoRequestLost, initOnM1 } from "./cluster/planned-change.ts";
+import { expectReplaced, storedFiles } from "./cluster/stored-files.ts";
+import { useCluster } from "./cluster/use-cluster.ts";
+import { onAllPlatforms } from "./tags.ts";
+
+export interface ProductionLayout {
+  readonly layout: NonNullable<ClusterOptions["layout"]>;
+  /** The paths below /etc of certificates that every control-plane node has. */
+  readonly leaves: readonly string[];
+  readonly cas: readonly string[];
+}
+
+/** Defines the tests. Call it inside `describe`. */
+export function testProductionCluster({ layout, leaves, cas }: ProductionLayout): void {
+  const getCluster = useCluster(() => startCluster({ workers: 2, layout, isProduction: true }));
+
+  it("loses no request during renew --all", onAllPlatforms, async () => {
+    const cluster = await getCluster();
+    const enter = await initOnM1(cluster);
+    const before = storedFiles(cluster, "/etc");
+
+    const load = await cluster.underLoad(() =>
+      cluster.exec("m1", `${enter} && perennial renew --all -f cluster.yaml --yes`),
+    );
+
+    expectNoRequestLost(load);
+    for (const file of leaves) expectReplaced(cluster, before, file, "/etc");
+    await cluster.prove();
+  });
+
+  it("gets its expiring CAs renewed by the advised commands", onAllPlatforms, async () => {
+    const cluster = await getCluster();
+    await cluster.expire("-soon", "-ca");
+    const before = storedFiles(cluster, "/etc");
+    const enter = enterNewDirectory();
+
+    const steps = await followAdvice(cluster, "m1", { enter });
+
+    expect(steps.at(-1)?.command, transcript(steps)).toContain("--restart-workloads");
+    for (const file of cas) expectReplaced(cluster, before, file, "/etc");
+    // The last hint names the pods that only the operator may restart. This one leaves the storage plugin running.
+    const [, named = ""] = /: (perennial renew --restart .*)$/m.exec(steps.at(-1)?.output ?? "") ?? [];
+    const plugin = " --restart daemonset/kube-system/csi-fuse";
+    expect(named, transcript(steps)).toContain(plugin);
+    await cluster.exec("m1", `${enter} && ${named.replace(plugin, "")} --yes`);
+    await cluster.prove();
+  });
+
+  it("is recovered after expiry and a power cut by the advised commands", onAllPlatforms, async () => {
+    const cluster = await getCluster();
+    await cluster.expire("-reboot");
+    const enter = enterNewDirectory();
+
+    const steps = await followAdvice(cluster, "m1", { enter });
+
+    expect(
+      steps.map(({ command }) => command),
+      transcript(steps),
+    ).toEqual([
+      "perennial",
+      "perennial init",
+      "perennial renew -f cluster.yaml",
+      "perennial renew kubelet-csrs -f cluster.yaml",
+    ]);
+    await cluster.prove();
+    const verified = await cluster.ssh("m1", `${enter} && perennial verify -f cluster.yaml`);
+    expect(verified.code, verified.out + verified.err).toBe(0);
+  });
+}
