@@ -1,7 +1,11 @@
 // In 4b34227, an alert had all labels of its series. Alertmanager routes and templates may use any of them.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { runCli } from "../support/cli.ts";
 import { needs } from "../support/prerequisites.ts";
-import { runPromtool, toInput } from "../support/promtool.ts";
+import { listFiringAlerts, runPromtool, toInput } from "../support/promtool.ts";
+import { releasesSince, unpackRelease } from "./unpack-released.ts";
 
 const day = 86_400;
 const certificate = 'subject_CN="admin",issuer_CN="kubernetes",serial_number="7"';
@@ -69,10 +73,18 @@ type ClusterCase = readonly [alert: string, added: string, ...series: string[]];
 const warning = 'severity="warning"';
 const clusterCases: readonly ClusterCase[] = [
   ["PerennialCheckStale", warning, stale],
-  ["PerennialClusterSilent", `${warning},cluster="a"`, 'x509_source_up{source_kind="cluster",source_name="a"} 0'],
+  [
+    "PerennialClusterSilent",
+    `${warning},cluster="a"`,
+    'x509_source_up{source_kind="cluster",source_name="a"} 0',
+  ],
   ["PerennialClockJumped", warning, 'perennial_clock_jump_seconds{cluster="a",node="m1"} 90000'],
   ["PerennialLockHeld", warning, `perennial_lock_timestamp_seconds{${run},node="m1",holder="wang"} -90000`],
-  ["PerennialPlanWaits", 'severity="critical"', 'perennial_plan_latest_start_timestamp_seconds{cluster="a",plan="p"} 0'],
+  [
+    "PerennialPlanWaits",
+    'severity="critical"',
+    'perennial_plan_latest_start_timestamp_seconds{cluster="a",plan="p"} 0',
+  ],
   ["PerennialRunFailed", 'severity="critical"', `perennial_run{${run},state="failed"} 1`],
   [
     "PerennialRunSlow",
@@ -99,7 +111,10 @@ function expectTargets(
       {
         expr: `ALERTS{${firing}}`,
         eval_time: "70m",
-        exp_samples: expected.map((labels) => ({ labels: `ALERTS{${firing},${added},${own},${labels}}`, value: 1 })),
+        exp_samples: expected.map((labels) => ({
+          labels: `ALERTS{${firing},${added},${own},${labels}}`,
+          value: 1,
+        })),
       },
     ],
   };
@@ -118,3 +133,46 @@ describe("the alerts about clusters and runs", needs("promtool"), () => {
     expect(runPromtool("check", [test])).toBe("passed");
   });
 });
+
+const backend = 'cluster="a",name="policy",backend="policy.shop.svc:443"';
+
+/** With these series, every rule fires, except those for missing metrics. */
+const failingFleet = [
+  ...daemonCases.map(
+    ([, severity, metric, labels, value], index) =>
+      `${metric}{cluster="a",node="m${index}",severity="${severity}",${labels}} ${value}`,
+  ),
+  ...clusterCases.flatMap(([, , ...series]) => series),
+  ...["down", "due", "unknown"].map(
+    (status) => `perennial_cluster_status{cluster="${status}",status="${status}"} 1`,
+  ),
+  ...["requests-rejected", "policy-skipped"].map(
+    (effect) => `perennial_caller_failing{${backend},effect="${effect}"} 1`,
+  ),
+  ...[1, 20].flatMap((days) => [
+    `perennial_caller_not_after_timestamp_seconds{cluster="a",backend="in-${days}"} ${days * day}`,
+    `${notAfter}{cluster="a",found_in="object",secret_name="in-${days}"} ${days * day}`,
+  ]),
+  `${findings}{cluster="a",node="m1",code="rotation-open",severity="warning"} 1`,
+  'perennial_automatic_renewals_paused{cluster="a"} 1',
+  'perennial_notifications_pending{receiver="ops"} 3',
+  "perennial_database_up{} 0",
+  "perennial_scan_delay_seconds{} 2000",
+].map((line) => line.replace("{", `{${target},instance="i",`));
+
+it.each(releasesSince("6ed9d155"))(
+  "every alert of %s still fires with its labels",
+  needs("promtool"),
+  async (release) => {
+    const rules = readFileSync(join(unpackRelease(release, "rules.yaml"), "rules.yaml"), "utf8");
+    const then = listFiringAlerts(rules, failingFleet);
+    const now = listFiringAlerts((await runCli(["serve", "--print-rules"])).out, failingFleet);
+    const silent = [...rules.matchAll(/alert: (\w+)/g)].flatMap(([, name]) =>
+      then.some((labels) => labels.includes(`alertname="${name}"`)) ? [] : name,
+    );
+    expect(silent).toEqual(["PerennialCheckAbsent"]);
+    expect(
+      then.filter((labels) => !now.some((current) => labels.every((label) => current.includes(label)))),
+    ).toEqual([]);
+  },
+);

@@ -19,8 +19,23 @@ export function toInput(series: Series, minutes: number): object {
 
 /** Returns `passed`, or the output of promtool. */
 export function runPromtool(form: RulesForm, tests: readonly object[], lang: Language = "en"): string {
+  return testRules(renderAlertRules(form, lang), tests);
+}
+
+/** Returns the labels, as `NAME="VALUE"`, of each alert that fires after 70 minutes. */
+export function listFiringAlerts(rules: string, series: Series): readonly (readonly string[])[] {
+  // promtool prints the samples only if they differ from the expected ones.
+  const query = { expr: 'ALERTS{alertstate="firing"}', eval_time: "70m", exp_samples: [] };
+  const output = testRules(rules, [{ ...toInput(series, 70), promql_expr_test: [query] }]);
+  const samples = /got: (.*)/.exec(output)?.[1]?.match(/\{[^}]*\}/g) ?? [];
+  return samples.map((sample) =>
+    (sample.match(/\w+="[^"]*"/g) ?? []).filter((label) => !label.startsWith("__")),
+  );
+}
+
+function testRules(rules: string, tests: readonly object[]): string {
   const directory = freshFolder();
-  writeFileSync(join(directory, "rules.yaml"), renderAlertRules(form, lang));
+  writeFileSync(join(directory, "rules.yaml"), rules);
   const path = join(directory, "test.yaml");
   writeFileSync(path, JSON.stringify({ rule_files: ["rules.yaml"], evaluation_interval: "5m", tests }));
   const { stdout, stderr, status } = spawnSync("promtool", ["test", "rules", path], { encoding: "utf8" });
