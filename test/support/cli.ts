@@ -1,6 +1,6 @@
 // Runs the command line in tests, either in this process with a fake terminal or as a child process of the built bundle.
 import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
-import { copyFileSync, existsSync, mkdtempSync, renameSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { buildSync } from "esbuild";
@@ -81,10 +81,20 @@ export async function runCli(words: readonly string[], options: CliOptions = {})
 /** Returns the script that starts the command line. It is bundled once for all tests, into the test run's temporary directory. */
 export function builtCli(): string {
   const home = join(process.env["PERENNIAL_TEST_FOLDER"] ?? tmpdir(), "program");
-  if (!existsSync(home)) {
-    const made = mkdtempSync(`${home}-`);
-    build(made);
-    moveUnlessThere(made, home);
+  const claim = `${home}.building`;
+  // The first worker builds, and the others wait for it. If it fails, the next one tries and reports the error too.
+  while (!existsSync(home)) {
+    if (mkdirSync(claim, { recursive: true }) === undefined) {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
+      continue;
+    }
+    try {
+      if (existsSync(home)) break;
+      build(claim);
+      renameSync(claim, home);
+    } finally {
+      rmSync(claim, { recursive: true, force: true });
+    }
   }
   return join(home, "start.cjs");
 }
@@ -110,15 +120,6 @@ function build(directory: string): void {
   execFileSync(process.execPath, [start, ...words], { env, stdio: ["ignore", "ignore", "pipe"] });
   // Cache the lab code, which is started most often. The command only reports that there is no lab.
   spawnSync(process.execPath, [start, "lab", "status", "--dir", directory], { env, stdio: "ignore" });
-}
-
-/** Renames a directory, unless another worker has already created the target. */
-function moveUnlessThere(from: string, to: string): void {
-  try {
-    renameSync(from, to);
-  } catch (error) {
-    if (!existsSync(to)) throw error;
-  }
 }
 
 export interface ProcessResult extends CliResult {
