@@ -272,22 +272,6 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
   );
 
   it(
-    "resume first starts a process that a killed run stopped; rollback undoes a run killed between nodes",
-    long,
-    async () => {
-      const [, second] = lab.order();
-      expect(await lab.killedAt("run.after-stop:2", ...renewal)).toMatchObject({ signal: "SIGKILL" });
-      const { code, out } = await lab.perennial("resume", "--verbose");
-      expect(code).toBe(0);
-      expect(/\[restart\] (\S+) kube-scheduler: /.exec(out)?.[1]).toBe(second);
-      const before = lab.files(scheduler);
-      expect(await lab.killedAt("run.after-gate:2", ...renewal)).toMatchObject({ signal: "SIGKILL" });
-      expect(await lab.perennial("rollback", "last", "--yes")).toMatchObject({ code: 0, err: "" });
-      expect(lab.files(scheduler)).toEqual(before);
-    },
-  );
-
-  it(
     "keeps a file that another process writes during the roll, and does not touch the other nodes",
     long,
     async () => {

@@ -12,11 +12,11 @@ import { readLab } from "../../src/lab/lab-file.ts";
 import { findLabProcesses } from "../../src/lab/processes.ts";
 import { reasonText } from "../../src/report/reason-text.ts";
 import { makeReason } from "../../src/core/model/reason.ts";
-import { builtCli, runCli, startCli } from "../support/cli.ts";
+import { builtCli, startCli } from "../support/cli.ts";
 import { etcdctl } from "../support/etcd-server.ts";
 import { forceLabDown, lab, quickLab, statusOf, stored, traces } from "../support/hosts-lab.ts";
 import { needs } from "../support/prerequisites.ts";
-import { describeRecoveries, describeRolls } from "./recovery-suite.ts";
+import { describeRecovery, describeRolls } from "./recovery-suite.ts";
 
 const base = mkdtempSync(join(tmpdir(), "hosts-"));
 const masters = ["m1", "m2", "m3"] as const;
@@ -132,6 +132,36 @@ describe.sequential("hosts in separate namespaces", needs("lab-hosts"), () => {
   describeRolls(dir);
 
   it(
+    "coexist with another lab, which is fully removed although its `up` was killed halfway",
+    { timeout: 900_000 },
+    async () => {
+      const half = join(base, "c d");
+      const child = startCli(["lab", "up", "--hosts", "1", "--ipv6", ...quickLab, "--dir", half]);
+      const isUnderWay = (): boolean =>
+        existsSync(join(half, "lab.json")) &&
+        findLabProcesses(readLab(half)).some(({ name }) => name === "etcd");
+      while (!isUnderWay() && child.exitCode === null) await sleep(20);
+      child.kill("SIGKILL");
+      const known = readLab(half);
+      expect(known.network?.link ?? "").toMatch(/^pl[0-9a-f]{8}$/);
+      // Nothing that is mounted there is ever removed.
+      const mounted = join(half, "m1/var/tmp");
+      execFileSync("mount", ["-t", "tmpfs", "none", mounted]);
+      const refused = await lab(half, "down");
+      execFileSync("umount", [mounted]);
+      expect(refused.err).toContain(
+        reasonText(makeReason("something is mounted below it: {}", mounted), "en"),
+      );
+      expect(existsSync(join(half, "m1/etc/hostname"))).toBe(true);
+      expect(await lab(half, "down")).toMatchObject({ code: 0, err: "" });
+      expect(traces(known)).toEqual([]);
+      await expect
+        .poll(async () => (await statusOf(dir)).etcd.healthy, { timeout: 180_000, interval: 700 })
+        .toBe(3);
+    },
+  );
+
+  it(
     "are down once everything has expired: names and keys kept, no quorum, no API, no kubelet",
     { timeout: 900_000 },
     async () => {
@@ -162,53 +192,18 @@ describe.sequential("hosts in separate namespaces", needs("lab-hosts"), () => {
     },
   );
 
-  it(
-    "recover with their etcd data when every control-plane node's files are renewed",
-    { timeout: 900_000 },
-    async () => {
-      for (const host of masters) {
-        expect(await runCli(["renew", "--root", join(dir, host), "--yes"])).toMatchObject({ code: 0 });
-      }
-      const healthy = async (): Promise<readonly number[]> => {
-        const { etcd, apiServers } = await statusOf(dir);
-        return [etcd.healthy, apiServers.healthy];
-      };
-      await expect.poll(healthy, { timeout: 180_000, interval: 500 }).toEqual([3, 3]);
-      expect(queryEtcd(dir, "m2", "get", "--print-value-only", "/trial").trim()).toBe("written");
-    },
-  );
+  it("are not renewed from one node alone, whose etcd member would have no quorum", () => {
+    const before = stored(dir, "m1", "etcd/peer.crt").serialNumber;
+    const out = ssh("m1", 'perennial renew --yes -o json 2>/dev/null; echo "exit $?"');
+    expect(out).toMatch(/"code": ?"members-missing"[^]*^exit 4$/m);
+    expect(stored(dir, "m1", "etcd/peer.crt").serialNumber).toBe(before);
+  });
 
-  describeRecoveries(dir);
+  describeRecovery(dir);
 
-  it(
-    "coexist with another lab, which is fully removed although its `up` was killed halfway",
-    { timeout: 900_000 },
-    async () => {
-      const half = join(base, "c d");
-      const child = startCli(["lab", "up", "--hosts", "1", "--ipv6", ...quickLab, "--dir", half]);
-      const isUnderWay = (): boolean =>
-        existsSync(join(half, "lab.json")) &&
-        findLabProcesses(readLab(half)).some(({ name }) => name === "etcd");
-      while (!isUnderWay() && child.exitCode === null) await sleep(20);
-      child.kill("SIGKILL");
-      const known = readLab(half);
-      expect(known.network?.link ?? "").toMatch(/^pl[0-9a-f]{8}$/);
-      // Nothing that is mounted there is ever removed.
-      const mounted = join(half, "m1/var/tmp");
-      execFileSync("mount", ["-t", "tmpfs", "none", mounted]);
-      const refused = await lab(half, "down");
-      execFileSync("umount", [mounted]);
-      expect(refused.err).toContain(
-        reasonText(makeReason("something is mounted below it: {}", mounted), "en"),
-      );
-      expect(existsSync(join(half, "m1/etc/hostname"))).toBe(true);
-      expect(await lab(half, "down")).toMatchObject({ code: 0, err: "" });
-      expect(traces(known)).toEqual([]);
-      await expect
-        .poll(async () => (await statusOf(dir)).etcd.healthy, { timeout: 180_000, interval: 700 })
-        .toBe(3);
-    },
-  );
+  it("still have their etcd data after the recovery", needs("openssl"), () => {
+    expect(queryEtcd(dir, "m2", "get", "--print-value-only", "/trial").trim()).toBe("written");
+  });
 
   it("leave nothing behind, though a runtime and a whole host were killed", async () => {
     const known = readLab(dir);

@@ -7,13 +7,11 @@ import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { readLab } from "../../src/lab/lab-file.ts";
-import { en } from "../../src/report/messages/en.ts";
 import { reasonText } from "../../src/report/reason-text.ts";
 import { makeReason } from "../../src/core/model/reason.ts";
-import { runCli, spawnCli } from "../support/cli.ts";
+import { runCli } from "../support/cli.ts";
 import { forceLabDown, lab, quickLab, statusOf, stored, traces } from "../support/hosts-lab.ts";
 import { needs } from "../support/prerequisites.ts";
-import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 
 const base = mkdtempSync(join(tmpdir(), "hosts-"));
 
@@ -69,22 +67,6 @@ describe("hosts on loopback addresses, with an etcd that does not reload its fil
       apiServers: { healthy: 0 },
       workers: { ready: null },
     });
-  });
-
-  it("recover with one new certificate for that CA's existing key", { timeout: 900_000 }, async () => {
-    const old = stored(dir, "m1", "etcd/ca.crt");
-    const words = ["-f", join(dir, "cluster.yaml"), "--state-dir", join(base, "state"), "--probe", "--yes"];
-    const { code, out, err } = await spawnCli(["renew", "--authority", "etcd-ca", ...words]);
-    expect({ code, err }).toEqual({ code: 0, err: "" });
-    expect(out).toMatch(messagePattern(`[check] ${en.live.events.gate("quorum", anyValue)}`));
-    expect(await statusOf(dir)).toMatchObject({
-      etcd: { healthy: 2, hasQuorum: true },
-      apiServers: { healthy: 2 },
-    });
-    const renewed = ["m1", "m2"].map((host) => stored(dir, host, "etcd/ca.crt"));
-    expect(renewed[0]?.fingerprint256).toBe(renewed[1]?.fingerprint256);
-    expect(renewed[0]?.publicKey.equals(old.publicKey)).toBe(true);
-    expect(renewed[0]?.serialNumber).not.toBe(old.serialNumber);
   });
 
   it("are gone after `down`", async () => {

@@ -1,9 +1,11 @@
 // `verify`, the daemon and `plan --runbook` on a lab with a real API server and controller-manager whose objects hold outdated copies.
-import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, readlinkSync, realpathSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { readLab } from "../../src/lab/lab-file.ts";
+import { findLabProcesses } from "../../src/lab/processes.ts";
 import { findCopies } from "../../src/app/inspect/copies.ts";
 import { type Json, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { machineClock } from "../../src/daemon/clock.ts";
@@ -166,6 +168,15 @@ describe.sequential(
       await lab("down");
       await made.kubelet;
       made.kube.close();
+    });
+
+    it("are served by the real binaries, and the lab reports them as healthy", async () => {
+      const programs = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
+      const running = findLabProcesses(readLab(dir)).filter(({ name }) => programs.includes(name));
+      expect(running.map(({ pid }) => readlinkSync(`/proc/${pid}/exe`)).toSorted()).toEqual(
+        programs.map((name) => realpathSync(join(programPath("kubernetes"), name))),
+      );
+      expect(await lab("status")).toMatchObject({ code: 0 });
     });
 
     it("are not reported while they equal the files", async () => {

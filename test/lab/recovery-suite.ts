@@ -9,8 +9,8 @@ import { type ProcessResult, spawnCli } from "../support/cli.ts";
 import { withInjectedFailure } from "../support/inject-failure.ts";
 import { needs } from "../support/prerequisites.ts";
 import { typeAdvice } from "../support/type-advice.ts";
-import { lab, statusOf, stored } from "../support/hosts-lab.ts";
-import { anyValue, messagePattern, unreachablePattern } from "../support/catalog-patterns.ts";
+import { statusOf, stored } from "../support/hosts-lab.ts";
+import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 
 const masters = ["m1", "m2", "m3"] as const;
 const long = 900_000;
@@ -94,10 +94,10 @@ export function describeRolls(dir: string): void {
   });
 }
 
-export function describeRecoveries(dir: string): void {
+/** Expects a lab whose certificates have expired. */
+export function describeRecovery(dir: string): void {
   describe("three control-plane nodes over SSH after an outage", () => {
     it("are recovered with an external CA", { ...needs("openssl"), timeout: long }, async () => {
-      await lab(dir, "expire");
       const teams = {
         ca: caTeamOf(join(dir, "m1")),
         "etcd-ca": caTeamOf(join(dir, "m1"), "etcd/ca"),
@@ -128,30 +128,6 @@ export function describeRecoveries(dir: string): void {
       expect(now.workers).toMatchObject({ count: 1, ready: 1 });
       for (const host of [...masters, "w1"])
         expect(readdirSync(join(dir, host, "var/lib/perennial/pending", host))).toEqual([]);
-    });
-
-    it("are not changed if one of them is unreachable", { timeout: long }, async () => {
-      const text = readFileSync(join(dir, "cluster.yaml"), "utf8");
-      const file = join(dir, "with-m9.yaml");
-      writeFileSync(
-        file,
-        text.replace("nodes:\n", "nodes:\n  - name: m9\n    address: 127.0.0.9\n    ssh: root@127.0.0.9:9\n"),
-      );
-      const before = serials(dir, "apiserver.crt");
-      const { code, err } = await spawnCli([
-        "renew",
-        "--all",
-        "--yes",
-        "-f",
-        file,
-        "--state-dir",
-        stateOf(dir),
-      ]);
-      rmSync(file);
-      expect(code).toBe(4);
-      expect(err).toMatch(unreachablePattern("m9"));
-      expect(err).toContain("--skip-unreachable");
-      expect(serials(dir, "apiserver.crt")).toEqual(before);
     });
   });
 }

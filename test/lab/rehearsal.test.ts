@@ -12,52 +12,18 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { cksum } from "../../src/core/policy/collected-text.ts";
-import type { HostsStatus } from "../../src/lab/hosts-status.ts";
 import { inferSymlinks, toSafeNodePath } from "../../src/lab/rehearsal/node-paths.ts";
-import { runCli, spawnCli } from "../support/cli.ts";
+import { runCli } from "../support/cli.ts";
 import { makeControlPlane } from "../../src/lab/control-plane.ts";
 import { kubeadmDefaultPorts } from "../../src/lab/lab-node.ts";
-import { en } from "../../src/report/messages/en.ts";
 import { cliLabEn } from "../../src/report/messages/cli-lab-en.ts";
 import { reasonText } from "../../src/report/reason-text.ts";
 import { fixture, freshFolder, unpackFixtures } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
-
-const now = Date.parse("2026-11-30T12:00:00Z");
-const long = 240_000;
-
-/** Writes a node's collected facts to a separate directory. */
-async function collected(root: string, name = "facts.txt", directory = freshFolder()): Promise<string> {
-  const { code, out } = await runCli(["collect", "--root", root]);
-  expect(code).toBe(0);
-  writeFileSync(join(directory, name), out);
-  return join(directory, name);
-}
-
-/** Omits everything that names the root, and the hashes of regenerated files. */
-async function check(words: readonly string[]): Promise<unknown> {
-  const { out, err } = await runCli(["check", "-o", "json", ...words], { now });
-  expect(err).toBe("");
-  const [, root = "/"] = words[0] === "--root" ? words : [];
-  const text = out
-    .replaceAll(` --root ${root}`, "")
-    .replaceAll(`"root": "${root}"`, '"root": "/"')
-    // Commands for files use paths under the root.
-    .replaceAll(`${root}/etc/`, "/etc/")
-    .replaceAll(`${root}/root/`, "/root/")
-    .replaceAll(/"sha256": "[0-9a-f]{64}"/g, '"sha256": ""')
-    .replaceAll(/SHA256:[0-9a-f]+/g, "SHA256");
-  return JSON.parse(text);
-}
-
-/** A running rehearsal shows that the node is one of several etcd members, so its findings advise the renewal of all. */
-function withoutAdvice(document: unknown): unknown {
-  const { findings, ...rest } = document as { readonly findings: readonly object[] };
-  return { ...rest, findings: findings.map((finding) => ({ ...finding, actions: [], next: [] })) };
-}
+import { check, collected, now } from "../support/rehearsal.ts";
 
 interface Rehearsed {
   readonly root: string;
@@ -264,52 +230,5 @@ describe("symlinks of a collected node", () => {
     expect(toSafeNodePath("/etc/kubernetes/../../../etc/hostname")).toBe("/etc/hostname");
     for (const path of ["/", "/..", "/proc/1/mem", "/lab/x", "/etc/ssh/sshd_config", "/var/log/pods"])
       expect(toSafeNodePath(path)).toBeNull();
-  });
-});
-
-describe.sequential("a running rehearsal", needs("lab-hosts", "openssl"), () => {
-  const dir = join(freshFolder(), "l");
-  const facts = freshFolder();
-  const lab = (...words: readonly string[]) => spawnCli(["lab", ...words, "--dir", dir]);
-  const names = ["m1", "m2", "m3"] as const;
-
-  beforeAll(async () => {
-    for (const name of names)
-      await collected(join(unpackFixtures(), "kubeadm-ha-expired", name), `${name}.txt`, facts);
-  }, long);
-  afterAll(async () => {
-    await lab("down");
-  }, long);
-
-  it(
-    "has the collected findings on the collected addresses, and no process is healthy",
-    { timeout: long },
-    async () => {
-      const up = await lab("up", "--like", facts, "--pace", "0.15");
-      expect(up).toMatchObject({ code: 0, err: "" });
-      for (const name of names)
-        expect(withoutAdvice(await check(["--root", join(dir, name)]))).toEqual(
-          withoutAdvice(await check(["--facts", join(facts, `${name}.txt`)])),
-        );
-      const { out } = await runCli(["lab", "status", "--dir", dir, "-o", "json"]);
-      const { hosts, etcd } = JSON.parse(out) as HostsStatus;
-      expect(hosts.map(({ address }) => address)).toEqual(["192.0.2.11", "192.0.2.12", "192.0.2.13"]);
-      expect(etcd).toMatchObject({ members: 3, hasQuorum: false });
-    },
-  );
-
-  it("is recovered with one command, and everything is verified", { timeout: long }, async () => {
-    const words = [
-      "renew",
-      "--yes",
-      "-f",
-      join(dir, "cluster.yaml"),
-      "--state-dir",
-      join(freshFolder(), "s"),
-    ];
-    const { code, out, err } = await spawnCli([...words, "--key-algorithm", "ECDSA-P256"]);
-    expect({ code, err }).toEqual({ code: 0, err: "" });
-    expect(out).toMatch(messagePattern(`[check] ${en.live.events.gate("quorum", anyValue)}`));
-    await expect.poll(async () => (await lab("status")).code, { timeout: 180_000, interval: 700 }).toBe(0);
   });
 });

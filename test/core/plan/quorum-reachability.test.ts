@@ -1,7 +1,7 @@
 // A plan whose nodes cannot reach quorum is refused before anything is renewed.
 import { describe, expect, it } from "vitest";
 import type { ClusterPlanInput } from "../../../src/core/plan/arrange.ts";
-import { refuseUnreachableQuorum } from "../../../src/core/plan/quorum-refusals.ts";
+import { refuseMissingMembers, refuseUnreachableQuorum } from "../../../src/core/plan/quorum-refusals.ts";
 
 const host = (
   node: string,
@@ -60,5 +60,23 @@ describe("reachable control-plane nodes", () => {
     expect(
       refuseUnreachableQuorum({ ...outage, acceptOutage: true }, part([host("m1", 3)], ["m2", "m3"])),
     ).toEqual([]);
+  });
+});
+
+describe("etcd members outside the plan", () => {
+  const live = [host("m1", 3)];
+  const m2 = { name: "m2", host: "192.0.2.12" };
+  const m3 = { name: "m3", host: "192.0.2.13" };
+
+  it("cause a refusal if the quorum needs one that is unavailable", () => {
+    const outsideMembers = [m2, m3].map((member) => ({ ...member, isAvailable: false }));
+    expect(refuseMissingMembers({ live, outsideMembers })).toEqual([
+      { code: "members-missing", missingMembers: [m2, m3], coveredNodes: ["m1"], needed: 2, voters: 3 },
+    ]);
+  });
+
+  it("cause no refusal if the available ones complete the quorum", () => {
+    const outsideMembers = [m2, m3].map((member) => ({ ...member, isAvailable: member === m2 }));
+    expect(refuseMissingMembers({ live, outsideMembers })).toEqual([]);
   });
 });
