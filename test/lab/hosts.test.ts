@@ -66,10 +66,11 @@ describe.sequential("hosts in separate namespaces", needs("lab-hosts"), () => {
     const options = { signal: new AbortController().signal, deadlineMs: 180_000, maxBytes: 2 ** 26 };
     const pool = createWorkerPool(tool, { maxResidentBytes: Infinity });
     onTestFinished(pool.close);
+    // The start of a process is calculated from two clocks, so two scans can round it to different seconds.
     const withoutTimes = ({ code, out }: { code: number | null; out: string }): unknown => ({
       code,
       document: JSON.parse(out, (key, value: unknown) =>
-        ["at", "residualTime"].includes(key) ? undefined : value,
+        ["at", "residualTime", "startedAt"].includes(key) ? undefined : value,
       ) as unknown,
     });
     const expected = withoutTimes(await runTool(tool, args, options));
