@@ -265,6 +265,14 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
     expect(await page.locator(".answer-box").innerText()).toContain("Approved by wei");
   });
 
+  it("approves a plan for the selected maintenance window", async () => {
+    const { service } = await show(`/plans/${planId}`);
+    await page.getByRole("radio", { name: "Sat, 02:00–05:00" }).check();
+    await page.getByRole("checkbox").check();
+    await page.locator(".answer-box").getByRole("button", { name: "Approve" }).click();
+    await expect.poll(() => service.requests).toEqual(["approve 1798000000000  true by wei"]);
+  });
+
   it("redirects a digest-only link to the plan's URL", async () => {
     await show(`/plans/${planDigest}`);
     await expect.poll(() => page.url()).toContain(`/plans/${planId}`);
