@@ -23,3 +23,11 @@ expect.addEqualityTesters([
     return isComposedReason(reason) && typeof other === "string" ? String(reason) === other : undefined;
   },
 ]);
+
+// Vitest would compare byte arrays element by element, which takes seconds for a tree of files.
+expect.addEqualityTesters([
+  (a: unknown, b: unknown) =>
+    a instanceof Uint8Array && b instanceof Uint8Array && a.constructor === b.constructor
+      ? Buffer.compare(a, b) === 0
+      : undefined,
+]);
