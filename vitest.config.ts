@@ -4,8 +4,14 @@ import { SlowTestsSequencer } from "./test/support/slow-tests-sequencer.ts";
 
 // A file's directory determines its tier. A directory that is not named here belongs to "parts", which `npm test` runs.
 
-/** `npm run test:quick`, and the first stage of `npm test`. */
-const quick = ["test/*.test.ts", "test/{contract,core,engine,support}/**/*.test.ts", "test/report/*.test.ts"];
+/** `npm run test:quick`, and the first stage of `npm test`. The exceptions read whole clusters or run slow programs. */
+const quick = [
+  "test/!(cluster-harness).test.ts",
+  "test/{contract,engine,support}/**/*.test.ts",
+  "test/core/{,plan/,plan/repair/}*.test.ts",
+  "test/core/!(plan)/**/*.test.ts",
+  "test/report/!(alert-rules|runbook).test.ts",
+];
 
 /** Tests that start clusters and container runtimes, and mostly wait. `npm test` runs them in parallel with "parts". */
 const labs = ["test/lab/**/*.test.ts", "test/drivers/{exec,process}/**/*.test.ts"];
