@@ -310,23 +310,28 @@ describe("a member that a killed run had stopped", () => {
     expectRunning(scene);
   });
 
-  it("is started first even when another member is unhealthy and no gate can pass", async () => {
-    const scene = manyScene({ expired: false, etcdReloads: false });
-    const { many } = scene;
-    const victim = many.spawn({
-      onHit: (point) => {
-        if (point === "run.after-stop" && many.log.at(-1) === "m3 stop etcd") many.kill(victim);
-      },
-    });
-    await runPlan(victim.ports, scene.plan).catch(() => {});
-    expect(victim.isDead).toBe(true);
-    many.live("m3").end("etcd", { held: true });
-    many.sick.add("m1");
-    const result = await resume(scene);
-    expect(result).toMatchObject({ outcome: "interrupted", error: { code: "gate-refused" } });
-    expect(many.live("m3").lifeOf("etcd")).not.toBeNull();
-    many.sick.clear();
-    expect(await resume(scene)).toMatchObject({ outcome: "succeeded" });
-    expectRunning(scene);
-  });
+  it.each(["a static pod", "without a supervisor"])(
+    "is started first (%s) even when another member is unhealthy and no gate can pass",
+    async (kind) => {
+      const scene = manyScene({ expired: false, etcdReloads: false });
+      const { many } = scene;
+      const isPod = kind === "a static pod";
+      if (!isPod) for (const node of many.masters) many.live(node).behaviour("etcd").returnsAfterMs = null;
+      const victim = many.spawn({
+        onHit: (point) => {
+          if (point === "run.after-stop" && many.log.at(-1) === "m3 stop etcd") many.kill(victim);
+        },
+      });
+      await runPlan(victim.ports, scene.plan).catch(() => {});
+      expect(victim.isDead).toBe(true);
+      if (isPod) many.live("m3").end("etcd", { held: true });
+      many.sick.add("m1");
+      const result = await resume(scene);
+      expect(result).toMatchObject({ outcome: "interrupted", error: { code: "gate-refused" } });
+      expect(many.live("m3").lifeOf("etcd")).not.toBeNull();
+      many.sick.clear();
+      expect(await resume(scene)).toMatchObject({ outcome: "succeeded" });
+      expectRunning(scene);
+    },
+  );
 });
