@@ -1,0 +1,156 @@
+// @ts-check
+// Deliberate one-line faults that would harm an operator, each with a test file of `npm test` that fails because of it.
+// `npm run test:faults` checks the list. When you move the code or delete the test of a fault, update its entry.
+
+/**
+ * @typedef {object} Fault
+ * @property {string} harm What the operator would suffer.
+ * @property {string} file
+ * @property {string} correct Text that occurs exactly once in the file.
+ * @property {string} faulty Its replacement.
+ * @property {`test/${string}.test.ts`} test
+ */
+
+/** @type {Readonly<Record<string, Fault>>} */
+export const faults = {
+  "pki-drops-names": {
+    harm: "Adding a name to a certificate removes its other names",
+    file: "src/core/pki/renew-extensions.ts",
+    correct: "encodeSequence(...present, ...missing)",
+    faulty: "encodeSequence(...missing)",
+    test: "test/core/pki/issue.test.ts",
+  },
+  "check-ignores-wrong-key": {
+    harm: "check does not report a key that does not match its certificate",
+    file: "src/core/policy/certificate-checks.ts",
+    correct: "  keyProblems,\n  keyDoesNotMatch,\n",
+    faulty: "  keyProblems,\n",
+    test: "test/core/policy/check.test.ts",
+  },
+  "plan-lacks-quorum": {
+    harm: "One of three expired etcd members is renewed alone, and the run cannot finish",
+    file: "src/core/plan/quorum-refusals.ts",
+    correct: "voters - missing.length >= needed",
+    faulty: "voters >= needed",
+    test: "test/core/plan/quorum-reachability.test.ts",
+  },
+  "journal-joins-torn-line": {
+    harm: "A resume appends to a half-written journal entry, which damages the journal",
+    file: "src/engine/journal.ts",
+    correct: 'let separator = endsWithLineBreak ? "" : "\\n";',
+    faulty: 'let separator = "";',
+    test: "test/engine/journal.test.ts",
+  },
+  "journal-omits-intent": {
+    harm: "After a crash between a key and its certificate, a rollback leaves the new key in place",
+    file: "src/engine/steps/swap.ts",
+    correct: 'await journal.append(...open.map(({ step }) => ({ type: "intent", step: step.id }) as const));',
+    faulty: "",
+    test: "test/crash/renew.test.ts",
+  },
+  "lock-taken-from-other-host": {
+    harm: "A run takes the lock of a run that is active on another machine",
+    file: "src/engine/lock.ts",
+    correct: 'liveness !== "dead" && !breakLock',
+    faulty: 'liveness === "alive" && !breakLock',
+    test: "test/engine/lock.test.ts",
+  },
+  "resume-leaves-process-stopped": {
+    harm: "A resume does not first start the etcd member that the killed run had stopped",
+    file: "src/engine/start-stopped.ts",
+    correct: 'state === "running") ? [] : [step];',
+    faulty: 'state === "running") ? [] : [];',
+    test: "test/engine/cluster-rolling-renewal.test.ts",
+  },
+  "rollback-overwrites-change": {
+    harm: "A rollback overwrites a file that a colleague has changed since the run",
+    file: "src/engine/undo-swaps.ts",
+    correct: "const isOurs = live === written || live === image.sha256;",
+    faulty: "const isOurs = true;",
+    test: "test/engine/rollback-run.test.ts",
+  },
+  "rollback-skips-restarts": {
+    harm: "After a rollback, the processes keep the certificates that were withdrawn",
+    file: "src/engine/steps/undo-restarts.ts",
+    correct: "if (record?.undone === true) return false;",
+    faulty: "if (record !== undefined) return false;",
+    test: "test/crash/engine-processes.test.ts",
+  },
+  "quorum-counts-stopped-member": {
+    harm: "An etcd member is stopped although the quorum depends on it",
+    file: "src/core/policy/quorum.ts",
+    correct: "healthy.filter((each) => each !== node).length",
+    faulty: "healthy.length",
+    test: "test/core/policy/quorum.test.ts",
+  },
+  "files-expose-key": {
+    harm: "A renewed private key is readable by every user",
+    file: "src/drivers/shared/files/temporary-file.ts",
+    correct: "fchmodSync(descriptor, file.mode)",
+    faulty: "fchmodSync(descriptor, 0o644)",
+    test: "test/drivers/store/files.test.ts",
+  },
+  "ssh-accepts-any-host": {
+    harm: "Private keys are sent to a host whose SSH host key is unknown",
+    file: "src/drivers/exec/ssh-arguments.ts",
+    correct: '"PermitLocalCommand=no",',
+    faulty: '"PermitLocalCommand=no", "StrictHostKeyChecking=no",',
+    test: "test/drivers/exec/open-ssh-host.test.ts",
+  },
+  "kubernetes-overwrites-change": {
+    harm: "A Secret is overwritten although another writer has just changed it",
+    file: "src/drivers/shared/kubernetes/write-values.ts",
+    correct: "{ metadata, ...change }",
+    faulty: "change",
+    test: "test/drivers/store/cluster.test.ts",
+  },
+  "etcd-exposes-snapshot": {
+    harm: "The etcd snapshot, which holds every Secret, is readable by every user",
+    file: "src/drivers/health/snapshot-file.ts",
+    correct: "O_RDWR, 0o600)",
+    faulty: "O_RDWR, 0o644)",
+    test: "test/drivers/health/etcd.test.ts",
+  },
+  "rotation-ignores-listeners": {
+    harm: "A rotation continues although a server rejects the new CA",
+    file: "src/app/rotate/gate.ts",
+    correct: "if (failing.length > 0) throw",
+    faulty: "if (failing.length > probes.length) throw",
+    test: "test/app/rotation-gate.test.ts",
+  },
+  "advice-loses-cluster-file": {
+    harm: "The advised renew, resume or rollback acts on this machine instead of the cluster",
+    file: "src/report/tool-command.ts",
+    correct: "      [...clusterWords, ...fileWords, ...liveWords],",
+    faulty: "      [...fileWords, ...liveWords],",
+    test: "test/crash/cluster-copies.test.ts",
+  },
+  "prompt-accepts-anything": {
+    harm: "Pressing Enter at the confirmation prompt changes the cluster",
+    file: "src/cli/confirm.ts",
+    correct: "if (reply.trim() !== word)",
+    faulty: 'if (reply.trim() === "no")',
+    test: "test/cli/confirmation-prompts.test.ts",
+  },
+  "daemon-ignores-window": {
+    harm: "An automatic renewal starts outside the maintenance window",
+    file: "src/daemon/policy/approval.ts",
+    correct: "file.policy.windows.length === 0 || isInVerifiedOutage(record)",
+    faulty: "file.policy.windows.length === 0 || !isInVerifiedOutage(record)",
+    test: "test/daemon/approval.test.ts",
+  },
+  "dashboard-starts-now": {
+    harm: "A plan that is approved for a maintenance window starts immediately",
+    file: "web/views/plan-answer.tsx",
+    correct: "onApprove({ start, ",
+    faulty: 'onApprove({ start: "now", ',
+    test: "test/web/page.test.ts",
+  },
+  "package-not-executable": {
+    harm: "The installed command cannot be started",
+    file: "scripts/package-files.mjs",
+    correct: 'path.startsWith("bin/") ? 0o755 : 0o644',
+    faulty: "0o644",
+    test: "test/package/package.test.ts",
+  },
+};
