@@ -32,7 +32,7 @@ describe("a stage of a rotation", () => {
       writeFileSync(file("m1", path), intact, { mode: 0o600 });
     }
     expect(await findRefusal(roots, record)).toBeUndefined();
-  }, 60_000);
+  });
 
   it.each([
     ["ca", "ca.key"],
