@@ -50,10 +50,11 @@ prove() {
   check "the pod of a new Deployment is scheduled and runs" new_pod_runs
   check "kube-proxy on every node programs a new Service" new_service_works
   check "every API server reaches every kubelet; logs and exec work" each "$CONTROL" api_reaches_kubelets
-  check "no component is older than a file that it reads only once" each "$CONTROL" components_are_newer_than_files
+  # A kubelet reports the state of a pod with a delay. Waiting cannot hide a missed or an unwanted restart.
+  check "no component is older than a file that it reads only once" retry 30 each "$CONTROL" components_are_newer_than_files
   # On 1.20, a restarted pod becomes Ready late.
   check "all pods in kube-system are Ready" system_pods_are_ready 100
-  check "the business pods were neither restarted nor evicted" business_is_undisturbed
+  check "the business pods were neither restarted nor evicted" retry 30 business_is_undisturbed
   check "the client with a projected token works" client_works client
   check "the client with a token Secret works" client_works legacy
   check "the CA that running clients have loaded verifies the API server in 30 days" each "client legacy" client_trusts_api_in_30_days
