@@ -193,6 +193,14 @@ describe("a run on a live node", () => {
     );
   });
 
+  it("keeps clearing the back-off if one old container cannot be removed", async () => {
+    const scene = liveScene();
+    const behaviour = { crashes: 2, backOffMs: 300_000, keepsFirstInstance: true };
+    Object.assign(scene.live.behaviour("kube-apiserver"), behaviour);
+    expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
+    expectAllHealthy(scene);
+  });
+
   it("leaves exited containers to a kubelet that has just started", async () => {
     const scene = liveScene();
     const { live } = scene;

@@ -37,6 +37,8 @@ export interface Behaviour {
   backOffMs: number | null;
   /** False when a stop leaves exited instances listed. */
   canBeRemoved: boolean;
+  /** Whether its first instance stays listed as exited, although later ones can be removed. */
+  keepsFirstInstance?: true;
   /** Whether it runs but serves nothing until it is stopped, like an API server that waits for etcd. */
   isMute: boolean;
 }
@@ -330,7 +332,8 @@ export class MemoryLive {
     component.behaviour.isMute = false;
     const isRemoved = component.behaviour.canBeRemoved || this.running(component) !== undefined;
     if (!isRemoved) return [];
-    component.lives = [];
+    const kept = component.behaviour.keepsFirstInstance ? lives.slice(-1) : [];
+    component.lives = kept.map((life) => ({ ...life, state: "exited" }));
     component.returnsAt = this.returnTime(component);
     return lives.map(({ id }) => id);
   }

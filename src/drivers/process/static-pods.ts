@@ -34,6 +34,11 @@ const goneSeconds = 30;
  * error and briefly still lists it as running (containerd: "ttrpc: closed").
  */
 const pollsBeforeRetry = 20;
+/**
+ * The number of polls after which exited containers are left in place. They can only delay the successor, and containerd never
+ * removes some containers whose start a kubelet restart has canceled (containerd/containerd#11037).
+ */
+const pollsForRemoval = 6;
 
 export function createStaticPodDriver(options: StaticPodOptions): ConsumerDriver {
   const { consumer, runtimes, pollMs } = options;
@@ -182,12 +187,14 @@ async function stopPods(target: StopPods): Promise<void> {
 
   const known = new Set([...containers.map(({ id }) => id), ...sandboxes]);
   let left: readonly string[] = [];
+  let polls = 0;
   const isGone = await waitUntil(
     async () => {
       const now = await runtime.list();
+      const removesExited = runtime.removes && polls++ < pollsForRemoval;
       const rest = now.containers.filter(
         ({ id, sandboxId, state }) =>
-          (runtime.removes || state === "running") &&
+          (removesExited || state === "running") &&
           (known.has(id) || (sandboxId !== null && known.has(sandboxId))),
       );
       const restOfSandboxes = now.sandboxes

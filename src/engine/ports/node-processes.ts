@@ -55,10 +55,10 @@ export interface ReviveOptions {
  *     does not know the consumer does not hide another runtime that does.
  * (3) A pod's sandbox, a pod created through the API and a pod of the same name in another namespace are not the consumer.
  *     Containers of two different pods are `process-ambiguous`, and nothing is stopped.
- * (4) `stop` always sends SIGTERM first, and resolves only when every instance seen before is gone. Exited instances are removed
+ * (4) `stop` always sends SIGTERM first, and resolves only when every instance seen before has exited. Exited instances are removed
  *     if the runtime allows it, and their sandbox is stopped. Otherwise the kubelet's back-off would delay the next start by up
  *     to 5 minutes (pkg/kubelet/kuberuntime, doBackOff). A successor that the kubelet has started meanwhile is left running.
- *     `stop` throws `process-not-found` if there is no instance, and `process-not-stopped` if one remains.
+ *     `stop` throws `process-not-found` if there is no instance, and `process-not-stopped` if one keeps running.
  * (5) `revive` makes the supervisor start a new instance, whether or not one is running. It does not wait until the consumer
  *     serves; the caller polls until the id changes. It throws `process-not-revived` on failure. A manifest that it moves away is
  *     always restored, even if this process dies.

@@ -35,7 +35,7 @@ export function createBackOffClearer(
   let downSince: number | null = null;
   let polledAt = Number.NEGATIVE_INFINITY;
 
-  /** Removes exited instances. Returns false if they remain: some runtime tools cannot remove the CRI plugin's containers. */
+  /** Removes exited instances. Returns false if all remain: some runtime tools cannot remove the CRI plugin's containers. */
   async function remove(exited: readonly ProcessInstance[]): Promise<boolean> {
     await context.lock.fence(nodeOf(context, id));
     try {
@@ -45,7 +45,7 @@ export function createBackOffClearer(
       if (!isAppError(error, "process-not-found") && !isAppError(error, "process-not-stopped")) throw error;
     }
     const { instances } = await processes.observe(consumer);
-    return !instances.some((remaining) => exited.some((each) => each.id === remaining.id));
+    return exited.some(({ id }) => !instances.some((remaining) => remaining.id === id));
   }
 
   async function seen(instances: readonly ProcessInstance[]): Promise<void> {

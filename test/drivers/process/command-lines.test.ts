@@ -127,6 +127,19 @@ describe("crictl", () => {
     expect(effects(calls)).toEqual([requested, requested]);
   });
 
+  it("stops a pod although the runtime refuses to remove an exited container", async () => {
+    const exited = JSON.stringify({
+      containers: (JSON.parse(ps) as { containers: object[] }).containers.slice(1),
+    });
+    const { driver } = fake("crictl", (args, before) => {
+      if (args.endsWith("ps -a -o json")) return before.some((call) => call.endsWith(" rm c2")) ? exited : ps;
+      if (args.endsWith("pods -o json")) return podsAfter(before);
+      return args.endsWith(" rm c1") ? null : "";
+    });
+    await driver.stop({ graceSeconds: 60 });
+    expect((await driver.observe()).instances).toMatchObject([{ id: "c1", state: "exited" }]);
+  });
+
   it("treats a container as stopped if it exits during a failed stop and stays listed briefly", async () => {
     // Freeze the clock so that the delay is counted in polls, regardless of machine load.
     const clock = vi.spyOn(performance, "now").mockReturnValue(performance.now());
