@@ -30,8 +30,8 @@ const common = {
   isolate: false,
   // Tests start thousands of processes, and each start copies the page tables of the worker: its heap stays small.
   execArgv: ["--heap-growing-percent=50"] as string[],
-  // `openssl x509` of OpenSSL 3 reads all the system's authorities, whatever it is asked: two thirds of its time.
-  env: { SSL_CERT_FILE: "/dev/null" },
+  // OpenSSL 3 and Node.js parse these CA bundles at every start, which is most of the time of a short command.
+  env: { SSL_CERT_FILE: "/dev/null", NODE_EXTRA_CA_CERTS: "" },
   // Against hanging: what takes a second alone takes twenty where others are at work on the same cores.
   testTimeout: 600_000,
   hookTimeout: 600_000,

@@ -1,6 +1,7 @@
 // @ts-check
 // Provides the missing programs of programs.mjs: from conda-forge into the checkout, and with CI=true from Debian too.
-import { fetchCondaPackage } from "./conda.mjs";
+import { existsSync } from "node:fs";
+import { condaBinDirectory, fetchCondaPackage } from "./conda.mjs";
 import { addFetchedProgramsToPath, findProgram, locateProgram, programNames, programs } from "./programs.mjs";
 import { run } from "./run.mjs";
 
@@ -66,5 +67,6 @@ export function installDebianPackages(names) {
 
 /** @param {ProgramName} name */
 function isMissing(name) {
-  return locateProgram(name) === null;
+  const { conda, isPinned } = table[name];
+  return isPinned && conda ? !existsSync(condaBinDirectory(conda)) : locateProgram(name) === null;
 }

@@ -9,6 +9,7 @@ import { condaBinDirectory } from "./conda.mjs";
  * @typedef {object} Program
  * @property {string} [debian] The Debian package, which `npm test` installs with CI=true.
  * @property {import("./conda.mjs").CondaPackage} [conda] The package that `npm test` fetches into the checkout.
+ * @property {true} [isPinned] The conda package is fetched even if the system has the program.
  * @property {() => string | null} [locate] Finds a program or file that is not looked up on the PATH.
  */
 
@@ -59,7 +60,8 @@ export const programs = {
   helm: { conda: helm, locate: () => findProgram("helm") ?? existing(join(condaBinDirectory(helm), "helm")) },
   ip: { debian: "iproute2" },
   iptables: { debian: "iptables" },
-  kubectl: { conda: kubernetesClient },
+  // The system's kubectl may be a wrapper, such as the Google Cloud SDK's, that waits for the server's version before every command.
+  kubectl: { conda: kubernetesClient, isPinned: true },
   kubernetes: { conda: kubernetesServer, locate: findKubernetes },
   mariadbd: { debian: "mariadb-server" },
   // Debian has only MariaDB, whose package also provides a `mysqld`.
@@ -113,13 +115,12 @@ export function findProgram(name) {
   );
 }
 
-/** Appends the fetched etcd and kubectl to the PATH of this process. Programs of the system take precedence. */
+/** Adds the fetched programs to the PATH of this process: kubectl before the system's programs, and etcd after them. */
 export function addFetchedProgramsToPath() {
   const current = pathDirectories();
-  const fetched = [etcd, kubernetesClient]
-    .map(condaBinDirectory)
-    .filter((directory) => existsSync(directory) && !current.includes(directory));
-  process.env["PATH"] = [...current, ...fetched].join(delimiter);
+  const toAdd = (/** @type {import("./conda.mjs").CondaPackage} */ condaPackage) =>
+    [condaBinDirectory(condaPackage)].filter((path) => existsSync(path) && !current.includes(path));
+  process.env["PATH"] = [...toAdd(kubernetesClient), ...current, ...toAdd(etcd)].join(delimiter);
 }
 
 function pathDirectories() {
