@@ -1,13 +1,13 @@
 // @ts-check
 // `npm run test:e2e`: runs the tests on real clusters, one cluster at a time, and records the results. See docs/development/testing.md.
 // It installs the missing programs: with apt-get from Debian, and with micromamba from conda-forge into .cache/.
-import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { fetchCondaPackage } from "./conda.mjs";
 import { freshMachine, platforms } from "./e2e/matrix.mjs";
-import { mergeResults, readResults, resultsFile, writeResults } from "./e2e/results.mjs";
+import { findTestedCommit, mergeResults, readResults, writeResults } from "./e2e/results.mjs";
 import { selectRuns, usage } from "./e2e/selection.mjs";
 import { installPrograms } from "./install-programs.mjs";
 import { kubernetesVersion } from "./programs.mjs";
@@ -22,7 +22,6 @@ import { summarize } from "./test-summary.mjs";
  */
 
 const root = resolve(import.meta.dirname, "..");
-const generatedFiles = [resultsFile, "docs/compatibility.md", "docs/zh/compatibility.md"];
 
 /**
  * Creates the directory for the shared cluster and the saved ones. A detached process removes it when its input closes, which also
@@ -99,15 +98,6 @@ function runNode(args, env) {
   return spawnSync(process.execPath, args, { cwd: root, env, stdio: "inherit" }).status;
 }
 
-/** Returns the commit that the checkout equals, apart from recorded results; null if there is none. */
-function findCleanCommit() {
-  const git = (/** @type {string[]} */ ...args) =>
-    execFileSync("git", args, { cwd: root, encoding: "utf8" }).trim();
-  if (!existsSync(join(root, ".git"))) return null;
-  const changes = git("status", "--porcelain", "--", ".", ...generatedFiles.map((file) => `:!${file}`));
-  return changes === "" ? git("rev-parse", "--short=8", "HEAD") : null;
-}
-
 /**
  * Records a run at once, so that an interruption does not lose it.
  * @param {Run} run
@@ -150,14 +140,14 @@ if (process.geteuid?.() !== 0) {
 ensureDependencies();
 installPrograms({ isCi: true });
 run(process.execPath, [join(root, "scripts/build.mjs")], { cwd: root });
-const commit = findCleanCommit();
+const commit = findTestedCommit(root);
 const work = createWorkDirectory();
 const results = runs.map((each) => {
   console.log(`\n==> ${describeRun(each)}`);
   const started = performance.now();
   const { isPassed, cases } =
     each.scenario === freshMachine ? runOnFreshMachine() : runScenario(each, work.directory);
-  if (commit === null || findCleanCommit() !== commit)
+  if (commit === null || findTestedCommit(root) !== commit)
     console.error(
       "warning: the result is not recorded, because the checkout differs from the commit that was built",
     );

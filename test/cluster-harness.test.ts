@@ -1,10 +1,10 @@
 // The parts of the cluster harness (test/e2e/cluster) that can be tested without a cluster.
-import { spawnSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { freshMachine, scenarioNames } from "../scripts/e2e/matrix.mjs";
-import { type CaseResult, mergeResults } from "../scripts/e2e/results.mjs";
+import { type CaseResult, findTestedCommit, mergeResults } from "../scripts/e2e/results.mjs";
 import { selectRuns } from "../scripts/e2e/selection.mjs";
 import { describeCases } from "../scripts/reference/compatibility-blocks.ts";
 import { recoveryTimes, type Sample } from "./e2e/cluster/timeline.ts";
@@ -28,6 +28,19 @@ describe.each(["ha.sh", "tos.sh"])("%s down", (name) => {
     writeFileSync(join(directory, "file"), "");
     expect(spawnSync(script, ["down"], { env: { ...process.env, HA_DIR: directory } }).status).toBe(0);
     expect(existsSync(join(directory, "file"))).toBe(true);
+  });
+});
+
+describe("checks that run in parallel", needs("bash"), () => {
+  it.each([
+    ["check one true", 0, "ok    one\n"],
+    ["check one fail reason", 1, "FALSE one: reason\n"],
+    ["false; check one true", 1, ""],
+  ])("give the result of a group that runs `%s`", (body, status, line) => {
+    const script = `. ./ha.sh; a() { ${body}; }; b() { check two true; }; check_groups a b; exit $FAILED`;
+    const env = { ...process.env, HA_DIR: freshFolder() };
+    const result = spawnSync("bash", ["-c", script], { cwd: harness, env, encoding: "utf8" });
+    expect(result).toMatchObject({ status, stdout: `${line}ok    two\n` });
   });
 });
 
@@ -83,6 +96,22 @@ describe("the recorded results", () => {
     const merged = mergeResults(earlier, { kept: null, rerun: result("passed", "new"), added: null });
     expect(describeCases(merged, "en")).toBe("1/3 passed (`old`); 1/3 passed (`new`)");
     expect(describeCases({ added: null }, "en")).toBe("not run");
+  });
+
+  it("name the last commit that changed the code, and none while the code has uncommitted changes", () => {
+    const cwd = freshFolder();
+    const settings = ["user.name=test", "user.email=test@example.invalid", "commit.gpgsign=false"];
+    const git = (...args: string[]) =>
+      execFileSync("git", [...settings.flatMap((one) => ["-c", one]), ...args], { cwd, encoding: "utf8" });
+    git("init", "--quiet");
+    for (const file of ["main.ts", "README.md"]) {
+      writeFileSync(join(cwd, file), "");
+      git("add", file);
+      git("commit", "-m", file);
+    }
+    expect(findTestedCommit(cwd)).toBe(git("rev-parse", "--short=8", "HEAD~").trim());
+    writeFileSync(join(cwd, "main.ts"), "changed");
+    expect(findTestedCommit(cwd)).toBeNull();
   });
 
   it("do not hide a failure behind repetitions on the same commit", () => {

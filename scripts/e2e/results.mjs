@@ -1,6 +1,7 @@
 // @ts-check
 // The recorded results of the end-to-end tests, from which docs/compatibility.md is generated.
-import { readFileSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 /**
@@ -13,7 +14,19 @@ import { join } from "node:path";
  * @typedef {Readonly<Record<string, CaseResults | undefined>>} Results By `SCENARIO PLATFORM`.
  */
 
-export const resultsFile = "docs/development/e2e-results.json";
+const resultsFile = "docs/development/e2e-results.json";
+
+/**
+ * Returns the last commit that changed more than the documentation, or null if the checkout differs from it in other files.
+ * Committing the results of one shard therefore does not change the commit of the next.
+ * @param {string} root
+ */
+export function findTestedCommit(root) {
+  if (!existsSync(join(root, ".git"))) return null;
+  const git = (/** @type {string[]} */ ...args) =>
+    execFileSync("git", [...args, "--", ".", ":!docs", ":!*.md"], { cwd: root, encoding: "utf8" }).trim();
+  return git("status", "--porcelain") === "" ? git("log", "-1", "--abbrev=8", "--format=%h") : null;
+}
 
 /**
  * @param {string} root

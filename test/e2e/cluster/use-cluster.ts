@@ -1,6 +1,7 @@
 // Shares a cluster between the tests of a suite, and with HA_DIR also between suites.
 import { afterAll, afterEach } from "vitest";
 import type { Hosts } from "./hosts.ts";
+import { saveLogs } from "./save-logs.ts";
 
 export interface UseOptions {
   /** True if the test leaves a change that later tests of its suite expect, but other suites do not. */
@@ -20,7 +21,8 @@ export function useCluster<T extends Hosts>(start: () => Promise<T>): (options?:
     await cluster?.down();
   };
   afterEach(async ({ task }) => {
-    if (task.result?.state === "fail") await release();
+    if (task.result?.state !== "fail" || current === null) return;
+    console.error(`The logs of the cluster are in ${await saveLogs(current).finally(release)}`);
   });
   afterAll(async () => {
     if (!isChanged) current?.setReusable(true);

@@ -60,12 +60,30 @@ wait_for() {
 FAILED=0
 check() {
   [[ $1 =~ ${ONLY:-.} && ! $1 =~ ${EXCEPT:-^$} ]] || return 0
-  if "${@:2}" >"$WORK/check.log" 2>&1 </dev/null; then
+  local log=$WORK/check${CHECK_GROUP:+-$CHECK_GROUP}.log
+  if "${@:2}" >"$log" 2>&1 </dev/null; then
     echo "ok    $1"
   else
-    echo "FALSE $1: $(grep . "$WORK/check.log" | tail -1 | sed "s|$WORK/||g" | cut -c1-220)"
+    echo "FALSE $1: $(grep . "$log" | tail -1 | sed "s|$WORK/||g" | cut -c1-220)"
     FAILED=1
   fi
+}
+
+# check_groups FUNCTION...: runs functions that call `check` in parallel, because many checks mostly wait. Prints their lines in order.
+check_groups() {
+  local group
+  local -A group_pids
+  for group; do
+    (
+      CHECK_GROUP=$group "$group"
+      exit "$FAILED"
+    ) >"$WORK/$group.out" &
+    group_pids[$group]=$!
+  done
+  for group; do
+    wait "${group_pids[$group]}" || FAILED=1
+    cat "$WORK/$group.out"
+  done
 }
 
 pem_digest() { grep -v '^-----' | base64 -d | sha256sum | cut -c1-64; }

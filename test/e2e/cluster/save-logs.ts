@@ -1,0 +1,23 @@
+// Keeps the logs of a cluster on which a test has failed, because the failure may not happen again.
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import type { Hosts } from "./hosts.ts";
+
+const commands = {
+  "journal.log": "journalctl --no-pager -o short-iso-precise",
+  "pods.log": "tail -n 2000 /var/log/pods/*/*/*.log /var/log/production/log",
+};
+
+/** Saves the logs of every host, or the reason why they cannot be read, and returns their directory. */
+export async function saveLogs(hosts: Hosts): Promise<string> {
+  const directory = resolve(import.meta.dirname, "../../../.cache/e2e-failures", new Date().toISOString());
+  mkdirSync(directory, { recursive: true });
+  const saves = hosts.nodes.flatMap((host) =>
+    Object.entries(commands).map(async ([name, command]) => {
+      const { out, err } = await hosts.ssh(host, command);
+      writeFileSync(join(directory, `${host}-${name}`), out + err);
+    }),
+  );
+  await Promise.all(saves);
+  return directory;
+}
