@@ -16,6 +16,7 @@ import { readLoopbacks } from "../../drivers/shared/kubernetes/loopback.ts";
 import { openObjects } from "../../drivers/shared/kubernetes/objects.ts";
 import { connectKubeClient, openKubeClient } from "../../drivers/shared/kubernetes/open-kube-client.ts";
 import { listPodInputs } from "../../drivers/shared/kubernetes/pod-inputs.ts";
+import { bareHost } from "../../drivers/shared/kubernetes/transport.ts";
 import type { ClusterApi, ClusterApis } from "../../engine/ports/cluster-api.ts";
 import type { Store } from "../../engine/ports/store.ts";
 import { systemTimer } from "./live.ts";
@@ -114,12 +115,14 @@ export async function openThroughNode(
   const access: ClusterAccess = {
     context,
     namespace: "default",
-    // The serving certificate does not always include the loopback address in its SANs.
+    // The serving certificate need not name the loopback address. That of a hosted API server need not name `kubernetes` either.
     cluster: {
       place: cluster.place,
       server: formatEndpointUrl(endpoint),
       authority,
       serverName: "kubernetes",
+      alternativeServerName:
+        cluster.serverName ?? (URL.canParse(cluster.server) ? bareHost(new URL(cluster.server)) : undefined),
     },
     user: { place, certificate, key },
   };

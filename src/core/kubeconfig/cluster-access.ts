@@ -34,6 +34,8 @@ export interface ClusterSettings {
   readonly server: string;
   readonly authority: KubeconfigSource | undefined;
   readonly serverName?: string | undefined;
+  /** A name that the server's certificate may have instead of `serverName`. No kubeconfig field sets it. */
+  readonly alternativeServerName?: string | undefined;
   readonly isUnverified?: boolean | undefined;
   readonly proxyUrl?: string | undefined;
 }

@@ -132,14 +132,21 @@ export function bareHost({ hostname }: URL): string {
 async function tlsOf({ cluster }: ClusterAccess): Promise<ConnectionOptions> {
   if (cluster.isUnverified === true) return { rejectUnauthorized: false };
   const ca = await readPem(cluster.authority, cluster.place);
-  return { ...(ca ? { ca } : {}), ...(cluster.serverName === undefined ? {} : named(cluster.serverName)) };
+  return { ...(ca ? { ca } : {}), ...buildNameOptions(cluster) };
 }
 
-/** Returns the TLS options that verify `name`. An IP address must not be sent as SNI (RFC 6066, section 3). */
-function named(name: string): ConnectionOptions {
-  return isIP(name) === 0
-    ? { servername: name }
-    : { checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate) };
+/** Returns the TLS options that verify an explicit server name. An IP address must not be sent as SNI (RFC 6066, section 3). */
+function buildNameOptions({
+  serverName,
+  alternativeServerName,
+}: ClusterAccess["cluster"]): ConnectionOptions {
+  if (serverName === undefined) return {};
+  return {
+    ...(isIP(serverName) === 0 && { servername: serverName }),
+    checkServerIdentity: (_, certificate) =>
+      checkServerIdentity(serverName, certificate) &&
+      checkServerIdentity(alternativeServerName ?? serverName, certificate),
+  };
 }
 
 const dialDeadlineMs = 15_000;
