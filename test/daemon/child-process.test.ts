@@ -18,7 +18,8 @@ it("returns the output and exit code", async () => {
 it("kills a process and its children after the timeout", async () => {
   const result = await runTool(shell, ["sleep 60 & echo $!; wait"], { ...limits, deadlineMs: 300 });
   expect(result).toMatchObject({ code: null, stoppedBy: "timeout" });
-  expect(readStartTime(Number(result.out))).toBeNull();
+  // A killed process closes its output shortly before the kernel reports its exit.
+  await expect.poll(() => readStartTime(Number(result.out)), { timeout: 10_000 }).toBeNull();
 });
 
 it("kills a process that exceeds the output limit", async () => {

@@ -45,7 +45,7 @@ export function createBackOffClearer(
       if (!isAppError(error, "process-not-found") && !isAppError(error, "process-not-stopped")) throw error;
     }
     const { instances } = await processes.observe(consumer);
-    return exited.some(({ id }) => !instances.some((remaining) => remaining.id === id));
+    return exited.some((each) => !instances.some((remaining) => remaining.id === each.id));
   }
 
   async function seen(instances: readonly ProcessInstance[]): Promise<void> {

@@ -22,7 +22,8 @@ export function useCluster<T extends Hosts>(start: () => Promise<T>): (options?:
   };
   afterEach(async ({ task }) => {
     if (task.result?.state !== "fail" || current === null) return;
-    console.error(`The logs of the cluster are in ${await saveLogs(current).finally(release)}`);
+    console.error(`The logs of the cluster are in ${await saveLogs(current)}`);
+    await release();
   });
   afterAll(async () => {
     if (!isChanged) current?.setReusable(true);
