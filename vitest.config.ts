@@ -16,6 +16,13 @@ const quick = [
 /** Tests that start clusters and container runtimes, and mostly wait. `npm test` runs them in parallel with "parts". */
 const labs = ["test/lab/**/*.test.ts", "test/drivers/{exec,process}/**/*.test.ts"];
 
+/** `npm run test:release`. The files outside test/release run again, with more cases (test/support/release-tier.ts). */
+const release = [
+  "test/{crash,release}/**/*.test.ts",
+  "test/lab/{faults,member-faults,one-host,rotate}.test.ts",
+  "test/cli/next-step.test.ts",
+];
+
 /** Checks whether the command line names a tier that runs only on request: with `--project NAME`, or a path in test/NAME. */
 function isRequested(name: "e2e" | "release"): boolean {
   const pattern = new RegExp(`(?:^|=|test/)${name}(?:/|$)`);
@@ -65,22 +72,21 @@ export default defineConfig({
           exclude: [...configDefaults.exclude, ...quick, ...labs, "test/{e2e,release}/**"],
         },
       },
-      // Two clusters at a time: each is busy while it starts and waits for most of the rest.
+      // Three clusters at a time: each is busy while it starts and waits for most of the rest.
       {
         test: {
           ...common,
           name: "labs",
           include: labs,
-          maxWorkers: 2,
+          maxWorkers: 3,
           sequence: { groupOrder: 1 },
         },
       },
-      // The crash tests run again here, at every failpoint (test/support/crash-points.ts).
       {
         test: {
           ...common,
           name: "release",
-          include: isRequested("release") ? ["test/{crash,release}/**/*.test.ts"] : [],
+          include: isRequested("release") ? release : [],
           provide: { isExhaustive: true },
           testTimeout: 3_600_000,
         },

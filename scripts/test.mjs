@@ -1,6 +1,7 @@
 // `npm test [-- PATH...]`, `npm run test:quick` and `npm run test:release`: sets up, checks formatting, lint and types, builds, and
 // runs the tests of a tier (vitest.config.ts). The last line gives the counts.
 import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { getPriority, setPriority, tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -20,19 +21,20 @@ const isCi = process.env["CI"] === "true";
 const words = process.argv.slice(2);
 
 /**
- * Returns the stages, which run one after the other. The vitest runs of one stage run in parallel.
- * Labs mostly wait, so they share a stage with the other tests. They have priority, because a slowed-down lab uses more CPU in total.
+ * Returns the stages, which run one after the other. A stage has queues of vitest runs, and its queues run in parallel.
+ * Clusters often wait, so they share a stage with the other tests. They have priority, because a slowed-down cluster uses more CPU.
  */
 function selectStages([first, ...filters]) {
   const project = (name) => ({ args: ["--project", name, ...filters] });
-  if (first === "--quick") return [[project("quick")]];
-  if (first === "--release") return [[project("release")]];
-  if (first !== undefined) return [[{ args: words }]];
+  const alone = (vitestRun) => ({ queues: [[vitestRun]] });
+  if (first === "--quick") return [alone(project("quick"))];
+  if (first === "--release") return [alone(project("release"))];
+  if (first !== undefined) return [alone({ args: words })];
+  // The other tests on real clusters check time limits, and belong to `npm run test:e2e`.
+  const realCluster = isCi ? [{ args: ["test/e2e/readme-recovery.test.ts"] }] : [];
   return [
-    [project("quick")],
-    [project("labs"), { ...project("parts"), nice: 10 }],
-    // A real cluster needs a quiet machine. The other tests on real clusters belong to `npm run test:e2e`.
-    ...(isCi ? [[{ args: ["test/e2e/readme-recovery.test.ts"] }]] : []),
+    alone(project("quick")),
+    { queues: [[...realCluster, project("labs")], [{ ...project("parts"), nice: 10 }]] },
   ];
 }
 
@@ -42,10 +44,12 @@ async function runTests() {
   // Named like the directories of test/support/temp-directory-setup.ts, which removes it if this process is killed.
   const folder = mkdtempSync(join(tmpdir(), `perennial-${process.pid}-`));
   const reports = [];
-  for (const runs of stages) {
-    const files = runs.map((_, index) => join(folder, `${reports.length + index}.json`));
-    reports.push(...(await Promise.all(runs.map((each, index) => runOnce(each, files[index])))));
-    if (runs !== stages.at(-1) && reports.some((report) => report?.status !== 0)) {
+  const runQueue = async (queue) => {
+    for (const each of queue) reports.push(await runOnce(each, join(folder, `${randomUUID()}.json`)));
+  };
+  for (const stage of stages) {
+    await Promise.all(stage.queues.map(runQueue));
+    if (stage !== stages.at(-1) && reports.some((report) => report?.status !== 0)) {
       console.error("error: tests have failed, so the remaining stages are not run");
       break;
     }

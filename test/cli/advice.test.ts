@@ -30,6 +30,15 @@ async function brokenTree(how: string) {
   return trees.get(how)!;
 }
 
+const outcomes = new Map<string, ReturnType<typeof follow>>();
+
+/** Follows a line, unless the same commands have already run for this tree. Many findings share their advice. */
+function followOnce(line: string, root: string): ReturnType<typeof follow> {
+  const key = JSON.stringify([root, commandsIn(line, root)]);
+  if (!outcomes.has(key)) outcomes.set(key, follow(line, root));
+  return outcomes.get(key)!;
+}
+
 /** Defines one test per way to break a control plane. The advice that these tests follow runs openssl and kubectl. */
 function itForEachBreak(title: string, body: (how: string) => Promise<void>): void {
   for (const how of Object.keys(breaks))
@@ -51,7 +60,7 @@ describe("the advice of check", () => {
     expect(fresh.length).toBeGreaterThan(0);
     for (const finding of fresh) {
       for (const line of finding.next) {
-        const followed = await follow(line, root);
+        const followed = await followOnce(line, root);
         if (followed === null) continue;
         const after = followed.after.map(keyOf);
         const outcome = {
@@ -184,7 +193,7 @@ describe("the next command", () => {
     const before = reported.filter(({ severity }) => severity !== "info").map(keyOf);
     for (const args of [["diagnose"], []]) {
       for (const line of await nextOf(args, root)) {
-        const followed = await follow(line, root);
+        const followed = await followOnce(line, root);
         if (followed === null) continue;
         const after = followed.after.filter(({ severity }) => severity !== "info").map(keyOf);
         const outcome = {

@@ -25,6 +25,7 @@ import {
 import { fixture } from "../support/fixtures.ts";
 import { wholeTree } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
+import { isExhaustive } from "../support/release-tier.ts";
 import { copyFileSync, writeFileSync } from "node:fs";
 import {
   apiserverLeaf,
@@ -104,7 +105,7 @@ function damageOf(nodes: readonly Node[]): fc.Arbitrary<Damage> {
 }
 
 const seed = Number(process.env["PERENNIAL_TEST_SEED"] ?? 29);
-const numRuns = Number(process.env["PERENNIAL_TEST_RUNS"] ?? 25);
+const numRuns = Number(process.env["PERENNIAL_TEST_RUNS"] ?? (isExhaustive ? 50 : 8));
 const maxCommands = 3;
 
 describe("following the next step", () => {

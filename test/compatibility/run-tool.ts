@@ -1,18 +1,14 @@
-// Runs the current CLI on data written by a release. The fixtures use /proc/self/cwd as their root, so each
-// command needs a separate process.
-import { spawn } from "node:child_process";
+// Runs the current CLI on data written by a release. The fixtures use /proc/self/cwd as their root, so commands
+// must not run concurrently.
 import { expect } from "vitest";
-import { builtCli, finished } from "../support/cli.ts";
+import { runCli } from "../support/cli.ts";
 
 /** Returns the standard output of a command, which must succeed. */
 export async function runIn(cwd: string, ...args: readonly string[]): Promise<string> {
-  const env = { PATH: process.env["PATH"] ?? "", LANG: "C" };
-  const child = spawn(process.execPath, [builtCli(), ...args], {
-    cwd,
-    env,
-    stdio: ["ignore", "pipe", "pipe"],
-  });
-  const { code, out, err } = await finished(child);
+  const previous = process.cwd();
+  process.chdir(cwd);
+  const environment = { PATH: process.env["PATH"] ?? "" };
+  const { code, out, err } = await runCli(args, { environment }).finally(() => process.chdir(previous));
   expect({ code, err: err.match(/^error: .*/m)?.[0] }, args.join(" ")).toEqual({ code: 0, err: undefined });
   return out;
 }

@@ -8,7 +8,7 @@ import { describe, expect, it } from "vitest";
 import { renderScript } from "../../src/report/script/render-script.ts";
 import { scriptMessages } from "../../src/report/script/messages.ts";
 import { runCli } from "../support/cli.ts";
-import { isExhaustive } from "../support/crash-points.ts";
+import { isExhaustive } from "../support/release-tier.ts";
 import { fixture } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { planFor } from "../support/script-plan.ts";

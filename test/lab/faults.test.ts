@@ -18,6 +18,7 @@ import { objectionsEn } from "../../src/report/messages/quorum.ts";
 import { type CliResult, runCli } from "../support/cli.ts";
 import { FaultLab, masters } from "../support/fault-lab.ts";
 import { needs } from "../support/prerequisites.ts";
+import { isExhaustive } from "../support/release-tier.ts";
 import { typeAdvice } from "../support/type-advice.ts";
 import {
   anyText,
@@ -351,30 +352,32 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
     },
   );
 
-  it(
-    "recovers all nodes together from an outage over IPv6, although the tool was killed midway",
-    long,
-    async () => {
-      await lab.untilWell();
-      expect(await lab.outage()).toMatchObject({ code: 0 });
-      const before = lab.files(scheduler);
-      for (const host of ["m2", "m3"]) lab.link(host, "down");
-      const alone = await lab.perennial("renew", "--yes", "--skip-unreachable");
-      for (const host of ["m2", "m3"]) lab.link(host, "up");
-      expect(alone).toMatchObject({ code: 4, out: "" });
-      expect(alone.err).toMatch(
-        messagePattern(
-          en.refusals["quorum-out-of-reach"](
-            anyExcept({ needed: 2, voters: 3, nodes: [anyValue], coveredNodes: [anyValue] }),
+  // `npm test` has the recovery of hosts.test.ts, and the kills of test/crash/engine-cluster.test.ts.
+  if (isExhaustive)
+    it(
+      "recovers all nodes together from an outage over IPv6, although the tool was killed midway",
+      long,
+      async () => {
+        await lab.untilWell();
+        expect(await lab.outage()).toMatchObject({ code: 0 });
+        const before = lab.files(scheduler);
+        for (const host of ["m2", "m3"]) lab.link(host, "down");
+        const alone = await lab.perennial("renew", "--yes", "--skip-unreachable");
+        for (const host of ["m2", "m3"]) lab.link(host, "up");
+        expect(alone).toMatchObject({ code: 4, out: "" });
+        expect(alone.err).toMatch(
+          messagePattern(
+            en.refusals["quorum-out-of-reach"](
+              anyExcept({ needed: 2, voters: 3, nodes: [anyValue], coveredNodes: [anyValue] }),
+            ),
           ),
-        ),
-      );
-      expect(lab.files(scheduler)).toEqual(before);
-      const killed = await lab.killedAt("run.after-bounce:2", "renew", "--yes");
-      expect(killed).toMatchObject({ signal: "SIGKILL" });
-      expect(await lab.perennial("resume")).toMatchObject({ code: 0, err: "" });
-      await lab.untilWell();
-      expect(await lab.status()).toMatchObject({ etcd: { healthy: 3 }, apiServers: { healthy: 3 } });
-    },
-  );
+        );
+        expect(lab.files(scheduler)).toEqual(before);
+        const killed = await lab.killedAt("run.after-bounce:2", "renew", "--yes");
+        expect(killed).toMatchObject({ signal: "SIGKILL" });
+        expect(await lab.perennial("resume")).toMatchObject({ code: 0, err: "" });
+        await lab.untilWell();
+        expect(await lab.status()).toMatchObject({ etcd: { healthy: 3 }, apiServers: { healthy: 3 } });
+      },
+    );
 });

@@ -9,6 +9,7 @@ import { compile } from "../../bench/compile.mjs";
 import type { Load } from "../../bench/support/load-summary.ts";
 import { FaultLab, masters } from "../support/fault-lab.ts";
 import { needs } from "../support/prerequisites.ts";
+import { isExhaustive } from "../support/release-tier.ts";
 import { anyText, anyValue, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 
 const lab = new FaultLab("members");
@@ -119,22 +120,24 @@ describe.sequential("three etcd members that must be restarted", needs("lab-host
     },
   );
 
-  it("resume first starts a member if the tool was killed between its stop and start", long, async () => {
-    const [first, second, last] = lab.order();
-    const killed = await lab.killedAt("run.after-stop:2", ...renewal);
-    expect(killed).toMatchObject({ signal: "SIGKILL" });
-    expect(stopped(killed.out)).toEqual([first, second]);
-    const { code, out } = await lab.perennial("resume", "--verbose");
-    expect(code).toBe(0);
-    expect(/^\[restart\] (\S+) etcd: /m.exec(out)?.[1]).toBe(second);
-    expect(stopped(out)).not.toContain(first);
-    expect(
-      [...out.matchAll(messagePattern(`[roll] ${en.live.events.node["node-done"](anyValue)}`, "g"))].map(
-        ([, host]) => host,
-      ),
-    ).toEqual([second, last]);
-    await lab.untilWell();
-  });
+  // `npm test` has the kills of test/crash/engine-cluster.test.ts.
+  if (isExhaustive)
+    it("resume first starts a member if the tool was killed between its stop and start", long, async () => {
+      const [first, second, last] = lab.order();
+      const killed = await lab.killedAt("run.after-stop:2", ...renewal);
+      expect(killed).toMatchObject({ signal: "SIGKILL" });
+      expect(stopped(killed.out)).toEqual([first, second]);
+      const { code, out } = await lab.perennial("resume", "--verbose");
+      expect(code).toBe(0);
+      expect(/^\[restart\] (\S+) etcd: /m.exec(out)?.[1]).toBe(second);
+      expect(stopped(out)).not.toContain(first);
+      expect(
+        [...out.matchAll(messagePattern(`[roll] ${en.live.events.node["node-done"](anyValue)}`, "g"))].map(
+          ([, host]) => host,
+        ),
+      ).toEqual([second, last]);
+      await lab.untilWell();
+    });
 
   it(
     "the gate waits for a member that is killed during the roll, and no other is stopped meanwhile",
@@ -183,32 +186,34 @@ describe.sequential("three etcd members that must be restarted", needs("lab-host
     },
   );
 
-  it(
-    "a two-member cluster is refused with the quorum calculation, and renewed once the outage is accepted",
-    long,
-    async () => {
-      const list = lab.etcd("m1", "member", "list");
-      const [, id = ""] = /^([0-9a-f]+), started, m3,/m.exec(list) ?? [];
-      lab.ssh("m3", "systemctl stop kubelet");
-      // etcd removes a member only after the members have been connected for five seconds
-      // (strict-reconfig-check).
-      await expect
-        .poll(() => lab.isDone("m1", "member", "remove", id), { timeout: 180_000, interval: 500 })
-        .toBe(true);
-      const file = join(lab.dir, "two.yaml");
-      const text = readFileSync(lab.file, "utf8");
-      writeFileSync(file, text.replace(/ {2}- name: m3\n(?: {4}.*\n)*/, ""));
-      const before = lab.files(served);
-      const refused = await lab.on(file, renewal);
-      expect(refused.code).toBe(4);
-      expect(refused.err).toContain("--accept-outage");
-      expect(refused.err).toMatch(/2 of 2|2\/2/);
-      expect(lab.files(served)).toEqual(before);
-      expect(await lab.on(file, [...renewal, "--accept-outage"])).toMatchObject({ code: 0, err: "" });
-      for (const host of ["m1", "m2"]) {
-        expect(lab.hash(host, served)).not.toBe(before[`${host}/${served}`]);
-        lab.etcd(host, "endpoint", "health");
-      }
-    },
-  );
+  // `npm test` has the quorum rules of test/core/policy/quorum.test.ts.
+  if (isExhaustive)
+    it(
+      "a two-member cluster is refused with the quorum calculation, and renewed once the outage is accepted",
+      long,
+      async () => {
+        const list = lab.etcd("m1", "member", "list");
+        const [, id = ""] = /^([0-9a-f]+), started, m3,/m.exec(list) ?? [];
+        lab.ssh("m3", "systemctl stop kubelet");
+        // etcd removes a member only after the members have been connected for five seconds
+        // (strict-reconfig-check).
+        await expect
+          .poll(() => lab.isDone("m1", "member", "remove", id), { timeout: 180_000, interval: 500 })
+          .toBe(true);
+        const file = join(lab.dir, "two.yaml");
+        const text = readFileSync(lab.file, "utf8");
+        writeFileSync(file, text.replace(/ {2}- name: m3\n(?: {4}.*\n)*/, ""));
+        const before = lab.files(served);
+        const refused = await lab.on(file, renewal);
+        expect(refused.code).toBe(4);
+        expect(refused.err).toContain("--accept-outage");
+        expect(refused.err).toMatch(/2 of 2|2\/2/);
+        expect(lab.files(served)).toEqual(before);
+        expect(await lab.on(file, [...renewal, "--accept-outage"])).toMatchObject({ code: 0, err: "" });
+        for (const host of ["m1", "m2"]) {
+          expect(lab.hash(host, served)).not.toBe(before[`${host}/${served}`]);
+          lab.etcd(host, "endpoint", "health");
+        }
+      },
+    );
 });

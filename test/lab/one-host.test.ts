@@ -15,6 +15,7 @@ import { answersTo, brokenPromises } from "../compatibility/surface.ts";
 import { releases, surfaceIn, unpackRelease } from "../compatibility/unpack-released.ts";
 import { type CliResult, type ProcessResult, runCli, spawnCli } from "../support/cli.ts";
 import { etcdctl } from "../support/etcd-server.ts";
+import { selectFailpoints } from "../support/crash-points.ts";
 import { needs } from "../support/prerequisites.ts";
 import { typeAdvice } from "../support/type-advice.ts";
 import { describeAdvice } from "./advice-suite.ts";
@@ -289,7 +290,7 @@ describe.sequential("a single-host control plane", needs("lab"), () => {
   });
 
   it(
-    "loses nothing when a run is killed at every step on the running node in turn",
+    "loses nothing when a run is killed at one step after another on the running node",
     { timeout: 900_000 },
     async () => {
       await callEtcdOld();
@@ -305,7 +306,7 @@ describe.sequential("a single-host control plane", needs("lab"), () => {
         "run.before-prove-live",
         "run.after-prove-live",
       ];
-      for (const [index, point] of points.entries()) {
+      for (const [index, point] of selectFailpoints(points).entries()) {
         const killed = await on(index === 0 ? ["renew", "--yes"] : ["resume"], point);
         expect({ index, point, signal: killed.signal, err: killed.err }).toMatchObject({ signal: "SIGKILL" });
       }

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { spawnCli } from "../support/cli.ts";
 import { needs } from "../support/prerequisites.ts";
+import { isExhaustive } from "../support/release-tier.ts";
 import {
   authenticate,
   cas,
@@ -55,21 +56,23 @@ describe.sequential("a key rotation on a running node", needs("lab"), () => {
     expect(snapshotFiles()).toEqual(original.files);
   });
 
-  it("restores every file with rollback after a SIGKILL in the clients stage", async () => {
-    // Failpoints are counted per run, and `clients` is the first stage that reaches this one.
-    await killAt("run.after-issue", 1, ["rotate", "all", "--yes"]);
-    expect(await readStatus()).toMatchObject({ isOpen: true, nextStage: "clients" });
-    expect(read("pki/sa.key")).not.toBe(original.saKey);
-    expect(readBlocks("pki/ca.crt")).toHaveLength(2);
-    const withdrawnKey = read("pki/sa.key");
+  // `npm test` rolls a rotation back in test/compatibility/operations.test.ts.
+  if (isExhaustive)
+    it("restores every file with rollback after a SIGKILL in the clients stage", async () => {
+      // Failpoints are counted per run, and `clients` is the first stage that reaches this one.
+      await killAt("run.after-issue", 1, ["rotate", "all", "--yes"]);
+      expect(await readStatus()).toMatchObject({ isOpen: true, nextStage: "clients" });
+      expect(read("pki/sa.key")).not.toBe(original.saKey);
+      expect(readBlocks("pki/ca.crt")).toHaveLength(2);
+      const withdrawnKey = read("pki/sa.key");
 
-    await perennial("rollback", "last", "--yes");
-    expect(snapshotFiles()).toEqual(original.files);
-    expect((await send(original.admin, "/api/v1/nodes")).status).toBe(200);
-    expect(await isTokenAccepted(original.saKey)).toBe(true);
-    expect(await isTokenAccepted(withdrawnKey)).toBe(false);
-    expect(await readStatus()).toMatchObject({ isOpen: false });
-  });
+      await perennial("rollback", "last", "--yes");
+      expect(snapshotFiles()).toEqual(original.files);
+      expect((await send(original.admin, "/api/v1/nodes")).status).toBe(200);
+      expect(await isTokenAccepted(original.saKey)).toBe(true);
+      expect(await isTokenAccepted(withdrawnKey)).toBe(false);
+      expect(await readStatus()).toMatchObject({ isOpen: false });
+    });
 
   it("pauses with all certificates signed by the new CAs, and accepts both keys", async () => {
     await perennial("rotate", "all", "--yes");

@@ -1,15 +1,6 @@
 // Selects where the tests in test/crash kill a run: once in each kind of step, or everywhere with `npm run test:release`.
-import { inject } from "vitest";
 import type { Failpoint } from "../../src/engine/failpoints.ts";
-
-declare module "vitest" {
-  interface ProvidedContext {
-    /** Set by the release project in vitest.config.ts. */
-    isExhaustive?: true;
-  }
-}
-
-export const isExhaustive = inject("isExhaustive") === true;
+import { isExhaustive } from "./release-tier.ts";
 
 /** For each kind of step, and for the lock and the journal, the failpoint at which a kill leaves the most to repair. */
 const representatives: ReadonlySet<string> = new Set<Failpoint>([

@@ -10,6 +10,7 @@ const longest = [
   "test/lab/hosts",
   "test/lab/one-host",
   "test/lab/",
+  "test/compatibility/operations",
   "test/package/",
   "test/crash/",
   "test/drivers/exec/",

@@ -6,6 +6,7 @@ import { describe, expect, it } from "vitest";
 import { en } from "../../src/report/messages/en.ts";
 import { cliEn } from "../../src/report/messages/cli-en.ts";
 import { runCli, spawnCli } from "../support/cli.ts";
+import { selectFailpoints } from "../support/crash-points.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import {
   brokenPairs,
@@ -117,7 +118,7 @@ const pauses = [
 ];
 
 describe.concurrent("a writer that was paused, and lost its lock to --break-lock", () => {
-  it.each(pauses)("at %s writes nothing when it wakes", async (failpoint) => {
+  it.each(selectFailpoints(pauses))("at %s writes nothing when it wakes", async (failpoint) => {
     const root = expiredMaster();
     const original = wholeTree(root);
     const first = await heldAt(root, failpoint, ...renewal);
@@ -142,20 +143,22 @@ describe.concurrent("a writer that was paused, and lost its lock to --break-lock
 });
 
 describe.concurrent("a writer that was paused while another process rolled back", () => {
-  it.each([
-    "run.after-issue",
-    "run.after-before-image",
-    "run.before-stage",
-    "run.before-stage:3",
-    "file.after-open-temporary:2",
-    "file.after-sync",
-    "run.after-stage",
-    "run.after-all-staged",
-    "run.after-swap-intent",
-    "file.before-rename",
-    "run.after-swap",
-    "run.before-prove",
-  ])("at %s writes nothing when it wakes", async (failpoint) => {
+  it.each(
+    selectFailpoints([
+      "run.after-issue",
+      "run.after-before-image",
+      "run.before-stage",
+      "run.before-stage:3",
+      "file.after-open-temporary:2",
+      "file.after-sync",
+      "run.after-stage",
+      "run.after-all-staged",
+      "run.after-swap-intent",
+      "file.before-rename",
+      "run.after-swap",
+      "run.before-prove",
+    ]),
+  )("at %s writes nothing when it wakes", async (failpoint) => {
     const root = expiredMaster();
     const original = wholeTree(root);
     const first = await heldAt(root, failpoint, ...renewal);
