@@ -25,6 +25,8 @@ prove() {
   for key in $replaced; do [[ " $KEYS " = *" $key "* ]] || usage; done
   PROBE=prove-$RANDOM
 
+  # haproxy needs two health checks to notice an API server that has just started.
+  check "the load balancer reaches an API server" retry 10 kube get --raw /readyz
   check_groups prove_files prove_control_plane prove_nodes prove_clients
   # These checks come last, so that they also judge what happened meanwhile.
   check "the business pods were neither restarted nor evicted" retry 30 business_is_undisturbed
@@ -73,11 +75,12 @@ prove_nodes() {
 prove_clients() {
   check "the pod of a new Deployment is scheduled and runs" new_pod_runs
   check "kube-proxy on every node programs a new Service" new_service_works
-  check "the client with a projected token works" client_works client
-  check "the client with a token Secret works" client_works legacy
+  # After an outage, these pods and their endpoints return later than the control plane.
+  check "the client with a projected token works" retry 30 client_works client
+  check "the client with a token Secret works" retry 30 client_works legacy
   check "the CA that running clients have loaded verifies the API server in 30 days" each "client legacy" client_trusts_api_in_30_days
   check "kube-proxy was restarted if ca.crt changed" each "$NODES" proxy_has_current_ca
-  check "the aggregated API responds through every API server" each "$CONTROL" aggregated_api_responds
+  check "the aggregated API responds through every API server" retry 30 each "$CONTROL" aggregated_api_responds
 
   check "a CSR is signed by the CA in ca.crt" csr_is_signed
   check "kube-root-ca.crt, the token Secret and extension-apiserver-authentication hold the stored CAs" api_holds_stored_cas
