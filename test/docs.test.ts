@@ -137,6 +137,10 @@ const commands = [
   "plan",
   "renew",
   "apply",
+  "repair",
+  "csr generate",
+  "csr install",
+  "csr approve",
   "resume",
   "rollback",
   "runs list",
@@ -161,7 +165,7 @@ const commands = [
 ];
 
 async function help(words: string): Promise<string> {
-  const { code, out } = await runCli([...words.split(" ").filter((word) => word !== ""), "--help"]);
+  const { code, out } = await runCli([...words.split(" ").filter((word) => word !== ""), "--help-all"]);
   expect(code).toBe(0);
   return out;
 }

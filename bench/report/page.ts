@@ -18,7 +18,7 @@ const sections: { readonly [Name in PartName]: (data: PartData[Name]) => Section
   "recover-one": oneNodeRecoverySection,
   "recover-three": threeNodeRecoverySection,
   "load-all": (rounds) => maintenanceSection("`renew --all`", rounds),
-  "load-authority": (rounds) => maintenanceSection("`renew --authority` for all three CAs", rounds),
+  "load-authority": (rounds) => maintenanceSection("`renew --ca` for all three CAs", rounds),
   files: filesSection,
   parse: parseSection,
   calls: callsSection,

@@ -40,7 +40,7 @@ kubeadm certs renew all
 ${restartControlPlane}
 cp /etc/kubernetes/admin.conf /root/.kube/config`;
 
-const allAuthorities = "--authority ca --authority etcd-ca --authority front-proxy-ca";
+const allAuthorities = "--ca ca --ca etcd-ca --ca front-proxy-ca";
 const parts: Readonly<Record<string, { readonly masters: number; readonly renewal?: string }>> = {
   "recover-one": { masters: 1 },
   "recover-three": { masters: 3 },

@@ -107,13 +107,13 @@ export const authorityKeys: Descriptions<ItemKey<Profile["authorities"]>> = {
     zh: "可能存放这些文件的其他目录，使用第一个匹配的",
   },
   renewed: {
-    en: "Renews the CA with its existing key when the CA is due for renewal, even if `--authority` is not passed",
-    zh: "需要续期时沿用原私钥续期该 CA，无需 `--authority`",
+    en: "Renews the CA with its existing key when the CA is due for renewal, even if `--ca` is not passed",
+    zh: "需要续期时沿用原私钥续期该 CA，无需 `--ca`",
   },
   part: { en: "Marks the CA of etcd", zh: "标记 etcd 的 CA" },
   recreate: {
-    en: "The common name of the new CA that `--recreate-authority` creates. If this key is not set, the CA cannot be recreated.",
-    zh: "`--recreate-authority` 使用的通用名称。未设置时不能重建该 CA。",
+    en: "The common name of the new CA that `--recreate-ca` creates. If this key is not set, the CA cannot be recreated.",
+    zh: "`--recreate-ca` 使用的通用名称。未设置时不能重建该 CA。",
   },
   flags: {
     en: "The command-line flags that override these paths, written without leading dashes. `of` is the component that has the flags.",

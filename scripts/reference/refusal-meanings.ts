@@ -56,8 +56,8 @@ export const refusalMeanings: Descriptions<RefusalCode> = {
     zh: "CA 私钥不在本节点上，证书须由外部 CA 签发。",
   },
   "authority-not-renewable": {
-    en: "The specified name refers to a CA or to the service account key pair. A CA is renewed only with `--authority`, and the key pair is never renewed.",
-    zh: "指定的名称是 CA（需要 `--authority`）或服务账号密钥对（从不续期）。",
+    en: "The specified name refers to a CA or to the service account key pair. A CA is renewed only with `--ca`, and the key pair is never renewed.",
+    zh: "指定的名称是 CA（需要 `--ca`）或服务账号密钥对（从不续期）。",
   },
   "kubelet-managed": {
     en: "The kubelet requests and rotates this certificate through the Kubernetes API.",

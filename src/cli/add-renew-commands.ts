@@ -1,14 +1,21 @@
 // Defines the commands `plan`, `renew` and `apply`.
-import type { Command, OptionValues } from "commander";
-import { type CommandContext, liveCommand, output, renewCommand } from "./command-parts.ts";
+import { type Command, Option } from "commander";
+import {
+  addChangeOptions,
+  type CommandContext,
+  liveCommand,
+  output,
+  readOptions,
+  renewCommand,
+} from "./command-parts.ts";
 import type { ApplyOptions, RenewCommandOptions } from "./commands/renew.ts";
-import { addClusterOption, addPlanningOptions, addRunOptions, isDryRun } from "./options.ts";
+import { addClusterOption, addPlanningOptions, addRunOptions } from "./options.ts";
 import type { PlanOptions } from "./plan-output.ts";
 
 export function addRenewCommands(program: Command, { io, messages: words, done }: CommandContext): void {
   const load = () => import("./commands/renew.ts");
   addPlanningOptions(renewCommand(program, "plan", words), words)
-    .argument("[name...]", words.args.names)
+    .argument("[name...]", words.args.planned)
     .option("--verbose", words.options.verbose)
     .option("--out <file>", words.options.out)
     .option("--signed <dir>", words.options.signed)
@@ -18,21 +25,17 @@ export function addRenewCommands(program: Command, { io, messages: words, done }
     .option("--suspend-webhooks", words.options.suspendWebhooks)
     .addOption(output(words, "table", "json", "yaml"))
     .action(async (names: string[], _: unknown, command: Command) => {
-      const options = withGivenFlags(command.optsWithGlobals<PlanOptions>(), command);
+      const options = readOptions<PlanOptions>(command);
       await done((await load()).runPlanCommand(names, options, io));
     });
-  addRunOptions(addPlanningOptions(renewCommand(program, "renew", words), words), words)
+  addChangeOptions(addPlanningOptions(renewCommand(program, "renew", words), words), words)
     .argument("[name...]", words.args.names)
-    .option("--dry-run [client|server]", words.options.dryRun)
-    .option("--resume", words.options.resumeFirst)
-    .option("--csr-dir <dir>", words.options.csrDir)
-    .option("--signed <dir>", words.options.signed)
-    .option("--suspend-webhooks", words.options.suspendWebhooks)
-    .addOption(output(words, "table", "json"))
+    // The released spellings of `csr generate`, `csr install` and `repair`.
+    .addOption(new Option("--csr-dir <dir>").hideHelp())
+    .addOption(new Option("--signed <dir>").hideHelp())
+    .addOption(new Option("--suspend-webhooks").hideHelp())
     .action(async (names: string[], _: unknown, command: Command) => {
-      const options = withGivenFlags(command.optsWithGlobals<RenewCommandOptions>(), command);
-      const { runPlanCommand, runRenew } = await load();
-      await done(isDryRun(options) ? runPlanCommand(names, options, io) : runRenew(names, options, io));
+      await done((await load()).runRenew(names, readOptions<RenewCommandOptions>(command), io));
     });
   addRunOptions(addClusterOption(liveCommand(program, "apply", words), words), words)
     .argument("<plan>", words.args.plan)
@@ -43,20 +46,7 @@ export function addRenewCommands(program: Command, { io, messages: words, done }
     .option("--suspend-webhooks", words.options.suspendWebhooks)
     .addOption(output(words, "table", "json"))
     .action(async (path: string, _: unknown, command: Command) => {
-      const options = withGivenFlags(command.optsWithGlobals<ApplyOptions>(), command);
+      const options = readOptions<ApplyOptions>(command);
       await done((await load()).runApply(path, options, io));
     });
-}
-
-/** Adds the names of the options on the command line, because their values may equal their defaults. */
-function withGivenFlags<T extends OptionValues>(
-  values: T,
-  command: Command,
-): T & { readonly givenFlags: readonly string[] } {
-  const given = command.options.filter(
-    (option) => command.getOptionValueSourceWithGlobals(option.attributeName()) === "cli",
-  );
-  // `--probe` and `--no-probe` share one value.
-  const typed = given.filter((option) => option.negate === (values[option.attributeName()] === false));
-  return { ...values, givenFlags: typed.flatMap(({ long }) => long ?? []) };
 }

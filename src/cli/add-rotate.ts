@@ -15,7 +15,7 @@ export function addRotate(program: Command, { io, messages: words, done }: Comma
     .option("--lost-key", options.lostKey)
     .option("--new-ca-cert <file>", options.newCaCert)
     .option("--new-ca-key <file>", options.newCaKey);
-  addChangeOptions(rotate, words).action(async (keys: string[], _: unknown, command: Command) => {
+  addRotationOptions(rotate, words).action(async (keys: string[], _: unknown, command: Command) => {
     await done((await load()).runRotate(keys, command.optsWithGlobals<RotateCommandOptions>(), io));
   });
   const subcommand = (name: "status" | "finish"): Command => {
@@ -29,7 +29,7 @@ export function addRotate(program: Command, { io, messages: words, done }: Comma
     .action(async (_: unknown, command: Command) => {
       await done((await load()).runRotateStatus(readOwnOptions(command, words), io));
     });
-  addChangeOptions(subcommand("finish"), words).action(async (_: unknown, command: Command) => {
+  addRotationOptions(subcommand("finish"), words).action(async (_: unknown, command: Command) => {
     await done((await load()).runRotateFinish(readOwnOptions(command, words), io));
   });
 }
@@ -42,7 +42,7 @@ export function addStageOptions(command: Command, { options }: CommandMessages):
     .option("--ignore <name>", options.ignoreDependant, collect, []);
 }
 
-function addChangeOptions(command: Command, words: CommandMessages): Command {
+function addRotationOptions(command: Command, words: CommandMessages): Command {
   const { options } = words;
   return addStageOptions(addRunOptions(command, words), words)
     .option("--dry-run [client|server]", options.dryRunRotation)

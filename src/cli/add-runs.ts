@@ -3,6 +3,7 @@ import { type Command, Option } from "commander";
 import { addStageOptions } from "./add-rotate.ts";
 import { type CommandContext, alwaysVerbose, liveCommand, output } from "./command-parts.ts";
 import type { PruneOptions, ResumeOptions, RunsOptions, RunsReportOptions } from "./commands/runs.ts";
+import { addOptionAliases } from "./option-aliases.ts";
 import { addClusterOption, addNodeOptions, addRunOptions } from "./options.ts";
 
 export function addRuns(program: Command, { io, messages: words, done }: CommandContext): void {
@@ -51,13 +52,17 @@ export function addRuns(program: Command, { io, messages: words, done }: Command
     .action(async (run: string, _: unknown, command: Command) => {
       await done((await load()).runRunsShow(run, command.optsWithGlobals<RunsOptions>(), io));
     });
-  addClusterOption(addNodeOptions(runs.command("report").description(words.sub["runs report"]), words), words)
+  const report = addClusterOption(
+    addNodeOptions(runs.command("report").description(words.sub["runs report"]), words),
+    words,
+  )
     .argument("[run]", words.args.run, "last")
-    .addOption(new Option("--format <md|html>", words.options.format).choices(["md", "html"]).default("md"))
+    .addOption(output(words, "md", "html"))
     .option("--out <file>", words.options.outReport)
     .action(async (run: string, _: unknown, command: Command) => {
       await done((await load()).runRunsReport(run, command.optsWithGlobals<RunsReportOptions>(), io));
     });
+  addOptionAliases(report, { "--format": "--output" });
   addClusterOption(addNodeOptions(runs.command("close").description(words.sub["runs close"]), words), words)
     .argument("[run]", words.args.run, "last")
     .option("-y, --yes", words.options.yes)

@@ -1,8 +1,8 @@
 // Shared helpers and types for defining commands.
-import { type Command, Option } from "commander";
+import { type Command, Option, type OptionValues } from "commander";
 import type { cliMessages } from "../report/cli-messages.ts";
 import type { Io } from "./io.ts";
-import { addLiveOptions, addNodeOptions, addRenewOptions } from "./options.ts";
+import { addLiveOptions, addNodeOptions, addRenewOptions, addRunOptions } from "./options.ts";
 
 export type CommandMessages = ReturnType<typeof cliMessages>;
 
@@ -10,6 +10,32 @@ export interface CommandContext {
   readonly io: Io;
   readonly messages: CommandMessages;
   readonly done: (code: Promise<number>) => Promise<void>;
+}
+
+/** Returns a command as it is typed after the program's name, such as `runs list`. For the program, it returns `perennial`. */
+export function commandPath(command: Command): string {
+  return command.parent?.parent ? `${commandPath(command.parent)} ${command.name()}` : command.name();
+}
+
+/** Returns the values of the options, and the names of those on the command line, because a value may equal its default. */
+export function readOptions<T extends OptionValues>(
+  command: Command,
+): T & { readonly givenFlags: readonly string[] } {
+  const values = command.optsWithGlobals<T>();
+  const given = command.options.filter(
+    (option) => command.getOptionValueSourceWithGlobals(option.attributeName()) === "cli",
+  );
+  // `--probe` and `--no-probe` share one value.
+  const typed = given.filter((option) => option.negate === (values[option.attributeName()] === false));
+  return { ...values, givenFlags: typed.flatMap(({ long }) => long ?? []) };
+}
+
+/** Adds the options of a command that creates a plan and runs it. */
+export function addChangeOptions(command: Command, messages: CommandMessages): Command {
+  return addRunOptions(command, messages)
+    .option("--dry-run [client|server]", messages.options.dryRun)
+    .option("--resume", messages.options.resumeFirst)
+    .addOption(output(messages, "table", "json"));
 }
 
 export function output(messages: CommandMessages, ...forms: readonly string[]): Option {
@@ -32,7 +58,7 @@ export function alwaysVerbose(): Option {
 /** Defines a command that can connect to a running node, with the node and probe options. */
 export function liveCommand(
   program: Command,
-  name: "verify" | "apply" | "rotate" | "resume" | "rollback",
+  name: "verify" | "apply" | "repair" | "rotate" | "resume" | "rollback",
   messages: CommandMessages,
 ): Command {
   const restarts = name === "verify" ? "only-looks" : "restarts";

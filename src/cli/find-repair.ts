@@ -2,7 +2,7 @@
 import { type SortedNames, sortNames } from "../app/repair/repair-targets.ts";
 import type { Session } from "../app/session/session.ts";
 import { AppError } from "../core/model/errors.ts";
-import { formatRepairTarget } from "../core/model/in-cluster.ts";
+import { formatRepairTarget, type RepairTarget } from "../core/model/in-cluster.ts";
 import { flags } from "../report/flags.ts";
 import { messagesFor } from "../report/messages.ts";
 import type { Io } from "./io.ts";
@@ -17,18 +17,26 @@ export async function findRepair(
   { options, io, session }: { readonly options: RepairOptions; readonly io: Io; readonly session: Session },
 ): Promise<SortedNames | null> {
   const sorted = await sortNames(session, names, io.now());
-  const [first] = sorted.targets;
-  if (first === undefined) {
+  if (sorted.targets.length === 0) {
     refuseSuspendFlag(options, "needsTarget", io);
     return null;
   }
-  // For a hosted control plane, the kubeconfig selects the hosting cluster, so the target would be ambiguous.
-  if (session.places.some(({ storesObjects }) => storesObjects)) {
-    const reason = messagesFor(io.lang).repair.usage.noEffect(flags.profile, formatRepairTarget(first));
-    throw new AppError("usage", { reason });
-  }
+  refuseHostedProfile(sorted.targets, session, io);
   refuseUnusedOptions(sorted, options, io);
   return sorted;
+}
+
+/** Rejects a hosted control plane. Its kubeconfig selects the hosting cluster, so the targets would be ambiguous. @throws AppError `usage` */
+export function refuseHostedProfile(
+  targets: readonly RepairTarget[],
+  { places }: Session,
+  { lang }: Io,
+): void {
+  if (!places.some(({ storesObjects }) => storesObjects)) return;
+  const { usage, terms } = messagesFor(lang).repair;
+  throw new AppError("usage", {
+    reason: usage.noEffect(flags.profile, terms.list(targets.map(formatRepairTarget))),
+  });
 }
 
 /** Rejects `--suspend-webhooks` for a renewal of certificates on nodes. @throws AppError `usage` */

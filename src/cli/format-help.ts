@@ -1,31 +1,72 @@
-// Lays out `--help`: usage, description, arguments and commands, then examples, then the groups of options.
-import { type Command, Help } from "commander";
+// Lays out `--help` and `--help-all`: usage, description, arguments and commands, then examples, then options.
+import { type Command, Help, type Option } from "commander";
 import type { CommandMessages } from "./command-parts.ts";
-import { helpExamples } from "./help-examples.ts";
+import { selectCommonOptions } from "./common-options.ts";
+import { type HelpExample, helpExamples } from "./help-examples.ts";
 import { assignHelpGroups } from "./help-groups.ts";
 
 /** Returns the help text of a command. commander's own layout would list the options before the commands. */
 export function formatHelp(command: Command, helper: Help, messages: CommandMessages): string {
-  assignHelpGroups(command, messages);
-  const withoutOptions = Object.assign(new Help(), helper, { visibleOptions: () => [] });
-  const examples = helpExamples(command, messages).map(({ caption, line }) => `  # ${caption}\n  ${line}`);
-  return [
-    Help.prototype.formatHelp.call(withoutOptions, command, withoutOptions),
-    ...helper.formatItemList(messages.headings.examples, examples, helper),
-    ...optionLines(command, helper, messages),
-  ].join("\n");
+  const { helpAll = false } = command.optsWithGlobals<{ helpAll?: boolean }>();
+  return (helpAll ? fullHelp : shortHelp)(command, helper, messages).join("\n");
 }
 
-/** Returns the options under their headings. Each group is aligned separately, so that one long flag does not narrow all. */
-function optionLines(command: Command, helper: Help, messages: CommandMessages): readonly string[] {
+function shortHelp(command: Command, helper: Help, messages: CommandMessages): readonly string[] {
+  const visible = helper.visibleOptions(command);
+  const common = selectCommonOptions(command, visible);
+  return [
+    introduction(command, helper, {
+      commandDescription: () => command.summary() || command.description(),
+      subcommandTerm: (child) => child.name(),
+      visibleCommands: () => helper.visibleCommands(command).filter((child) => child.name() !== "help"),
+    }),
+    ...exampleLines(helpExamples(command, messages).slice(0, 2), helper, messages),
+    ...optionLines(messages.headings.options, common, helper),
+    ...(common.length < visible.length ? [messages.moreHelp, ""] : []),
+  ];
+}
+
+function fullHelp(command: Command, helper: Help, messages: CommandMessages): readonly string[] {
+  assignHelpGroups(command, messages);
   const general = messages.headings.options;
   const visible = helper.visibleOptions(command);
-  return [general, ...Object.values(messages.optionGroups)].flatMap((heading) => {
-    const options = visible.filter(({ helpGroupHeading = general }) => helpGroupHeading === heading);
-    const width = Math.max(0, ...options.map(({ flags }) => flags.length));
-    const items = options.map((option) =>
-      helper.formatItem(option.flags, width, helper.optionDescription(option), helper),
-    );
-    return helper.formatItemList(heading, items, helper);
+  return [
+    introduction(command, helper, {}),
+    ...exampleLines(helpExamples(command, messages), helper, messages),
+    ...[general, ...Object.values(messages.optionGroups)].flatMap((heading) => {
+      const options = visible.filter(({ helpGroupHeading = general }) => helpGroupHeading === heading);
+      return optionLines(heading, options, helper);
+    }),
+  ];
+}
+
+/** Returns the usage, description, arguments and subcommands. */
+function introduction(command: Command, helper: Help, overrides: Partial<Help>): string {
+  const withoutOptions = Object.assign(new Help(), helper, overrides, { visibleOptions: () => [] });
+  return Help.prototype.formatHelp.call(withoutOptions, command, withoutOptions);
+}
+
+function exampleLines(
+  examples: readonly HelpExample[],
+  helper: Help,
+  messages: CommandMessages,
+): readonly string[] {
+  const items = examples.map(({ caption, line }) => `  # ${caption}\n  ${line}`);
+  return helper.formatItemList(messages.headings.examples, items, helper);
+}
+
+/** A longer flag gets its own line, so that it does not narrow all descriptions. */
+const maxFlagWidth = 26;
+
+function optionLines(heading: string, options: readonly Option[], helper: Help): readonly string[] {
+  const width = Math.max(
+    0,
+    ...options.map(({ flags }) => flags.length).filter((length) => length <= maxFlagWidth),
+  );
+  const items = options.map((option) => {
+    const format = (term: string): string =>
+      helper.formatItem(term, width, helper.optionDescription(option), helper);
+    return option.flags.length > width ? `  ${option.flags}\n${format("")}` : format(option.flags);
   });
+  return helper.formatItemList(heading, items, helper);
 }

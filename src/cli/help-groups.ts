@@ -1,4 +1,4 @@
-// Assigns commands and options to the headings under which `--help` lists them.
+// Assigns commands and options to the headings under which `--help-all` lists them.
 import type { Command } from "commander";
 import type { CommandMessages } from "./command-parts.ts";
 
@@ -8,7 +8,7 @@ type Groups<Key extends "commandGroups" | "optionGroups"> = Readonly<
 
 const commandGroups: Groups<"commandGroups"> = {
   check: ["check", "inspect", "verify", "copies", "diagnose", "collect"],
-  renew: ["plan", "renew", "apply", "rotate"],
+  renew: ["plan", "renew", "apply", "repair", "csr", "rotate"],
   runs: ["resume", "rollback", "runs"],
   automation: ["job", "serve"],
   setup: ["init", "profile", "lab"],
@@ -19,11 +19,10 @@ const commandGroups: Groups<"commandGroups"> = {
 const optionGroups: Groups<"optionGroups"> = {
   certificates: ["all", "within", "validity", "keep-key", "key-algorithm", "add-san"],
   ca: [
-    "authority",
-    "authority-key",
-    "authority-validity",
-    "recreate-authority",
-    "csr-dir",
+    "ca",
+    "ca-key",
+    "ca-validity",
+    "recreate-ca",
     "signed",
     "revoke-now",
     "lost-key",

@@ -83,9 +83,9 @@ function reportLeftOutCertificates(
   }
   if (unread.length > 0) io.err(`error: ${messages.leftOutUnread(unread.length)}\n`);
   for (const name of missingAuthorities(leftOut))
-    io.err(`hint: ${commandLine(["renew", flags.recreateAuthority, name], targetArgs)}\n`);
+    io.err(`hint: ${commandLine(["renew", flags.recreateCa, name], targetArgs)}\n`);
   if (awaitsOnlyCsrs(plan, leftOut) && code === exitCodes.ok && options.root === "/") {
-    const command = commandLine(["renew", "kubelet-csrs"], targetArgs);
+    const command = commandLine(["csr", "approve"], targetArgs);
     if (options.output === "json") io.err(`hint: ${command}\n`);
     else io.out(`${messagesFor(io.lang).nextStep.here(command)}\n`);
     return exitCodes.attention;
@@ -150,7 +150,7 @@ function isUnread({ decision }: SkippedCertificate): boolean {
   );
 }
 
-/** Returns the missing CAs that `--recreate-authority` can restore or recreate. */
+/** Returns the missing CAs that `--recreate-ca` can restore or recreate. */
 function missingAuthorities(leftOut: readonly SkippedCertificate[]): readonly string[] {
   const names = leftOut.flatMap(({ decision }) =>
     decision.reasons.flatMap((reason) =>

@@ -3,6 +3,7 @@ import { encodeError } from "../core/model/encode-records.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import { workerCommand } from "../app/worker-protocol.ts";
 import { type Language, chooseLanguage, isLanguage } from "../report/language.ts";
+import { commandPath } from "./command-parts.ts";
 import { exitCodeOfError, exitCodeOfSignal, exitCodes } from "./exit-codes.ts";
 import { translateKubeadmArgs } from "./kubeadm-syntax.ts";
 import type { Io } from "./io.ts";
@@ -14,7 +15,10 @@ import { findTypedCommand, explainUsage } from "./usage-errors.ts";
 
 /** Runs one command line; resolves to the exit code. */
 export async function main(typed: readonly string[], io: Io): Promise<number> {
-  const words = translateKubeadmArgs(typed);
+  // commander has only one help option. `--help-all` selects its layout.
+  const words = translateKubeadmArgs(typed).flatMap((word) =>
+    word === "--help-all" ? [word, "--help"] : word,
+  );
   let exitCode: number = exitCodes.ok;
   let targetArgs: readonly string[] = [];
   const finish = (code: number): void => {
@@ -26,9 +30,7 @@ export async function main(typed: readonly string[], io: Io): Promise<number> {
   program.hook("preAction", (_, command) => {
     // For `lab`, --runtime configures the lab and does not select a node.
     targetArgs = path[0] === "lab" ? [] : nodeArgumentsIn(command.optsWithGlobals());
-    const { parent } = command;
-    const name = parent && parent !== program ? `${parent.name()} ${command.name()}` : command.name();
-    reportUnusedFlags(name, command.optsWithGlobals(), io);
+    reportUnusedFlags(commandPath(command), command.optsWithGlobals(), io);
   });
   const changes = changing[path.join(" ")] ?? "nothing";
   try {
@@ -53,6 +55,10 @@ async function withoutApiFile(args: readonly string[]): Promise<readonly string[
 const changing: Readonly<Record<string, "run" | "other">> = {
   renew: "run",
   apply: "run",
+  repair: "run",
+  "csr install": "run",
+  "csr approve": "run",
+  "csr generate": "other",
   rotate: "run",
   "rotate finish": "run",
   resume: "run",

@@ -2,6 +2,7 @@
 import type { Command } from "commander";
 import type { CliMessages } from "../report/cli-messages.ts";
 import { flags } from "../report/flags.ts";
+import { addOptionAliases } from "./option-aliases.ts";
 
 export interface NodeOptions {
   readonly root: string;
@@ -28,20 +29,20 @@ export interface NodeOptions {
 
 export interface RenewOptions extends NodeOptions {
   readonly all?: boolean;
-  readonly within: string;
+  readonly within?: string;
   readonly validity?: string;
   readonly keepKey?: boolean;
   readonly keyAlgorithm?: string;
-  readonly addSan: readonly string[];
+  readonly addSan?: readonly string[];
   /** False for `--no-snapshot`. */
   readonly snapshot?: boolean;
   readonly process?: readonly string[];
   readonly backupTo?: string;
   readonly backupRecipient?: readonly string[];
-  readonly recreateAuthority?: readonly string[];
-  readonly authority?: readonly string[];
-  readonly authorityKey?: string;
-  readonly authorityValidity?: string;
+  readonly recreateCa?: readonly string[];
+  readonly ca?: readonly string[];
+  readonly caKey?: string;
+  readonly caValidity?: string;
   readonly acceptClock?: boolean;
   readonly copies?: string;
   readonly copy?: readonly string[];
@@ -68,17 +69,33 @@ export function addNodeOptions(command: Command, { options }: CliMessages): Comm
 
 export function addRenewOptions(command: Command, messages: CliMessages): Command {
   const { options } = messages;
-  return addNodeOptions(command, messages)
+  addSelectionOptions(addNodeOptions(command, messages), messages)
+    .option("--validity <duration>", options.validity)
+    .option("--ca <name>", options.authority, collect, [])
+    .option("--ca-key <file>", options.authorityKey)
+    .option("--ca-validity <duration>", options.authorityValidity)
+    .option("--recreate-ca <name>", options.recreateAuthority, collect, []);
+  return addOptionAliases(addInstallOptions(command, messages), {
+    "--authority": "--ca",
+    "--authority-key": "--ca-key",
+    "--authority-validity": "--ca-validity",
+    "--recreate-authority": "--recreate-ca",
+  });
+}
+
+/** Adds the options that select leaf certificates, their keys and their names. */
+export function addSelectionOptions(command: Command, { options }: CliMessages): Command {
+  return command
     .option("--all", options.all)
     .option("--within <duration>", options.within, defaultWithin)
-    .option("--validity <duration>", options.validity)
     .option("--keep-key", options.keepKey)
     .option("--key-algorithm <name>", options.keyAlgorithm)
-    .option("--add-san <name>", options.addSan, collect, [])
-    .option("--authority <name>", options.authority, collect, [])
-    .option("--authority-key <file>", options.authorityKey)
-    .option("--authority-validity <duration>", options.authorityValidity)
-    .option("--recreate-authority <name>", options.recreateAuthority, collect, [])
+    .option("--add-san <name>", options.addSan, collect, []);
+}
+
+/** Adds the options that control how new certificates are installed. */
+export function addInstallOptions(command: Command, { options }: CliMessages): Command {
+  return command
     .option("--copies <known|all|none>", options.copies)
     .option("--copy <object>", options.copy, collect, [])
     .option("--restart-workloads", options.restartWorkloads)
@@ -105,6 +122,10 @@ export const clusterCommands: ReadonlySet<string> = new Set([
   "plan",
   "renew",
   "apply",
+  "repair",
+  "csr generate",
+  "csr install",
+  "csr approve",
   "rotate",
   "rotate status",
   "rotate finish",

@@ -9,6 +9,7 @@ import { hasWork } from "../core/plan/copies/stage-plan.ts";
 import { findSkippedCertificates } from "../core/plan/skipped-certificates.ts";
 import { hasDueCertificates } from "../core/plan/copies/stage-plan.ts";
 import { hasChanges } from "../core/plan/steps.ts";
+import { repairVerb } from "../report/advice/commands/repair-targets.ts";
 import { type CliMessages, cliMessages } from "../report/cli-messages.ts";
 import { renderJson, renderYaml } from "../report/data-text.ts";
 import { flags } from "../report/flags.ts";
@@ -92,17 +93,18 @@ function planAs(plan: Plan, context: PlanOutputContext<ShownOptions>): string {
     plan,
     context,
     options.out === undefined
-      ? { next: toRenewCommand(io.args), ...(context.step && { step: context.step }) }
+      ? { next: toRunCommand(io.args, plan), ...(context.step && { step: context.step }) }
       : {},
   );
 }
 
 /** Converts the arguments of a `plan` or dry run into the command that performs it. */
-function toRenewCommand(args: readonly string[]): string {
+function toRunCommand(args: readonly string[], { repair }: Plan): string {
+  const verb = repair === undefined ? "renew" : repairVerb(repair.targets);
   const isOfPlan = /^--(?:dry-run|runbook|detailed-exitcode)(?:=|$)/;
   const kept = translateKubeadmArgs(args)
     .filter((word) => !isOfPlan.test(word))
-    .map((word) => (word === "plan" ? "renew" : word));
+    .flatMap((word) => (word === "plan" ? verb.split(" ") : word));
   return `${programName()} ${kept.map(shellQuote).join(" ")}`;
 }
 

@@ -5,6 +5,7 @@ import { AppError } from "../core/model/errors.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { renderJson, renderYaml } from "../report/data-text.ts";
 import { addRenewCommands } from "./add-renew-commands.ts";
+import { addCsr } from "./add-csr.ts";
 import { addJob } from "./add-job.ts";
 import { addLab } from "./add-lab.ts";
 import {
@@ -15,10 +16,11 @@ import {
   addCheckAndInspect,
   addVerify,
 } from "./add-read-commands.ts";
+import { addRepair } from "./add-repair.ts";
 import { addRotate } from "./add-rotate.ts";
 import { addRuns } from "./add-runs.ts";
 import { addServe } from "./add-serve.ts";
-import { output, type CommandContext, type CommandMessages } from "./command-parts.ts";
+import { commandPath, output, type CommandContext, type CommandMessages } from "./command-parts.ts";
 import type { Shell } from "./commands/completion.ts";
 import { closestName } from "../report/closest-name.ts";
 import type { Io } from "./io.ts";
@@ -43,6 +45,8 @@ const groups = [
   { commands: ["diagnose"], add: addDiagnose },
   { commands: ["collect"], add: addCollect },
   { commands: ["plan", "renew", "apply"], add: addRenewCommands },
+  { commands: ["repair"], add: addRepair },
+  { commands: ["csr"], add: addCsr },
   { commands: ["rotate"], add: addRotate },
   { commands: ["resume", "rollback", "runs"], add: addRuns },
   { commands: ["job"], add: addJob },
@@ -70,6 +74,7 @@ export function createProgram(io: Io, finish: Finish, first?: string): Command {
     .description(`${words.tool}\n\n${words.withoutCommand}`)
     .usage("[options] [command]")
     .addOption(languageOption(words))
+    .option("--help-all", words.helpAll)
     .version(`perennial ${toolVersion}`, "-V, --version", words.commands.version)
     .showSuggestionAfterError(true)
     .enablePositionalOptions(false);
@@ -82,9 +87,11 @@ export function createProgram(io: Io, finish: Finish, first?: string): Command {
     return done(runOverview({ ...options, within: "30d" }, io));
   });
   program.hook("preAction", (_, command) => {
-    const { parent } = command;
-    const name = parent && parent !== program ? `${parent.name()} ${command.name()}` : command.name();
-    refuseMisplaced(name, command.optsWithGlobals<Partial<NodeOptions> & PlanningOptions>(), words);
+    refuseMisplaced(
+      commandPath(command),
+      command.optsWithGlobals<Partial<NodeOptions> & PlanningOptions>(),
+      words,
+    );
     const { within = "" } = command.opts<{ within?: string }>();
     const months = readAsMonths(within);
     if (months !== null) io.err(words.warning(words.minutesNotMonths("--within", within, months)));

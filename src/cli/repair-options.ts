@@ -1,7 +1,12 @@
 // Validates the options of a repair inside the cluster, and enforces the approvals that `--yes` does not give.
 import type { SortedNames } from "../app/repair/repair-targets.ts";
 import { AppError } from "../core/model/errors.ts";
-import { formatRepairTarget, type RepairTarget, repairTargetFor } from "../core/model/in-cluster.ts";
+import {
+  formatRepairTarget,
+  isCsrTarget,
+  type RepairTarget,
+  repairTargetFor,
+} from "../core/model/in-cluster.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { listRepairSteps } from "../core/plan/repair/to-plan.ts";
 import { safeText } from "../report/escape.ts";
@@ -28,10 +33,6 @@ const repairFlags: ReadonlySet<string> = new Set(
 );
 
 const backendFlags: ReadonlySet<string> = new Set([flags.validity, flags.suspendWebhooks]);
-
-function isCsrTarget({ kind }: RepairTarget): boolean {
-  return kind === "csr" || kind === "kubelet-csrs";
-}
 
 /** Rejects certificate names next to repair targets, and options that have no effect on them. @throws AppError `usage` */
 export function refuseUnusedOptions(

@@ -13,7 +13,7 @@ import { flags } from "../report/flags.ts";
 import { parseCopiesRequest } from "./copies-request.ts";
 import { parseDuration } from "./durations.ts";
 import type { Io } from "./io.ts";
-import type { NodeOptions, RenewOptions } from "./options.ts";
+import { defaultWithin, type NodeOptions, type RenewOptions } from "./options.ts";
 import { parseProcessCommands } from "./process-commands.ts";
 
 /** Loads the node that `--facts FILE` describes; `-` is stdin. @throws AppError `usage`, `input-unreadable`, `facts-damaged` */
@@ -66,14 +66,14 @@ export function buildRenewRequest(names: readonly string[], options: RenewOption
   return {
     names: names.filter((name) => name !== "all"),
     all: isAll,
-    withinSeconds: parseDuration(options.within),
+    withinSeconds: parseDuration(options.within ?? defaultWithin),
     validitySeconds:
       options.validity === undefined ? defaultValiditySeconds : positive(flags.validity, options.validity),
     validityIsExplicit: options.validity !== undefined,
     keepKey: options.keepKey === true,
     keyAlgorithm: options.keyAlgorithm ?? null,
-    addSans: options.addSan.map(parseSan),
-    recreateAuthorities: (options.recreateAuthority ?? []).map(parseAuthority),
+    addSans: (options.addSan ?? []).map(parseSan),
+    recreateAuthorities: (options.recreateCa ?? []).map(parseAuthority),
     ...authoritiesOf(options),
     allowLinksTo: options.allowLinksTo ?? [],
     ...(options.snapshot === false ? { noSnapshot: true } : {}),
@@ -115,33 +115,29 @@ function parseAuthority(text: string): { readonly name: string; readonly anew: b
   const [, name = "", mode] = /^([^=]+)(?:=(.*))?$/s.exec(text) ?? [];
   if (name !== "" && (mode === undefined || mode === "new")) return { name, anew: mode === "new" };
   throw new AppError("value-invalid", {
-    what: "--recreate-authority",
+    what: "--recreate-ca",
     value: text,
     expected: "front-proxy-ca or front-proxy-ca=new",
   });
 }
 
-/** Parses `--authority`, and the two options that require it: `--authority-key` and `--authority-validity`. */
+/** Parses `--ca`, and the two options that require it: `--ca-key` and `--ca-validity`. */
 function authoritiesOf({
-  authority = [],
-  authorityKey,
-  authorityValidity,
+  ca: authority = [],
+  caKey: authorityKey,
+  caValidity: authorityValidity,
 }: RenewOptions): Pick<RenewRequest, "authorities" | "authorityKey" | "authorityValiditySeconds"> {
   const dependentFlag =
-    authorityKey === undefined
-      ? authorityValidity === undefined
-        ? null
-        : flags.authorityValidity
-      : flags.authorityKey;
+    authorityKey === undefined ? (authorityValidity === undefined ? null : flags.caValidity) : flags.caKey;
   if (authority.length === 0 && dependentFlag !== null)
-    throw new AppError("usage", { reason: makeReason("{} needs {}", dependentFlag, flags.authority) });
+    throw new AppError("usage", { reason: makeReason("{} needs {}", dependentFlag, flags.ca) });
   if (authority.length === 0) return {};
   return {
     authorities: [...new Set(authority)],
     ...(authorityKey === undefined ? {} : { authorityKey: formatAddress(keyAddress(authorityKey)) }),
     ...(authorityValidity === undefined
       ? {}
-      : { authorityValiditySeconds: positive(flags.authorityValidity, authorityValidity) }),
+      : { authorityValiditySeconds: positive(flags.caValidity, authorityValidity) }),
   };
 }
 
@@ -151,7 +147,7 @@ function keyAddress(text: string): StoredAddress {
   return node === "" ? { store: "answer", node: "", path: resolve(text) } : fileAddress(node, path);
 }
 
-function positive(flag: "--validity" | "--authority-validity", text: string): number {
+function positive(flag: "--validity" | "--ca-validity", text: string): number {
   const seconds = parseDuration(text);
   if (seconds > 0) return seconds;
   throw new AppError("value-invalid", { what: flag, value: text, expected: "more than nothing" });

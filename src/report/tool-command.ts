@@ -88,7 +88,7 @@ const withValue: ReadonlySet<string> = new Set([
 /** The options that each command accepts (see test/cli/hints.test.ts). Other commands accept `clusterWords` and `fileWords`. */
 const optionsByCommand: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(
-    ["plan", "renew", "apply", "rotate", "resume", "rollback"].map((command) => [
+    ["plan", "renew", "apply", "repair", "csr", "rotate", "resume", "rollback"].map((command) => [
       command,
       [...clusterWords, ...fileWords, ...liveWords],
     ]),

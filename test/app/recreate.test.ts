@@ -162,14 +162,7 @@ describe("a half-finished manual renewal (kubeadm-half-done)", () => {
   it("restores the old front-proxy CA byte for byte on request", needs("openssl"), async () => {
     const root = fixture("kubeadm-half-done/m1");
     const before = snapshotTree(root);
-    const words = [
-      "renew",
-      "--yes",
-      "--recreate-authority",
-      "front-proxy-ca",
-      "--key-algorithm",
-      "ECDSA-P256",
-    ];
+    const words = ["renew", "--yes", "--recreate-ca", "front-proxy-ca", "--key-algorithm", "ECDSA-P256"];
     const { code, out } = await runCli([...words, "--root", root]);
     expect(code).toBe(0);
     expect(out).toContain(

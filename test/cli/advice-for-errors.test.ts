@@ -453,7 +453,7 @@ function withSignedCertificate(
     const files = `-in ${team.requests}/apiserver.csr -CA ${team.certificate} -CAkey ${team.key} -days 365 -out ${team.answers}/apiserver.crt`;
     const shell: Shell = (command) => {
       if (command.startsWith("openssl")) return localShell()(`${command} ${files}`);
-      if (command.includes("--signed") && readdirSync(team.answers).length === 0) signAll(team);
+      if (command.includes("csr install") && readdirSync(team.answers).length === 0) signAll(team);
       return localShell()(command);
     };
     return {
@@ -473,7 +473,7 @@ function withExternalKey(isReplaced: boolean): Prepare {
   return (root) => {
     const { key } = caTeamOf(root);
     if (isReplaced) copyFileSync(pki(root, "etcd/ca.key"), pki(root, "ca.key"));
-    return { ask: ["renew", "--authority", "ca", "--yes"], fill: { FILE: key }, shows: done };
+    return { ask: ["renew", "--ca", "ca", "--yes"], fill: { FILE: key }, shows: done };
   };
 }
 
@@ -642,7 +642,7 @@ const planScenes: Scenes = {
     shows: done,
   }),
   "refusal authority-not-recreatable: perennial check": () => ({
-    ask: ["plan", "--recreate-authority", "front-proxy-ca"],
+    ask: ["plan", "--recreate-ca", "front-proxy-ca"],
   }),
   "refusal missing-not-recreated: perennial runs list": (root) => {
     for (const name of ["apiserver.crt", "../manifests/kube-apiserver.yaml"]) rmSync(pki(root, name));
@@ -655,7 +655,7 @@ const planScenes: Scenes = {
   "refusal externally-managed: perennial renew": (root) => {
     const team = caTeamOf(root);
     const shell: Shell = (command) => {
-      if (command.includes("--signed")) signAll({ ...team, answers: team.requests });
+      if (command.includes("csr install")) signAll({ ...team, answers: team.requests });
       return localShell()(command);
     };
     return { ask: renewal, fill: { DIR: team.requests }, shell, shows: done };

@@ -153,7 +153,7 @@ describe("expired CAs", () => {
 
   it("are renewed by the advised command, with all certificates that they signed", async () => {
     const root = await controlPlane(expired);
-    const command = `renew --authority ca --authority etcd-ca --authority front-proxy-ca --root ${root}`;
+    const command = `renew --ca ca --ca etcd-ca --ca front-proxy-ca --root ${root}`;
     for (const args of [[], ["check"]]) {
       const { out } = await runOn(root, ...args);
       expect(out).toMatch(new RegExp(`next: perennial ${command}$`, "im"));

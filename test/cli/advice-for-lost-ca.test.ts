@@ -62,7 +62,7 @@ describe("restoring a lost CA from another control-plane node", needs("ssh-passw
     const { root, answer } = await without("etcd/ca.crt", "etcd/ca.key");
     await typeAdvice(
       "refusal authority-not-recreatable: scp",
-      answer("plan", "--recreate-authority", "etcd-ca"),
+      answer("plan", "--recreate-ca", "etcd-ca"),
       typing,
     );
     expect(await linesOf(root, Date.now())).toEqual([]);

@@ -10,8 +10,8 @@ import { expiredClient, putPair } from "../support/unlisted-leaves.ts";
 import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 
 const expired = { caValiditySeconds: (5 * day) / 1000 };
-const renewal = (name: string): readonly string[] => ["renew", "--authority", name, "--yes"];
-const everyCa = [...renewal("ca"), "--authority", "etcd-ca", "--authority", "front-proxy-ca"];
+const renewal = (name: string): readonly string[] => ["renew", "--ca", name, "--yes"];
+const everyCa = [...renewal("ca"), "--ca", "etcd-ca", "--ca", "front-proxy-ca"];
 const lastLines = (out: string, count: number): readonly string[] => out.trimEnd().split("\n").slice(-count);
 
 describe("the closing lines of a run that renewed the cluster CA", () => {

@@ -57,8 +57,8 @@ describe("the advice about the inside of a cluster", needs("api-server", "kubect
       .map(({ actions }) => actions.at(-1)?.command ?? "");
     const options = `--kubeconfig ${made.server.kubeconfig}`;
     expect(commands).toEqual([
-      `perennial renew webhook/guard ${options} --suspend-webhooks`,
-      `perennial renew webhook/policy ${options}`,
+      `perennial repair webhook/guard ${options} --suspend-webhooks`,
+      `perennial repair webhook/policy ${options}`,
     ]);
     for (const command of commands)
       expect(await made.shell(`${command} --dry-run`)).toMatchObject({ code: 0, err: "" });

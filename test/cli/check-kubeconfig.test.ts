@@ -109,7 +109,7 @@ describe("a cluster with an expired webhook", needs("api-server"), () => {
     expect(result).toMatchObject({ code: 3, err: "" });
     expect(result.out).toContain("requests for jobs.batch are rejected");
     expect(result.out).toContain(words.skippedNodes({ because: "not-a-node" }));
-    expect(lastLine(result)).toMatch(`: perennial renew webhook/policy --kubeconfig ${cluster.kubeconfig}`);
+    expect(lastLine(result)).toMatch(`: perennial repair webhook/policy --kubeconfig ${cluster.kubeconfig}`);
     expect(lastLine(result)).not.toContain("probe");
   });
 
@@ -182,7 +182,7 @@ describe("a cluster with an expired webhook", needs("api-server"), () => {
     writeFileSync(file, `${head}\nkubeconfig: ${cluster.kubeconfig}\nnamespaces: [logs]\n`);
     const result = await run("check", "-f", file, "--no-probe", "-o", "json");
     expect(parse(result).perennial).toMatchObject({ cluster: "managed", exitCode: 0 });
-    expect(lastLine(await run("verify", "-f", file, "-n", "shop"))).toMatch(/renew webhook\/policy -f \S+$/);
+    expect(lastLine(await run("verify", "-f", file, "-n", "shop"))).toMatch(/repair webhook\/policy -f \S+$/);
   });
 
   it.each(["renew --yes", "renew all", "plan", "diagnose"])("cannot be the target of %s", async (command) => {
@@ -197,7 +197,7 @@ describe("a cluster with an expired webhook", needs("api-server"), () => {
     const output = await typeAdvice("error needs-nodes: perennial check", () => withKubeconfig("plan"), {
       shell,
     });
-    expect(output).toContain("renew webhook/policy");
+    expect(output).toContain("repair webhook/policy");
   });
 
   it("has a state directory that no other server or CA shares", async () => {

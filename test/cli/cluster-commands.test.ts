@@ -45,12 +45,12 @@ describe("an external CA", () => {
     const again = args.join(" ");
     for (const command of [[], ["check"]]) {
       const { out } = await runCli([...command, ...args], { now, lang });
-      expect(out).toContain(`perennial renew --csr-dir requests ${again}`);
+      expect(out).toContain(`perennial csr generate --out requests ${again}`);
     }
     const refused = await runCli(["plan", "m2/apiserver", ...args], { now, lang });
     expect(refused.code).toBe(4);
-    expect(refused.err).toContain(`perennial renew m2/apiserver --csr-dir DIR ${again}`);
-    expect(refused.err).toContain(`perennial renew --signed DIR ${again}`);
+    expect(refused.err).toContain(`perennial csr generate m2/apiserver --out DIR ${again}`);
+    expect(refused.err).toContain(`perennial csr install DIR ${again}`);
   });
 
   it("is counted once, and may be a lost key if its certificates have expired", async () => {
@@ -69,7 +69,7 @@ describe("an external CA", () => {
     const next = nextStep({ ...situation, restartsProcesses: true });
     const context = { at: now, nodes: ["m1"], root: "/", next };
     expect(nextStepToJson(next, context).actions.map(({ command }) => command)).toEqual([
-      "perennial renew --csr-dir requests",
+      "perennial csr generate --out requests",
     ]);
     const [first, ...others] = findings.filter(({ code }) => code === "certificate-expired");
     const actions = adviseGroup([first!, ...others], toAdviceScope(context));
@@ -79,8 +79,8 @@ describe("an external CA", () => {
   it("is one hint for all nodes in a refusal, which ends with the lost key", async () => {
     const { err } = await runCli(["renew", "apiserver", "--yes", ...args], { now });
     expect(err.match(/(?<=^hint: .*: perennial ).*(?= -f)/gm)).toEqual([
-      "renew m1/apiserver m2/apiserver m3/apiserver --csr-dir DIR",
-      "renew --signed DIR",
+      "csr generate m1/apiserver m2/apiserver m3/apiserver --out DIR",
+      "csr install DIR",
       "rotate ca --lost-key --restart-workloads",
     ]);
   });
@@ -146,7 +146,7 @@ describe("Chinese output", () => {
 
   it("has no help line that begins with closing punctuation", async () => {
     for (const command of ["plan", "renew", "check", "runs report"]) {
-      const { out } = await runCli([...command.split(" "), "--help"], { lang: "zh", width: 80 });
+      const { out } = await runCli([...command.split(" "), "--help-all"], { lang: "zh", width: 80 });
       expect(out).not.toMatch(/^\s*[，。；：、）]/mu);
       expect(out).toMatch(/^用法：perennial/);
       expect(out).not.toContain("(default");

@@ -75,9 +75,7 @@ describe("three control-plane nodes with an external CA", () => {
       expect(requested).toMatchObject({ code: 0, err: "" });
       expect(requested.out).toContain("6 CSRs in ");
       expect(requested.out).toContain(`${cliEn.requests.keysOnNodes}\n`);
-      expect(requested.out).toContain(
-        cliEn.requests.next(`perennial renew --signed ${here.team.requests} -f `),
-      );
+      expect(requested.out).toContain(cliEn.requests.next(`perennial csr install ${here.team.requests} -f `));
       expect(readdirSync(here.team.requests).toSorted()).toEqual(
         names.flatMap((name) => [`${name}.admin.conf.csr`, `${name}.apiserver.csr`]),
       );
@@ -232,14 +230,14 @@ describe("three control-plane nodes with an external CA", () => {
     expect(renewed.err).toMatch(
       regex`${catalogPattern(cliEn.leftOut, "m2/apiserver", "")}${catalogPattern(en.plan.keepReasons["externally-managed"], { authority: "ca" })}\n`,
     );
-    expect(renewed.err).toMatch(/hint: .*perennial renew --csr-dir DIR --all -f \S+prod\.yaml/);
+    expect(renewed.err).toMatch(/hint: .*perennial csr generate --out DIR --all -f \S+prod\.yaml/);
     expect(renewed.err).toMatch(
       /hint: .*perennial rotate ca .*--lost-key --restart-workloads -f \S+prod\.yaml/,
     );
     await requestCsrs(here, "--all", ...ecdsa);
     const again = await runCli(here.words("renew", "--all", "--yes", ...ecdsa));
     expect(again.err).toMatch(
-      regex`hint: ${catalogPattern(cliEn.askedAlready, "perennial renew --signed DIR -f")}`,
+      regex`hint: ${catalogPattern(cliEn.askedAlready, "perennial csr install DIR -f")}`,
     );
   });
 

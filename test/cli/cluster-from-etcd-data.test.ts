@@ -106,7 +106,7 @@ describe("a single control-plane node behind a load balancer", needs("etcd", "et
     "is advised by %j to renew an expired CA on its workers too",
     async (command) => {
       const { out, err } = await runCli([...command, "--root", root], { now: Date.UTC(2040, 0, 1) });
-      const renewals = `${out}${err}`.replaceAll(/ *\\?\n +/g, " ").match(/perennial renew .*--authority.*/g);
+      const renewals = `${out}${err}`.replaceAll(/ *\\?\n +/g, " ").match(/perennial renew .*--ca.*/g);
       expect(renewals, out + err).not.toBeNull();
       expect(
         renewals?.filter((renewal) => !renewal.includes("-f cluster.yaml")),

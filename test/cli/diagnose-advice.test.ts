@@ -70,7 +70,7 @@ describe("following the advice of diagnose", () => {
     const root = fixture("kubeadm-half-done/m1");
     expect(
       await followAdvice(root, "open /etc/kubernetes/pki/apiserver.crt: no such file or directory"),
-    ).toEqual(["perennial renew --recreate-authority front-proxy-ca --root ROOT"]);
+    ).toEqual(["perennial renew --recreate-ca front-proxy-ca --root ROOT"]);
   });
 
   it("creates CSRs for certificates that an external CA must sign", async () => {
@@ -80,7 +80,7 @@ describe("following the advice of diagnose", () => {
     const { code } = await runCli(["renew", "--yes", "--root", root]);
     expect(code).not.toBe(4);
     const then = await diagnosed(root, "x509: certificate has expired or is not yet valid");
-    expect(then.next.command).toBe(`perennial renew --csr-dir requests --root ${root}`);
+    expect(then.next.command).toBe(`perennial csr generate --out requests --root ${root}`);
   });
 
   it("never leads to a renewal that an expired CA makes useless", async () => {
@@ -92,10 +92,10 @@ describe("following the advice of diagnose", () => {
       at,
     );
     expect(diagnoses[0]?.cause).toBe("authority-expired");
-    const command = `perennial renew --authority ca --authority etcd-ca --authority front-proxy-ca --root ${root}`;
+    const command = `perennial renew --ca ca --ca etcd-ca --ca front-proxy-ca --root ${root}`;
     expect(next.command).toBe(command);
     const renewals = diagnoses.flatMap((one) => one.next).filter((each) => each.includes("renew"));
-    expect(renewals.filter((each) => !each.includes("--authority"))).toEqual([]);
+    expect(renewals.filter((each) => !each.includes("--ca"))).toEqual([]);
   });
 
   it.each([

@@ -38,11 +38,11 @@ async function site(): Promise<Site> {
 }
 
 function requestCsrs({ root, team }: Site, ...args: readonly string[]): Promise<CliResult> {
-  return on(root, "renew", "--csr-dir", team.requests, ...args);
+  return on(root, "csr", "generate", "--out", team.requests, ...args);
 }
 
 function install({ root, team }: Site, ...args: readonly string[]): Promise<CliResult> {
-  return on(root, "renew", "--signed", team.answers, "--yes", ...args);
+  return on(root, "csr", "install", team.answers, "--yes", ...args);
 }
 
 function pendingFiles({ root }: Site): readonly string[] {
@@ -109,11 +109,11 @@ describe("a node with an external CA", () => {
     expect(renewed.err).toMatch(
       regex`${catalogPattern(cliEn.leftOut, "m1/apiserver", "")}${catalogPattern(en.plan.keepReasons["externally-managed"], { authority: "ca" })}\n`,
     );
-    expect(renewed.err).toContain(`perennial renew --csr-dir DIR --all --root ${here.root}, then`);
+    expect(renewed.err).toContain(`perennial csr generate --out DIR --all --root ${here.root}, then`);
     await requestCsrs(here, "--all");
     const again = await on(here.root, "renew", "--all", "--yes");
     expect(again.err).toMatch(
-      regex`hint: ${catalogPattern(cliEn.askedAlready, "perennial renew --signed DIR --root")}`,
+      regex`hint: ${catalogPattern(cliEn.askedAlready, "perennial csr install DIR --root")}`,
     );
   });
 
@@ -137,7 +137,7 @@ describe("a node with an external CA", () => {
     await requestCsrs(here, "apiserver", "--keep-key");
     expect(pendingFiles(here)).toEqual([]);
     signOne(here.team, "apiserver");
-    expect((await install(here)).err).toContain(`--signed ${here.team.answers} --keep-key`);
+    expect((await install(here)).err).toContain(`csr install ${here.team.answers} --keep-key`);
     expect(await install(here, "--keep-key")).toMatchObject({ code: 0, err: "" });
     expect(readFileSync(pki(here.root, "apiserver.key"))).toEqual(key);
   });
@@ -219,7 +219,7 @@ describe("a node with an external CA", () => {
     expect((await on(root, "check")).code).toBe(3);
     const first = await on(root, "renew", "--yes");
     expect(first.code).toBe(3);
-    expect(first.err).toContain(`perennial renew --csr-dir DIR --root ${root}, then`);
+    expect(first.err).toContain(`perennial csr generate --out DIR --root ${root}, then`);
     expect(await requestCsrs(here)).toMatchObject({ code: 0, err: "" });
     expect(
       signAll(team)
@@ -381,7 +381,7 @@ describe("a wrong signed certificate", needs("openssl"), () => {
     await requestCsrs(here, "apiserver");
     signOne(here.team, "apiserver");
     const before = wholeTree(here.root);
-    const args = ["renew", "--signed", here.team.answers, "--yes", "--root", here.root];
+    const args = ["csr", "install", here.team.answers, "--yes", "--root", here.root];
     const { code, err } = await runCli(args, { now: Date.now() - 86_400_000 });
     expect(err).toMatch(
       catalogPattern(en.refusals["answer-not-yet-valid"], { address: `/${anyText}apiserver.crt` }),

@@ -1,62 +1,54 @@
-// The layout of `--help`, and the examples in it.
-import type { Command } from "commander";
+// The layout of `--help` and `--help-all`, their examples, and the released spellings that they hide.
 import { describe, expect, it } from "vitest";
-import type { Io } from "../../src/cli/io.ts";
-import { createProgram } from "../../src/cli/program.ts";
+import { commandPath } from "../../src/cli/command-parts.ts";
 import { displayWidth } from "../../src/core/model/display-width.ts";
 import { runCli } from "../support/cli.ts";
+import { createTestProgram, listCommands, parseCommand } from "../support/parse-command.ts";
 
-const newProgram = (): Command => createProgram({ lang: "en" } as Io, () => {});
+const commands = listCommands(createTestProgram());
+const paths = commands.map(commandPath);
 
-const mainCommands = newProgram()
-  .commands.map((command) => command.name())
-  .filter((name) => !["version", "completion", "manual"].includes(name));
-
-async function help(command: string, lang: "en" | "zh" = "en"): Promise<string> {
-  const { code, out } = await runCli(command === "" ? ["--help"] : [command, "--help"], { lang });
+async function help(path: string, flag: string, lang: "en" | "zh" = "en"): Promise<string> {
+  const { code, out } = await runCli([...(path === "perennial" ? [] : path.split(" ")), flag], { lang });
   expect(code).toBe(0);
   return out;
 }
 
-/** Parses a command line with every action replaced, and returns the top-level command that would run ("" for the overview). */
-async function parse(args: readonly string[]): Promise<string | undefined> {
-  const program = newProgram();
-  let selected: string | undefined;
-  const replaceActions = (command: Command, name: string): void => {
-    if (command.commands.length === 0 || command.registeredArguments.length > 0)
-      command.action(() => void (selected = name));
-    for (const child of command.commands) replaceActions(child, name);
-  };
-  for (const command of program.commands) replaceActions(command, command.name());
-  program.action((unknown: readonly string[]) => void (selected = unknown.length === 0 ? "" : undefined));
-  await program.parseAsync([...args], { from: "user" });
-  return selected;
+function findExamples(text: string): readonly (readonly string[])[] {
+  return [...text.matchAll(/^ {2}# .+\n {2}perennial(.*)$/gm)].map(([, line = ""]) =>
+    line.split(" ").slice(1),
+  );
 }
 
 describe.each(["en", "zh"] as const)("help (%s)", (lang) => {
-  it.each([
-    ["perennial", ""],
-    ["renew", "renew"],
-  ])("of %s matches its golden file", async (name, command) => {
-    await expect(await help(command, lang)).toMatchFileSnapshot(`golden/help-${name}.${lang}.txt`);
+  it.each(["perennial", "renew"])("of %s matches its golden file", async (path) => {
+    await expect(await help(path, "--help", lang)).toMatchFileSnapshot(`golden/help-${path}.${lang}.txt`);
   });
 
-  it("fits in 80 columns", async () => {
-    for (const command of ["", ...mainCommands]) {
-      const lines = (await help(command, lang)).split("\n");
-      expect(lines.filter((line) => displayWidth(line) > 80)).toEqual([]);
-    }
+  it.each(paths)("of %s fits in 40 lines and 80 columns", async (path) => {
+    const short = (await help(path, "--help", lang)).trimEnd().split("\n");
+    const full = (await help(path, "--help-all", lang)).split("\n");
+    expect(short.length).toBeLessThanOrEqual(40);
+    expect([...short, ...full].filter((line) => displayWidth(line) > 80)).toEqual([]);
   });
 });
 
+it("--help-all shows exactly the options that are not hidden", async () => {
+  for (const command of commands) {
+    const text = await help(commandPath(command), "--help-all");
+    for (const { flags, hidden } of command.options)
+      expect(text.includes(`\n  ${flags}`), flags).toBe(!hidden);
+  }
+});
+
 describe("examples", () => {
-  it.each(["", ...mainCommands])("of 'perennial %s' are two to four lines that parse", async (command) => {
-    const examples = [...(await help(command)).matchAll(/^ {2}# .+\n {2}perennial(.*)$/gm)].map(
-      ([, line = ""]) => line.split(" ").slice(1),
-    );
-    expect(examples.length).toBeGreaterThanOrEqual(2);
-    expect(examples.length).toBeLessThanOrEqual(4);
-    for (const args of examples) expect(await parse(args)).toBe(command || (args[0] ?? ""));
+  /** These commands can be called in only one way. */
+  const withOneExample = ["profile list", "profile lint", "lab down"];
+
+  it.each(paths)("of %s are shown, and parse", async (path) => {
+    expect(findExamples(await help(path, "--help"))).toHaveLength(withOneExample.includes(path) ? 1 : 2);
+    for (const args of findExamples(await help(path, "--help-all")))
+      expect((await parseCommand(args)).path).toContain(path === "perennial" ? (args[0] ?? path) : path);
   });
 
   it("are in the man page", async () => {
@@ -65,7 +57,26 @@ describe("examples", () => {
   });
 
   it("would be rejected with an unknown flag or command", async () => {
-    await expect(parse(["renew", "--frob"])).rejects.toMatchObject({ code: "commander.unknownOption" });
-    expect(await parse(["frob"])).toBeUndefined();
+    await expect(parseCommand(["renew", "--frob"])).rejects.toMatchObject({
+      code: "commander.unknownOption",
+    });
+    await expect(parseCommand(["frob"])).rejects.toThrow("unknown command frob");
   });
+});
+
+it.each([
+  ["renew --authority ca --ca etcd-ca --authority=x", { ca: ["ca", "etcd-ca", "x"] }],
+  ["plan --authority-key k --authority-validity 1y", { caKey: "k", caValidity: "1y" }],
+  ["renew --recreate-authority front-proxy-ca", { recreateCa: ["front-proxy-ca"] }],
+  ["runs report --format html", { output: "html" }],
+])("the released spelling in '%s' sets the current option", async (line, options) => {
+  expect(await parseCommand(line.split(" "))).toMatchObject({ options });
+});
+
+it.each([
+  ["repair apiserver", "cannot repair apiserver: specify webhook/NAME"],
+  ["repair kubelet-csrs", "cannot repair kubelet-csrs"],
+  ["csr approve webhook/policy", "webhook/policy is not the name of a CSR"],
+])("'%s' is refused, because another command handles that object", async (line, message) => {
+  expect(await runCli(line.split(" "))).toMatchObject({ code: 2, err: expect.stringContaining(message) });
 });

@@ -122,7 +122,7 @@ describe("a command on a node", () => {
 
   it("accepts its own cluster, also with the CA certificate from before a renewal", async () => {
     const { run } = expiredNode();
-    const args = ["renew", "--authority", "ca", "--yes", "--key-algorithm", "ECDSA-P256"];
+    const args = ["renew", "--ca", "ca", "--yes", "--key-algorithm", "ECDSA-P256"];
     expect(await run(...args, "--context", "own")).toMatchObject({ code: 0 });
     expect(await run("rollback", "--yes", "--context", "own")).toMatchObject({ code: 0 });
   });

@@ -59,7 +59,7 @@ it("renews the CA of a worker whose kubelet names it without the link /etc/kuber
   const readCa = (): string => readFileSync(join(worker, "etc/kubernetes/ssl/ca.crt"), "utf8");
   const before = readCa();
 
-  const renewal = await runCli(["renew", "--authority", "ca", "--yes", ...clusterWith(master, worker)], {
+  const renewal = await runCli(["renew", "--ca", "ca", "--yes", ...clusterWith(master, worker)], {
     now: Date.now(),
   });
 

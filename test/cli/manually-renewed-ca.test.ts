@@ -45,7 +45,7 @@ it("a renewed CA does not replace one with the same key and a different name", n
   const root = await controlPlane();
   const old = readFileSync(pki(root, "ca.crt"), "utf8");
   writeFileSync(pki(root, "ca.crt"), underName(root, "/CN=kubernetes-ca") + old);
-  expect(await renew(root, "--authority", "ca")).toBe(0);
+  expect(await renew(root, "--ca", "ca")).toBe(0);
   expect(openssl(["verify", "-CAfile", pki(root, "ca.crt"), pki(root, "apiserver.crt")])).toContain(": OK");
 });
 
@@ -67,7 +67,7 @@ it(
     );
     const { code, err } = await runCli([
       "renew",
-      "--authority",
+      "--ca",
       "ca",
       "--yes",
       "-f",
@@ -102,7 +102,7 @@ async function extended(days: number): Promise<string> {
 }
 
 // https://github.com/kubernetes/kubeadm/issues/2027: the kubeconfigs keep the previous CA.
-it.each([[[]], [["--authority", "ca"]]])(
+it.each([[[]], [["--ca", "ca"]]])(
   "kubeconfigs with the previous CA are reported before it expires, and fixed by renew %j",
   needs("openssl"),
   async (args) => {
@@ -157,7 +157,7 @@ it(
 // https://github.com/openshift/openshift-ansible/issues/578: a CA for a month, as openssl makes one without -days.
 it("a CA that was issued for one month is not due again after its renewal", async () => {
   const root = await controlPlane({ caValiditySeconds: (30 * day) / 1000 });
-  const all = ["ca", "etcd-ca", "front-proxy-ca"].flatMap((name) => ["--authority", name]);
+  const all = ["ca", "etcd-ca", "front-proxy-ca"].flatMap((name) => ["--ca", name]);
   expect(await renew(root, ...all)).toBe(0);
   expect((await runCli(["check", "--root", root])).code).toBe(0);
 });

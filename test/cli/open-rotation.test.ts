@@ -78,7 +78,7 @@ it("advises and performs a due renewal first", async () => {
   expect(await checkLastLine(root)).toContain("perennial rotate status");
 });
 
-it.each([[["--authority", "ca"]], [["apiserver"]]])(
+it.each([[["--ca", "ca"]], [["apiserver"]]])(
   "renew %j without the CA's key advises a rotation last",
   async (args) => {
     const root = await controlPlane();

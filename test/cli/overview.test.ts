@@ -104,7 +104,7 @@ describe("the recovery step", () => {
     const { out } = await runCli(["--root", root], { now });
     expect(out).toMatch(/^Recovery: renew 11 certificates/m);
     expect(out).not.toContain(diagnoseEn.recovery.files);
-    const command = `renew --recreate-authority front-proxy-ca --root ${root}`;
+    const command = `renew --recreate-ca front-proxy-ca --root ${root}`;
     expect(out).toContain(`Next: perennial ${command}\n`);
     expect((await runCli(command.replace("renew", "plan").split(" "), { now })).out).toMatch(
       multilineRegex`^(?=\D*1[1-9]\D)${catalogPattern(en.plan.summary, undefined, 1, 0, 0)}$`,
@@ -116,7 +116,7 @@ describe("the recovery step", () => {
     const { out } = await runCli(["--root", root], { now });
     expect(out).toMatch(/^Recovery: renew 5 certificates/m);
     expect(out).toMatch(multilineRegex`^${diagnoseEn.recovery.elsewhere(6)}`);
-    expect(out).toContain(`then perennial renew --csr-dir requests --root ${root}`);
+    expect(out).toContain(`then perennial csr generate --out requests --root ${root}`);
   });
 
   it("for a missing etcd CA is not a renewal", async () => {
@@ -135,7 +135,7 @@ describe("a missing front-proxy CA", () => {
     mkdirSync(`${pki}.bak`);
     for (const name of ["front-proxy-ca.crt", "front-proxy-ca.key"])
       renameSync(join(pki, name), join(`${pki}.bak`, name));
-    const recreate = `perennial renew --recreate-authority front-proxy-ca --root ${root}`;
+    const recreate = `perennial renew --recreate-ca front-proxy-ca --root ${root}`;
     const { out } = await runCli(["check", "--root", root], { now });
     expect(out).toContain(recreate);
     expect(out).not.toMatch(

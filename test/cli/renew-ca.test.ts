@@ -42,7 +42,7 @@ describe("a node with expired CAs", () => {
     async () => {
       const root = await controlPlane(expired);
       const before = snapshotTree(root);
-      const command = `renew --authority ca --authority etcd-ca --authority front-proxy-ca --root ${root}`;
+      const command = `renew --ca ca --ca etcd-ca --ca front-proxy-ca --root ${root}`;
       for (const args of [["check"], ["renew"], ["renew", "--all", "--yes"], ["diagnose"]]) {
         const answer = await runCli([...args, "--root", root]);
         expect([args, lastLine(answer)]).toEqual([args, expect.stringContaining(`perennial ${command}`)]);
@@ -51,7 +51,7 @@ describe("a node with expired CAs", () => {
       expect((await runCli(["--root", root])).out).toContain(`\nNext: perennial ${command}\n`);
       expect(snapshotTree(root)).toEqual(before);
 
-      expect((await runCli([...command.split(" "), "--authority-validity", "3650d", "--yes"])).code).toBe(0);
+      expect((await runCli([...command.split(" "), "--ca-validity", "3650d", "--yes"])).code).toBe(0);
       expect((await runCli(["check", "--root", root])).code).toBe(0);
       for (const [authority, names] of Object.entries(leaves))
         for (const name of names)
@@ -67,7 +67,7 @@ describe("a node with expired CAs", () => {
   it("keeps the key, name, key identifier and extensions, and gets a new serial and dates", async () => {
     const root = await controlPlane(expired);
     const old = certificateIn(pki(root, "etcd/ca.crt"));
-    expect((await renew(root, "--authority", "etcd-ca", "--yes")).code).toBe(0);
+    expect((await renew(root, "--ca", "etcd-ca", "--yes")).code).toBe(0);
     const renewed = certificateIn(pki(root, "etcd/ca.crt"));
     const kept = ({ subjectDer, issuerDer, spkiDer, extensions }: typeof old): unknown => [
       subjectDer,
@@ -89,7 +89,7 @@ describe("a node with expired CAs", () => {
     const [old, leaf] = [readFileSync(bundle, "utf8"), readFileSync(chain, "utf8")];
     writeFileSync(bundle, `# ours\n${old}# another one\n${other}`);
     writeFileSync(chain, leaf + old);
-    expect((await renew(root, "--authority", "ca", "--yes")).code).toBe(0);
+    expect((await renew(root, "--ca", "ca", "--yes")).code).toBe(0);
 
     const [first, second] = certificatesIn(bundle);
     const pem = (der: Uint8Array): string =>
@@ -117,8 +117,8 @@ describe("a node with expired CAs", () => {
         caValiditySeconds: (15 * day) / 1000,
         validitySeconds: (15 * day) / 1000,
       });
-      const answer = await renew(root, "--authority", "etcd-ca", "--authority-validity", "3650d", "--yes");
-      expect(answer.err).toContain("perennial renew --authority ca --authority front-proxy-ca");
+      const answer = await renew(root, "--ca", "etcd-ca", "--ca-validity", "3650d", "--yes");
+      expect(answer.err).toContain("perennial renew --ca ca --ca front-proxy-ca");
       const [authority, server] = [pki(root, "etcd/ca.crt"), pki(root, "etcd/server.crt")];
       expect(certificateIn(server).notAfter).toBeGreaterThan(issuedAt + 300 * day);
       expect(openssl("verify", "-CAfile", authority, server)).toContain(": OK");
@@ -168,7 +168,7 @@ describe("a node with expired CAs", () => {
         pki(root, "etcd/backup.crt"),
       );
       const { serialHex } = certificateIn(authority);
-      expect((await renew(root, "--authority", "etcd-ca", "--yes")).code).toBe(0);
+      expect((await renew(root, "--ca", "etcd-ca", "--yes")).code).toBe(0);
       expect(certificateIn(authority).serialHex).toBe(serialHex);
       expect(openssl("verify", "-CAfile", authority, pki(root, "etcd/backup.crt"))).toContain(": OK");
     },
@@ -182,7 +182,7 @@ it("advises renewing all members if it is one of several etcd members", async ()
   expect(text).toMatch(/--initial-cluster=\S+/);
   writeFileSync(manifest, text.replace(/--initial-cluster=(\S+)/, "$&,m2=https://192.0.2.12:2380"));
   const { out } = await runCli(["--root", root]);
-  const command = "perennial renew --authority ca --authority etcd-ca --authority front-proxy-ca";
+  const command = "perennial renew --ca ca --ca etcd-ca --ca front-proxy-ca";
   expect(out).toContain(`perennial init --root ${root}`);
   expect(out).toContain(`${command} -f cluster.yaml`);
   for (const args of [["check"], ["renew", "--yes"], ["renew", "--all", "--yes"], ["diagnose"]]) {
@@ -194,9 +194,9 @@ it("advises renewing all members if it is one of several etcd members", async ()
       ),
     ]);
   }
-  const { out: plan } = await runCli(["plan", "--authority", "etcd-ca", "--root", root]);
+  const { out: plan } = await runCli(["plan", "--ca", "etcd-ca", "--root", root]);
   expect(plan).toContain(
-    `perennial init --root ${root}\n    -> ${en.actions["renew-all-nodes"]}: perennial renew --authority etcd-ca -f cluster.yaml\n`,
+    `perennial init --root ${root}\n    -> ${en.actions["renew-all-nodes"]}: perennial renew --ca etcd-ca -f cluster.yaml\n`,
   );
 });
 
@@ -209,18 +209,11 @@ describe("the key of a CA", () => {
       const elsewhere = join(freshFolder(), "etcd-ca-key.pem");
       renameSync(pki(root, "etcd/ca.key"), elsewhere);
       const before = snapshotTree(root);
-      const without = await renew(root, "--authority", "etcd-ca", "--yes");
+      const without = await renew(root, "--ca", "etcd-ca", "--yes");
       expect(without.code).toBe(4);
-      expect(without.err).toContain("--authority-key FILE");
+      expect(without.err).toContain("--ca-key FILE");
 
-      const wrong = await renew(
-        root,
-        "--authority",
-        "etcd-ca",
-        "--authority-key",
-        pki(root, "ca.key"),
-        "--yes",
-      );
+      const wrong = await renew(root, "--ca", "etcd-ca", "--ca-key", pki(root, "ca.key"), "--yes");
       const fingerprint = (path: string, ...how: readonly string[]): string => {
         const der = execFileSync("openssl", [...how, "-in", path, "-outform", "DER"]);
         return `SHA256:${execFileSync("sha256sum", { input: der }).toString().slice(0, 64)}`;
@@ -230,7 +223,7 @@ describe("the key of a CA", () => {
       expect(wrong.err).toContain(fingerprint(elsewhere, "pkey", "-pubout"));
       expect(snapshotTree(root)).toEqual(before);
 
-      const right = await renew(root, "--authority", "etcd-ca", "--authority-key", elsewhere, "--yes");
+      const right = await renew(root, "--ca", "etcd-ca", "--ca-key", elsewhere, "--yes");
       expect([right.code, right.err]).toEqual([0, expect.any(String)]);
       const [, secret = ""] = readFileSync(elsewhere, "utf8").split("\n");
       const files = readdirSync(root, { recursive: true, withFileTypes: true }).filter((entry) =>
@@ -246,7 +239,7 @@ describe("the key of a CA", () => {
   it("is refused if it belongs to a different CA", async () => {
     const root = await controlPlane(expired);
     copyFileSync(pki(root, "ca.key"), pki(root, "etcd/ca.key"));
-    const { code, err } = await renew(root, "--authority", "etcd-ca", "--yes");
+    const { code, err } = await renew(root, "--ca", "etcd-ca", "--yes");
     expect(code).toBe(4);
     expect(err).toMatch(catalogPattern(en.refusals["authority-key-other"], { authority: "etcd-ca" }));
   });
@@ -254,10 +247,7 @@ describe("the key of a CA", () => {
 
 it("is refused without a CA, as is an unknown CA name", async () => {
   const root = await controlPlane(expired);
-  expect((await renew(root, "--authority", "etcd", "--yes")).err).toContain("etcd-ca");
-  const keyOnly = await renew(root, "--authority-key", "/tmp/key");
-  expect([keyOnly.code, keyOnly.err]).toEqual([
-    2,
-    expect.stringContaining("--authority-key requires --authority"),
-  ]);
+  expect((await renew(root, "--ca", "etcd", "--yes")).err).toContain("etcd-ca");
+  const keyOnly = await renew(root, "--ca-key", "/tmp/key");
+  expect([keyOnly.code, keyOnly.err]).toEqual([2, expect.stringContaining("--ca-key requires --ca")]);
 });

@@ -62,7 +62,7 @@ describe("the options of a repair", () => {
     ["renew", "--keep-key"],
     ["renew", "--key-algorithm", "RSA-2048"],
     ["renew", "--add-san", "a.example"],
-    ["renew", "--authority", "ca"],
+    ["renew", "--ca", "ca"],
     ["renew", "--copies", "known"],
     ["renew", "--restart-workloads"],
     ["renew", "--within", "30d"],

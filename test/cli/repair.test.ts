@@ -142,9 +142,9 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
       ])
         expect(out).toContain(part);
       expect(lastLine(out)).toBe(
-        words.plan.next(`perennial renew webhook/policy --kubeconfig ${made.server.kubeconfig}`),
+        words.plan.next(`perennial repair webhook/policy --kubeconfig ${made.server.kubeconfig}`),
       );
-      expect((await cli(["renew", "webhook/policy", "--dry-run"])).out).toBe(out);
+      expect((await cli(["repair", "webhook/policy", "--dry-run"])).out).toBe(out);
       expect((await cli(["plan", "webhook/policy"], { lang: "zh" })).out).toContain(
         zh.repair.plan.methods["new-ca"],
       );
@@ -179,8 +179,8 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
 
     it("is not run without confirmation", async () => {
       const before = await made.kube.get(`${webhookConfigurations}/policy`);
-      expect((await cli(["renew", "webhook/policy"])).code).toBe(2);
-      expect((await cli(["renew", "webhook/policy"], { answer: "no" })).code).toBe(4);
+      expect((await cli(["repair", "webhook/policy"])).code).toBe(2);
+      expect((await cli(["repair", "webhook/policy"], { answer: "no" })).code).toBe(4);
       expect(await made.kube.get(`${webhookConfigurations}/policy`)).toEqual(before);
     });
   });
@@ -188,9 +188,9 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
   describe("a webhook that blocks its own repair", () => {
     it("is not suspended by --yes, and the last line repeats the command with the flag", async () => {
       expect(await refusalsOf("webhook/guard", "--yes")).toEqual(["blocks-itself"]);
-      const { err } = await cli(["renew", "webhook/guard", "--yes"]);
+      const { err } = await cli(["repair", "webhook/guard", "--yes"]);
       expect(lastLine(err)).toContain(
-        `perennial renew webhook/guard --yes --kubeconfig ${made.server.kubeconfig} --suspend-webhooks`,
+        `perennial repair webhook/guard --yes --kubeconfig ${made.server.kubeconfig} --suspend-webhooks`,
       );
       const shown = await typeAdvice(
         "error repair-refused: perennial plan",
@@ -212,7 +212,7 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
     });
 
     it("cannot be named in a plan of the daemon", () => {
-      expect(toPlanArguments({ authorities: ["webhook/guard"] })).toEqual(["--authority", "webhook/guard"]);
+      expect(toPlanArguments({ authorities: ["webhook/guard"] })).toEqual(["--ca", "webhook/guard"]);
     });
   });
 
@@ -220,7 +220,7 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
     it("is reported by check and runs, blocks other runs, and is rolled back after a preview", async () => {
       const read = async () => (await made.kube.get(`${webhookConfigurations}/guard`))?.["webhooks"];
       const before = await read();
-      await crash("repair.after-write", ["renew", "webhook/guard", "--suspend-webhooks", "--yes"]);
+      await crash("repair.after-write", ["repair", "webhook/guard", "--suspend-webhooks", "--yes"]);
       expect(await read()).toMatchObject([{ failurePolicy: "Ignore" }]);
 
       const listed = JSON.parse((await cli(["runs", "-o", "json"])).out) as readonly { run: string }[];
@@ -230,7 +230,7 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
         `perennial resume --kubeconfig ${made.server.kubeconfig}`,
       );
       expect((await cli(["runs", "report"])).out).toContain("validatingwebhookconfigurations");
-      expect((await cli(["renew", "webhook/policy", "--yes"])).code).toBe(6);
+      expect((await cli(["repair", "webhook/policy", "--yes"])).code).toBe(6);
       expect((await cli(["check"])).out).toContain("a webhook may still be suspended");
       const preview = await cli(["rollback"], { answer: "no" });
       expect(preview.code).toBe(4);
@@ -249,7 +249,7 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
     });
 
     it("ends with check when it is closed", async () => {
-      await crash("repair.after-write", ["renew", "webhook/guard", "--suspend-webhooks", "--yes"]);
+      await crash("repair.after-write", ["repair", "webhook/guard", "--suspend-webhooks", "--yes"]);
       const { out } = await cli(["runs", "close", "last", "--yes"]);
       expect(lastLine(out)).toBe(
         words.result.verify(`perennial check --kubeconfig ${made.server.kubeconfig}`),
@@ -289,15 +289,15 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
       }
       const listed = await typeAdvice(
         "error repair-refused: perennial verify",
-        () => cli(["renew", "crd/none"]),
+        () => cli(["repair", "crd/none"]),
         made,
       );
       expect(listed).toContain("webhook/policy");
     });
 
     it("keeps the command and its options for a similar name, but not --yes", async () => {
-      const { err } = await cli(["renew", "webhooks/polcy", "--yes", "--validity", "45d"]);
-      expect(lastLine(err)).toContain(": perennial renew webhook/policy --validity 45d --kubeconfig");
+      const { err } = await cli(["repair", "webhooks/polcy", "--yes", "--validity", "45d"]);
+      expect(lastLine(err)).toContain(": perennial repair webhook/policy --validity 45d --kubeconfig");
     });
 
     it("moves the workload to a mutable copy of an immutable Secret", async () => {
@@ -363,7 +363,7 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
       await createWebhook(made.kube, "left", { resource: "secrets", namespaces: ["none"] });
       await createWebhook(made.kube, "right", { resource: "secrets", namespaces: ["left"] });
       await editWebhook("left", "namespaceSelector/matchExpressions/0/values", ["right"]);
-      const { err } = await cli(["renew", "webhook/left"]);
+      const { err } = await cli(["repair", "webhook/left"]);
       expect(err).toContain("this repair (validating webhook right)");
       expect(lastLine(err)).toMatch(/--suspend-webhooks$/);
     });
@@ -386,8 +386,10 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
       const annotations = { "cert-manager.io/certificate-name": "serving" };
       await createWebhook(made.kube, "managed", { secret: { metadata: { annotations } } });
       expect(await refusalsOf("webhook/managed")).toEqual(["owned"]);
-      expect((await cli(["renew", "webhook/managed"])).err).toMatch(/cert-manager manages .*cmctl .*renew/s);
-      expect((await cli(["renew", "webhook/managed"])).err).toContain(en.actions["cert-manager-uninstalled"]);
+      expect((await cli(["repair", "webhook/managed"])).err).toMatch(/cert-manager manages .*cmctl .*renew/s);
+      expect((await cli(["repair", "webhook/managed"])).err).toContain(
+        en.actions["cert-manager-uninstalled"],
+      );
       await made.shell("kubectl -n managed annotate secret/managed cert-manager.io/certificate-name-");
       expect((await cli(["plan", "webhook/managed"])).code).toBe(0);
     });
@@ -414,11 +416,11 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
         validity: { notBefore: now + day, notAfter: now + 90 * day },
       });
       expect(await refusalsOf("webhook/early")).toEqual(["clock-behind"]);
-      await typeAdvice("error repair-refused: date", () => cli(["renew", "webhook/early"]), made);
+      await typeAdvice("error repair-refused: date", () => cli(["repair", "webhook/early"]), made);
     });
 
     it("lists the permissions of a user who cannot read the webhooks", async () => {
-      const args = ["renew", "webhook/policy", "--kubeconfig", made.server.strangerKubeconfig];
+      const args = ["repair", "webhook/policy", "--kubeconfig", made.server.strangerKubeconfig];
       const shown = await typeAdvice("error repair-refused: kubectl", () => runCli(args, made), made);
       expect(shown).toContain("selfsubjectaccessreviews");
     });
@@ -426,7 +428,7 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
     it("asks for a kubeconfig if only files are available", async () => {
       const root = await controlPlane();
       const typing = { ...made, fill: { FILE: made.server.kubeconfig } };
-      const refused = () => runCli(["renew", "webhook/policy", "--root", root]);
+      const refused = () => runCli(["repair", "webhook/policy", "--root", root]);
       expect(await typeAdvice("error repair-needs-api: perennial plan", refused, typing)).toContain(
         "policy.policy.svc",
       );

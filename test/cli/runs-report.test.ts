@@ -47,7 +47,7 @@ describe("runs report", () => {
     const root = expiredMaster();
     await on(root, ...renewal, "--ticket", hostile, "--reason", hostile);
     const file = join(freshFolder(), "report.html");
-    const { out, err, code } = await on(root, "runs", "report", "last", "--format", "html", "--out", file);
+    const { out, err, code } = await on(root, "runs", "report", "last", "-o", "html", "--out", file);
     expect({ out, code }).toEqual({ out: "", code: 0 });
     expect(err).toContain(file);
     expect(statSync(file).mode & 0o777).toBe(0o600);

@@ -44,7 +44,7 @@ describe("a lifetime that would be due at once", () => {
     ["renew apiserver --yes --validity 12m", "--validity 1y"],
     ["plan --all --validity 30d", "--within 10d"],
     ["renew apiserver --yes --validity 12m --within 1m", "--validity 1y"],
-    ["renew --yes --authority ca --authority-validity 120m", "--authority-validity 1y"],
+    ["renew --yes --ca ca --ca-validity 120m", "--ca-validity 1y"],
   ])("is refused in %s", async (command, advice) => {
     const root = await controlPlane();
     await expectRefusal(root, [...command.split(" "), "--root", root], advice);

@@ -93,22 +93,22 @@ describe("Transwarp TOS", () => {
     const { code, err } = await run("renew");
     expect(code).toBe(4);
     expect(err).toContain("--skip-unreachable");
-    expect(err).not.toContain("--authority-key");
+    expect(err).not.toContain("--ca-key");
     expect((await run("renew", "--skip-unreachable")).err).toContain(`hint: ${en.actions["name-ca-key"]}`);
   });
 
   it("points to the manager if the cluster file lacks it", async () => {
     const { root, run } = cluster("manager");
     expect((await run()).out).toMatch(
-      multilineRegex`^${en.nextStep.heading}\n.*renew --authority etcd-ca.*\n.*${en.actions["add-manager-with-key"]}`,
+      multilineRegex`^${en.nextStep.heading}\n.*renew --ca etcd-ca.*\n.*${en.actions["add-manager-with-key"]}`,
     );
-    expect((await run("renew", "--authority", "etcd-ca")).err).toContain(
+    expect((await run("renew", "--ca", "etcd-ca")).err).toContain(
       `hint: ${en.actions["add-manager-with-key"]}`,
     );
     const key = join(root, "manager", templates, "etcd-ca-key.pem");
-    const { out } = await run("plan", "--authority", "etcd-ca", "--authority-key", key);
+    const { out } = await run("plan", "--ca", "etcd-ca", "--ca-key", key);
     expect(out).toMatch(catalogPattern(en.plan.notices["manager-not-in-plan"]));
-    await run("renew", "--yes", "--authority", "etcd-ca", "--authority-key", key);
+    await run("renew", "--yes", "--ca", "etcd-ca", "--ca-key", key);
     for (const args of [["check"], []])
       expect((await run(...args)).out).toMatch(catalogPattern(en.findings["manager-unread"]));
     expect((await cluster().run("check")).out).not.toMatch(catalogPattern(en.findings["manager-unread"]));
@@ -152,7 +152,7 @@ describe("Transwarp TOS", () => {
   it("validates a certificate against its own node's CA if only the manager has the old one", async () => {
     const { root, run } = cluster("manager");
     const key = join(root, "manager", templates, "etcd-ca-key.pem");
-    await run("renew", "--authority", "etcd-ca", "--authority-key", key, "--yes");
+    await run("renew", "--ca", "etcd-ca", "--ca-key", key, "--yes");
     const whole = cluster();
     rmSync(join(whole.root, "tos1", own), { recursive: true });
     renameSync(join(root, "tos1", own), join(whole.root, "tos1", own));

@@ -187,7 +187,7 @@ describe("KubeKey's etcd after its ten-year certificates have expired", () => {
     installUnitEtcd(root, "m1", await issueEtcdFiles(authority, ["m1"], tenYears));
     expect(await linesOf(root)).toContain("critical certificate-expired etc/ssl/etcd/ssl/admin-m1.pem");
 
-    const { code, out } = await on(root, "renew", "--authority", "etcd-ca", "--yes");
+    const { code, out } = await on(root, "renew", "--ca", "etcd-ca", "--yes");
 
     expect(code).toBe(0);
     expect(out).toMatch(/^Lifetime: +365 days instead of 3650 days .* add --validity 36\d\dd$/m);

@@ -93,7 +93,7 @@ describe("other input", () => {
   );
 
   it.each(["verify", "init"])("%s --help does not mention restarts", async (command) => {
-    const { out } = await runCli([command, "--help"]);
+    const { out } = await runCli([command, "--help-all"]);
     expect(out).toContain("--probe");
     const { probe, noProbe, probeOnly, noProbeOnly } = cliHelpEn.options;
     for (const text of [probeOnly, noProbeOnly]) expect(out).toMatch(catalogPattern(text));

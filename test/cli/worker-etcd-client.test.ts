@@ -224,7 +224,7 @@ describe("a worker's expired etcd client whose CA only the control plane knows",
   it.each([false, true])("follows a renewal of that CA (worker listed first: %s)", async (isWorkerFirst) => {
     const { master: controlPlaneNode, worker } = await setUp(flannel);
     const args = clusterWith(controlPlaneNode, worker, { isWorkerFirst });
-    expect(await runCli(["renew", "--authority", "etcd-ca", "--yes", ...args])).toMatchObject({ code: 0 });
+    expect(await runCli(["renew", "--ca", "etcd-ca", "--yes", ...args])).toMatchObject({ code: 0 });
     const authority = certificateIn(pki(controlPlaneNode, "etcd/ca.crt"));
     expect(certificateIn(join(worker, caCopy)).der).toEqual(authority.der);
     expect(isSignedBy(certificateIn(join(worker, pair[0])), authority)).toBe(true);

@@ -71,11 +71,11 @@ describe("a node without control-plane manifests", () => {
 describe("a worker with an expired etcd client certificate", () => {
   it.each(["en", "zh"] as const)("is never told to create a CA or to fetch a key (%s)", async (lang) => {
     const root = workerWith(ciliumFiles);
-    const commands = [[], ["check"], ["diagnose"], ["plan"], ["plan", "--authority", "etcd-ca"]];
+    const commands = [[], ["check"], ["diagnose"], ["plan"], ["plan", "--ca", "etcd-ca"]];
     for (const args of commands) {
       const { out, err } = await runCli([...args, "--root", root], { lang });
       expect(out + err).not.toMatch(
-        regex`front-proxy|sa\.key|--authority-key|${en.actions["borrow-ca-key"]}|${zh.actions["borrow-ca-key"]}|${diagnoseEn.harms["api-down"]}|${catalogPattern(diagnoseEn.causes["etcd-unreachable"])}`,
+        regex`front-proxy|sa\.key|--ca-key|${en.actions["borrow-ca-key"]}|${zh.actions["borrow-ca-key"]}|${diagnoseEn.harms["api-down"]}|${catalogPattern(diagnoseEn.causes["etcd-unreachable"])}`,
       );
     }
     const { out } = await runCli(["check", "--root", root], { lang });
@@ -116,7 +116,7 @@ describe("a missing front-proxy CA", () => {
     for (const root of roots) for (const half of ["crt", "key"]) rmSync(pki(root, `front-proxy-ca.${half}`));
   };
   const recreate = (name: string): readonly string[] =>
-    `renew --yes --accept-outage --key-algorithm ECDSA-P256 --recreate-authority ${name}`.split(" ");
+    `renew --yes --accept-outage --key-algorithm ECDSA-P256 --recreate-ca ${name}`.split(" ");
   const authoritiesOn = (roots: readonly string[]): ReadonlySet<string> =>
     new Set(
       roots
@@ -154,7 +154,7 @@ describe("a missing front-proxy CA", () => {
   });
 
   const authority = "front-proxy-ca";
-  const beforeFlag = (text: string): string => text.replace(/--recreate-authority.*/s, "");
+  const beforeFlag = (text: string): string => text.replace(/--recreate-ca.*/s, "");
   it.each([
     [[], diagnoseEn.recovery.copyAuthority],
     [["check"], en.actions["copy-ca"]],
@@ -171,7 +171,7 @@ describe("a missing front-proxy CA", () => {
       rmSync(pki(root, "front-proxy-client.crt"));
       const { out, err } = await runCli([...args, "--root", root, "--state-dir", freshFolder()]);
       const text = out + err;
-      expect(text).toContain("--recreate-authority");
+      expect(text).toContain("--recreate-ca");
       expect(beforeFlag(text)).toContain(beforeFlag(advice));
     },
   );

@@ -5,6 +5,8 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
+import type { Io } from "../../src/cli/io.ts";
+import { createProgram } from "../../src/cli/program.ts";
 import type { CaTeam } from "../support/ca-team.ts";
 import { signAll } from "../support/ca-team.ts";
 import { runCli } from "../support/cli.ts";
@@ -17,7 +19,7 @@ import { releases, releasesSince, surfaceIn, unpackRelease } from "./unpack-rele
 import {
   answersTo,
   brokenPromises,
-  commandsOf,
+  definedCommands,
   listNames,
   questionsFor,
   type Run,
@@ -54,7 +56,7 @@ describe("the CLI surface of a release", () => {
       const released = unpackRelease(release);
       const then = surfaceIn(released);
       execFileSync("cp", ["-a", join(released, "one/before"), join(released, "scratch")]);
-      const commands = Object.fromEntries(await commandsOf(requested));
+      const commands = Object.fromEntries(definedCommands(createProgram({ lang: "en" } as Io, () => {})));
       const answers = await answersTo(questionsFor(release, released), requested);
       const names = await listNames(released, requested);
       // test/lab/one-host.test.ts covers the output for a live node.

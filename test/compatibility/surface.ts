@@ -1,6 +1,7 @@
 // The CLI surface that scripts depend on, read from the tool's own output: commands, options, exit codes and
 // JSON fields.
 import { join } from "node:path";
+import type { Command } from "commander";
 import { parse } from "yaml";
 
 export type Run = (words: readonly string[]) => Promise<{ readonly code: number; readonly out: string }>;
@@ -25,14 +26,32 @@ export interface Surface {
 /** Options that accept a fixed set of values, which the help lists. */
 const closed = new Set(["--output", "--format", "--lang"]);
 
-/** Collects every command that is reachable from the help. */
+/** Collects the commands and options that the current parser accepts, including hidden aliases. */
+export function definedCommands(
+  command: Command,
+  path: readonly string[] = [],
+): readonly (readonly [string, readonly string[]])[] {
+  const options = [...command.options, ...command.createHelp().visibleOptions(command)];
+  return [
+    [
+      path.join(" "),
+      [...argumentsIn(`Usage: ${command.usage()}`), ...options.flatMap(({ flags }) => parseOption(flags))],
+    ],
+    ...command.commands.flatMap((child) => definedCommands(child, [...path, child.name()])),
+  ];
+}
+
+/** Collects every command that is reachable from the help of a release. */
 export async function commandsOf(
   run: Run,
   command: readonly string[] = [],
 ): Promise<readonly (readonly [string, readonly string[]])[]> {
-  const { out } = await run([...command, "--help"]);
+  const short = await run([...command, "--help"]);
+  const { out } = short.out.includes("--help-all") ? await run([...command, "--help-all"]) : short;
   const below = sectionOf(out, "Commands").flatMap((line) => /^[a-z][a-z-]*/.exec(line)?.[0] ?? []);
-  const all = [[command.join(" "), [...argumentsIn(out), ...optionsIn(out)]] as const];
+  const all = [
+    [command.join(" "), [...argumentsIn(out), ...sectionOf(out, "Options").flatMap(parseOption)]] as const,
+  ];
   for (const name of below.filter((each) => each !== "help"))
     all.push(...(await commandsOf(run, [...command, name])));
   return all;
@@ -52,13 +71,11 @@ function argumentsIn(help: string): readonly string[] {
 }
 
 /** `-o, --output <table|json>  output form` is `-o VALUE`, `--output VALUE`, `--output table`, `--output json`. */
-function optionsIn(help: string): readonly string[] {
-  return sectionOf(help, "Options").flatMap((line) => {
-    const [, names = "", value] = /^(-[\w-]+(?:, -[\w-]+)*)(?: <([^>]+)>)?/.exec(line) ?? [];
-    return names.split(", ").flatMap((name) => {
-      if (value === undefined) return [name];
-      return [`${name} VALUE`, ...(closed.has(name) ? value.split("|").map((one) => `${name} ${one}`) : [])];
-    });
+function parseOption(line: string): readonly string[] {
+  const [, names = "", value] = /^(-[\w-]+(?:, -[\w-]+)*)(?: <([^>]+)>)?/.exec(line) ?? [];
+  return names.split(", ").flatMap((name) => {
+    if (value === undefined) return [name];
+    return [`${name} VALUE`, ...(closed.has(name) ? value.split("|").map((one) => `${name} ${one}`) : [])];
   });
 }
 

@@ -13,7 +13,7 @@ const directory = join(import.meta.dirname, "../../deploy");
 const read = (name: string): string => readFileSync(join(directory, name), "utf8");
 
 async function knownOptions(): Promise<readonly string[]> {
-  const { out } = await runCli(["serve", "--help"]);
+  const { out } = await runCli(["serve", "--help-all"]);
   return [...out.matchAll(/--[a-z-]+/g)].map(([option]) => option);
 }
 

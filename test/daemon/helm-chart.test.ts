@@ -80,7 +80,7 @@ describe("the Helm chart", needs("helm"), () => {
       "--wave=env=staging",
       "--wave=env=production",
     ]);
-    const known = (await runCli(["serve", "--help"])).out.match(/--[a-z-]+/g);
+    const known = (await runCli(["serve", "--help-all"])).out.match(/--[a-z-]+/g);
     for (const option of args.flatMap((arg) => /^--[a-z-]+/.exec(arg) ?? [])) expect(known).toContain(option);
     for (const directory of args.flatMap((arg) => /=(\/.+)\//.exec(arg)?.[1] ?? []))
       expect(volumeMounts.map(({ mountPath }) => mountPath)).toContain(directory);

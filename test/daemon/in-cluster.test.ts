@@ -72,7 +72,7 @@ describe("a cluster with nodes and a failing webhook", () => {
       status: "due",
       headline: "1 problem with certificates inside the cluster.",
       detail: expect.stringContaining("policy"),
-      command: "perennial renew webhook/policy -f prod.yaml",
+      command: "perennial repair webhook/policy -f prod.yaml",
       action: { kind: "look" },
     });
     expect(view?.findings.map(({ code }) => code)).toEqual(["backend-certificate-expired"]);

@@ -108,7 +108,7 @@ describe(
       const file = join(writeFiles(), "managed.yaml");
       const { code, out } = await run(command, "-f", file);
       expect(code).toBe(3);
-      expect(out.trimEnd().split("\n").at(-1)).toContain(`perennial renew webhook/policy -f ${file}`);
+      expect(out.trimEnd().split("\n").at(-1)).toContain(`perennial repair webhook/policy -f ${file}`);
     });
 
     it("exports each file of a directory within its own scope", async () => {
@@ -143,7 +143,7 @@ describe(
       const view = await api.get<ClusterView>("/api/clusters/managed");
       expect(view).toMatchObject({
         row: {
-          command: `perennial renew webhook/policy -f ${join(directory, "managed.yaml")}`,
+          command: `perennial repair webhook/policy -f ${join(directory, "managed.yaml")}`,
           action: { kind: "look" },
         },
         inCluster: { backends: [{ callers: ["webhook/policy"], status: "failing" }] },

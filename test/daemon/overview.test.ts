@@ -85,7 +85,7 @@ it("offers to resume an interrupted run instead of a plan", () => {
 it.each([
   ["leaf", 20, /^perennial renew -f /],
   ["leaf", 46, /^perennial renew --within 47d -f /],
-  ["authority", 46, /^perennial renew --authority etcd-ca -f /],
+  ["authority", 46, /^perennial renew --ca etcd-ca -f /],
 ] as const)("shows the command that renews a %s that expires in %i days", (kind, days, command) => {
   const dates = { notBefore: now - 3000 * dayMs, notAfter: now + days * dayMs };
   const certificate = {

@@ -34,8 +34,8 @@ it("names the certificates of an external CA that stay expired, and offers the s
   expect(names).toContain("apiserver");
   expect(plan.changes.filter(({ name }) => names?.includes(name))).toEqual([]);
   expect(plan.staysExpired?.actions.map(({ command }) => command)).toEqual([
-    `perennial renew --csr-dir DIR -f ${file}`,
-    `perennial renew --signed DIR -f ${file}`,
+    `perennial csr generate --out DIR -f ${file}`,
+    `perennial csr install DIR -f ${file}`,
   ]);
 });
 

@@ -103,7 +103,7 @@ describe("a hosted mesh", { ...needs("cluster"), timeout: 1_200_000 }, () => {
   it("never restarts an etcd whose data is in the container's file system", async () => {
     const { namespace, ...test } = await install(null);
     expect(await test.renew("--all")).toHaveLength(1);
-    const refused = await namespace.perennial("renew --yes --authority etcd-ca");
+    const refused = await namespace.perennial("renew --yes --ca etcd-ca");
     expect([refused.code, refused.err]).toEqual([
       4,
       expect.stringContaining(

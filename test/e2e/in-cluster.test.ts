@@ -98,9 +98,9 @@ describe("certificates inside a cluster", needs("cluster"), () => {
         alarms: [{ code, severity: "critical", params: { effects: [effect] } }],
       });
       const { out } = await cli.run(`verify -l scenario=${scenario.name}`);
-      expect(out.trimEnd().split("\n").at(-1)).toContain(`perennial renew ${scenario.target}`);
+      expect(out.trimEnd().split("\n").at(-1)).toContain(`perennial repair ${scenario.target}`);
 
-      await cli.succeed(`renew ${scenario.target} --yes`);
+      await cli.succeed(`repair ${scenario.target} --yes`);
 
       await expectRepaired(cli, scenario);
       const after = await readObjects(cluster, scenario);
@@ -121,7 +121,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
         { code: expired, severity: "critical" },
       ]);
 
-      await cli.succeed(`renew ${scenario.target} --yes`);
+      await cli.succeed(`repair ${scenario.target} --yes`);
 
       await expectRepaired(cli, scenario);
     });
@@ -144,7 +144,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       ]);
 
       const report = await scenario.underLoad(async () => {
-        await cli.succeed(`renew ${scenario.target} --yes`);
+        await cli.succeed(`repair ${scenario.target} --yes`);
         await expectRepaired(cli, scenario);
       });
 
@@ -162,7 +162,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       expect((await cli.run(`verify -n ${scenario.name}`)).out).toContain("at risk");
 
       const report = await scenario.underLoad(async () => {
-        await cli.succeed(`renew ${scenario.target} --yes`);
+        await cli.succeed(`repair ${scenario.target} --yes`);
         await expectRepaired(cli, scenario);
       });
 
@@ -181,7 +181,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       const before = await readObjects(cluster, scenario);
 
       const report = await scenario.underLoad(async () => {
-        expect((await cli.run(`renew ${scenario.target} --yes`, { failpoint })).code).toBe(137);
+        expect((await cli.run(`repair ${scenario.target} --yes`, { failpoint })).code).toBe(137);
         await cli.succeed(`${command} --yes`);
       });
 
@@ -196,7 +196,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       const scenario = await deployScenario(cluster, "expiring");
       const cli = openCli(cluster);
       const before = await readObjects(cluster, scenario);
-      await cli.succeed(`renew ${scenario.target} --yes`);
+      await cli.succeed(`repair ${scenario.target} --yes`);
 
       const report = await scenario.underLoad(() => cli.succeed("rollback --yes"));
 
@@ -214,7 +214,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       const scenario = await deployScenario(cluster, "self-blocking");
       const cli = openCli(cluster);
       const before = await readObjects(cluster, scenario);
-      const { out, err } = await cli.run(`renew ${scenario.target} --suspend-webhooks --yes`, { failpoint });
+      const { out, err } = await cli.run(`repair ${scenario.target} --suspend-webhooks --yes`, { failpoint });
       expect((await readObjects(cluster, scenario)).policies, out + err).toEqual(["Ignore", "Ignore"]);
       const { alarms } = await cli.report(`verify -n ${scenario.name}`);
       expect(alarms.map(({ code }) => code)).toContain("webhook-suspended");
@@ -228,12 +228,12 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       const before = await readObjects(cluster, scenario);
       await expectRejected(scenario);
 
-      expect(await listRefusals(cli, `renew ${scenario.target} --yes`)).toMatchObject([
+      expect(await listRefusals(cli, `repair ${scenario.target} --yes`)).toMatchObject([
         { code: "blocks-itself" },
       ]);
       expect(await readObjects(cluster, scenario)).toEqual(before);
 
-      await cli.succeed(`renew ${scenario.target} --suspend-webhooks --yes`);
+      await cli.succeed(`repair ${scenario.target} --suspend-webhooks --yes`);
 
       await expectRepaired(cli, scenario);
       expect(listChanges(before, await readObjects(cluster, scenario))).toEqual([
@@ -255,8 +255,8 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       await cluster.kubectl(["-n", scenario.name, "scale", "deployment/webhook", "--replicas=1"]);
 
       const { out } = await cli.run(`check -n ${scenario.name}`);
-      expect(out.trimEnd()).toMatch(new RegExp(`renew ${scenario.target} .*--suspend-webhooks$`));
-      await cli.succeed(`renew ${scenario.target} --suspend-webhooks --yes`);
+      expect(out.trimEnd()).toMatch(new RegExp(`repair ${scenario.target} .*--suspend-webhooks$`));
+      await cli.succeed(`repair ${scenario.target} --suspend-webhooks --yes`);
 
       await expectRepaired(cli, scenario);
       expect(listChanges(before, await readObjects(cluster, scenario))).toEqual(["pods"]);
@@ -308,7 +308,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
           { status: "failing", podsChecked },
         ]);
         expect(inCluster.unchecked.map(({ what }) => what.replace(`/${scenario.name}`, ""))).toEqual(unread);
-        expect((await cli.run(`renew ${scenario.target} --yes`)).code).not.toBe(0);
+        expect((await cli.run(`repair ${scenario.target} --yes`)).code).not.toBe(0);
         expect(await readObjects(cluster, scenario)).toEqual(before);
       },
     );
@@ -359,7 +359,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
           .toMatchObject([{ code: "kubelet-csr-pending", params: { nodes: ["m1"] } }]);
         expect(await isServed()).toBe(false);
         await expect(readLogs()).rejects.toThrow("tls: internal error");
-        expect((await cli.run("renew kubelet-csrs --yes")).code).toBe(4);
+        expect((await cli.run("csr approve --yes")).code).toBe(4);
         expect(await listApproved(cluster)).toBe("");
 
         const plan = join(freshFolder(), "plan.json");
@@ -382,7 +382,7 @@ describe("certificates inside a cluster", needs("cluster"), () => {
       });
       await cluster.exec("m1", "bash -e", { input: forgeCsr });
 
-      expect(await listRefusals(cli, "renew csr/forged")).toMatchObject([
+      expect(await listRefusals(cli, "csr approve forged")).toMatchObject([
         { code: "csr-rejected", objection: { code: "name-of-api", name: "10.96.0.1" } },
       ]);
       expect(await listCsrAlarms(cli)).toMatchObject([

@@ -107,7 +107,7 @@ describe("Karmada", { ...needs("cluster"), timeout: 1_200_000 }, () => {
     const countKept = async () =>
       (await namespace.containerIds()).filter((id) => oldContainers.includes(id)).length;
     const cluster = await getCluster();
-    const renew = "perennial renew --yes --all --authority etcd-ca --profile karmada";
+    const renew = "perennial renew --yes --all --ca etcd-ca --profile karmada";
     const pid = await cluster.exec("m1", `${renew} >/root/renew.log 2>&1 </dev/null & echo $!`);
     await expect.poll(countKept, { interval: 200, timeout: 240_000 }).toBeLessThan(oldContainers.length);
     await cluster.exec("m1", `kill -KILL ${pid}`);

@@ -64,7 +64,7 @@ export function testProductionCluster({ layout, leaves, cas }: ProductionLayout)
       "perennial",
       "perennial init",
       "perennial renew -f cluster.yaml",
-      "perennial renew kubelet-csrs -f cluster.yaml",
+      "perennial csr approve -f cluster.yaml",
     ]);
     await cluster.prove();
     const verified = await cluster.ssh("m1", `${enter} && perennial verify -f cluster.yaml`);

@@ -284,11 +284,11 @@ describe("a single node", needs("cluster"), () => {
   });
 
   // This test is the last one, because it leaves the cluster expired.
-  it("with expired CAs, is left unchanged by renew, which advises --authority", onAllPlatforms, async () => {
+  it("with expired CAs, is left unchanged by renew, which advises --ca", onAllPlatforms, async () => {
     const cluster = await getCluster({ leavesChange: true });
     await cluster.expire("-ca");
     const before = storedFiles(cluster);
-    const advice = "perennial renew --authority ca --authority etcd-ca --authority front-proxy-ca";
+    const advice = "perennial renew --ca ca --ca etcd-ca --ca front-proxy-ca";
     const expiry = Date.parse(storedCertificate(cluster, "etcd/ca.crt").validTo);
 
     const refused = await cluster.ssh("m1", "perennial renew --yes");

@@ -76,7 +76,7 @@ describe("a TKEStack global cluster", needs("cluster"), () => {
     ];
     const before = await read();
 
-    const authorities = "--authority ca --authority etcd-ca --accept-outage";
+    const authorities = "--ca ca --ca etcd-ca --accept-outage";
     const output = await cluster.exec(
       "m1",
       `${enter} && perennial renew -f cluster.yaml ${authorities} --copies all --yes`,

@@ -126,7 +126,7 @@ const kubeletCsr: Case = {
       name: "kubelet-csrs",
       owner: null,
       sentence: /worker-1/,
-      advice: ["perennial renew kubelet-csrs"],
+      advice: ["perennial csr approve"],
     },
   ],
 };

@@ -96,7 +96,7 @@ const certgen: Case = {
       name: "webhook/ingress-nginx-admission",
       owner: "certgen",
       sentence: /ingresses/,
-      advice: ["certgen-keeps-secret", "perennial renew webhook/ingress-nginx-admission"],
+      advice: ["certgen-keeps-secret", "perennial repair webhook/ingress-nginx-admission"],
     },
   ],
 };
@@ -134,7 +134,7 @@ const genCa: Case = {
       severity: "critical",
       name: "webhook/aws-load-balancer-webhook",
       owner: "helm aws-load-balancer-controller",
-      advice: ["perennial renew webhook/aws-load-balancer-webhook"],
+      advice: ["perennial repair webhook/aws-load-balancer-webhook"],
     },
   ],
 };
@@ -168,7 +168,7 @@ const datashim: Case = {
       name: "webhook/dlf-mutating-webhook-cfg",
       owner: "datashim",
       sentence: /pods/,
-      advice: ["issued-once", "perennial renew webhook/dlf-mutating-webhook-cfg --suspend-webhooks"],
+      advice: ["issued-once", "perennial repair webhook/dlf-mutating-webhook-cfg --suspend-webhooks"],
     },
   ],
 };
@@ -198,7 +198,7 @@ const percona: Case = {
       severity: "critical",
       name: "webhook/percona-xtradbcluster-webhook",
       owner: "percona",
-      advice: ["issued-once", "perennial renew webhook/percona-xtradbcluster-webhook"],
+      advice: ["issued-once", "perennial repair webhook/percona-xtradbcluster-webhook"],
     },
   ],
 };
@@ -235,7 +235,7 @@ const s2i: Case = {
       severity: "critical",
       name: "webhook/validating-webhook-configuration",
       owner: "kubesphere-s2i",
-      advice: ["issued-once", "perennial renew webhook/validating-webhook-configuration"],
+      advice: ["issued-once", "perennial repair webhook/validating-webhook-configuration"],
     },
   ],
 };
@@ -317,7 +317,7 @@ const notReloaded: Case = {
       severity: "critical",
       name: "crd/machines.cluster.x-k8s.io",
       owner: "cert-manager capi-system/capi-serving-cert",
-      advice: ["perennial renew crd/machines.cluster.x-k8s.io"],
+      advice: ["perennial repair crd/machines.cluster.x-k8s.io"],
     },
   ],
 };
@@ -448,7 +448,7 @@ const metricsServer: Case = {
       severity: "critical",
       name: `apiservice/${metricsApi}`,
       owner: "helm metrics-server",
-      advice: ["update-installer-source", `perennial renew apiservice/${metricsApi}`],
+      advice: ["update-installer-source", `perennial repair apiservice/${metricsApi}`],
     },
   ],
 };
@@ -512,7 +512,7 @@ const linkerdInjector: Case = {
       severity: "warning",
       name: "webhook/linkerd-proxy-injector-webhook-config",
       owner: "linkerd-webhook",
-      advice: ["linkerd-upgrade-renews", "perennial renew webhook/linkerd-proxy-injector-webhook-config"],
+      advice: ["linkerd-upgrade-renews", "perennial repair webhook/linkerd-proxy-injector-webhook-config"],
     },
   ],
 };

@@ -103,12 +103,10 @@ describe.sequential("the expiry date of a lab's certificates", needs("lab"), () 
     const stored = snapshotTree(join(root, "etc/kubernetes"));
     const refused = await spawnCli(["renew", "--yes", "--root", root, "--probe"]);
     expect(refused).toMatchObject({ code: 4, out: "" });
-    expect(refused.err).toContain(
-      "perennial renew --authority ca --authority etcd-ca --authority front-proxy-ca --root ",
-    );
+    expect(refused.err).toContain("perennial renew --ca ca --ca etcd-ca --ca front-proxy-ca --root ");
     expect(snapshotTree(join(root, "etc/kubernetes"))).toEqual(stored);
     const { out } = await runCli(["check", "--root", root]);
-    const next = ["renew", "--authority", "ca", "--authority", "etcd-ca", "--authority", "front-proxy-ca"];
+    const next = ["renew", "--ca", "ca", "--ca", "etcd-ca", "--ca", "front-proxy-ca"];
     expect(out).toContain(`Next: perennial ${next.join(" ")} --root ${root}\n`);
     expect(await spawnCli([...next, "--root", root, "--yes"])).toMatchObject({ code: 0 });
     expect(Math.min(...endsOf([...authorities, ...leafs]).map((end) => Date.parse(end)))).toBeGreaterThan(

@@ -307,7 +307,7 @@ describe.sequential(
         },
       });
       await expect.poll(podNames, patience).toHaveLength(1);
-      expect(await renewNodes("--authority", "ca")).toContain(
+      expect(await renewNodes("--ca", "ca")).toContain(
         `affected pods: perennial renew ${onNode.join(" ")}\n`,
       );
       await expect

@@ -104,7 +104,7 @@ export function describeRecovery(dir: string): void {
       } as const;
       for (const host of ["m2", "m3"])
         for (const key of ["ca.key", "etcd/ca.key"]) rmSync(join(dir, host, "etc/kubernetes/pki", key));
-      const response = await perennial(dir, "renew", "--csr-dir", teams.ca.requests, "-o", "json");
+      const response = await perennial(dir, "csr", "generate", "--out", teams.ca.requests, "-o", "json");
       expect(response).toMatchObject({ code: 0, err: "" });
       const { requests } = JSON.parse(response.out) as {
         readonly requests: readonly {
@@ -118,7 +118,7 @@ export function describeRecovery(dir: string): void {
         const team = { ...(authority === "ca" ? teams.ca : teams["etcd-ca"]), ...shared(teams.ca) };
         signOne(team, basename(file, ".csr"));
       }
-      const { code, out, err } = await perennial(dir, "renew", "--signed", teams.ca.answers, "--yes");
+      const { code, out, err } = await perennial(dir, "csr", "install", teams.ca.answers, "--yes");
       expect({ code, err }).toEqual({ code: 0, err: "" });
       expect(out).toContain(`[issue] ${en.runs.events.phases.install(requests.length)}`);
       expect(out).toMatch(messagePattern(`[check] ${en.live.events.gate("quorum", anyValue)}`));

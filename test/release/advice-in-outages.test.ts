@@ -99,11 +99,11 @@ describe.sequential("advice for three control-plane nodes", needs("lab-hosts"), 
       const refused = await answerOn("m1", "plan");
       const advice = "refusal snapshot-impossible: perennial renew";
       const shell = on("m1");
-      await typeAdvice(advice, refused, { shell, only: /--csr-dir/, fill: { DIR: "/requests" } });
+      await typeAdvice(advice, refused, { shell, only: /csr generate/, fill: { DIR: "/requests" } });
       lab.ssh("m1", "mkdir /answers");
       signAll({ ...team, requests: lab.path("m1", "requests"), answers: lab.path("m1", "answers") });
       expect(
-        await typeAdvice(advice, refused, { shell, only: /--signed/, fill: { DIR: "/answers" } }),
+        await typeAdvice(advice, refused, { shell, only: /csr install/, fill: { DIR: "/answers" } }),
       ).toMatch(messagePattern(en.live.events.snapshot(anyValue, anyValue, "snapshot")));
       expect(await answerOn("m1", "renew --yes")).toMatchObject({ code: 0 });
       expect(await answerOn("m1", "check")).toMatchObject({ code: 0 });

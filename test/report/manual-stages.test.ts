@@ -51,7 +51,7 @@ describe("a runbook", () => {
   });
 
   it("for a CA renewal on files has the commands for cluster-info and the pods", async () => {
-    const { out } = await runCli(["plan", "--runbook", "--authority", "ca", "--root", await controlPlane()]);
+    const { out } = await runCli(["plan", "--runbook", "--ca", "ca", "--root", await controlPlane()]);
     expect(
       out
         .split("\n## ")

@@ -61,7 +61,7 @@ describe("a plan as text", () => {
     expect(text).toContain(
       `${en.plan.refusalsHeading}\n  - m1/apiserver, m1/admin.conf: ${en.refusals["authority-expired"](anyExcept({ address: "m1:/etc/kubernetes/pki/ca.crt", at: Date.UTC(2025, 0, 1) }))}`,
     );
-    expect(text).toContain(`-> ${en.actions["renew-ca"]}: perennial renew --authority ca --root /mnt/m1\n`);
+    expect(text).toContain(`-> ${en.actions["renew-ca"]}: perennial renew --ca ca --root /mnt/m1\n`);
     expect(text).toContain(`${en.plan.refused(2)}\n`);
     expect(text).not.toMatch(messagePattern(en.plan.digest(anyValue)));
   });

@@ -250,7 +250,7 @@ export function errorSamples(text: string) {
     "repair-refused": { refusals: repairRefusalSamples(text) },
     "repair-other-cluster": { run: text, server: text, objects: [text] },
     "repair-needs-api": { targets: [text] },
-    "approval-needed": { isYes: true, typed: "renew kubelet-csrs", planArguments: "kubelet-csrs" },
+    "approval-needed": { isYes: true, typed: "csr approve", planArguments: "kubelet-csrs" },
     "der-malformed": { reason: reason, offset: 4 },
     "pem-malformed": { reason: "truncated", line: 3 },
     "certificate-malformed": { reason: reason },

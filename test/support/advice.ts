@@ -73,7 +73,7 @@ export async function follow(line: string, root: string): Promise<AdviceOutcome 
     if (last.code !== 0 && last.code !== 3) break;
   }
   const isChange = commands.some((text) =>
-    /^(?:mkdir|mv|rmdir|cp|rm|ln|chmod|chown|install|kubectl config use-context)\b|^perennial (?:renew(?! --csr-dir)|resume|rollback)/.test(
+    /^(?:mkdir|mv|rmdir|cp|rm|ln|chmod|chown|install|kubectl config use-context)\b|^perennial (?:renew|csr install|resume|rollback)/.test(
       text,
     ),
   );

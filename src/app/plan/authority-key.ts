@@ -1,4 +1,4 @@
-// Reads the CA key that `--authority-key` names, on this machine or on a cluster's node. Only its public key is retained.
+// Reads the CA key that `--ca-key` names, on this machine or on a cluster's node. Only its public key is retained.
 import { type Address, formatAddress, parseAddress, resolveAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { makeReason } from "../../core/model/reason.ts";

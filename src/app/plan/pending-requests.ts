@@ -58,7 +58,7 @@ export interface CsrOptions {
  * @throws AppError `locked`, `run-unfinished`, `run-unfinished-elsewhere`, `store-write-failed`, `lock-lost`, `step-failed`
  */
 export async function writeCsrs(ports: EnginePorts, options: CsrOptions): Promise<readonly SigningRequest[]> {
-  const lock = { what: "renew --csr-dir", breakLock: options.breakLock, emit: () => {} };
+  const lock = { what: "csr generate", breakLock: options.breakLock, emit: () => {} };
   return withLock(ports, lock, async ({ fence }) => {
     await refuseIfUnfinished(ports);
     const prepared = options.keepKey

@@ -1,4 +1,4 @@
-// Implements `renew --csr-dir`: creates CSRs for all nodes at once. A later plan installs the signed certificates.
+// Implements `csr generate`: creates CSRs for all nodes at once. A later plan installs the signed certificates.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Decision } from "../../core/model/decision.ts";
 import type { RenewRequest } from "../../core/model/plan.ts";

@@ -1,4 +1,4 @@
-// `perennial renew --csr-dir DIR`: writes certificate signing requests (CSRs) for an external CA, and prints the next steps.
+// `perennial csr generate`: writes certificate signing requests (CSRs) for an external CA, and prints the next steps.
 import { join } from "node:path";
 import { encodeDecision } from "../../core/model/encode-records.ts";
 import type { SigningRequest } from "../../app/plan/pending-requests.ts";
@@ -18,12 +18,12 @@ import { commandLine } from "../command-line.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { findRepair } from "../find-repair.ts";
 import type { Io } from "../io.ts";
-import { type PlanningOptions, type RenewOptions, nodeArguments } from "../options.ts";
+import { defaultWithin, type PlanningOptions, type RenewOptions, nodeArguments } from "../options.ts";
 import { buildRenewRequest } from "../requests.ts";
 import { withSession } from "../sessions.ts";
 
 export interface RequestCommandOptions extends RenewOptions {
-  readonly csrDir: string;
+  readonly out: string;
   readonly signed?: string;
   readonly validity?: string;
   readonly breakLock?: boolean;
@@ -41,7 +41,7 @@ export async function runCsrCommand(
     // This rejects a repair target, because --csr-dir has no effect on it.
     await findRepair(names, { options, io, session });
     const requested = await requestCertificates(session, buildRenewRequest(names, options), {
-      directory: options.csrDir,
+      directory: options.out,
       at: io.now(),
       breakLock: options.breakLock === true,
       skipsUnreachable: options.skipUnreachable === true,
@@ -98,14 +98,12 @@ function printCsrs(csrs: readonly SigningRequest[], { options, pending, io }: Cs
     algorithm,
     words.key[key],
   ]);
-  io.out(`${words.heading(csrs.length, safeText(options.csrDir))}\n\n`);
+  io.out(`${words.heading(csrs.length, safeText(options.out))}\n\n`);
   io.out(`${formatTable([[...words.columns], ...rows], { minWidth: 0, padding: 2 })}\n`);
   const isKept = options.keepKey === true;
   if (!isKept) io.out(`${pending === null ? words.keysOnNodes : words.keys(safeText(pending))}\n`);
   const keep = isKept ? ["--keep-key"] : [];
-  io.out(
-    `${words.next(commandLine(["renew", "--signed", options.csrDir, ...keep], nodeArguments(options)))}\n`,
-  );
+  io.out(`${words.next(commandLine(["csr", "install", options.out, ...keep], nodeArguments(options)))}\n`);
 }
 
 /**
@@ -121,12 +119,12 @@ export async function externalCaAdvice(
   if (outside.length === 0) return [];
   const messages = cliMessages(io.lang);
   const targetArgs = nodeArguments(options);
-  const signed = commandLine(["renew", "--signed", "DIR"], targetArgs);
+  const signed = commandLine(["csr", "install", "DIR"], targetArgs);
   const waiting = await waitingSlots();
   if (outside.every(({ decision }) => waiting.has(decision.slot))) return [messages.askedAlready(signed)];
   const choice = [
     ...(options.all === true ? ["--all"] : []),
-    ...(options.within === "30d" ? [] : ["--within", options.within]),
+    ...(options.within === undefined || options.within === defaultWithin ? [] : ["--within", options.within]),
   ];
   const lost = outside.flatMap(({ decision }) =>
     decision.reasons.flatMap((reason) => (reason.code === "externally-managed" ? reason.authority : [])),
@@ -135,6 +133,6 @@ export async function externalCaAdvice(
   const rotate = options.file === undefined ? [] : replaceLostKeys(lost, toolCommand(targetArgs));
   return [
     ...actionLines(rotate, io.lang),
-    messages.askOutside(commandLine(["renew", "--csr-dir", "DIR", ...choice], targetArgs), signed),
+    messages.askOutside(commandLine(["csr", "generate", "--out", "DIR", ...choice], targetArgs), signed),
   ];
 }

@@ -170,11 +170,12 @@ export async function runRenew(
   options: RenewCommandOptions & PlanningOptions,
   io: Io,
 ): Promise<number> {
+  if (isDryRun(options)) return runPlanCommand(names, options, io);
   const { csrDir } = options;
   const selection = firstSelection(options);
   if (csrDir !== undefined && selection !== null)
     throw new AppError("usage", { reason: cliMessages(io.lang).usage.excludes("--csr-dir", selection) });
-  if (csrDir !== undefined) return runCsrCommand(names, { ...options, csrDir }, io);
+  if (csrDir !== undefined) return runCsrCommand(names, { ...options, out: csrDir }, io);
   const keys = createKeyPregenerator();
   const renew = async (session: Session, printNext: PrintNext): Promise<number> => {
     const selected = await findRepair(names, { options, io, session });

@@ -1,16 +1,26 @@
-// `perennial plan`, `renew` and `apply` for webhooks, aggregated APIs and kubelet CSRs.
+// `perennial repair` and `csr approve`, and `plan` and `apply` for their objects.
 import { planRepairFor } from "../../app/repair/plan-repair-for.ts";
 import type { SortedNames } from "../../app/repair/repair-targets.ts";
 import { applyPlan, dryRunPlan, refuseUnfinishedRun, refuseWhileOpen } from "../../app/run/apply.ts";
 import type { Session } from "../../app/session/session.ts";
-import { formatRepairTarget } from "../../core/model/in-cluster.ts";
+import { AppError } from "../../core/model/errors.ts";
+import {
+  formatRepairTarget,
+  isCsrTarget,
+  type RepairTarget,
+  tryParseRepairTarget,
+} from "../../core/model/in-cluster.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { Repair } from "../../core/model/repair.ts";
 import { hasChanges } from "../../core/plan/steps.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
+import { safeText } from "../../report/escape.ts";
+import { messagesFor } from "../../report/messages.ts";
+import { repairVerb } from "../../report/advice/commands/repair-targets.ts";
 import { shellQuote } from "../../report/shell.ts";
 import { confirm } from "../confirm.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { refuseHostedProfile } from "../find-repair.ts";
 import type { Io } from "../io.ts";
 import { isDryRun } from "../options.ts";
 import { type PlanOptions, planText, printPlan, withAbsoluteRoot } from "../plan-output.ts";
@@ -22,8 +32,8 @@ import {
   skipsPrompt,
 } from "../repair-options.ts";
 import { buildRenewRequest } from "../requests.ts";
-import { reportRun, type RunCommandOptions, runWithProgress } from "../run-output.ts";
-import { withRunSession } from "../sessions.ts";
+import { reportRun, type RunCommandOptions, runWithProgress, withJsonErrors } from "../run-output.ts";
+import { withRunSession, withSession } from "../sessions.ts";
 import { whileReading } from "../status-line.ts";
 import { resumeFirst } from "./runs.ts";
 
@@ -34,6 +44,53 @@ interface RepairCall<T> {
 }
 
 type RunOptions = RunCommandOptions & { readonly output: string };
+
+export type RepairCommandOptions = RepairOptions &
+  PlanOptions &
+  RunOptions & { readonly resume?: boolean; readonly dryRun?: string | true };
+
+/** Runs `repair`. @throws AppError `usage` if a name is not that of a webhook, CRD or APIService */
+export function runRepairCommand(
+  names: readonly string[],
+  options: RepairCommandOptions,
+  io: Io,
+): Promise<number> {
+  const targets = [...new Set(names)].map((name) => {
+    const target = tryParseRepairTarget(name);
+    if (target !== null && !isCsrTarget(target)) return target;
+    throw new AppError("usage", { reason: messagesFor(io.lang).repair.usage.notRepairable(safeText(name)) });
+  });
+  return runOnTargets(targets, options, io);
+}
+
+/** Runs `csr approve`. @throws AppError `usage` if a name is not that of a CSR */
+export function runApproveCommand(
+  names: readonly string[],
+  options: RepairCommandOptions,
+  io: Io,
+): Promise<number> {
+  const targets = [...new Set(names)].map((name) => {
+    const target = tryParseRepairTarget(name) ?? tryParseRepairTarget(`csr/${name}`);
+    if (target !== null && isCsrTarget(target)) return target;
+    throw new AppError("usage", { reason: messagesFor(io.lang).repair.usage.notCsr(safeText(name)) });
+  });
+  return runOnTargets(targets.length > 0 ? targets : [{ kind: "kubelet-csrs" }], options, io);
+}
+
+function runOnTargets(
+  targets: readonly RepairTarget[],
+  options: RepairCommandOptions,
+  io: Io,
+): Promise<number> {
+  const selected = { targets, certificates: [] };
+  return withJsonErrors({ options, io }, () =>
+    withSession({ ...options, isForRuns: true }, io, (session) => {
+      refuseHostedProfile(targets, session, io);
+      refuseUnusedOptions(selected, options, io);
+      return (isDryRun(options) ? printRepairPlan : runRepair)(selected, { options, io, session });
+    }),
+  );
+}
 
 function makePlan(
   { targets }: SortedNames,
@@ -51,7 +108,7 @@ function makePlan(
   );
 }
 
-/** Runs `plan`, or `renew --dry-run`. */
+/** Runs `plan`, or a dry run. */
 export async function printRepairPlan(selected: SortedNames, call: RepairCall<PlanOptions>): Promise<number> {
   refuseYesForCsrs(selected.targets, call.options, call.io);
   return printPlan(await makePlan(selected, call), call);
@@ -59,7 +116,7 @@ export async function printRepairPlan(selected: SortedNames, call: RepairCall<Pl
 
 export async function runRepair(
   selected: SortedNames,
-  call: RepairCall<PlanOptions & RunOptions & { readonly resume?: boolean }>,
+  call: RepairCall<RepairCommandOptions>,
 ): Promise<number> {
   const { options, io, session } = call;
   refuseYesForCsrs(selected.targets, options, io);
@@ -67,7 +124,7 @@ export async function runRepair(
   if (resumed !== exitCodes.ok) return resumed;
   // A half-finished repair would distort the diagnosis, and could lead to a misleading refusal.
   await refuseUnfinishedRun(session);
-  return confirmAndApply(await makePlan(selected, call), call, "renew");
+  return confirmAndApply(await makePlan(selected, call), call, repairVerb(selected.targets));
 }
 
 /** Runs `apply` for a repair plan. Without options that select a cluster, it uses the kubeconfig that the plan was made with. */
@@ -93,11 +150,7 @@ function selectionOfPlan({ root }: Plan, { place }: Repair, given: RepairOptions
   return { ...(kubeconfig !== null && { kubeconfig }), ...(context !== null && { context }) };
 }
 
-async function confirmAndApply(
-  plan: Plan,
-  call: RepairCall<RunOptions>,
-  command: "renew" | "apply",
-): Promise<number> {
+async function confirmAndApply(plan: Plan, call: RepairCall<RunOptions>, command: string): Promise<number> {
   const { options, io, session } = call;
   const isJson = options.output === "json";
   if (!hasChanges(plan)) {
@@ -114,7 +167,7 @@ async function confirmAndApply(
     "plan",
     ...(plan.repair?.targets ?? []).map((target) => shellQuote(formatRepairTarget(target))),
   ];
-  const preview = isJson && command === "renew" && { look: look.join(" ") };
+  const preview = isJson && command !== "apply" && { look: look.join(" ") };
   await confirm(cliMessages(io.lang).ask.apply, { isYes, command, io, ...preview });
   const result = await runWithProgress(call, (runOptions) => applyPlan(session, plan, runOptions));
   const code = reportRun(result, { plan, options: withAbsoluteRoot(options, session), io });

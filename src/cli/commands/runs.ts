@@ -260,7 +260,7 @@ export async function runRunsShow(run: string, options: RunsOptions, io: Io): Pr
   return exitCodes.ok;
 }
 
-export type RunsReportOptions = NodeOptions & { readonly format: "md" | "html"; readonly out?: string };
+export type RunsReportOptions = NodeOptions & { readonly output: "md" | "html"; readonly out?: string };
 
 /** Runs `runs report`. Prints the report unless `--out` names a file. */
 export async function runRunsReport(run: string, options: RunsReportOptions, io: Io): Promise<number> {
@@ -269,7 +269,7 @@ export async function runRunsReport(run: string, options: RunsReportOptions, io:
     const { stateDirectory } = session;
     return renderRunReport(await readRunRecord(session, run), {
       lang: io.lang,
-      format: options.format,
+      format: options.output,
       stateDirectory,
     });
   });

@@ -101,6 +101,10 @@ export type RepairTarget =
   /** The newest pending serving CSR of every kubelet. */
   | { readonly kind: "kubelet-csrs" };
 
+export function isCsrTarget({ kind }: RepairTarget): boolean {
+  return kind === "csr" || kind === "kubelet-csrs";
+}
+
 export function formatRepairTarget(target: RepairTarget): string {
   return target.kind === "kubelet-csrs" ? target.kind : `${target.kind}/${target.name}`;
 }
@@ -124,7 +128,7 @@ export function tryParseRepairTarget(text: string): RepairTarget | null {
   return kind === undefined || name === undefined ? null : { kind, name };
 }
 
-/** Returns the argument of `renew` that repairs a caller. */
+/** Returns the argument of `repair` for a caller. */
 export function repairTargetFor({ kind, object: { name } }: CallerRef): RepairTarget {
   return { kind: kind === "conversion" ? "crd" : kind === "apiservice" ? kind : "webhook", name };
 }

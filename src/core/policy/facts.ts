@@ -291,7 +291,7 @@ export interface RecreationSources {
   readonly authorities: ReadonlyMap<SlotId, readonly AuthorityBackup[]>;
   /** The paths of old service account private keys, by slot ID. */
   readonly keyPairs: ReadonlyMap<SlotId, readonly string[]>;
-  /** The CAs that `--recreate-authority` may create, as a map from name to common name. */
+  /** The CAs that `--recreate-ca` may create, as a map from name to common name. */
   readonly recreatable: ReadonlyMap<string, string>;
   /** The API server URLs for each node with a missing file, best first, each with the file that it came from. */
   readonly servers: ReadonlyMap<NodeName, readonly { readonly url: string; readonly path: string }[]>;

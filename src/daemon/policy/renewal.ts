@@ -100,6 +100,6 @@ export function toPlanArguments({
 }: Pick<PlanSummary, "withinMs" | "authorities">): readonly string[] {
   return [
     ...(withinMs === defaultWithinMs ? [] : ["--within", `${Math.ceil(withinMs / dayMs)}d`]),
-    ...authorities.flatMap((name) => ["--authority", name]),
+    ...authorities.flatMap((name) => ["--ca", name]),
   ];
 }

@@ -93,8 +93,8 @@ export function allowLink(...targets: readonly string[]): Action {
  */
 export function requestFromExternalCa(tool: Tool, names = ""): readonly Action[] {
   return [
-    run("write-requests", tool(`renew ${names === "" ? "" : `${names} `}${flags.csrDir} DIR`)),
-    run("install-signed", tool(`renew ${flags.signed} DIR`)),
+    run("write-requests", tool(`csr generate ${names === "" ? "" : `${names} `}${flags.out} DIR`)),
+    run("install-signed", tool("csr install DIR")),
   ];
 }
 

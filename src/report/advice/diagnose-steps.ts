@@ -52,7 +52,7 @@ const commands: Commands = {
   },
   recreate: ({ renewal }, { tool }) => renewalCommand(renewal, tool),
   replace: ({ repair }, { tool, root }) => repairStepCommand(repair, root, tool),
-  request: (_, { tool }) => tool(`renew ${flags.csrDir} requests`),
+  request: (_, { tool }) => tool(`csr generate ${flags.out} requests`),
   init: (_, { tool }) => tool("init"),
   run: (_, { tool }) => tool(""),
   "as-root": (_, { tool }) => `sudo ${tool("diagnose")}`,

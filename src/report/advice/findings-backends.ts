@@ -7,7 +7,7 @@ import type {
   RejectedBackend,
   RepairableBackend,
 } from "../../core/model/backend-findings.ts";
-import { formatRepairTarget, type RepairTarget } from "../../core/model/in-cluster.ts";
+import { formatRepairTarget } from "../../core/model/in-cluster.ts";
 import { suspensionAnnotation } from "../../core/model/repair.ts";
 import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
@@ -15,16 +15,13 @@ import { remoteTool, type Tool } from "../tool-command.ts";
 import { type Action, note, onControlPlane, run, when } from "./action.ts";
 import { failurePolicyPatch, patchCommand } from "./commands/failure-policy.ts";
 import { kubectlCommand } from "./commands/kubectl-in-cluster.ts";
+import { repairTargetsCommand } from "./commands/repair-targets.ts";
 import { ownerActions, ownerOutageActions } from "./owner-procedures.ts";
 import { adviseRepairRefusal } from "./repair-refusals.ts";
 import type { FindingAdvisers } from "./subject.ts";
 
-function targetCommand(command: string, target: RepairTarget, tool: Tool): string {
-  return tool(`${command} ${shellQuote(formatRepairTarget(target))}`);
-}
-
 function repair({ target, suspended }: AcceptedRepair, tool: Tool): Action {
-  const command = targetCommand("renew", target, tool);
+  const command = repairTargetsCommand([target], tool);
   if (suspended.length === 0) return run("backend-repair", command);
   const webhooks = suspended.flatMap(({ webhook }) => webhook ?? []);
   return run("backend-repair-suspending", `${command} ${flags.suspendWebhooks}`, { webhooks });
@@ -63,7 +60,8 @@ function adviseRepair(
   if (refusal?.code === "secret-missing") return adviseRepairRefusal(refusal, tool);
   // The planner is asked about a configuration, which can also call another product's backend.
   if (owner?.role === "controller" && ofOwner.length > 0) return ofOwner;
-  if (refusal === undefined) return [run("backend-plan", targetCommand("plan", target, tool))];
+  if (refusal === undefined)
+    return [run("backend-plan", tool(`plan ${shellQuote(formatRepairTarget(target))}`))];
   if (refusal.code === "external-backend") return [note("backend-external"), showCaller(params, tool)];
   return [...warnings, ...adviseRepairRefusal(refusal, tool)];
 }
@@ -145,9 +143,7 @@ export const backendAdvisers: FindingAdvisers<keyof BackendFindingParams> = {
     restorePolicy(params, tool),
     run("suspended-resume", tool("resume")),
   ],
-  "kubelet-csr-pending": ({ tool }) => [
-    run("csrs-approve", targetCommand("renew", { kind: "kubelet-csrs" }, tool)),
-  ],
+  "kubelet-csr-pending": ({ tool }) => [run("csrs-approve", tool("csr approve"))],
   "kubelet-csr-rejected": ({ params: { csr, objection }, tool }) =>
     adviseRepairRefusal({ code: "csr-rejected", target: { kind: "csr", name: csr }, objection }, tool),
   "kubelet-client-csr-pending": ({ params, tool }) => [

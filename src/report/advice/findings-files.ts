@@ -122,7 +122,7 @@ function renewCa(
 ): readonly Action[] {
   return [
     ...renewCas([name], tool, members !== undefined),
-    ...when(key === undefined, note("add-ca-key", { option: flags.authorityKey })),
+    ...when(key === undefined, note("add-ca-key", { option: flags.caKey })),
   ];
 }
 

@@ -7,7 +7,7 @@ import { type Action, note, when } from "./action.ts";
 
 const oneYear: Readonly<Record<LifetimeSource["kind"], string>> = {
   flag: `${flags.validity} 1y`,
-  "authority-flag": `${flags.authorityValidity} 1y`,
+  "authority-flag": `${flags.caValidity} 1y`,
   "old-certificate": `${flags.validity} 1y`,
   "cluster-file": "validity: 1y",
   // kubeadm has no unit for years.

@@ -112,7 +112,7 @@ function withFinalCommand(
 }
 
 function requestCommand(tool: Tool): string {
-  return tool(`renew ${flags.csrDir} requests`);
+  return tool(`csr generate ${flags.out} requests`);
 }
 
 function fileName(
@@ -140,8 +140,8 @@ export function renewalArguments({
     "renew",
     ...slots,
     ...addSans.flatMap(({ slot, value }) => [flags.addSan, slot === null ? value : `${slot}=${value}`]),
-    ...authorities.flatMap((name) => [flags.authority, name]),
-    ...recreatedAuthorities.flatMap((name) => [flags.recreateAuthority, name]),
+    ...authorities.flatMap((name) => [flags.ca, name]),
+    ...recreatedAuthorities.flatMap((name) => [flags.recreateCa, name]),
     ...(withinSeconds === defaultWithinSeconds ? [] : [flags.within, formatDuration(withinSeconds)]),
     ...(skipsUnreachable ? [flags.skipUnreachable] : []),
   ]

@@ -55,7 +55,7 @@ function adviseOption(notice: Notice): readonly Action[] {
   if (notice.code === "setting-changed")
     return [note("keep-setting", { option: `${flags.set} ${shellQuote(`${notice.name}=${notice.from}`)}` })];
   if (notice.code === "authority-for-decades")
-    return [note("shorten-ca-validity", { option: `${flags.authorityValidity} 3650d` })];
+    return [note("shorten-ca-validity", { option: `${flags.caValidity} 3650d` })];
   if (notice.code === "process-from-record")
     return [note("override-start-command", { option: `${flags.process} ${notice.consumer}.start=COMMAND` })];
   return [];

@@ -102,7 +102,7 @@ export function adviseMissingCaKeys(
 }
 
 export function recreateCa(authority: string, tool: Tool): Action {
-  return run("recreate-ca", tool(`renew ${flags.recreateAuthority} ${authority}`), { authority });
+  return run("recreate-ca", tool(`renew ${flags.recreateCa} ${authority}`), { authority });
 }
 
 /**

@@ -106,7 +106,7 @@ const setClock: Adviser = () => [
 function nameCaKey({ slots }: SlotsAt, tool: Tool): Action {
   return run(
     "name-ca-key",
-    `${renewCasCommand([...new Set(slots.map(certificateName))], tool)} ${flags.authorityKey} FILE`,
+    `${renewCasCommand([...new Set(slots.map(certificateName))], tool)} ${flags.caKey} FILE`,
   );
 }
 
@@ -263,7 +263,7 @@ export const refusalAdvisers: RefusalTable<readonly Action[], [tool: Tool]> = {
     isForCurrentKey
       ? [run("install-for-current-key", installCommand(address, tool, flags.keepKey))]
       : [
-          run("list-current-requests", tool(`renew ${flags.csrDir} DIR`)),
+          run("list-current-requests", tool(`csr generate ${flags.out} DIR`)),
           run("install-the-others", installCommand(address, tool)),
         ],
   "answers-differ": ({ address }, tool) => [run("install-one", installCommand(address, tool))],

@@ -17,14 +17,11 @@ import { clockCommand } from "./commands/clock.ts";
 import { failurePolicyCommands } from "./commands/failure-policy.ts";
 import { copyAsMutable } from "./commands/kubectl-object.ts";
 import { kubectlCommand, restartWorkloadCommands } from "./commands/kubectl-in-cluster.ts";
+import { repairTargetsCommand } from "./commands/repair-targets.ts";
 import type { ErrorAdvisers } from "./errors.ts";
 import { ownerActions } from "./owner-procedures.ts";
 
 const maxSimilar = 3;
-
-function renewCommand(targets: readonly RepairTarget[], tool: Tool): string {
-  return tool(["renew", ...new Set(targets.map((one) => shellQuote(formatRepairTarget(one))))].join(" "));
-}
 
 /** Returns the names that differ from `name` by a typing error, contain it, or are contained in it. */
 function findSimilarNames(name: string, known: readonly string[]): readonly string[] {
@@ -38,7 +35,9 @@ function withTarget(command: string, typed: RepairTarget, meant: RepairTarget): 
   return words
     .filter((word) => word !== flags.yes && !/^-[vkK]*y[vkK]*$/.test(word))
     .map((word) => {
-      const target = tryParseRepairTarget(word.replaceAll("'", ""));
+      const name = word.replaceAll("'", "");
+      // `csr approve` accepts a name without its kind.
+      const target = tryParseRepairTarget(name) ?? tryParseRepairTarget(`csr/${name}`);
       const isTyped = target !== null && formatRepairTarget(target) === formatRepairTarget(typed);
       return isTyped ? shellQuote(formatRepairTarget(meant)) : word;
     })
@@ -78,13 +77,13 @@ function adviseNotFound(
 }
 
 /**
- * Returns the next steps for a target that cannot be repaired. `retry` is the command that was refused, and defaults to `renew`
+ * Returns the next steps for a target that cannot be repaired. `retry` is the command that was refused, and defaults to `repair`
  * with that target.
  */
 export function adviseRepairRefusal(
   refusal: RepairRefusal,
   tool: Tool,
-  retry: string = renewCommand([refusal.target], tool),
+  retry: string = repairTargetsCommand([refusal.target], tool),
 ): readonly Action[] {
   const { deadlock } = refusal;
   if (deadlock === undefined) return adviseCause(refusal, tool, retry);
@@ -169,11 +168,14 @@ function adviseCause(refusal: RepairRefusal, tool: Tool, retry: string): readonl
     case "blocks-itself":
       return [note("repair-suspension"), run("repair-suspend", `${retry} ${flags.suspendWebhooks}`)];
     case "blocked-by-other":
-      return [run("repair-other-first", renewCommand(refusal.webhooks.map(repairTargetFor), tool)), again];
+      return [
+        run("repair-other-first", repairTargetsCommand(refusal.webhooks.map(repairTargetFor), tool)),
+        again,
+      ];
     case "csr-rejected": {
       const { objection } = refusal;
       if (objection.code === "superseded")
-        return [run("repair-newer-csr", renewCommand([{ kind: "csr", name: objection.by }], tool))];
+        return [run("repair-newer-csr", repairTargetsCommand([{ kind: "csr", name: objection.by }], tool))];
       // The request comes last, because operators tend to run the last line.
       return [
         ...when(

@@ -1,4 +1,4 @@
-// Recreates missing CAs for `--recreate-authority`: restores the old CA if a copy is found, and otherwise generates a new one.
+// Recreates missing CAs for `--recreate-ca`: restores the old CA if a copy is found, and otherwise generates a new one.
 import { formatAddress } from "../../model/address.ts";
 import { AppError } from "../../model/errors.ts";
 import type { Refusal } from "../../model/refusal.ts";
@@ -37,7 +37,7 @@ export interface PreparedAuthorities {
 }
 
 /**
- * Plans the restoration or recreation of each CA named by `--recreate-authority`.
+ * Plans the restoration or recreation of each CA named by `--recreate-ca`.
  * @throws AppError `name-unknown` if no CA has that name
  */
 export function recreateAuthorities(facts: Facts, request: RenewRequest): PreparedAuthorities {
@@ -46,7 +46,7 @@ export function recreateAuthorities(facts: Facts, request: RenewRequest): Prepar
     const [first] = all;
     if (!first) {
       const known = [...new Set([...facts.authorities.values()].map(({ slot }) => slot.name))];
-      throw new AppError("name-unknown", { name, option: "--recreate-authority", known });
+      throw new AppError("name-unknown", { name, option: "--recreate-ca", known });
     }
     const missing = all.filter(({ certificate }) => certificate.state === "missing");
     const options = { anew, request, all };

@@ -6,7 +6,7 @@ import type { RenewRequest } from "../../model/plan.ts";
 import { type AuthorityFacts, type Facts, findSigningAuthority } from "../../policy/facts.ts";
 
 /**
- * Returns one reason to refuse the plan for each missing CA. A CA that `--recreate-authority` could recreate is excluded:
+ * Returns one reason to refuse the plan for each missing CA. A CA that `--recreate-ca` could recreate is excluded:
  * the certificates that it signs are skipped instead. Returns an empty list if the operator named certificates, because
  * each of those is refused separately.
  */

@@ -70,7 +70,7 @@ function identitiesOf(facts: Facts, name: string): readonly (readonly [string, A
   const [first] = found;
   if (first === undefined) {
     const known = [...new Set([...facts.authorities.values()].map(({ slot }) => slot.name))];
-    throw new AppError("name-unknown", { name, option: "--authority", known });
+    throw new AppError("name-unknown", { name, option: "--ca", known });
   }
   const present = found.filter(({ signing }) => signing !== null);
   return (present.length === 0 ? [first] : present).map((each) => [keyOf(each) ?? each.slot.id, each]);

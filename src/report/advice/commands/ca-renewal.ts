@@ -11,7 +11,7 @@ import { initCommands } from "./cluster-file.ts";
  */
 export function renewCasCommand(names: readonly string[], tool: Tool, isShared = false): string {
   if (isShared) return [...initCommands(tool), renewClusterCommand(names)].join("; ");
-  const words = [...new Set(names)].map((name) => `${flags.authority} ${shellQuote(name)}`);
+  const words = [...new Set(names)].map((name) => `${flags.ca} ${shellQuote(name)}`);
   return tool(["renew", ...words].join(" "));
 }
 

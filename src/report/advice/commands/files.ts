@@ -1,7 +1,6 @@
 // Builds commands that repair or install a file, and identifies the refusals that apply to a whole node or run.
 import { decodeAddress } from "../../../core/model/address.ts";
 import type { Refusal, RefusalCode } from "../../../core/model/refusal.ts";
-import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
 import type { Tool } from "../../tool-command.ts";
 
@@ -31,10 +30,10 @@ export function usesClusterFile(tool: Tool): boolean {
   return tool.isCluster;
 }
 
-/** Returns the `renew --signed` command for the directory of the signed certificate at `address` (see `formatAddress`). */
+/** Returns the `csr install` command for the directory of the signed certificate at `address` (see `formatAddress`). */
 export function installCommand(address: string, tool: Tool, ...options: readonly string[]): string {
   const directory = decodeAddress(address).path.replace(/\/[^/]*$/, "");
-  return tool(["renew", flags.signed, shellQuote(directory === "" ? "/" : directory), ...options].join(" "));
+  return tool(["csr install", shellQuote(directory === "" ? "/" : directory), ...options].join(" "));
 }
 
 /** Refusals that apply to a whole node or run, so that selecting other certificates does not avoid them. */

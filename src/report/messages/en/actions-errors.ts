@@ -83,7 +83,7 @@ export const errorActions = {
     "to work on the local node or the nodes in the cluster file instead, run Perennial directly, without --kubeconfig and --context",
   "work-as-root": "to work on this node, run the command again with sudo",
   "name-repair-target":
-    "with only a kubeconfig, plan and renew need one of these targets: webhook/NAME, crd/NAME, apiservice/NAME, kubelet-csrs",
+    "with only a kubeconfig, you can repair webhook/NAME, crd/NAME or apiservice/NAME, or use csr approve",
   "check-with-kubeconfig": "to check a cluster's webhooks, APIServices and Secrets with only a kubeconfig",
   "renew-nodes-first": "pass a working kubeconfig with --kubeconfig FILE, or check the nodes first",
   "inspect-damage": "restore the file from a backup; to list its PEM blocks and locate the error",

@@ -16,7 +16,7 @@ function describeSource(source: LifetimeSource | undefined): string {
   if (source.kind === "kubeadm-file") return ` (from ${source.path} on ${source.node})`;
   const names = {
     flag: flags.validity,
-    "authority-flag": flags.authorityValidity,
+    "authority-flag": flags.caValidity,
     "old-certificate": "the old certificate",
     "cluster-file": "the cluster file",
     "kubeadm-config-map": "the ConfigMap kubeadm-config",

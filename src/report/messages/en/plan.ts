@@ -64,8 +64,8 @@ const keepReasons: MessagesOf<KeepReason> = {
   missing: () => "the file exists but contains no certificate, which may be intentional",
   "authority-missing": (r) =>
     r.found === null
-      ? `${caMissing(r)}: search the other control-plane nodes and backups; if the CA is lost, recreate it with ${flags.recreateAuthority}`
-      : `${caMissing(r)}: an old copy is at ${r.found}; to restore it, pass the CA's name to ${flags.recreateAuthority}`,
+      ? `${caMissing(r)}: search the other control-plane nodes and backups; if the CA is lost, recreate it with ${flags.recreateCa}`
+      : `${caMissing(r)}: an old copy is at ${r.found}; to restore it, pass the CA's name to ${flags.recreateCa}`,
   "identity-unknown": (r) => identityGaps[r.lacking],
   unreadable: (r) => `not readable: ${r.reason}`,
   "not-usable": (r) => `cannot be renewed in its current state: ${r.reason}`,

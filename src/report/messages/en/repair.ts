@@ -46,6 +46,10 @@ export const repair = {
     mixed: (target: string, other: string) =>
       `${target} cannot be combined with ${other}: renew certificates on nodes with a separate command`,
     noEffect: (option: string, target: string) => `${option} has no effect on ${target}`,
+    notRepairable: (name: string) =>
+      `cannot repair ${name}: specify webhook/NAME, crd/NAME or apiservice/NAME, as check prints them`,
+    notCsr: (name: string) =>
+      `${name} is not the name of a CSR: omit it to review the newest CSR of each kubelet`,
     needsTarget: (option: string) =>
       `${option} applies only to a repair: specify webhook/NAME, crd/NAME or apiservice/NAME`,
     notRepairPlan: (option: string) => `${option} applies only to a plan that repairs a webhook or an API`,

@@ -142,7 +142,8 @@ export const rotationErrorActions = {
     "copy the record from another control-plane node or from a backup. Then show the state of the rotation",
   "rotation-find-key":
     "if another control-plane node has the key, add that node to the cluster file; if a backup has it, restore it",
-  "rotation-external-ca": `if an external CA has the key, do not rotate it; renew the certificates with ${flags.csrDir}`,
+  "rotation-external-ca":
+    "if an external CA has the key, do not rotate it; renew the certificates with csr generate",
   "rotation-lost-key": "if the key is lost, replace it and restart the workloads that depend on it",
   "rotation-roll-back": "if no copy of the key exists, roll back the rotation",
   "rotation-ignore-file": "if you know that the processes can start with such a file, add --ignore NODE:PATH",

@@ -106,7 +106,7 @@ export const phases = {
 export const steps = {
   issue: {
     line: (name: string, authority: string) => `${name}, signed by ${authority}`,
-    why: "the CA is missing, and you passed --recreate-authority. The certificates that the new CA signs are issued next",
+    why: "the CA is missing, and you passed --recreate-ca. The certificates that the new CA signs are issued next",
     expected:
       "the output shows `pair ok` twice, the old certificate's subject and extensions, `OK` from openssl verify, and `extensions ok`",
     stop: "the first certificate in the CA's file has a different serial than the commands' comment states, a key does not match its certificate, or openssl verify does not print OK",

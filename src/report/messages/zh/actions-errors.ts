@@ -63,7 +63,7 @@ export const errorActions: typeof english = {
     "若要操作本节点或集群文件中的节点，请去掉 --kubeconfig 和 --context，且不要以插件方式调用 Perennial",
   "work-as-root": "若要操作本节点，请用 sudo 重新执行该命令",
   "name-repair-target":
-    "只有 kubeconfig 时，plan 和 renew 需要指定以下目标之一：webhook/NAME、crd/NAME、apiservice/NAME、kubelet-csrs",
+    "只有 kubeconfig 时，可以用 repair 修复 webhook/NAME、crd/NAME 或 apiservice/NAME，或者使用 csr approve",
   "check-with-kubeconfig": "只用 kubeconfig 检查集群中的 Webhook、APIService 和 Secret",
   "renew-nodes-first": "请用 --kubeconfig FILE 指定可用的 kubeconfig，或先检查节点",
   "inspect-damage": "请从备份恢复该文件；列出其中的 PEM 块并定位错误",

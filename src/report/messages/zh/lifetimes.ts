@@ -13,7 +13,7 @@ function describeSource(source: LifetimeSource | undefined): string {
   if (source.kind === "kubeadm-file") return `（来自 ${source.node} 上的 ${source.path}）`;
   const names = {
     flag: ` ${flags.validity}`,
-    "authority-flag": ` ${flags.authorityValidity}`,
+    "authority-flag": ` ${flags.caValidity}`,
     "old-certificate": "原证书",
     "cluster-file": "集群文件",
     "kubeadm-config-map": " ConfigMap kubeadm-config",

@@ -103,8 +103,8 @@ export const plan: typeof english = {
     missing: () => "文件存在，但不含证书，可能是有意为之",
     "authority-missing": (r) =>
       r.found === null
-        ? `${caMissing(r)}：请先在其他控制平面节点与备份中查找；确已丢失时用 ${flags.recreateAuthority} 重新生成该 CA`
-        : `${caMissing(r)}：旧文件在 ${r.found}，用 ${flags.recreateAuthority} 指定该 CA 即可恢复`,
+        ? `${caMissing(r)}：请先在其他控制平面节点与备份中查找；确已丢失时用 ${flags.recreateCa} 重新生成该 CA`
+        : `${caMissing(r)}：旧文件在 ${r.found}，用 ${flags.recreateCa} 指定该 CA 即可恢复`,
     "identity-unknown": (r) => identityGaps[r.lacking],
     unreadable: (r) => `无法读取：${r.reason}`,
     "not-usable": (r) => `当前状态下无法续期：${r.reason}`,

@@ -9,6 +9,9 @@ export const repair: typeof english = {
   usage: {
     mixed: (target, other) => `${target} 不能与 ${other} 同时使用：请用另一条命令续期节点上的证书`,
     noEffect: (option, target) => `${option} 对 ${target} 不起作用`,
+    notRepairable: (name) =>
+      `无法修复 ${name}：请按 check 的输出指定 webhook/NAME、crd/NAME 或 apiservice/NAME`,
+    notCsr: (name) => `${name} 不是 CSR 的名称：省略名称即可审核每个 kubelet 最新的 CSR`,
     needsTarget: (option) => `${option} 仅用于修复：请指定 webhook/NAME、crd/NAME 或 apiservice/NAME`,
     notRepairPlan: (option) => `${option} 仅用于修复 Webhook 或 API 的计划`,
   },

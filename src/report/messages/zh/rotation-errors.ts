@@ -136,7 +136,7 @@ export const rotationErrorActions: typeof english = {
   "rotation-start": "开始轮换 ca、etcd-ca、front-proxy-ca、sa 或 all",
   "rotation-restore-record": "从其他控制平面节点或备份中复制该记录，然后查看轮换状态",
   "rotation-find-key": "如果其他控制平面节点上有该私钥，请将该节点加入集群文件；如果备份中有，请恢复它",
-  "rotation-external-ca": `如果私钥由外部 CA 保管，请勿轮换；请用 ${flags.csrDir} 续期证书`,
+  "rotation-external-ca": "如果私钥由外部 CA 保管，请勿轮换；请用 csr generate 续期证书",
   "rotation-lost-key": "如果私钥已丢失，请更换它并重启依赖它的工作负载",
   "rotation-roll-back": "如果该私钥没有任何副本，请回滚轮换",
   "rotation-ignore-file": "如果确认某个文件不影响进程启动，请加上 --ignore NODE:PATH",

@@ -97,7 +97,7 @@ export const phases: typeof englishPhases = {
 export const steps: typeof englishSteps = {
   issue: {
     line: (name, authority) => `${name}，由 ${authority} 签发`,
-    why: "该 CA 缺失，且已指定 --recreate-authority；随后用新 CA 签发证书",
+    why: "该 CA 缺失，且已指定 --recreate-ca；随后用新 CA 签发证书",
     expected: "两次 `pair ok`，主体与原来相同，扩展与旧证书相同，verify 输出 `OK`，以及 `extensions ok`",
     stop: "CA 证书文件中的第一个证书不是注释中的序列号、密钥对不匹配，或 verify 的输出不是 OK",
   },

@@ -118,7 +118,7 @@ describe("a serving Secret that was overwritten", () => {
     expect(check(facts)).toMatchObject([
       { severity: "warning", params: { isLatent: true, fault: { code } } },
     ]);
-    expect(listAdvice(facts)).toBe("perennial renew webhook/policy");
+    expect(listAdvice(facts)).toBe("perennial repair webhook/policy");
     const [issue, write, ...rest] = plan(facts).steps;
     expect(issue).toMatchObject({
       template: toPem([leaf.certificate]),

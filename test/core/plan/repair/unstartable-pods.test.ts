@@ -50,7 +50,7 @@ function advise(changes: Partial<InClusterFacts>) {
 describe("a webhook without pods that blocks their creation", () => {
   it("is only suspended and restarted if its certificate is in order", () => {
     expect(summarize(deadlock)).toEqual(["critical backend-deadlocked"]);
-    expect(advise(deadlock).at(-1)?.command).toBe("perennial renew webhook/policy --suspend-webhooks");
+    expect(advise(deadlock).at(-1)?.command).toBe("perennial repair webhook/policy --suspend-webhooks");
     expect(listSteps(deadlock)).toEqual(["suspend", "reload-backend", "unsuspend", "verify-backend"]);
   });
 

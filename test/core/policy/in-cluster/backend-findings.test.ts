@@ -138,7 +138,7 @@ describe("a rejected certificate", () => {
         "the serving certificate expired on May 31, 2026 00:00 UTC; CREATE/UPDATE requests for nodes, configmaps are rejected, " +
         "and the webhook is silently skipped for CREATE/UPDATE requests for pods (failurePolicy: Ignore); " +
         "no known controller renews the certificate; backend policy.shop.svc, Secret shop/policy-tls, also called by webhook/inject",
-      commands: ["perennial renew webhook/policy --kubeconfig /k"],
+      commands: ["perennial repair webhook/policy --kubeconfig /k"],
     });
     expect(render(facts, "zh").sentence).toContain("针对 nodes、configmaps 的 CREATE/UPDATE 请求被拒绝");
     expect(check(facts).callers[0]).toMatchObject({ status: "failing", notAfter: now - day, alarm: true });
@@ -198,7 +198,7 @@ describe("a pod that has not loaded its Secret", () => {
         stored: [makeTlsSecret(leaf, ca, certManager)],
       });
       expect(summarize(facts)).toEqual([`${severity} backend-pod-stale webhook/policy`]);
-      expect(render(facts).commands).toEqual(["perennial renew webhook/policy --kubeconfig /k"]);
+      expect(render(facts).commands).toEqual(["perennial repair webhook/policy --kubeconfig /k"]);
     },
   );
 
@@ -346,14 +346,14 @@ describe("the order of findings and the next step", () => {
   it("advise --suspend-webhooks only for a webhook that blocks its own repair", () => {
     expect(render(withCaller(expired, { admission: forPods }))).toMatchObject({
       codes: ["backend-repair-suspending"],
-      commands: ["perennial renew webhook/policy --kubeconfig /k --suspend-webhooks"],
+      commands: ["perennial repair webhook/policy --kubeconfig /k --suspend-webhooks"],
     });
   });
 
   it("start with the webhook that blocks the repair of another", () => {
     const facts = several({ first: forPodsIn("apps"), blocker: forPodsIn("first") });
     expect(summarize(facts)[0]).toContain("webhook/first");
-    expect(render(facts).commands).toEqual(["perennial renew webhook/blocker --kubeconfig /k"]);
+    expect(render(facts).commands).toEqual(["perennial repair webhook/blocker --kubeconfig /k"]);
     expect(nextOf(check(facts).findings)).toBe("webhook/blocker");
   });
 

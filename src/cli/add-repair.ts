@@ -1,0 +1,17 @@
+// Defines the command `repair`.
+import type { Command } from "commander";
+import { addChangeOptions, type CommandContext, liveCommand, readOptions } from "./command-parts.ts";
+import type { RepairCommandOptions } from "./commands/repair.ts";
+import { addClusterOption, defaultWithin } from "./options.ts";
+
+export function addRepair(program: Command, { io, messages, done }: CommandContext): void {
+  addChangeOptions(addClusterOption(liveCommand(program, "repair", messages), messages), messages)
+    .argument("<object...>", messages.args.repaired)
+    .option("--suspend-webhooks", messages.options.suspendWebhooks)
+    .option("--validity <duration>", messages.options.validity)
+    .option("--within <duration>", messages.options.within, defaultWithin)
+    .action(async (names: string[], _: unknown, command: Command) => {
+      const { runRepairCommand } = await import("./commands/repair.ts");
+      await done(runRepairCommand(names, readOptions<RepairCommandOptions>(command), io));
+    });
+}
