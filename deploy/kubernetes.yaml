@@ -1,4 +1,4 @@
-# Runs perennial serve, which connects to the nodes of other clusters over SSH. See docs/daemon/deploy.md for the image and the
+# Runs perennial serve, which connects to the nodes of other clusters over SSH. See docs/daemon/setup.md for the image and the
 # Secrets. The chart in deploy/helm/perennial also supports replicas, and lets active runs finish when a pod stops.
 apiVersion: v1
 kind: Namespace

@@ -40,14 +40,6 @@ const scenarios = [
         { run: `${tool} check --root ${node}`, exit: 3, tellExit: true, keep: [4, 2] },
       ],
     },
-    {
-      name: "check-full",
-      steps: [
-        { run: unpack },
-        { run: `${tool} check --root ${node}`, exit: 3, tellExit: true, keep: [26, 4] },
-      ],
-    },
-    { name: "plan", steps: [{ run: `${tool} plan --root ${node}`, keep: [9, 4] }] },
     { name: "renew", steps: [{ run: `${tool} renew --yes --root ${node} | tail -n 5` }] },
     {
       name: "verify",

@@ -5,7 +5,8 @@ import { dirname, join, resolve } from "node:path";
 import { describe, expect, it } from "vitest";
 import { referencePages } from "../scripts/reference/pages.ts";
 import { exitCodes } from "../src/cli/exit-codes.ts";
-import { builtCli, runCli } from "./support/cli.ts";
+import { builtCli } from "./support/cli.ts";
+import { createTestProgram, listCommands, parseCommand } from "./support/parse-command.ts";
 import { needs } from "./support/prerequisites.ts";
 
 const root = resolve(import.meta.dirname, "..");
@@ -164,13 +165,17 @@ const commands = [
   "completion",
 ];
 
-async function help(words: string): Promise<string> {
-  const { code, out } = await runCli([...words.split(" ").filter((word) => word !== ""), "--help-all"]);
-  expect(code).toBe(0);
-  return out;
+/** Returns the arguments of each Perennial command in a page's code blocks and code spans. */
+function findCommands(page: string): readonly (readonly string[])[] {
+  const text = read(page)
+    .replace(/^<!-- (generated|session): [^]*?^<!-- \/\1 -->$/gm, "")
+    .replaceAll("\\\n", "");
+  return [...text.matchAll(/(?:^ {4,}(?:.* (?:&&|\|) )?|`)(?:bin\/)?perennial ((?:'.*?'|[^`#>|\n])*)/gm)]
+    .map(([, line = ""]) => line.match(/(?:'.*?'|\S)+/g) ?? ([] as string[]))
+    .filter((args) => args[0] !== "--help");
 }
 
-const optionPattern = /(?<![\w-])--[a-z][a-z-]+/g;
+const optionPattern = /(?<![\w-])--[a-z][a-z\d-]+/g;
 
 /** Options in what is said of this tool; those of other programs are theirs. */
 function optionsIn(text: string): readonly string[] {
@@ -206,7 +211,10 @@ describe("the documents", () => {
   });
 
   it.each([
-    { indexes: ["docs/README.md", "docs/development/adr/README.md"], isChinese: false },
+    {
+      indexes: ["docs/README.md", "docs/development/README.md", "docs/development/adr/README.md"],
+      isChinese: false,
+    },
     { indexes: ["docs/zh/README.md"], isChinese: true },
   ])("are all linked from $indexes", ({ indexes, isChinese }) => {
     const linked = new Set([...indexes, ...indexes.flatMap(localLinks).map(({ target }) => target)]);
@@ -226,9 +234,11 @@ describe("the documents", () => {
     }
   });
 
-  it("name only options that the command line has", async () => {
-    const helps = await Promise.all(["", ...commands].map(help));
-    const known = new Set(helps.flatMap((text) => text.match(optionPattern) ?? []));
+  it("name only options that the command line has", () => {
+    const defined = listCommands(createTestProgram()).flatMap(({ options }) =>
+      options.map(({ long }) => long),
+    );
+    const known = new Set([...defined, "--help", "--rootfs", "--cert-dir"]);
     const ours = [
       ...top.slice(0, 2),
       ...markdownBelow("docs/guides"),
@@ -239,10 +249,8 @@ describe("the documents", () => {
         "quickstart",
         "reference/cli",
         "guarantees",
-        "reference/kubeadm-comparison",
         "install",
         "concepts",
-        "reference/environment",
       ].map((name) => `docs/${name}.md`),
       "SECURITY.md",
     ];
@@ -250,6 +258,19 @@ describe("the documents", () => {
       const unknown = optionsIn(prose(document)).filter((option) => !known.has(option));
       expect(unknown, document).toEqual([]);
     }
+  });
+
+  it("show only command lines that the parser accepts", async () => {
+    const pages = [...top.slice(0, 2), ...userPages, ...userPages.map(chinesePage)];
+    const lines = pages.flatMap((page) => findCommands(page).map((args) => ({ page, args })));
+    expect(lines.length).toBeGreaterThan(100);
+    for (const { page, args } of lines)
+      await expect(parseCommand(args), `${page}: ${args.join(" ")}`).resolves.toBeDefined();
+  });
+
+  it("stay short enough to read", () => {
+    expect(read("README.md").split("\n").length).toBeLessThanOrEqual(120);
+    expect(userPages.flatMap((page) => read(page).match(/\S+/g)).length).toBeLessThanOrEqual(38_000);
   });
 
   it("name every exit code on the page of commands, and no other", () => {

@@ -23,7 +23,7 @@ export function referencePages(root: string): readonly Page[] {
     "compatibility.md": (lang: Language) => compatibilityBlocks(lang, readResults(root)),
     "reference/cli.md": cliBlocks,
     "reference/codes.md": codeBlocks,
-    "reference/profile-schema.md": profileBlocks,
+    "distributions/writing-a-profile.md": profileBlocks,
   };
   return (Object.keys(directories) as Language[]).flatMap((lang) =>
     Object.entries(generators).map(([name, blocks]) => {

@@ -1,4 +1,4 @@
-// Generates the tables of docs/reference/profile-schema.md from the valibot schemas of a profile.
+// Generates the tables of docs/distributions/writing-a-profile.md from the valibot schemas of a profile.
 import { ownedSchema, profileSchema } from "../../src/core/profile/schema.ts";
 import type { Language } from "../../src/report/language.ts";
 import { type Blocks, code, codeList, type Descriptions, table } from "./markdown.ts";
@@ -112,7 +112,7 @@ function typeName(schema: Schema, lang: Language): string {
     const names = Object.entries(schema.entries).map(([key, value]) =>
       value.type === "optional" ? `${key}?` : key,
     );
-    return code(`{ ${names.join(", ")} }`);
+    return code(`{${names.join(", ")}}`);
   }
   if (type === "literal") return code(String(schema.literal));
   if (type === "picklist") return codeList(options.map(String), lang);

@@ -1,4 +1,4 @@
-// The description of every key of a profile, for docs/reference/profile-schema.md. A new key does not compile until it is listed here.
+// The description of every key of a profile, for docs/distributions/writing-a-profile.md. A new key does not compile until it is listed here.
 import type { InferOutput } from "valibot";
 import type { ownedSchema, profileSchema } from "../../src/core/profile/schema.ts";
 import type { Descriptions } from "./markdown.ts";
@@ -19,8 +19,8 @@ export const profileKeys: Descriptions<keyof Profile> = {
     zh: "`{name}` 占位符的值，可用 `--set` 覆盖。未设置 `place` 时 `pkiDir` 必填；设置 `platform` 时 `kubernetesDir` 必填。",
   },
   recognise: {
-    en: "The paths by which a built-in profile is [detected](../distributions/README.md#how-a-profile-is-detected)",
-    zh: "用于[识别](../distributions/README.md#profile-的识别方式)内置 profile 的路径",
+    en: "The paths by which a built-in profile is [detected](../reference/discovery.md#profiles-and-nodes)",
+    zh: "用于[识别](../reference/discovery.md#profile-与节点)内置 profile 的路径",
   },
   preferWhen: {
     en: "Paths that select this profile even if another distribution is also detected",
@@ -298,8 +298,8 @@ export const readOnlyKeys: Descriptions<keyof ReadOnlyProfile> = {
   },
   title: { en: "The distribution's display name", zh: "发行版的显示名称" },
   recognise: {
-    en: "The paths by which a built-in profile is [detected](../distributions/README.md#how-a-profile-is-detected)",
-    zh: "用于[识别](../distributions/README.md#profile-的识别方式)内置 profile 的路径",
+    en: "The paths by which a built-in profile is [detected](../reference/discovery.md#profiles-and-nodes)",
+    zh: "用于[识别](../reference/discovery.md#profile-与节点)内置 profile 的路径",
   },
   certificateFiles: {
     en: "The certificates and kubeconfigs to check. One path segment may contain `*`.",

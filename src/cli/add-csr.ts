@@ -1,6 +1,6 @@
 // Defines the commands `csr generate`, `csr install` and `csr approve`.
 import { type Command, Option } from "commander";
-import { addChangeOptions, type CommandContext, output, readOptions } from "./command-parts.ts";
+import { addChangeOptions, type CommandContext, output, withGivenFlags } from "./command-parts.ts";
 import type { RequestCommandOptions } from "./commands/csr.ts";
 import type { RenewCommandOptions } from "./commands/renew.ts";
 import type { RepairCommandOptions } from "./commands/repair.ts";
@@ -30,20 +30,34 @@ export function addCsr(program: Command, { io, messages, done }: CommandContext)
     .addOption(output(messages, "table", "json"))
     .action(async (names: string[], _: unknown, command: Command) => {
       const { runCsrCommand } = await import("./commands/csr.ts");
-      await done(runCsrCommand(names, readOptions<RequestCommandOptions>(command), io));
+      await done(
+        runCsrCommand(names, withGivenFlags(command.optsWithGlobals<RequestCommandOptions>(), command), io),
+      );
     });
   addChangeOptions(addPlanningOptions(addInstallOptions(subcommand("install"), messages), messages), messages)
     .argument("<dir>", messages.args.signed)
     .option("--keep-key", messages.options.keepKey)
     .action(async (signed: string, _: unknown, command: Command) => {
       const { runRenew } = await import("./commands/renew.ts");
-      await done(runRenew([], { ...readOptions<RenewCommandOptions>(command), signed }, io));
+      await done(
+        runRenew(
+          [],
+          { ...withGivenFlags(command.optsWithGlobals<RenewCommandOptions>(), command), signed },
+          io,
+        ),
+      );
     });
   const approve = addChangeOptions(addClusterOption(subcommand("approve"), messages), messages)
     .argument("[name...]", messages.args.csrs)
     .action(async (names: string[], _: unknown, command: Command) => {
       const { runApproveCommand } = await import("./commands/repair.ts");
-      await done(runApproveCommand(names, readOptions<RepairCommandOptions>(command), io));
+      await done(
+        runApproveCommand(
+          names,
+          withGivenFlags(command.optsWithGlobals<RepairCommandOptions>(), command),
+          io,
+        ),
+      );
     });
   // `--yes` is accepted only to explain why an approval needs the prompt.
   approve.options.find(({ long }) => long === "--yes")?.hideHelp();

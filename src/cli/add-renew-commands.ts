@@ -5,7 +5,7 @@ import {
   type CommandContext,
   liveCommand,
   output,
-  readOptions,
+  withGivenFlags,
   renewCommand,
 } from "./command-parts.ts";
 import type { ApplyOptions, RenewCommandOptions } from "./commands/renew.ts";
@@ -25,7 +25,7 @@ export function addRenewCommands(program: Command, { io, messages: words, done }
     .option("--suspend-webhooks", words.options.suspendWebhooks)
     .addOption(output(words, "table", "json", "yaml"))
     .action(async (names: string[], _: unknown, command: Command) => {
-      const options = readOptions<PlanOptions>(command);
+      const options = withGivenFlags(command.optsWithGlobals<PlanOptions>(), command);
       await done((await load()).runPlanCommand(names, options, io));
     });
   addChangeOptions(addPlanningOptions(renewCommand(program, "renew", words), words), words)
@@ -35,7 +35,13 @@ export function addRenewCommands(program: Command, { io, messages: words, done }
     .addOption(new Option("--signed <dir>").hideHelp())
     .addOption(new Option("--suspend-webhooks").hideHelp())
     .action(async (names: string[], _: unknown, command: Command) => {
-      await done((await load()).runRenew(names, readOptions<RenewCommandOptions>(command), io));
+      await done(
+        (await load()).runRenew(
+          names,
+          withGivenFlags(command.optsWithGlobals<RenewCommandOptions>(), command),
+          io,
+        ),
+      );
     });
   addRunOptions(addClusterOption(liveCommand(program, "apply", words), words), words)
     .argument("<plan>", words.args.plan)
@@ -46,7 +52,7 @@ export function addRenewCommands(program: Command, { io, messages: words, done }
     .option("--suspend-webhooks", words.options.suspendWebhooks)
     .addOption(output(words, "table", "json"))
     .action(async (path: string, _: unknown, command: Command) => {
-      const options = readOptions<ApplyOptions>(command);
+      const options = withGivenFlags(command.optsWithGlobals<ApplyOptions>(), command);
       await done((await load()).runApply(path, options, io));
     });
 }

@@ -1,6 +1,6 @@
 // Defines the command `repair`.
 import type { Command } from "commander";
-import { addChangeOptions, type CommandContext, liveCommand, readOptions } from "./command-parts.ts";
+import { addChangeOptions, type CommandContext, liveCommand, withGivenFlags } from "./command-parts.ts";
 import type { RepairCommandOptions } from "./commands/repair.ts";
 import { addClusterOption, defaultWithin } from "./options.ts";
 
@@ -12,6 +12,8 @@ export function addRepair(program: Command, { io, messages, done }: CommandConte
     .option("--within <duration>", messages.options.within, defaultWithin)
     .action(async (names: string[], _: unknown, command: Command) => {
       const { runRepairCommand } = await import("./commands/repair.ts");
-      await done(runRepairCommand(names, readOptions<RepairCommandOptions>(command), io));
+      await done(
+        runRepairCommand(names, withGivenFlags(command.optsWithGlobals<RepairCommandOptions>(), command), io),
+      );
     });
 }

@@ -17,11 +17,11 @@ export function commandPath(command: Command): string {
   return command.parent?.parent ? `${commandPath(command.parent)} ${command.name()}` : command.name();
 }
 
-/** Returns the values of the options, and the names of those on the command line, because a value may equal its default. */
-export function readOptions<T extends OptionValues>(
+/** Adds the names of the options on the command line, because a value may equal its default. */
+export function withGivenFlags<T extends OptionValues>(
+  values: T,
   command: Command,
 ): T & { readonly givenFlags: readonly string[] } {
-  const values = command.optsWithGlobals<T>();
   const given = command.options.filter(
     (option) => command.getOptionValueSourceWithGlobals(option.attributeName()) === "cli",
   );

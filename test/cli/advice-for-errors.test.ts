@@ -142,7 +142,7 @@ const invocationScenes: Scenes = {
     return { ask: ["renew", "kubelet.conf", "--yes"], exits: { ls: 2 } };
   },
   "error usage: perennial": () => ({ ask: plain("--nonsense"), shows: "Usage" }),
-  "error usage: perennial renew": () => ({ ask: ["renew", "--nonsense"], shows: "--keep-key" }),
+  "error usage: perennial renew": () => ({ ask: ["renew", "--nonsense"], shows: "--help-all" }),
   "error needs-probe: perennial check": () => ({ ask: ["verify"], shows: "apiserver" }),
   "error not-a-node: ls, perennial profile list": () => ({
     ask: plain("check", "--root", fileWith("")),
@@ -652,7 +652,7 @@ const planScenes: Scenes = {
     rmSync(pki(root, "apiserver.crt"));
     return { ask: [...renewal, "--csr-dir", caTeamOf(root).requests] };
   },
-  "refusal externally-managed: perennial renew": (root) => {
+  "refusal externally-managed: perennial csr": (root) => {
     const team = caTeamOf(root);
     const shell: Shell = (command) => {
       if (command.includes("csr install")) signAll({ ...team, answers: team.requests });
@@ -660,27 +660,27 @@ const planScenes: Scenes = {
     };
     return { ask: renewal, fill: { DIR: team.requests }, shell, shows: done };
   },
-  "refusal san-lost: openssl, perennial renew": signedWith("subjectAltName=DNS:kubernetes"),
-  "refusal eku-lost: openssl, perennial renew": signedWith("extendedKeyUsage=clientAuth"),
-  "refusal ku-lost: openssl, perennial renew": signedWith("keyUsage=cRLSign"),
-  "refusal answer-is-authority: openssl, perennial renew": signedWith("basicConstraints=CA:TRUE"),
-  "refusal subject-differs: openssl, perennial renew": withSignedCertificate((team) =>
+  "refusal san-lost: openssl, perennial csr": signedWith("subjectAltName=DNS:kubernetes"),
+  "refusal eku-lost: openssl, perennial csr": signedWith("extendedKeyUsage=clientAuth"),
+  "refusal ku-lost: openssl, perennial csr": signedWith("keyUsage=cRLSign"),
+  "refusal answer-is-authority: openssl, perennial csr": signedWith("basicConstraints=CA:TRUE"),
+  "refusal subject-differs: openssl, perennial csr": withSignedCertificate((team) =>
     signOne(team, "apiserver", { more: ["-subj", "/CN=other"] }),
   ),
-  "refusal answer-not-signed: perennial renew": withSignedCertificate((team, root) =>
+  "refusal answer-not-signed: perennial csr": withSignedCertificate((team, root) =>
     signAll({ ...team, certificate: pki(root, "etcd/ca.crt"), key: pki(root, "etcd/ca.key") }),
   ),
-  "refusal answer-expired: date, perennial renew": withSignedCertificate(
+  "refusal answer-expired: date, perennial csr": withSignedCertificate(
     (team) => signOne(team, "apiserver", { days: 1 }),
     { now: Date.now() + 3 * day },
   ),
-  "refusal answer-not-yet-valid: date, perennial renew": withSignedCertificate(signAll, {
+  "refusal answer-not-yet-valid: date, perennial csr": withSignedCertificate(signAll, {
     now: Date.now() - day,
   }),
-  "refusal answers-differ: perennial renew": withSignedCertificate((team) =>
+  "refusal answers-differ: perennial csr": withSignedCertificate((team) =>
     ["a.crt", "b.crt"].map((as) => signOne(team, "apiserver", { as })),
   ),
-  "refusal answer-unmatched: perennial renew": withSignedCertificate((team, root) =>
+  "refusal answer-unmatched: perennial csr": withSignedCertificate((team, root) =>
     signOne(team, "apiserver", { more: ["-force_pubkey", pki(root, "sa.pub")] }),
   ),
   "refusal platform-not-here: perennial plan": () => ({ ask: ["plan", "--profile", "tkestack"] }),

@@ -189,7 +189,7 @@ describe("a cluster with an expired webhook", needs("api-server"), () => {
     const { code, err } = await withKubeconfig(...command.split(" "));
     expect(code).toBe(4);
     expect(err).toContain(en.errors["needs-nodes"]({ isUnreadable: false }));
-    expect(err).toContain("webhook/NAME, crd/NAME, apiservice/NAME, kubelet-csrs");
+    expect(err).toContain("repair webhook/NAME, crd/NAME or apiservice/NAME");
   });
 
   it("is checked by the command that a refused renewal advises", async () => {

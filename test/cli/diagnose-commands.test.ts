@@ -164,7 +164,7 @@ describe("the command that diagnose advises", () => {
     const shell = (command: string) => localShell()(`cd ${directory} && ${command}`);
     const root = await broken("a certificate has expired");
     renameSync(pki(root, "ca.key"), join(directory, "ca.key"));
-    expect(await typeAdvice("step request: perennial renew", diagnosing(root), { shell })).toContain(
+    expect(await typeAdvice("step request: perennial csr", diagnosing(root), { shell })).toContain(
       "apiserver-kubelet-client",
     );
     await typeAdvice("step init: perennial init", diagnosing(fixture("kubeadm-ha-expired/m3")), { shell });

@@ -43,10 +43,10 @@ it("--help-all shows exactly the options that are not hidden", async () => {
 
 describe("examples", () => {
   /** These commands can be called in only one way. */
-  const withOneExample = ["profile list", "profile lint", "lab down"];
+  const withOneExample = new Set(["profile list", "profile lint", "lab down"]);
 
   it.each(paths)("of %s are shown, and parse", async (path) => {
-    expect(findExamples(await help(path, "--help"))).toHaveLength(withOneExample.includes(path) ? 1 : 2);
+    expect(findExamples(await help(path, "--help"))).toHaveLength(withOneExample.has(path) ? 1 : 2);
     for (const args of findExamples(await help(path, "--help-all")))
       expect((await parseCommand(args)).path).toContain(path === "perennial" ? (args[0] ?? path) : path);
   });

@@ -84,7 +84,7 @@ it.each([[["--ca", "ca"]], [["apiserver"]]])(
     const root = await controlPlane();
     rmSync(pki(root, "ca.key"));
     const { out, err } = await runCli(["renew", ...args, "--root", root, "--yes"]);
-    const commands = `${out}${err}`.match(/perennial (?:renew|rotate) .*/g) ?? [];
+    const commands = `${out}${err}`.match(/perennial (?:renew|csr|rotate) .*/g) ?? [];
     expect(commands.length).toBeGreaterThan(1);
     expect(commands.at(-1)).toBe(`perennial rotate ca --lost-key --restart-workloads --root ${root}`);
   },

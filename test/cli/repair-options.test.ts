@@ -106,9 +106,9 @@ describe("--suspend-webhooks", () => {
     await expectUsageError(["apply", path, "--yes", flag], usage.notRepairPlan(flag));
   });
 
-  it("is an option of plan, renew and apply only", () => {
+  it("is an option of plan, renew, apply and repair only", () => {
     const { commands } = createProgram(terminal("en", []), () => {});
     const having = commands.filter(({ options }) => options.some(({ long }) => long === flag));
-    expect(having.map((command) => command.name())).toEqual(["plan", "renew", "apply"]);
+    expect(having.map((command) => command.name())).toEqual(["plan", "renew", "apply", "repair"]);
   });
 });

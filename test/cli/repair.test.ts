@@ -375,7 +375,7 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
       const shell: Shell = (command) => made.shell(`${command} --dry-run`);
       const typing = { shell, only: /webhook\/blocker/ };
       const shown = await typeAdvice(
-        "error repair-refused: perennial renew",
+        "error repair-refused: perennial repair",
         () => cli(["plan", "webhook/victim"]),
         typing,
       );
@@ -485,10 +485,8 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
       await createKubeletCsr(made.shell, "evil", { node: "n2", names: ["n2", "n1"] });
       expect((await cli(["renew", "kubelet-csrs"])).code).toBe(4);
       expect(await csrsThatAre("Approved")).toEqual([]);
-      const refused = () => cli(["renew", "kubelet-csrs", "-y"]);
-      const shown = await withSigner(() =>
-        typeAdvice("error approval-needed: perennial renew", refused, made),
-      );
+      const refused = () => cli(["csr", "approve", "-y"]);
+      const shown = await withSigner(() => typeAdvice("error approval-needed: perennial csr", refused, made));
       expect(shown).toMatch(/^ {2}good +n1 +n1$/m);
       expect(shown).toContain(
         `evil: ${words.terms.objection({ code: "name-of-other-node", name: "n1", node: "n1" })}`,

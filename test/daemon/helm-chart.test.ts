@@ -46,7 +46,7 @@ function renderContainer(values: object): Container {
 
 /** Returns the example values of the documentation. */
 function readExample(): object {
-  const guide = readFileSync(join(root, "docs/daemon/deploy.md"), "utf8");
+  const guide = readFileSync(join(root, "docs/daemon/setup.md"), "utf8");
   return parse(/^ {4}web:\n(?: {4}.*\n)+/m.exec(guide)?.[0] ?? "") as object;
 }
 

@@ -1,4 +1,4 @@
-// The daemon, deployed as docs/daemon/deploy.md describes. It runs on the worker w1 and renews the control-plane node m1 over SSH.
+// The daemon, deployed as docs/daemon/setup.md describes. It runs on the worker w1 and renews the control-plane node m1 over SSH.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -108,7 +108,7 @@ async function installChart(cluster: Cluster): Promise<void> {
 
 /** Follows the steps in the documentation, on w1. */
 async function installService(cluster: Cluster): Promise<void> {
-  const guide = readFileSync(join(root, "docs/daemon/deploy.md"), "utf8");
+  const guide = readFileSync(join(root, "docs/daemon/setup.md"), "utf8");
   const section = guide.split(/^## /m).find((text) => text.startsWith("Run as a systemd service")) ?? "";
   const [, address = ""] = /"address":"(.+?)"/.exec(renderClusterFile(cluster)) ?? [];
   const commands = [...section.matchAll(/^ {7}(\S.*)$/gm)].map(([, line = ""]) =>

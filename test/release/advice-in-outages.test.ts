@@ -97,7 +97,7 @@ describe.sequential("advice for three control-plane nodes", needs("lab-hosts"), 
       expire("m1");
       const team = caTeamOf(lab.path("m1", ""), "etcd/ca");
       const refused = await answerOn("m1", "plan");
-      const advice = "refusal snapshot-impossible: perennial renew";
+      const advice = "refusal snapshot-impossible: perennial csr";
       const shell = on("m1");
       await typeAdvice(advice, refused, { shell, only: /csr generate/, fill: { DIR: "/requests" } });
       lab.ssh("m1", "mkdir /answers");

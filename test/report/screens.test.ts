@@ -110,9 +110,9 @@ describe("usage", () => {
   it("every option that a message names exists", async () => {
     const helps = await Promise.all(
       ["plan", "renew", "apply", "check", "job", "rotate", "rollback"].map(
-        async (name) => (await runCli([name, "--help"], { now })).out,
+        async (name) => (await runCli([name, "--help-all"], { now })).out,
       ),
     );
-    for (const flag of Object.values(flags)) expect(helps.join("")).toContain(`${flag} `);
+    for (const flag of Object.values(flags)) expect(helps.join("").split(/\s/)).toContain(flag);
   });
 });

@@ -6,7 +6,7 @@ import { translateKubeadmArgs } from "../../src/cli/kubeadm-syntax.ts";
 import { createProgram } from "../../src/cli/program.ts";
 
 export function createTestProgram(): Command {
-  const ignore = (_: string): void => {};
+  const ignore: Io["out"] = () => {};
   return createProgram({ lang: "en", out: ignore, err: ignore } as Io, () => {});
 }
 

@@ -3,13 +3,13 @@ import type { Advice } from "./type-advice.ts";
 
 export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
   "It needs webhook pods or a kubelet; test/e2e/in-cluster.test.ts runs such repairs on a real cluster": [
-    "finding backend-bundle-mismatch: perennial renew",
-    "finding backend-certificate-expired: perennial renew",
-    "finding backend-certificate-expiring: perennial renew",
-    "finding backend-certificate-invalid: perennial renew",
-    "finding backend-deadlocked: perennial renew",
-    "finding backend-pod-stale: perennial renew",
-    "finding kubelet-csr-pending: perennial renew",
+    "finding backend-bundle-mismatch: perennial repair",
+    "finding backend-certificate-expired: perennial repair",
+    "finding backend-certificate-expiring: perennial repair",
+    "finding backend-certificate-invalid: perennial repair",
+    "finding backend-deadlocked: perennial repair",
+    "finding backend-pod-stale: perennial repair",
+    "finding kubelet-csr-pending: perennial csr",
     "finding webhook-suspended: perennial resume",
   ],
   "It needs a real kubelet; test/e2e/rotate.test.ts runs it on a worker that missed a rotation": [

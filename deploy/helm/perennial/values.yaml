@@ -1,4 +1,4 @@
-# See docs/daemon/deploy.md. The chart creates no Secrets: it mounts existing ones by name.
+# See docs/daemon/setup.md. The chart creates no Secrets: it mounts existing ones by name.
 
 image:
   repository: perennial

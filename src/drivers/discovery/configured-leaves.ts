@@ -21,7 +21,7 @@ import { readCertificateFile } from "./find-issuer.ts";
 import { findKey } from "./pem-copies.ts";
 import { type Reference, referencedTexts } from "./referenced-texts.ts";
 
-/** The maximum number of paths examined per command. Keep in sync with docs/guides/other-certificates.md. */
+/** The maximum number of paths examined per command. Keep in sync with docs/reference/discovery.md. */
 const maxPaths = 64;
 
 /**

@@ -6,7 +6,7 @@ import { configurationsIn, scriptsIn, withAssignments } from "../../core/kubecon
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 
-/** The limits per command. Keep in sync with docs/guides/other-certificates.md. */
+/** The limits per command. Keep in sync with docs/reference/discovery.md. */
 const limits = { levels: 4, files: 64, bytes: 256 * 1024 };
 
 export interface Reference {

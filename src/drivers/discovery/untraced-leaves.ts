@@ -25,7 +25,7 @@ import { slotsInFile, usesKeyOfOther } from "./stored-credentials.ts";
 /** The directories that are searched recursively for leaf certificates that no known program uses. */
 export const certificateTrees: readonly string[] = ["/etc/kubernetes", "/etc/etcd", "/etc/ssl/etcd"];
 
-/** The limits of the search. Keep in sync with docs/guides/other-certificates.md. */
+/** The limits of the search. Keep in sync with docs/reference/discovery.md. */
 const limits = { levels: 4, entries: 512 };
 
 /**

@@ -17,7 +17,7 @@ export const errorActions = {
     "reload the page and try again; a script must send the csrf value from GET /api/session in the X-CSRF-Token header",
   "retry-later": (p: Texts<"seconds">) => `try again in ${p.seconds} s`,
   "localhost-only": "if no users are configured, the daemon accepts requests only for localhost",
-  "read-api-page": "nothing was changed; docs/daemon/http-api.md describes each request",
+  "read-api-page": "nothing was changed; docs/daemon/authentication.md describes each request",
   "reload-removed": "the item may have been removed since the page was loaded; reload the page",
   "reopen-plans": "open the list of plans again; nothing was changed",
   "use-plan-id":
@@ -33,7 +33,7 @@ export const errorActions = {
   "correct-web-config":
     "correct the web config file (see docs/daemon/authentication.md); until then, a running daemon keeps its current users and certificate",
   "correct-settings":
-    "correct the notification file (see docs/daemon/notifications.md); until then, a running daemon keeps its current settings",
+    "correct the notification file (see docs/daemon/automatic-renewals.md); until then, a running daemon keeps its current settings",
   "compare-public-keys":
     "check that the key matches the certificate: the two lines of output must be identical",
   "listen-locally": "for local access only, add --listen 127.0.0.1:9793",

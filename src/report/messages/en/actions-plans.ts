@@ -48,7 +48,7 @@ export const planActions = {
     "use a context (--context) that is allowed to patch and delete pods in the control plane's namespace; if Perennial runs as a Job, generate and apply the Job's manifests again",
   "move-etcd-data": "take a snapshot of etcd, restore it onto a persistent volume, then repeat this command",
   "name-start-command": (p: Texts<"option">) =>
-    `repeat the command with ${p.option} (and .stop=, .status=) to specify how the process is started; see docs/guides/recover-single-node.md`,
+    `repeat the command with ${p.option} (and .stop=, .status=) to specify how the process is started; see docs/guides/recover.md`,
   "unmask-unit": "or unmask the systemd unit, then repeat the command",
   "start-yourself": "or start the process yourself, as root, then repeat the command",
   "stop-etcd":

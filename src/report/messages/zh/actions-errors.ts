@@ -12,7 +12,7 @@ export const errorActions: typeof english = {
   "send-csrf-token": "请刷新页面后重试；脚本请把 GET /api/session 返回的 csrf 作为 X-CSRF-Token 请求头发送",
   "retry-later": (p) => `请在 ${p.seconds} 秒后重试`,
   "localhost-only": "未配置用户时，守护进程只接受发往 localhost 的请求",
-  "read-api-page": "未做任何更改；docs/zh/daemon/http-api.md 列出了每种请求",
+  "read-api-page": "未做任何更改；docs/zh/daemon/authentication.md 列出了每种请求",
   "reload-removed": "该条目可能在页面加载后已被删除，请刷新页面",
   "reopen-plans": "请重新打开计划列表；未做任何更改",
   "use-plan-id": "请从所属集群的页面打开该计划，或从 GET /api/plans 获取它的 id；未做任何更改",
@@ -26,7 +26,7 @@ export const errorActions: typeof english = {
   "correct-web-config":
     "请修正 Web 配置文件（见 docs/zh/daemon/authentication.md）；修正之前，运行中的守护进程继续使用现有的用户和证书",
   "correct-settings":
-    "请修正通知配置文件（见 docs/zh/daemon/notifications.md）；修正之前，运行中的守护进程继续使用现有设置",
+    "请修正通知配置文件（见 docs/zh/daemon/automatic-renewals.md）；修正之前，运行中的守护进程继续使用现有设置",
   "compare-public-keys": "检查私钥与证书是否匹配：输出的两行必须相同",
   "listen-locally": "只供本机访问时，请加上 --listen 127.0.0.1:9793",
   "add-web-config":

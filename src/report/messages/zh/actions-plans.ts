@@ -40,7 +40,7 @@ export const planActions: typeof english = {
     "请使用有权 patch 和删除控制平面所在命名空间中 Pod 的上下文（--context）；如果 Perennial 以 Job 方式运行，请重新生成并应用其清单",
   "move-etcd-data": "请为 etcd 做快照并恢复到持久卷上，然后重新执行本命令",
   "name-start-command": (p) =>
-    `请加上 ${p.option}（以及 .stop=、.status=）指定进程的启动方式后重新执行；见 docs/zh/guides/recover-single-node.md`,
+    `请加上 ${p.option}（以及 .stop=、.status=）指定进程的启动方式后重新执行；见 docs/zh/guides/recover.md`,
   "unmask-unit": "或取消屏蔽该 systemd 单元，然后重新执行",
   "start-yourself": "或以 root 身份自行启动该进程，然后重新执行",
   "stop-etcd":
