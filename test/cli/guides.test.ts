@@ -1,0 +1,52 @@
+// Runs the commands of the guides as they are written, on a copy of an expired node.
+import { X509Certificate } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { fixture } from "../support/fixtures.ts";
+import { needs } from "../support/prerequisites.ts";
+import { localShell } from "../support/type-advice.ts";
+
+/** Returns the code blocks of a guide, or of one of its sections. */
+function readCommands(guide: string, heading?: string): string {
+  const page = readFileSync(join(import.meta.dirname, "../../docs/guides", guide), "utf8");
+  const text = heading === undefined ? page : page.split(/^## /m).find((part) => part.startsWith(heading));
+  return text?.match(/^ {4}.*$/gm)?.join("\n") ?? "";
+}
+
+/** Runs a script in which `perennial` works on `$ROOT` and needs no confirmation, and expects it to renew that node. */
+async function expectRenewal(script: string): Promise<void> {
+  const root = fixture("kubeadm-ha-expired/m1");
+  const readExpiry = (): number =>
+    Date.parse(new X509Certificate(readFileSync(join(root, "etc/kubernetes/pki/apiserver.crt"))).validTo);
+  expect(readExpiry()).toBeLessThan(Date.now());
+  const prelude = `set -e
+    perennial() {
+      case $1 in csr | apply) set -- "$@" --yes ;; esac
+      command perennial "$@" --root "$ROOT"
+    }`;
+
+  const { code, out, err } = await localShell({ environment: { ROOT: root } })(`${prelude}\n${script}`);
+
+  expect(code, out + err).toBe(0);
+  expect(readExpiry()).toBeGreaterThan(Date.now());
+}
+
+describe("the commands of a guide", needs("openssl"), () => {
+  it("renew with an external CA", async () => {
+    const takeCa = 'cp "$ROOT/etc/kubernetes/pki/ca.crt" . && mv "$ROOT/etc/kubernetes/pki/ca.key" .';
+    await expectRenewal(`${takeCa}\n${readCommands("external-ca.md")}`);
+  });
+
+  it("apply an approved plan, and report its ticket", async () => {
+    const commands = readCommands("renew.md", "Have a plan approved")
+      .replace("--out m1.plan", "$& >shown")
+      .replace("sha256:DIGEST", "$(grep -om1 'sha256:[0-9a-f]*' shown)");
+    await expectRenewal(`${commands}\ngrep CHG-1234 report.html`);
+  });
+
+  it("renew a host without Node.js", async () => {
+    const commands = readCommands("hosts-without-nodejs.md", "Renew the node");
+    await expectRenewal(commands.replaceAll(/--root \S+/g, '--root "$ROOT"').replace("apply", "apply --yes"));
+  });
+});
