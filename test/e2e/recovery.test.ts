@@ -1,6 +1,6 @@
 // The advice leads to a healthy cluster from every state of expiry.
-import { truncateSync } from "node:fs";
-import { describe, it } from "vitest";
+import { copyFileSync, truncateSync } from "node:fs";
+import { describe, expect, it } from "vitest";
 import { needs } from "../support/prerequisites.ts";
 import { startCluster } from "./cluster/cluster.ts";
 import { expectRecovery } from "./cluster/expect-recovery.ts";
@@ -37,20 +37,25 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
   });
 
   it(
-    "expired and rebooted, with files that the power failure truncated: one renewal recovers the cluster",
+    "expired and rebooted, with truncated files and a half-finished manual renewal: one renewal recovers the cluster",
     onAllPlatforms,
     async () => {
       const cluster = await getCluster();
       await cluster.expire("-reboot");
+      await cluster.exec("m2", "kubeadm certs renew etcd-peer");
+      for (const path of ["crt", "key"].map((ending) => `/etc/kubernetes/pki/etcd/peer.${ending}`))
+        copyFileSync(cluster.path("m2", path), cluster.path("m3", path));
       truncateSync(cluster.path("m2", "/etc/kubernetes/scheduler.conf"));
       truncateSync(cluster.path("m2", "/etc/kubernetes/pki/etcd/peer.key"));
       truncateSync(cluster.path("m3", "/etc/kubernetes/pki/apiserver-etcd-client.crt"), 200);
 
+      const enter = enterNewDirectory();
+      await cluster.exec("m3", `${enter} && perennial init`);
+      const diagnosis = await cluster.ssh("m3", `${enter} && perennial diagnose -f cluster.yaml -o json`);
+      expect(JSON.parse(diagnosis.out)).toMatchObject({ unreachable: [] });
+
       // Without --yes, a second question asks to confirm the recreated files.
-      await cluster.exec(
-        "m3",
-        `${enterNewDirectory()} && perennial init && perennial renew -f cluster.yaml --yes`,
-      );
+      await cluster.exec("m3", `${enter} && perennial renew -f cluster.yaml --yes`);
 
       await cluster.prove();
     },

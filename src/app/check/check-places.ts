@@ -69,9 +69,14 @@ export async function withRunRecords(
 
 /**
  * Reads the certificate data and the journals of every node.
- * As soon as a node has been read, its connection is closed and the contents of its files are erased from memory.
+ * As soon as a node has been read, the contents of its files are erased from memory. Its connection is closed too, unless the
+ * caller has more to read.
  */
-export function readStored(session: Session, at: number): Promise<ReadPlaces<StoredPlace>> {
+export function readStored(
+  session: Session,
+  at: number,
+  { staysConnected = false } = {},
+): Promise<ReadPlaces<StoredPlace>> {
   return readPlaces(session, async (place) => {
     try {
       const { facts } = await gather(place, session.choice, at, {
@@ -82,7 +87,7 @@ export function readStored(session: Session, at: number): Promise<ReadPlaces<Sto
       const seen = withClockGaps(session, place, facts);
       return { place, name, facts: seen, runs: await readRunRecords(place, session.cluster?.name ?? null) };
     } finally {
-      await place.close();
+      if (!staysConnected) await place.close();
     }
   });
 }

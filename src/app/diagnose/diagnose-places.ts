@@ -47,7 +47,7 @@ export async function diagnosePlaces(
   const { cluster, places, choice } = session;
   const { withinMs } = request;
   // The next step of a cluster depends on all of its nodes, so they are read first.
-  const stored = cluster && (await readStored(session, request.at));
+  const stored = cluster && (await readStored(session, request.at, { staysConnected: true }));
   const whole = stored && (await compareNodes(session, stored, request));
   const decide = async (facts: Facts, findings: readonly AnyFinding[]): Promise<NextStep> =>
     whole?.next ?? (await decideNextStep(findings, { session, facts, withinMs })).next;

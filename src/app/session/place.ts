@@ -74,7 +74,7 @@ export interface Place extends ReadableNode {
   clock(): Promise<{ readonly offsetMs: number; readonly uncertaintyMs: number } | null>;
   /** Returns the output of `perennial collect` for the node. Undefined for a hosted control plane. */
   readonly collect?: (request: Omit<CollectRequest, "root">) => Promise<string>;
-  /** Closes the connection. The next call reconnects. */
+  /** Closes the connection. A closed SSH connection is not reopened. */
   close(): Promise<void>;
 }
 

@@ -15,6 +15,8 @@ export type RenewReason =
    * has an older certificate of the same CA, `notAfter` is the expiry date of that certificate.
    */
   | { readonly code: "trusts-another"; readonly authority: string; readonly notAfter?: number }
+  /** The certificate has the names of another node, so peers reject it. */
+  | { readonly code: "issued-for-other-node"; readonly node: string }
   /** The certificate lacks extended key usages that its role needs, so peers reject it. */
   | { readonly code: "usage-missing"; readonly usages: readonly string[] }
   /**

@@ -8,6 +8,7 @@ import { adoptUntraced } from "../policy/adoption.ts";
 import { isWorkersOnly } from "../policy/obstacle.ts";
 import { formatOwnerProcedure } from "../policy/format-owner-procedure.ts";
 import { isKubeletServer } from "../policy/kubelet-serving.ts";
+import { findOtherNode } from "../policy/other-node.ts";
 import { isRotationOverdue, isRotatingAutomatically } from "../policy/rotation.ts";
 import { type Original, findUnreadableOriginal, findOriginalSlot } from "../policy/originals.ts";
 import { isNamed, sansFor } from "./named.ts";
@@ -257,6 +258,7 @@ function reasonsFor(
     ...(isForeign ? [{ code: "wrong-issuer", authority: authority.slot.name } as const] : []),
     ...trustReasons(facts, slot, request),
     ...refusedUsages(slot, leaf),
+    ...copiedFromOtherNode(facts, slot, leaf),
     ...(isNotYetValid(leaf, facts.at) ? [{ code: "not-yet-valid", notBefore: leaf.notBefore } as const] : []),
   ];
 }
@@ -269,6 +271,11 @@ function refusedUsages({ slot }: SlotFacts, leaf: Certificate): readonly RenewRe
   if (found === undefined || found.includes("any") || slot.management === "observe") return [];
   const usages = slot.expected.usages.filter((usage) => !found.includes(usage));
   return usages.length === 0 ? [] : [{ code: "usage-missing", usages }];
+}
+
+function copiedFromOtherNode(facts: Facts, { slot }: SlotFacts, leaf: Certificate): readonly RenewReason[] {
+  const node = findOtherNode(facts, slot, leaf);
+  return node === null ? [] : [{ code: "issued-for-other-node", node }];
 }
 
 /** Returns a reason to renew if the key is missing or damaged. The kubelet manages its own keys. */

@@ -228,7 +228,7 @@ export const cliHelpEn = {
     simulate: "Simulate COUNT clusters to try the dashboard",
     printRules: "Print alerting rules and exit: prometheus or kubernetes",
     finishRotation: "Run all stages without the pause, including the removal of the old keys",
-    revokeNow: "Reject all client certificates of the old ca before the pause; pods keep working",
+    revokeNow: "Reject all client certificates of the old ca before the pause; old pods still reach the API",
     lostKey: "Confirm that a missing private key is lost, and is not held by an external CA",
     newCaCert: "Use this self-signed certificate as the new CA instead of generating one",
     newCaKey: "Read the private key for --new-ca-cert from this file",

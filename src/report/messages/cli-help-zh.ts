@@ -211,7 +211,7 @@ export const cliHelpZh: typeof cliHelpEn = {
     simulate: "模拟 COUNT 个集群以试用仪表板",
     printRules: "输出告警规则后退出：prometheus 或 kubernetes",
     finishRotation: "不暂停，执行全部阶段，包括移除旧密钥",
-    revokeNow: "暂停之前即拒绝旧 ca 的所有客户端证书；Pod 继续工作",
+    revokeNow: "暂停之前即拒绝旧 ca 的所有客户端证书；旧 Pod 仍可访问 API",
     lostKey: "确认缺失的私钥已丢失，而不是由外部 CA 保管",
     newCaCert: "使用此自签名证书作为新 CA，而不是自动生成",
     newCaKey: "从此文件读取 --new-ca-cert 的私钥",

@@ -7,7 +7,7 @@ export type StepNotes = {
 };
 
 export const stepNotesEn: StepNotes = {
-  none: () => "Nothing to do, based on the files and logs.",
+  none: () => "Nothing to do, based on what was read.",
   renew: ({ slots, sans }) =>
     sans.length > 0
       ? `reissues the certificate with ${sans.join(", ")} added, after you confirm the plan`
@@ -68,7 +68,7 @@ export const stepNotesEn: StepNotes = {
     "on the client's host: shows the proxy settings. If the client is a systemd service, check its unit file instead",
   "join-url": () => "on the node that logged the error: shows the server URL in that node's configuration",
   "compare-nodes": () =>
-    "this node's certificates match its own CAs, but other control-plane nodes may have different CAs. This command writes the node list to cluster.yaml and compares the nodes' CAs over SSH",
+    "this node's certificates match its own CAs, but other control-plane nodes may have different CAs. This command compares the nodes' CAs over SSH",
   "move-leftover": ({ path }) => `renames ${path} to ${path}.unused; nothing is deleted`,
   inspect: ({ target, isOnWriter }) =>
     `${isOnWriter === true ? "on the host or in the pod that logged the error: " : ""}shows the expiry date, names and issuer of the certificate that ${target} presents`,

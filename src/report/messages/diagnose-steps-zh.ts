@@ -3,7 +3,7 @@ import { faultNotesZh } from "./other-faults.ts";
 import type { StepNotes } from "./diagnose-steps-en.ts";
 
 export const stepNotesZh: StepNotes = {
-  none: () => "从文件和日志看，无需处理。",
+  none: () => "从已读取的内容看，无需处理。",
   renew: ({ slots, sans }) =>
     sans.length > 0
       ? `重新签发证书并加入 ${sans.join("、")}；确认计划后才执行`
@@ -55,7 +55,7 @@ export const stepNotesZh: StepNotes = {
   "proxy-settings": () => "在客户端所在的机器上执行：显示其代理设置；系统服务的设置在其 unit 文件中",
   "join-url": () => "在写出该日志的节点上执行：查看其配置中的 server 地址",
   "compare-nodes": () =>
-    "本节点的证书与自己的 CA 一致，但其他控制平面节点的 CA 可能不同：把各节点写入 cluster.yaml，并通过 SSH 比较它们的 CA",
+    "本节点的证书与自己的 CA 一致，但其他控制平面节点的 CA 可能不同：通过 SSH 比较各节点的 CA",
   "move-leftover": ({ path }) => `把 ${path} 重命名为 ${path}.unused；不会删除任何文件`,
   inspect: ({ target, isOnWriter }) =>
     `${isOnWriter === true ? "在产生这行日志的主机或 Pod 中执行：" : ""}查看 ${target} 使用的证书：何时到期、包含哪些名称、由谁签发`,

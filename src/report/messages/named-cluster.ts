@@ -7,7 +7,7 @@ export const namedClusterEn = {
     const read = `${nodes.length === 0 ? "no node" : nodes.join(", ")}${nodesServer === null ? "" : ` (API server ${nodesServer})`}`;
     return {
       same: `Perennial read the files of ${read}; ${named} points to the same cluster (same CA key)`,
-      different: `Perennial read the files of ${read}, but ${named} points to another cluster (different CA key)`,
+      different: `Perennial read the files of ${read}, but ${named} points to another cluster, or predates a key rotation (different CA key)`,
       unknown: `Perennial read the files of ${read}, but failed to confirm that ${named} points to the same cluster: the kubeconfig or the nodes have no readable cluster CA certificate`,
     }[match];
   },
@@ -27,7 +27,7 @@ export const namedClusterZh: typeof namedClusterEn = {
         : `读取的是 ${nodes.join("、")} 上的文件${nodesServer === null ? "" : `（API 服务器为 ${nodesServer}）`}`;
     return {
       same: `${read}；${named}是同一个集群，CA 密钥相同`,
-      different: `${read}；${named}是另一个集群，CA 密钥不同`,
+      different: `${read}；${named}是另一个集群，或早于某次密钥轮换（CA 密钥不同）`,
       unknown: `${read}；无法确认 ${named}是同一个集群：kubeconfig 或节点上没有可读的集群 CA 证书`,
     }[match];
   },

@@ -27,6 +27,7 @@ const renewReasons: MessagesOf<RenewReason> = {
     r.notAfter !== undefined
       ? `its copy of CA ${r.authority} expires on ${formatDate(r.notAfter)}`
       : `its kubeconfig does not trust CA ${r.authority} of this node`,
+  "issued-for-other-node": (r) => `issued for node ${r.node}`,
   "usage-missing": (r) => `peers reject it without ${r.usages.join(", ")}`,
   missing: (r) =>
     r.from === null
