@@ -4,7 +4,6 @@ import { readFileSync, renameSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { en } from "../../src/report/messages/en.ts";
 import { verifyEn } from "../../src/report/messages/verify-en.ts";
-import { stepNotesEn } from "../../src/report/messages/diagnose-steps-en.ts";
 import type { Answer } from "../support/diagnosis.ts";
 import { needs } from "../support/prerequisites.ts";
 import { typeAdvice } from "../support/type-advice.ts";
@@ -21,7 +20,7 @@ import {
   verifyKubelets,
 } from "./cluster/unlisted-leaves.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
-import { anyExcept, messagePattern } from "../support/catalog-patterns.ts";
+import { anyExcept } from "../support/catalog-patterns.ts";
 import { byDefaultAndOnAllPlatforms, onAllPlatforms } from "./tags.ts";
 
 function storedCertificate(cluster: Cluster, file: string): X509Certificate {
@@ -108,7 +107,7 @@ describe("a single node", needs("cluster"), () => {
         steps.map(({ command }) => command),
         transcript(steps),
       ).toEqual(["perennial", "perennial diagnose"]);
-      expect(steps[0]?.output).toMatch(messagePattern(stepNotesEn["container-log"](anyExcept({}))));
+      expect(steps[0]?.output).toContain("this node's certificates are not the cause");
       expect(steps[1]?.output).toContain(error);
       for (const command of ["check", "verify", "plan"]) {
         const { out } = await cluster.ssh("m1", `perennial ${command}`);
