@@ -147,6 +147,54 @@ describe("perennial collect", () => {
       },
     );
 
+  for (const awk of ["awk", "busybox"] as const)
+    it(
+      `removes secret values in every notation and keeps the rest, with ${awk}`,
+      needs("dash", "busybox"),
+      () => {
+        const container = {
+          args: ["--password", "<a b>", "--token=<c>", "--key="],
+          env: [{ name: "API_KEY", value: '<d"e>' }],
+        };
+        const files = {
+          "/etc/sysconfig/kubelet": [
+            "DB_PASSWORD=<$a>",
+            'MORE="--api-key=<a> --cert=/a.pem"',
+            "export AWS_SECRET_ACCESS_KEY='<b c>'",
+            'ARGS="--v=2 --token <d> --tls-private-key-file=/k --secret=<e> --cert-dir=/c"',
+          ],
+          "/etc/kubernetes/manifests/a.yaml": [
+            "  - --password\n  - <a b>",
+            "  - --db-password=<c d>",
+            "  - '--api-key=<e f>'",
+            "  - --key-file\n  - /k",
+            "  - --feature-gates=TokenRequest=true,Other=false",
+            "  - --auth-token-ttl=300",
+            "  - --enable-bootstrap-token-auth\n  image: kept",
+            "  args: [--password, <g>, --token=<h>]",
+            "  - {name: DB_PASSWORD, value: </i j>}",
+            "  - name: TOKEN\n    value: <|\n      k\n\n      l>",
+            "  - name: OTHER\n    value: kept",
+          ],
+          "/etc/kubernetes/manifests/b.json": [JSON.stringify(container), JSON.stringify(container, null, 2)],
+        };
+        const [root, programs] = [freshFolder(), freshFolder()];
+        if (awk === "busybox")
+          writeFileSync(join(programs, "awk"), '#!/bin/sh\nexec busybox awk "$@"\n', { mode: 0o755 });
+        for (const [path, lines] of Object.entries(files)) {
+          mkdirSync(dirname(root + path), { recursive: true });
+          writeFileSync(root + path, lines.join("\n").replaceAll(/[<>]/g, ""));
+        }
+
+        const text = collect(root, ["dash"], { PATH: `${programs}:${process.env["PATH"]}` });
+
+        for (const [path, lines] of Object.entries(files))
+          expect(section(text, `file ${path}`)).toContain(
+            `${lines.join("\n").replaceAll(/<[^>]*>/g, "removed")}\n`,
+          );
+      },
+    );
+
   it("rejects arguments, because an ignored --root would collect the facts of another node", () => {
     const { status, stdout, stderr } = spawnSync("dash", [script, "--root", "/srv"], { encoding: "utf8" });
     expect([status, stdout, stderr.split("\n")[0]]).toEqual([2, "", "error: unknown argument --root"]);

@@ -114,6 +114,13 @@ describe("a script that is killed", needs("openssl"), () => {
     }
   });
 
+  it("does not claim that nothing has changed below a root that does not exist", async () => {
+    const root = fixture(tree);
+    const script = renderScript(await planFor(root, { names: ["apiserver"] }), { lang: "en" });
+    for (const command of ["undo", "status"])
+      expect(await runScript(script, [command, "--root", `${root}/missing`])).toMatchObject({ code: 2 });
+  });
+
   it("blocks the tool until it is resumed, and reports that it interrupted: run", async () => {
     const root = fixture(tree);
     const script = renderScript(await planFor(root, { names: ["apiserver", "admin.conf"] }), { lang: "en" });

@@ -58,7 +58,6 @@ change() {
 
 apply() {
   needs && can_dial || exit 1
-  [ -d "$ROOT/" ] || { tell "$t_no_root" "$ROOT" >&2; exit 2; }
   if [ -e "$W/finished" ] && [ ! -e "$W/undoing" ]; then
     if is_left_locked; then lock && rm -f "$W/swapping" && unlock || exit 5; fi
     tell "$t_finished"
@@ -178,7 +177,9 @@ main() {
   done
   W=$S/by-hand-$D12
   case $command in
-  check | apply | undo | status) "$command" ;;
+  check | apply | undo | status) ;;
   *) tell "$t_usage" "$0" >&2; exit 2 ;;
   esac
+  [ -d "$ROOT/" ] || { tell "$t_no_root" "$ROOT" >&2; exit 2; }
+  "$command"
 }
