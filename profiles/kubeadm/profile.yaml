@@ -187,6 +187,7 @@ backups:
     - "/root/kubernetes*"
     - "/root/backup*/kubernetes"
     - "/var/lib/perennial/runs/*/before/{node}{kubernetesDir}"
+    - "/var/lib/perennial/clusters/*/runs/*/before/{node}{kubernetesDir}"
   pki:
     - "{kubernetesDir}/pki.bak*"
     - "{kubernetesDir}/pki-bak*"
