@@ -750,7 +750,18 @@ describe("init", () => {
     expect([readFileSync(out, "utf8"), existsSync(join(directory, "elsewhere"))]).toEqual(["mine\n", false]);
   });
 
-  it("refuses invalid names, duplicates and this node's own name, and writes nothing", async () => {
+  it("accepts this node's own name with its own address", async () => {
+    const root = join(unpackFixtures(), "kubeadm-ha-expired/m1");
+    const [plain, named] = [join(freshFolder(), "cluster.yaml"), join(freshFolder(), "cluster.yaml")];
+    await runCli(["init", "--root", root, "--out", plain], { now });
+    const { code, err } = await runCli(["init", "--root", root, "--out", named, "--node", "m1=192.0.2.11"], {
+      now,
+    });
+    expect(code, err).toBe(0);
+    expect(readFileSync(named, "utf8")).toBe(readFileSync(plain, "utf8").replaceAll(plain, named));
+  });
+
+  it("refuses invalid names, duplicates and this node's name with another address, and writes nothing", async () => {
     const out = join(freshFolder(), "cluster.yaml");
     const root = join(unpackFixtures(), "kubeadm-ha-expired/m1");
     for (const args of [["m2"], ["m2=a b"], ["m2=10.0.0.2", "--worker", "m2=10.0.0.3"], ["m1=10.0.0.1"]]) {

@@ -1,6 +1,7 @@
 // Implements `init`: drafts a cluster file from the information about the cluster that is available on one node.
 import type { ClusterDraft, ClusterSource, DraftNode } from "../../core/model/cluster-draft.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
+import { makeReason } from "../../core/model/reason.ts";
 import type { NodeRole } from "../../core/model/cluster.ts";
 import { type ClusterHints, discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
 import { type ClusterNodes, findClusterNodes } from "./find-cluster-nodes.ts";
@@ -38,7 +39,7 @@ export async function draftCluster(session: Session, request: InitRequest): Prom
   if (signs === null) return draftOfNamed(named, choice);
   const { members, registered, noMemberList } = await findClusterNodes(session, signs, request);
   const own = ownNode(place, signs);
-  assertOthers(own, named);
+  assertOwnAddress(own, named);
   const memberNodes = members.flatMap((member) => memberNode(member, signs, registered) ?? []);
   const others = withoutRepeats([own, ...memberNodes, ...registeredNodes(registered)])
     .slice(1)
@@ -47,7 +48,8 @@ export async function draftCluster(session: Session, request: InitRequest): Prom
         Number(isWorker(one)) - Number(isWorker(other)) ||
         one.name.localeCompare(other.name, "en", { numeric: true }),
     );
-  const specified = named.map((one) => namedNode(one, signs));
+  // Naming this node is allowed, so that the same command works on every node.
+  const specified = named.filter(({ name }) => name !== own.name).map((one) => namedNode(one, signs));
   // A node from `--node` or `--worker` replaces a discovered node that has the same name or address.
   const found = others.filter(
     (node) => !specified.some((one) => one.name !== node.name && isSameNode(one, node)),
@@ -94,9 +96,15 @@ function draftOfNamed(named: readonly NamedNode[], { id, params }: Session["choi
   };
 }
 
-function assertOthers(own: DraftNode, named: readonly NamedNode[]): void {
-  if (named.some(({ name }) => name === own.name))
-    throw new AppError("value-invalid", { what: "--node", value: own.name, expected: "every name once" });
+/** Rejects this node's name with another address, which may be another machine. */
+function assertOwnAddress({ name, address }: DraftNode, named: readonly NamedNode[]): void {
+  const given = named.find((node) => node.name === name)?.address;
+  if (address !== null && given !== undefined && given !== address.value && given !== name)
+    throw new AppError("value-invalid", {
+      what: "--node",
+      value: `${name}=${given}`,
+      expected: makeReason("this node's address, {}", address.value),
+    });
 }
 
 function ownNode({ root }: Place, { node, address, hasApiServer, hasEtcd }: ClusterHints): DraftNode {

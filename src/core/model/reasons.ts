@@ -407,6 +407,7 @@ export const reasonTemplates = [
   "NAME=VALUE",
   "NAME=ADDRESS",
   "every name once",
+  "this node's address, {}",
   "more than nothing",
   "a number of nodes or a share of them: 5, 75%; 0 waits for none",
   "a number of workers or a share of them: 10, 10%",

@@ -396,6 +396,7 @@ export const reasons: Readonly<Record<ReasonTemplate, string>> = {
   "2027-11-22 or 2027-11-22T15:35:00Z": "2027-11-22 或 2027-11-22T15:35:00Z 这样的写法",
   "NAME=VALUE": "NAME=VALUE 的形式",
   "NAME=ADDRESS": "NAME=ADDRESS 的形式",
+  "this node's address, {}": "本节点的地址 {1}",
   "every name once": "每个名称只出现一次",
   "cri, crictl, docker, nerdctl or ctr": "cri、crictl、docker、nerdctl 或 ctr",
   "NAME.stop=COMMAND, NAME.start=COMMAND or NAME.status=COMMAND, a line each":
