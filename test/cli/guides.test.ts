@@ -4,15 +4,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { fixture } from "../support/fixtures.ts";
+import { readCommands } from "../support/guides.ts";
 import { needs } from "../support/prerequisites.ts";
 import { localShell } from "../support/type-advice.ts";
-
-/** Returns the code blocks of a guide, or of one of its sections. */
-function readCommands(guide: string, heading?: string): string {
-  const page = readFileSync(join(import.meta.dirname, "../../docs/guides", guide), "utf8");
-  const text = heading === undefined ? page : page.split(/^## /m).find((part) => part.startsWith(heading));
-  return text?.match(/^ {4}.*$/gm)?.join("\n") ?? "";
-}
 
 /** Runs a script in which `perennial` works on `$ROOT` and needs no confirmation, and expects it to renew that node. */
 async function expectRenewal(script: string): Promise<void> {
@@ -22,7 +16,8 @@ async function expectRenewal(script: string): Promise<void> {
   expect(readExpiry()).toBeLessThan(Date.now());
   const prelude = `set -e
     perennial() {
-      case $1 in csr | apply) set -- "$@" --yes ;; esac
+      case $1 in csr | apply | renew | rollback) set -- "$@" --yes ;; esac
+      case "$*" in "runs close") set -- "$@" --yes ;; esac
       command perennial "$@" --root "$ROOT"
     }`;
 
@@ -31,6 +26,9 @@ async function expectRenewal(script: string): Promise<void> {
   expect(code, out + err).toBe(0);
   expect(readExpiry()).toBeGreaterThan(Date.now());
 }
+
+const interruptRenewal =
+  "if (export PERENNIAL_FAILPOINT=run.after-swap:1; perennial renew --keep-key); then exit 1; fi";
 
 describe("the commands of a guide", needs("openssl"), () => {
   it("renew with an external CA", async () => {
@@ -43,6 +41,26 @@ describe("the commands of a guide", needs("openssl"), () => {
       .replace("--out m1.plan", "$& >shown")
       .replace("sha256:DIGEST", "$(grep -om1 'sha256:[0-9a-f]*' shown)");
     await expectRenewal(`${commands}\ngrep CHG-1234 report.html`);
+  });
+
+  it("resume an interrupted run, and roll it back", async () => {
+    const certificate = '"$ROOT/etc/kubernetes/pki/apiserver.crt"';
+    await expectRenewal(`cp ${certificate} old.crt
+      ${interruptRenewal}
+      ${readCommands("resume-and-roll-back.md", "#")}
+      cmp ${certificate} old.crt
+      perennial renew --keep-key`);
+  });
+
+  it("close an interrupted run, and renew the rest", async () => {
+    await expectRenewal(`${interruptRenewal}\n${readCommands("resume-and-roll-back.md", "Close a run")}`);
+  });
+
+  it("recreate the front proxy's CA", async () => {
+    const ca = '"$ROOT"/etc/kubernetes/pki/front-proxy-ca';
+    await expectRenewal(`rm ${ca}.*
+      ${readCommands("renew-ca.md", "Restore a CA").replace(" -f cluster.yaml", "")}
+      openssl verify -CAfile ${ca}.crt "$ROOT/etc/kubernetes/pki/front-proxy-client.crt"`);
   });
 
   it("renew a host without Node.js", async () => {

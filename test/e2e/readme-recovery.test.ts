@@ -1,5 +1,6 @@
 // The main path of the README on a real cluster. This is the one real recovery that `npm test` runs with CI=true.
 import { describe, expect, it } from "vitest";
+import { readCommands } from "../support/guides.ts";
 import { needs } from "../support/prerequisites.ts";
 import { startCluster } from "./cluster/cluster.ts";
 import { enterNewDirectory, followAdvice, transcript } from "./cluster/operator.ts";
@@ -14,15 +15,16 @@ describe("three control-plane nodes and a worker, expired and rebooted", needs("
     await cluster.expire("-reboot");
     await expect(cluster.prove({ only: "leaf certificate matches" })).rejects.toThrow("FALSE");
 
+    const commands = readCommands("recover.md", "Recover the cluster").split("\n");
     const enter = enterNewDirectory();
     const steps = await followAdvice(cluster, "m1", { enter });
 
     expect(
       steps.map(({ command }) => command),
       transcript(steps),
-    ).toEqual(["perennial", "perennial init", "perennial renew -f cluster.yaml"]);
+    ).toEqual(commands.slice(0, -1));
     await cluster.prove();
-    const verified = await cluster.ssh("m1", `${enter} && perennial verify -f cluster.yaml`);
+    const verified = await cluster.ssh("m1", `${enter} && ${commands.at(-1)}`);
     expect(verified.code, verified.out + verified.err).toBe(0);
   });
 });
