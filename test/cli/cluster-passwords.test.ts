@@ -64,12 +64,12 @@ function piped(args: readonly string[], input: string): Promise<ProcessResult> {
   return finished(child);
 }
 
-/** The expected error after a successful connection: this machine is not a node. */
+/** Returns the error of reading the node. There may be none, because the servers of other tests run on the same machine. */
 function errorIn(out: string): string {
   const answer = JSON.parse(out) as {
-    readonly findings: readonly { readonly params: { readonly error: { readonly code: string } } }[];
+    readonly findings: readonly { readonly params: { readonly error?: { readonly code: string } } }[];
   };
-  return answer.findings[0]?.params.error.code ?? "";
+  return answer.findings.flatMap(({ params }) => params.error?.code ?? [])[0] ?? "";
 }
 
 describe("SSH and sudo passwords", { ...needs("ssh-passwords"), timeout: 90_000 }, () => {
