@@ -94,7 +94,7 @@ describe("the recorded results", () => {
       removed: result("passed", "old"),
     };
     const merged = mergeResults(earlier, { kept: null, rerun: result("passed", "new"), added: null });
-    expect(describeCases(merged, "en")).toBe("1/3 passed (`old`); 1/3 passed (`new`)");
+    expect(describeCases(merged, "en")).toBe("1/3 passed (`old`); 1/3 passed (`new`); 1/3 not run");
     expect(describeCases({ added: null }, "en")).toBe("not run");
   });
 

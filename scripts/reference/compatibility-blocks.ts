@@ -38,11 +38,11 @@ export function compatibilityBlocks(lang: Language, results: Results): Blocks {
 /** Counts the cases by status and commit, as in "2/5 passed (`6ed9d155`)". */
 export function describeCases(cases: CaseResults, lang: Language): string {
   const all = Object.values(cases);
-  const labels = all.flatMap((one) =>
-    one === null ? [] : `${words[lang][one.status]} (${code(one.commit)})`,
+  const labels = all.map((one) =>
+    one === null ? words[lang].notRun : `${words[lang][one.status]} (${code(one.commit)})`,
   );
-  const counts = [...new Set(labels)].map(
-    (label) => `${labels.filter((each) => each === label).length}/${all.length} ${label}`,
-  );
-  return counts.join(words[lang].and) || words[lang].notRun;
+  const counts = [...new Set(labels)]
+    .toSorted((a, b) => Number(a === words[lang].notRun) - Number(b === words[lang].notRun))
+    .map((label) => `${labels.filter((each) => each === label).length}/${all.length} ${label}`);
+  return all.some((one) => one !== null) ? counts.join(words[lang].and) : words[lang].notRun;
 }
