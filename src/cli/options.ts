@@ -140,8 +140,10 @@ export const clusterCommands: ReadonlySet<string> = new Set([
 
 /** Adds `-f` and the password options to a command that can act on a whole cluster. */
 export function addClusterOption(command: Command, { options }: CliMessages): Command {
+  const acceptsDirectory =
+    command.parent === null || ["check", "verify", "diagnose", "copies"].includes(command.name());
   return command
-    .option("-f, --file <file|dir>", options.file)
+    .option(`-f, --file ${acceptsDirectory ? "<file|dir>" : "<file>"}`, options.file)
     .option("-k, --ask-pass", options.askPass)
     .option("-K, --ask-become-pass", options.askBecomePass);
 }

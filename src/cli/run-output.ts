@@ -8,26 +8,20 @@ import type { Plan } from "../core/model/plan.ts";
 import { clusterStateDirectory } from "../core/model/state-paths.ts";
 import { type AppError, isAppError } from "../core/model/errors.ts";
 import { cliMessages } from "../report/cli-messages.ts";
-import {
-  formatError,
-  renderError,
-  errorLines,
-  renderClosedError,
-  renderEndedError,
-} from "../report/error-text.ts";
+import { renderClosedError } from "../report/error-text.ts";
 import { formatProgressLine, type ProgressLine } from "../report/events-text.ts";
 import { leftBehindLines } from "../report/left-behind-text.ts";
 import { manualObject } from "../report/manual-steps.ts";
 import { messagesFor } from "../report/messages.ts";
 import { replacesExpired } from "../report/plan-summary.ts";
-import { checkAfterRepairLine, repairResultLines } from "../report/repair-run-text.ts";
+import { repairResultLines } from "../report/repair-run-text.ts";
 import { createShortProgress } from "../report/short-progress.ts";
 import { safeText } from "../report/escape.ts";
 import { toolCommand } from "../report/tool-command.ts";
 import { reportOldCaCopies } from "./after-ca-renewal.ts";
 import { commandLine } from "./command-line.ts";
 import { parseWindow } from "./durations.ts";
-import { exitCodeOfError, exitCodeOfSignal, exitCodes } from "./exit-codes.ts";
+import { exitCodes } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
 import { parseLockHolder } from "./lock-holder.ts";
 import { openStatusLine } from "./status-line.ts";
@@ -35,7 +29,7 @@ import type { PrintNext } from "./next-step-last.ts";
 import { type NodeOptions, nodeArguments, nodeArgumentsIn } from "./options.ts";
 import { remainingManualSteps } from "../core/plan/manual.ts";
 import { approveCopies, reportStages } from "./stage-output.ts";
-import { adviseError } from "../report/advice/errors.ts";
+import { reportFailure } from "./run-failure.ts";
 import { localizeActions } from "../report/action-text.ts";
 
 export interface RunCommandOptions {
@@ -218,15 +212,7 @@ export function reportRun(result: RunResult, { plan, options, io, printNext }: R
     reportOldCaCopies(plan, options, io, printNext);
     return reportStages(result.stages, { options, io, printNext });
   }
-  if (result.error) {
-    const isOpen = result.outcome === "interrupted" || result.error.code === "interrupted";
-    const errorText = isOpen
-      ? formatRunError(result.error, targetArgs, io)
-      : errorLines(renderEndedError(result.error, io.lang, targetArgs));
-    io.err(errorText + rollbackFailureHint(result, targetArgs, io));
-  }
-  for (const object of result.leftAlone) io.err(`hint: ${messages.leftAlone(safeText(object))}\n`);
-  return reportFailure(result, { plan, options, io });
+  return reportFailure(result, { plan, targetArgs, io });
 }
 
 /**
@@ -247,83 +233,6 @@ function printManualSteps(
 /** Checks whether the plan verifies a certificate on a listener. Only then is a successful run reported as verified live. */
 function isVerifiedLive(plan: Plan): boolean {
   return allSteps(plan).some((step) => step.kind === "prove-live" && step.demands.length > 0);
-}
-
-/** Formats the error of a run. An interruption gets no hints, because the run's closing lines already have them. */
-export function formatRunError(error: AppError, targetArgs: readonly string[], io: Io): string {
-  if (error.code !== "interrupted") return formatError(error, io.lang, targetArgs);
-  return `error: ${renderError(error, io.lang, targetArgs).error}\n`;
-}
-
-/** Returns a hint with the error of the automatic rollback, if the run is unfinished because that rollback failed. */
-function rollbackFailureHint(
-  { error, rollbackError: why }: RunResult,
-  targetArgs: readonly string[],
-  io: Io,
-): string {
-  // A `node-failed` error already lists its causes.
-  if (error?.code === "node-failed" || why === undefined) return "";
-  return `hint: ${cliMessages(io.lang).notTakenBack(renderError(why, io.lang, targetArgs).error)}\n`;
-}
-
-/** Errors whose own hints already explain that the run is unfinished, and how to resume it or roll it back. */
-const errorsWithResumeHints: ReadonlySet<string> = new Set([
-  "node-failed",
-  "workers-failed",
-  "stage-api-lost",
-]);
-
-/** True if the error's own advice already explains how to continue and how to roll back. */
-function advisesResumeAndRollback({ error }: RunResult, targetArgs: readonly string[]): boolean {
-  if (!error || error.code === "interrupted") return false;
-  const codes = new Set(adviseError(error, toolCommand(targetArgs)).map(({ code }) => code));
-  return codes.has("resume") && codes.has("rollback");
-}
-
-/** Checks whether another process has changed the run's files, in which case a retry would fail in the same way. */
-function isConcurrentChange(error: unknown): boolean {
-  return (
-    isAppError(error) &&
-    (["store-conflict", "store-mismatch", "rollback-refused"].includes(error.code) ||
-      isConcurrentChange(error.cause))
-  );
-}
-
-function reportFailure(result: RunResult, { plan, options, io }: ReportContext): number {
-  const messages = cliMessages(io.lang);
-  const targetArgs = nodeArguments(options);
-  const closed = plan.repair === undefined ? messages : messagesFor(io.lang).repair.result;
-  const next =
-    plan.repair === undefined
-      ? ""
-      : `hint: ${checkAfterRepairLine(plan.repair, { lang: io.lang, tool: toolCommand(targetArgs) })}\n`;
-  switch (result.outcome) {
-    case "rolled-back":
-      io.err(`hint: ${closed.failedRolledBack}\n${next}`);
-      return exitCodes.failed;
-    case "abandoned":
-      io.err(`hint: ${closed.failedAbandoned}\n${next}`);
-      return signalCode(result) ?? (result.error ? exitCodeOfError(result.error.code) : exitCodes.failed);
-    case "succeeded":
-    case "interrupted":
-      if (isConcurrentChange(result.error) || isConcurrentChange(result.rollbackError)) {
-        io.err(`hint: ${messages.closeWith(toolCommand(targetArgs)(`runs close ${result.run}`))}\n`);
-        return exitCodes.interrupted;
-      }
-      if (result.error && errorsWithResumeHints.has(result.error.code)) return exitCodes.interrupted;
-      io.err(`hint: ${messages.failedInterrupted(result.run)}\n`);
-      if (advisesResumeAndRollback(result, targetArgs)) return exitCodes.interrupted;
-      io.err(`hint: ${messages.resumeWith(commandLine(["resume"], targetArgs))}\n`);
-      io.err(`hint: ${messages.undoWith(commandLine(["rollback", result.run], targetArgs), false)}\n`);
-      return exitCodes.interrupted;
-  }
-}
-
-/** Returns 128 plus the signal's number if a signal ended the run before any change, otherwise null. */
-function signalCode(result: RunResult): number | null {
-  if (result.error?.code !== "interrupted") return null;
-  const { signal } = result.error.params as { readonly signal: string };
-  return exitCodeOfSignal(signal);
 }
 
 export function runResultToJson({

@@ -2,11 +2,11 @@
 import { existsSync } from "node:fs";
 import { setMaxListeners } from "node:events";
 import { fstatSync, writeSync } from "node:fs";
-import type { Language } from "../report/language.ts";
+import { chooseLanguage, type Language } from "../report/language.ts";
 import { detectProgramName } from "./called-name.ts";
 import type { Io } from "./io.ts";
 import { defaultClusterFile, setHasClusterFile } from "../report/advice/commands/cluster-file.ts";
-import { defaultProgramName, setProgramName } from "../report/program-name.ts";
+import { defaultProgramName, repeatLanguage, setProgramName } from "../report/program-name.ts";
 
 /**
  * Creates the `Io` of this process. It uses getters, because accessing process.stdin or process.stdout loads Node's terminal and
@@ -18,6 +18,7 @@ export function terminal(lang: Language, words: readonly string[]): Io {
   let controller: AbortController | null = null;
   let unwritten: string | null = null;
   setProgramName(detectProgramName(env) ?? defaultProgramName);
+  if (lang !== chooseLanguage({ env }) && !isReadByPrograms(words)) repeatLanguage(lang);
   setHasClusterFile(existsSync(defaultClusterFile));
   return {
     environment: env,
@@ -135,4 +136,11 @@ async function* inputUntil(signal: AbortSignal): AsyncGenerator<Uint8Array> {
   } finally {
     signal.removeEventListener("abort", stop);
   }
+}
+
+/** Checks whether the suggested commands end up in JSON, YAML or the daemon's API, which must not depend on `--lang`. */
+function isReadByPrograms(words: readonly string[]): boolean {
+  return (
+    words.includes("serve") || /(?:^| )(?:-o|--output|--format)[ =]?(?:json|yaml)\b/.test(words.join(" "))
+  );
 }

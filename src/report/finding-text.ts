@@ -1,4 +1,5 @@
 // Renders findings as escaped text in one language, individually or grouped by code.
+import type { NextStep } from "../core/model/next-step.ts";
 import type { CheckResult } from "../core/model/check.ts";
 import type { AnyFinding, FindingCode, Severity } from "../core/model/finding.ts";
 import { isPermissionFinding } from "../core/policy/unreadable.ts";
@@ -97,7 +98,13 @@ export function toAdviceScope(context: FindingContext): Scope {
     tool: toolForContext(context),
     ...(next?.code === "renew" && next.peers !== undefined && { clusterRenewal: next }),
     ...(next?.code === "request-signing" && next.blocksRenewal && { blocksRenewal: true }),
+    ...(next !== undefined && awaitsRun(next) && { hasOpenRun: true }),
   };
+}
+
+function awaitsRun(next: NextStep): boolean {
+  const code = next.code === "resolve-finding" ? next.finding.code : next.code;
+  return code === "resume" || code === "run-unfinished" || code === "run-locked";
 }
 
 function groupsOf(

@@ -5,7 +5,15 @@ import type { Decision } from "../core/model/decision.ts";
 import type { IssueStep } from "../core/model/certificate-step.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { findSkippedCertificates } from "../core/plan/skipped-certificates.ts";
-import { allSteps, removeSteps, swapSteps, commandsInPlan, hasChanges } from "../core/plan/steps.ts";
+import {
+  allSteps,
+  isAuthorityStep,
+  issueSteps,
+  removeSteps,
+  swapSteps,
+  commandsInPlan,
+  hasChanges,
+} from "../core/plan/steps.ts";
 import { painter, type Paint } from "./color.ts";
 import { renderRefusal } from "./error-text.ts";
 import { prepareForDisplay } from "./display-data.ts";
@@ -209,7 +217,10 @@ export function newCertificateLines(
   const installs = allSteps(plan).filter((step) => step.kind === "install");
   const externalCas = [...new Set(installs.map(({ authority }) => authority))].join(text.comma);
   const added = issues.filter(({ addSans, recreates }) => addSans.length > 0 && !recreates);
-  const isCorrected = issues.some(({ correction }) => correction !== undefined);
+  const isCorrected =
+    added.length > 0 ||
+    issues.some(({ correction }) => correction !== undefined) ||
+    plan.notices.some(({ code }) => code === "reconstructed");
   const named = issues.filter(({ recreates }) => recreates && recreates.names.length > 0);
   return [
     ...(signed.length === 0 ? [] : [text.newOnes(spans(signed), authorities, isCorrected)]),
@@ -340,10 +351,12 @@ export function closingLines({ plan, text, paint, lang }: PlanTextContext): read
     plan.decisions.filter((decision) => decision.action === action).length;
   const missed = findSkippedCertificates(plan).length;
   const kept = keptOf(plan).length - missed;
+  // Only leaf certificates have decisions.
+  const renewed = count("renew") + issueSteps(plan).filter(isAuthorityStep).length;
   const totals =
     plan.rotation && plan.decisions.length === 0
       ? text.rotationSummary(plan.rotation.stage, swapSteps(plan).length, removeSteps(plan).length)
-      : text.summary(count("renew"), count("follow"), kept, missed);
+      : text.summary(renewed, count("follow"), kept, missed);
   const summary = paint("bold", totals);
   if (plan.refusals.length > 0) return [text.refused(plan.refusals.length), summary];
   const leftOut = missed === 0 ? [] : [paint("red", text.leftOut(missed))];

@@ -1,7 +1,10 @@
-// Stores the name by which the operator called this program, so that suggested commands work as they are printed.
+// Stores the name and the language with which the operator called this program, so that suggested commands repeat them.
+import type { Language } from "./language.ts";
+
 export const defaultProgramName = "perennial";
 
 let name = defaultProgramName;
+let language: Language | null = null;
 
 /**
  * Sets the program name that suggested commands use. `called` must already be quoted for the shell.
@@ -13,4 +16,13 @@ export function setProgramName(called: string): void {
 
 export function programName(): string {
   return name;
+}
+
+/** Makes suggested commands end with `--lang`. The program calls this at most once, at startup. */
+export function repeatLanguage(chosen: Language): void {
+  language = chosen;
+}
+
+export function languageArguments(): readonly string[] {
+  return language === null ? [] : ["--lang", language];
 }

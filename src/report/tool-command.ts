@@ -1,7 +1,7 @@
 // Builds the Perennial command lines that hints suggest. They repeat the current node-selecting options, if the command accepts
 // them.
 import { flags } from "./flags.ts";
-import { defaultProgramName, programName } from "./program-name.ts";
+import { defaultProgramName, languageArguments, programName } from "./program-name.ts";
 import { shellQuote } from "./shell.ts";
 
 /** The options with which Perennial was called, as far as they affect suggested commands. */
@@ -36,7 +36,12 @@ export function toolCommand(targetArgs: readonly string[], program = programName
     kubectlOptions: options.filter(([arg]) => arg === flags.kubeconfig || arg === flags.context).flat(),
   };
   const build = (args: string): string =>
-    [program, ...(args === "" ? [] : [args]), ...acceptedOptions(targetArgs, args).map(shellQuote)].join(" ");
+    [
+      program,
+      ...(args === "" ? [] : [args]),
+      ...acceptedOptions(targetArgs, args).map(shellQuote),
+      ...(/(?:^| )--lang\b/.test(args) ? [] : languageArguments()),
+    ].join(" ");
   return Object.assign(build, invocation);
 }
 

@@ -69,6 +69,15 @@ describe("a cluster run that was interrupted midway", () => {
     run = found ?? "";
   }, 900_000);
 
+  it("makes check advise no renewal, which would be refused", async () => {
+    const { out } = await runCli(["check", "-f", scene.file, "-o", "json"]);
+
+    expect(out).toContain('"certificate-expired"');
+    expect(out).toContain('"finish-run-first"');
+    expect(out).not.toContain("perennial renew");
+    expect((await runCli(["check", "-f", scene.file])).out).not.toContain("perennial renew");
+  });
+
   it("is a critical finding on other machines, from the journal copies; its temporary files are not reported", async () => {
     const { code, out } = await runCli(["check", "-f", scene.file, "-o", "json"]);
     const { findings }: { readonly findings: readonly AnyFinding[] } = JSON.parse(out);

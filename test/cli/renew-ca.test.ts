@@ -36,6 +36,14 @@ function lastLine({ out, err }: { readonly out: string; readonly err: string }):
 }
 
 describe("a node with expired CAs", () => {
+  it("has the same number of renewals in the plan and in the result", async () => {
+    const root = await controlPlane(expired);
+
+    const { out } = await renew(root, "--ca", "ca", "--ca", "etcd-ca", "--ca", "front-proxy-ca", "--yes");
+
+    expect(out.match(/^(?:Plan|Done): \d+/gm)).toEqual(["Plan: 3", "Done: 3"]);
+  });
+
   it(
     "gets the same advice from every command, and that advice makes it healthy",
     needs("openssl"),

@@ -76,7 +76,7 @@ ingress:
   className: ""
   annotations: {}
   host: ""
-  # The proxy must not remove this prefix.
+  # The proxy may keep or remove this prefix.
   path: /
   # A TLS Secret for the host. Without it, the controller's default certificate is used.
   tlsSecretName: ""

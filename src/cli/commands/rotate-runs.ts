@@ -30,7 +30,8 @@ import {
   runStages,
   toolFor,
 } from "../rotate-output.ts";
-import { formatRunError, runResultToJson } from "../run-output.ts";
+import { runResultToJson } from "../run-output.ts";
+import { formatRunError } from "../run-failure.ts";
 
 type Call = Omit<RotationContext, "retry">;
 

@@ -53,9 +53,9 @@ import {
   runResultToJson,
   withJsonErrors,
   reportRun,
-  formatRunError,
   runWithProgress,
 } from "../run-output.ts";
+import { formatRunError } from "../run-failure.ts";
 import { findSessionOfRun, listSelectedRuns } from "../../app/run/selected-runs.ts";
 import { withRunSession } from "../sessions.ts";
 import { writeOut } from "../write-out.ts";

@@ -202,6 +202,8 @@ export interface ErrorParams {
   "step-failed": { readonly step: string; readonly reason: Reason };
   /** A process did not recover after a restart. `stage` is the check that failed; `where` names the endpoint or the consumer. */
   "bounce-failed": SupervisorRef & {
+    /** Set in a run with a cluster file. */
+    readonly node?: string;
     readonly consumer: string;
     readonly stage: "return" | "health" | "served";
     readonly where: string;
@@ -261,6 +263,7 @@ export interface ErrorParams {
   /** The old files are restored, but these processes did not recover. `failures` is never empty. */
   "rebounce-failed": {
     readonly failures: readonly (SupervisorRef & {
+      readonly node?: string;
       readonly consumer: string;
       readonly reason: ReasonOrText;
     })[];

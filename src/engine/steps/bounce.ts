@@ -13,7 +13,14 @@ import type { LiveNodePorts } from "../ports/live.ts";
 import type { ProcessInstance } from "../ports/node-processes.ts";
 import { findSupervisor } from "../process-errors.ts";
 import { guardQuorum } from "../quorum-guard.ts";
-import { checkSignal, livePortsForStep, nodeOf, type RunContext, currentRunView } from "../run-context.ts";
+import {
+  eventNode,
+  checkSignal,
+  livePortsForStep,
+  nodeOf,
+  type RunContext,
+  currentRunView,
+} from "../run-context.ts";
 import { type AdminLogin, adminAccessFor, asAdmin } from "./admin-api.ts";
 import { type BackOffClearer, createBackOffClearer } from "./back-off.ts";
 import { withKubeletRelease } from "./blocked-kubelet.ts";
@@ -131,7 +138,7 @@ async function bounceOne(context: RunContext, step: RestartStep): Promise<boolea
   await ports.failpoints.hit("run.after-return");
   const healthProblem = await awaitHealthy(context, step, step.timeoutSeconds * 1000, help);
   checkSignal(context);
-  if (healthProblem !== null) throw await failure(live, step, healthProblem);
+  if (healthProblem !== null) throw await failure(context, live, step, healthProblem);
   await journal.append({
     type: "effect",
     step: step.id,
@@ -243,10 +250,18 @@ function awaitHealthy(
 }
 
 async function failure(
+  context: RunContext,
   live: LiveNodePorts,
   step: RestartStep,
   { what, where, reason }: FailedLiveCheck,
 ): Promise<AppError> {
   const runBy = await findSupervisor(live, step);
-  return new AppError("bounce-failed", { consumer: step.consumer, stage: what, where, reason, ...runBy });
+  return new AppError("bounce-failed", {
+    consumer: step.consumer,
+    stage: what,
+    where,
+    reason,
+    ...runBy,
+    ...eventNode(context, step.id),
+  });
 }

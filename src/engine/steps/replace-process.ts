@@ -103,6 +103,7 @@ export async function replaceProcess(
     where: consumer,
     reason: "no new process",
     ...(await findSupervisor(live, replacement.step)),
+    ...eventNode(context, replacement.step.id),
   });
 }
 

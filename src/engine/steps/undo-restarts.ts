@@ -9,7 +9,14 @@ import type { LiveNodePorts } from "../ports/live.ts";
 import type { ProcessInstance } from "../ports/node-processes.ts";
 import { isProcessError, findSupervisor } from "../process-errors.ts";
 import { guardQuorum } from "../quorum-guard.ts";
-import { checkSignal, livePortsForStep, nodeOf, type RunContext, currentRunView } from "../run-context.ts";
+import {
+  eventNode,
+  checkSignal,
+  livePortsForStep,
+  nodeOf,
+  type RunContext,
+  currentRunView,
+} from "../run-context.ts";
 import { touchedNodes } from "../touched-nodes.ts";
 import { createBackOffClearer } from "./back-off.ts";
 import { awaitChangedManifest, isManifestChanged } from "./changed-manifest.ts";
@@ -185,6 +192,7 @@ async function tryRestart(
           consumer,
           reason: toFailureReason(error),
           ...(await findSupervisor(livePortsForStep(context, step), step)),
+          ...eventNode(context, step.id),
         },
       ];
     await context.journal.append({ type: "undone", step: id, sha256: noSuccessor });

@@ -43,6 +43,11 @@ function adviseLock(lock: ErrorParams["locked"], tool: Tool): readonly Action[] 
   return [awaitHolder(lock), run("kill-and-resume", tool("resume")), note("break-live-lock", { option })];
 }
 
+function readProcessLog(failure: ErrorParams["rebounce-failed"]["failures"][number], tool: Tool): Action {
+  const action = readLog(failure, tool);
+  return failure.node === undefined ? action : onNode(failure.node, action);
+}
+
 function newPlan(tool: Tool): Action {
   return run("new-plan", tool(`plan ${flags.out} FILE`));
 }
@@ -133,12 +138,12 @@ export const runAdvisers = {
   ],
   "step-failed": (_, tool) => resumeOrRollBack(tool),
   "bounce-failed": (params, tool) => [
-    readLog(params, tool),
+    readProcessLog(params, tool),
     run("explain-logs", tool("diagnose")),
     ...resumeOrRollBack(tool),
   ],
   "rebounce-failed": ({ failures }, tool) => [
-    ...failures.map((failure) => readLog(failure, tool)),
+    ...failures.map((failure) => readProcessLog(failure, tool)),
     run("retry-restarts", tool("resume")),
   ],
   "snapshot-failed": ({ isAlone }, tool) => [

@@ -48,10 +48,10 @@ export function adviseError(error: AppError, tool: Tool): readonly Action[] {
     atAddress(params, tool, (local) => adviseCodedError({ code, params: local }, tool), node);
   const failedNode = isAppError(error, "node-failed") ? error.params.node : null;
   const ofCauses = causesOfFailedNode(error).flatMap((cause) => advise(cause, failedNode));
-  // The node's own advice already explains how to continue.
+  // The node's own advice explains how to continue, so it comes last.
   return distinctActions([
-    ...advise(error, null),
     ...ofCauses.filter(({ code }) => code !== "resume" && code !== "rollback"),
+    ...advise(error, null),
   ]);
 }
 

@@ -32,6 +32,8 @@ export interface Scope {
   readonly clusterRenewal?: Renewal;
   /** Set if every renewal is refused until an external CA has signed the kubelets' certificates. */
   readonly blocksRenewal?: true;
+  /** Set if every renewal is refused until an unfinished run has ended. */
+  readonly hasOpenRun?: true;
 }
 
 const advisers: FindingAdvisers = {
@@ -121,8 +123,12 @@ function adviseDamagedReadOnly(findings: readonly AnyFinding[], tool: Tool): rea
 function withoutRefusedRenewals(
   actions: readonly Action[],
   findings: readonly AnyFinding[],
-  { tool, blocksRenewal }: Scope,
+  { tool, blocksRenewal, hasOpenRun }: Scope,
 ): readonly Action[] {
+  if (hasOpenRun && findings.every(({ code }) => code !== "run-unfinished"))
+    return actions.map((action) =>
+      action.command?.includes(`${tool.program} renew`) === true ? note("finish-run-first") : action,
+    );
   const others = actions.filter(({ code }) => code !== "renew");
   if (blocksRenewal && others.some(({ code }) => code === "write-requests")) return others;
   if (!actions.some(({ isRenewal }) => isRenewal)) return actions;

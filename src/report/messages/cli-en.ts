@@ -241,7 +241,7 @@ export const cliEn = {
       `${count} ${count === 1 ? "file is" : "files are"} unreadable: run as root (sudo)`,
     others: (count: number) => `${count} other ${count === 1 ? "problem needs" : "problems need"} attention`,
     matters: (count: number) => `${count} ${count === 1 ? "problem needs" : "problems need"} attention`,
-    well: "All certificates are healthy",
+    well: "The checked certificates are healthy",
     worker:
       "This is a worker node. The control plane's certificates were not checked, and its CA keys are not on this node.",
     otherNodes: (commands: string) => `Only this node was checked. For all nodes: ${commands}`,

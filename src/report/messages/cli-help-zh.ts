@@ -111,7 +111,7 @@ export const cliHelpZh: typeof cliHelpEn = {
     runJob: "将清单应用到集群，立即开始续期",
     waitJob: "跟踪 Job 的日志，并按其结果退出（配合 --run）",
     context: "使用指定的 kubeconfig 上下文（默认：当前上下文）",
-    stateDir: "将锁、操作日志和备份存放在 DIR（默认：--root 目录下的 var/lib/perennial）",
+    stateDir: "将锁、操作日志和备份存放在 DIR（单个节点默认为 /var/lib/perennial）",
     output: "设置输出格式",
     at: "按指定日期判断是否过期：2027-11-22 或 2027-11-22T15:35:00Z",
     serverName: "连接 HOST:PORT 时发送的服务器名称（SNI，默认为 HOST）",

@@ -186,7 +186,7 @@ export const cliZh: typeof cliEn = {
     unread: (count) => `${count} 个文件无法读取，请用 root（sudo）执行`,
     others: (count) => `另有 ${count} 个问题需要注意`,
     matters: (count) => `${count} 个问题需要注意`,
-    well: "所有证书正常",
+    well: "已检查的证书均正常",
     otherNodes: (commands) => `仅检查了本节点。如需涵盖所有节点：${commands}`,
     notVerified: (command) => `未检查运行中的进程和 Kubernetes 对象。如需检查：${command}`,
     notVerifiedCopy: (command) =>

@@ -13,6 +13,7 @@ export const commonActions = {
   rollback: "to roll back the run",
   "show-run": "show the changes made by the run",
   "finish-run": "to finish the run",
+  "finish-run-first": "check again after the unfinished run has ended",
   "find-open-run": "check for an unfinished run",
   "nothing-changed": "nothing was changed",
   "repeat-if-intended": (p: Texts<"option">) =>

@@ -12,6 +12,7 @@ export const commonActions: typeof english = {
   rollback: "回滚该运行",
   "show-run": "查看该运行所做的更改",
   "finish-run": "完成该运行",
+  "finish-run-first": "等未完成的运行结束后再检查",
   "find-open-run": "查看是否有未结束的运行",
   "nothing-changed": "未做任何更改",
   "repeat-if-intended": (p) => `如果该符号链接是有意设置的，请加上 ${p.option} 重新执行，以允许写入链接目标`,
