@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { check } from "../../src/core/policy/check.ts";
 import { beginOnTrees, readTrees } from "../core/plan/rotation/file-trees.ts";
+import { runCli } from "../support/cli.ts";
 import { controlPlane, pki } from "../support/control-plane.ts";
 import { threeNodes } from "../support/three-nodes.ts";
 
@@ -24,6 +25,22 @@ describe("check", () => {
     expect(out.trimEnd().split("\n").at(-1)).toContain(
       `cp -p ${file("m1", "ca.key")} ${file("m2", "ca.key")} &&`,
     );
+  });
+
+  it("ends with a search for the key, not with a rotation, if no checked node has it", async () => {
+    const root = await controlPlane({ node: "m1", issuedAt: Date.now() });
+    rmSync(pki(root, "ca.key"));
+
+    const { out } = await runCli(["check", "--root", root, "-o", "json"]);
+
+    expect(JSON.parse(out)).toMatchObject({
+      nextStep: {
+        actions: [
+          { code: "restore-lost-files", params: { files: [expect.stringMatching(/pki\/ca\.key$/)] } },
+          { code: "search-copies" },
+        ],
+      },
+    });
   });
 
   it("advises the renewal of expired certificates first", async () => {

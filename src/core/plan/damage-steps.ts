@@ -18,6 +18,14 @@ export function repairBeforeRestart(facts: Facts, findings: readonly AnyFinding[
   return resolveFirst(facts.inventory.nodes.flatMap(listDamagedConfiguration), findings);
 }
 
+/** Returns the step for the signing keys that no checked node has. */
+export function restoreSigningKeys(findings: readonly AnyFinding[]): NextStep | null {
+  const files = findings.flatMap(({ code, node, params }) =>
+    code === "signing-key-missing" && params.holder === undefined ? { node, path: params.path } : [],
+  );
+  return files.length > 0 ? { code: "restore-lost-files", files } : null;
+}
+
 /** Returns the repair that an unfinished run needs before it restarts processes. */
 export function repairBeforeResume(facts: Facts | null, findings: readonly AnyFinding[]): NextStep | null {
   if (facts === null) return null;

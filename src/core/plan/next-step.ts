@@ -7,7 +7,7 @@ import { type Facts, isSlotExpired } from "../policy/facts.ts";
 import { isEtcdFull } from "../policy/api-outage.ts";
 import { isFixedByRenewal, getObstacleCode } from "../policy/fixed-by-renewal.ts";
 import { isPermissionFinding } from "../policy/unreadable.ts";
-import { repairBeforeRestart, repairBeforeResume } from "./damage-steps.ts";
+import { repairBeforeRestart, repairBeforeResume, restoreSigningKeys } from "./damage-steps.ts";
 import { repairSharedFiles, replacedAuthorities } from "./shared-file-repairs.ts";
 import { findRemedies } from "./copies/remedies.ts";
 import { inClusterStep, mayUseOldKey, rotationStep } from "./in-cluster-step.ts";
@@ -63,12 +63,13 @@ function resolve(finding: AnyFinding | undefined): NextStep | null {
   return finding === undefined ? null : { code: "resolve-finding", finding };
 }
 
-/** Returns a step that must not delay a renewal. An open rotation comes last, because it can be paused for weeks. */
+/** Returns a step that must not delay a renewal. An open rotation can pause for weeks, but may replace a lost key. */
 function deferredStep(facts: Facts | null, findings: readonly AnyFinding[]): NextStep | null {
   return (
     (facts && repairBeforeRestart(facts, findings)) ??
     resolve(findings.find(({ code }) => code === "manifest-copied")) ??
-    resolve(findings.find(({ code }) => code === "rotation-open" || code === "old-authority-trusted"))
+    resolve(findings.find(({ code }) => code === "rotation-open" || code === "old-authority-trusted")) ??
+    restoreSigningKeys(findings)
   );
 }
 
