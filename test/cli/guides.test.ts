@@ -63,6 +63,24 @@ describe("the commands of a guide", needs("openssl"), () => {
       openssl verify -CAfile ${ca}.crt "$ROOT/etc/kubernetes/pki/front-proxy-client.crt"`);
   });
 
+  it("restore the files and their modes from an encrypted backup", needs("age"), async () => {
+    const listFiles = `(cd "$ROOT" && find . -path ./var -prune -o -printf '%p %m %U\\n' -type f -exec cksum {} + | sort)`;
+    const commands = readCommands("renew.md", "Keep an encrypted backup")
+      .replace("mountpoint -q", "mkdir")
+      .replaceAll("/mnt/backup", "backup")
+      .replace("umask", `${listFiles} >renewed; rm -r "$ROOT/var/lib/perennial"; $&`)
+      .replace("perennial-m1-RUN", "backup/$&")
+      .replaceAll("RUN", "*")
+      .replace(/ \/\)$/, ' "$ROOT")');
+    // The guide copies into the root directory, which a test must never do.
+    expect(commands).toMatch(/cp -a \. "\$ROOT"\)$/);
+    await expectRenewal(`${listFiles} >before
+      ${commands}
+      if cmp -s before renewed; then exit 1; fi
+      ${listFiles} | cmp - before
+      perennial renew --keep-key`);
+  });
+
   it("renew a host without Node.js", async () => {
     const commands = readCommands("hosts-without-nodejs.md", "Renew the node");
     await expectRenewal(commands.replaceAll(/--root \S+/g, '--root "$ROOT"').replace("apply", "apply --yes"));
