@@ -24,6 +24,7 @@ import type { StageChanges } from "../../../../src/core/plan/rotation/changes.ts
 import { findPrivateKey, listOldLeaves, readKeyStates } from "../../../../src/core/plan/rotation/progress.ts";
 import { findRotationRecord, parseRotationRecord } from "../../../../src/core/plan/rotation/record.ts";
 import { certificatePem, makeAuthority } from "../../../../src/lab/lab-issuer.ts";
+import { needs } from "../../../support/prerequisites.ts";
 import { runCli } from "../../../support/cli.ts";
 import {
   authorityIn,
@@ -172,7 +173,7 @@ describe("a bundle", () => {
 });
 
 describe("a cross-signed chain", () => {
-  it("verifies under either CA with OpenSSL until the rotation is closed", async () => {
+  it("verifies under either CA with OpenSSL until the rotation is closed", needs("openssl"), async () => {
     const [root, directory] = [await controlPlane(), freshFolder()];
     const rotation = await beginOnTrees([root], ["ca"], { revokesNow: true });
     const key = rotation.record.keys[0]!;
