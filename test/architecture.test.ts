@@ -47,7 +47,7 @@ function isAllowed(from: readonly string[], to: readonly string[], target: strin
     if (b === "core") return true;
     if (b === "engine") return /\/ports(\.ts|\/)/.test(target) || target.endsWith("failpoints.ts");
     if (b !== "drivers") return false;
-    return to[1] === "shared" || from.join("/") === to.join("/");
+    return to[1] === "shared" || from[1] === to[1] || (to[1] === "kubernetes" && from[1] !== "shared");
   }
   if (a === "app") return ["core", "engine", "drivers", "report", "app"].includes(b ?? "");
   // The CLI has one command for the lab and one for the daemon.
@@ -150,7 +150,7 @@ describe("the layering of imports", () => {
       "core/plan/parse-plan.ts",
       "daemon/commands/real-commands.ts",
       "daemon/commands/run-output.ts",
-      "engine/runs.ts",
+      "engine/journal/runs.ts",
     ]);
   });
 

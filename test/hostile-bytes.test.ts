@@ -23,7 +23,7 @@ import { parseCluster } from "../src/app/session/cluster-files.ts";
 import { boltHeadBytes, readBoltHead } from "../src/drivers/shared/etcd/bolt-meta.ts";
 import { encodeFrame, readFrames } from "../src/drivers/shared/network/grpc-frames.ts";
 import { decodeMessage, encodeMessage } from "../src/drivers/shared/network/protobuf.ts";
-import { readJournal } from "../src/engine/read-journal.ts";
+import { readJournal } from "../src/engine/journal/read-journal.ts";
 import { spentMs } from "./core/kubeconfig/support.ts";
 import { runCli } from "./support/cli.ts";
 import { fixture } from "./support/fixtures.ts";

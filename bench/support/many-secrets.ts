@@ -1,7 +1,7 @@
 // Fills an API server with Secrets, most of which are TLS Secrets as cert-manager writes them.
 import { randomBytes } from "node:crypto";
 import { inParallel } from "../../src/app/in-parallel.ts";
-import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
+import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 import { certificatePem, keyPem, makeAuthority, makeKey, signLeaf } from "../../src/lab/lab-issuer.ts";
 import { base64 } from "../../test/support/kubeconfig-text.ts";
 import { day, now } from "../../test/support/machine-time.ts";

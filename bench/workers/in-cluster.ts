@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { openKubeClient } from "../../src/drivers/shared/kubernetes/open-kube-client.ts";
+import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
 import { startApiServer } from "../../test/support/api-server.ts";
 import { runCommand } from "../support/commands.ts";
 import { createManySecrets, secretCount, tlsSecretCount } from "../support/many-secrets.ts";

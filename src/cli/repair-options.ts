@@ -1,5 +1,5 @@
 // Validates the options of a repair inside the cluster, and enforces the approvals that `--yes` does not give.
-import type { SortedNames } from "../app/repair/repair-targets.ts";
+import type { SortedNames } from "../app/operations/repair/repair-targets.ts";
 import { AppError } from "../core/model/errors.ts";
 import {
   formatRepairTarget,

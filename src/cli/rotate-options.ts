@@ -1,7 +1,7 @@
 // Validates the options of a key rotation and converts them into requests.
 import { accessSync, constants, lstatSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import type { RotateOptions, StartRequest } from "../app/rotate/request.ts";
+import type { RotateOptions, StartRequest } from "../app/operations/rotate/request.ts";
 import { AppError } from "../core/model/errors.ts";
 import { rotatedKeyNames } from "../core/model/key-rotation.ts";
 import { safeText } from "../report/escape.ts";

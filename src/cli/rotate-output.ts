@@ -1,7 +1,7 @@
 // Prints the preview, the progress and the result of a key rotation, and chooses the exit code.
-import type { RotateOptions, RotationPreview, RotationResult } from "../app/rotate/request.ts";
-import { readAdminKubeconfig } from "../app/rotate/admin-kubeconfig.ts";
-import { hasOpenRotation } from "../app/rotate/rotation-runs.ts";
+import type { RotateOptions, RotationPreview, RotationResult } from "../app/operations/rotate/request.ts";
+import { readAdminKubeconfig } from "../app/operations/rotate/admin-kubeconfig.ts";
+import { hasOpenRotation } from "../app/operations/rotate/rotation-runs.ts";
 import type { Session } from "../app/session/session.ts";
 import { encodeError } from "../core/model/encode-records.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";

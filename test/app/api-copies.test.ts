@@ -10,8 +10,8 @@ import { type Json, objectOrEmpty, stringOrEmpty } from "../../src/core/model/un
 import type { Survey } from "../../src/core/model/stage.ts";
 import { parsePlan } from "../../src/core/plan/parse-plan.ts";
 import { copyFindings } from "../../src/core/policy/verify/api-copies.ts";
-import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
-import { openKubeClient } from "../../src/drivers/shared/kubernetes/open-kube-client.ts";
+import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
+import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
 import { certificatePem, keyPem, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import { isIncomplete, withoutRun } from "../../src/report/advice/stages.ts";
 import { renderPlan } from "../../src/report/plan-text.ts";

@@ -6,7 +6,7 @@ import { planFor } from "../../src/app/plan/plan.ts";
 import { resume, rollback } from "../../src/app/run/runs.ts";
 import type { Session } from "../../src/app/session/session.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
-import { acquireLock } from "../../src/engine/lock.ts";
+import { acquireLock } from "../../src/engine/lock/lock.ts";
 import { systemProcesses } from "../../src/drivers/shared/processes.ts";
 import { systemClock } from "../../src/drivers/shared/system-ports.ts";
 import { fixture } from "../support/fixtures.ts";

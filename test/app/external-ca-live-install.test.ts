@@ -17,10 +17,10 @@ import { matchSignedCertificates } from "../../src/core/plan/match-signed-certif
 import { allSteps } from "../../src/core/plan/steps.ts";
 import { discoverLive } from "../../src/drivers/discovery/live.ts";
 import { discoverRemains } from "../../src/drivers/discovery/remains.ts";
-import { checkPlan } from "../../src/engine/check-plan.ts";
+import { checkPlan } from "../../src/engine/run/check-plan.ts";
 import type { LiveNodePorts } from "../../src/engine/ports/live.ts";
-import { runPlan } from "../../src/engine/run-plan.ts";
-import type { RunResult } from "../../src/engine/run-result.ts";
+import { runPlan } from "../../src/engine/run/run-plan.ts";
+import type { RunResult } from "../../src/engine/run/run-result.ts";
 import { caTeamOf, signAll } from "../support/ca-team.ts";
 import { certificateIn, choice, controlPlane, day, nodeAt, pki } from "../support/control-plane.ts";
 import { livePhases, presenting, runningSince } from "../support/live-facts.ts";

@@ -1,8 +1,8 @@
 // Ordering of runs whose IDs have the same timestamp.
 import { expect, it } from "vitest";
 import { findRuns } from "../../src/app/run/run-copies.ts";
-import { serializeWithEntry } from "../../src/engine/choose-journal.ts";
-import type { ReadableState } from "../../src/engine/runs.ts";
+import { serializeWithEntry } from "../../src/engine/journal/choose-journal.ts";
+import type { ReadableState } from "../../src/engine/journal/runs.ts";
 
 function journal(run: string, at: number): string {
   const actor = {

@@ -12,8 +12,8 @@ import {
   uncheckedFindings,
 } from "../../src/core/policy/verify/api-copies.ts";
 import { availableSince } from "../../src/core/policy/verify/old-ca.ts";
-import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
-import { openKubeClient } from "../../src/drivers/shared/kubernetes/open-kube-client.ts";
+import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
+import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
 import { certificatePem, type LabPair, selfSigned } from "../../src/lab/lab-issuer.ts";
 import { renderFinding } from "../../src/report/finding-text.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";

@@ -1,16 +1,16 @@
 // The API part of a key rotation, against a real kube-apiserver with simulated controllers. The tests follow one rotation in order.
 import { createPublicKey } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { alignObjectsAndPods, surveyObjectsAndPods } from "../../src/app/rotate/api-align.ts";
-import type { ApiContext } from "../../src/app/rotate/api-context.ts";
+import { alignObjectsAndPods, surveyObjectsAndPods } from "../../src/app/operations/rotate/api-align.ts";
+import type { ApiContext } from "../../src/app/operations/rotate/api-context.ts";
 import { systemTimer } from "../../src/app/session/live.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { KeyState } from "../../src/core/model/key-rotation.ts";
 import { type Json, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import type { WorkloadPolicy } from "../../src/core/policy/key-rotation/api-workloads.ts";
-import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
-import { openKubeClient } from "../../src/drivers/shared/kubernetes/open-kube-client.ts";
-import { readTimelineText } from "../../src/drivers/shared/kubernetes/rotation-objects.ts";
+import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
+import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
+import { readTimelineText } from "../../src/drivers/kubernetes/rotation-objects.ts";
 import { certificatePem, keyPem, type LabPair, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
 import { valid, years } from "../support/machine-time.ts";

@@ -4,7 +4,7 @@ import { openApiPlace } from "../../src/app/session/api-place.ts";
 import { applyPlan } from "../../src/app/run/apply.ts";
 import { planFor } from "../../src/app/plan/plan.ts";
 import { openPlace } from "../../src/app/session/session.ts";
-import { newestEntry } from "../../src/engine/runs.ts";
+import { newestEntry } from "../../src/engine/journal/runs.ts";
 import { hostedMesh } from "../support/hosted-mesh.ts";
 import { renewRequest } from "../support/renew-request.ts";
 

@@ -1,8 +1,8 @@
 // Runs the advice for findings about webhooks, aggregated APIs and CSRs against a real API server without kubelets.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { suspensionAnnotation } from "../../src/core/model/repair.ts";
-import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
-import { openKubeClient } from "../../src/drivers/shared/kubernetes/open-kube-client.ts";
+import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
+import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
 import { type CliResult, runCli } from "../support/cli.ts";
 import { freshFolder } from "../support/fixtures.ts";

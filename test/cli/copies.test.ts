@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { inspect } from "../../src/core/policy/inspect.ts";
-import { pemValues } from "../../src/drivers/shared/kubernetes/pem-values.ts";
+import { pemValues } from "../../src/drivers/kubernetes/pem-values.ts";
 import { runCli } from "../support/cli.ts";
 import { controlPlane, today } from "../support/control-plane.ts";
 import { memoryCluster, refusal } from "../support/memory-cluster.ts";

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { openKubeSource } from "../../src/drivers/shared/kubernetes/kube-source.ts";
+import { openKubeSource } from "../../src/drivers/kubernetes/client/kube-source.ts";
 import { en } from "../../src/report/messages/en.ts";
 import { namedClusterEn } from "../../src/report/messages/named-cluster.ts";
 import { runCli } from "../support/cli.ts";

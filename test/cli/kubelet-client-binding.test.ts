@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { commonName, organizations, parseName } from "../../src/core/pki/names.ts";
-import { openKubeClient } from "../../src/drivers/shared/kubernetes/open-kube-client.ts";
+import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
 import { startApiServer } from "../support/api-server.ts";
 import { runCli } from "../support/cli.ts";
 import { certificateIn, controlPlane, pki } from "../support/control-plane.ts";

@@ -2,7 +2,7 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { openKubeClient } from "../../src/drivers/shared/kubernetes/open-kube-client.ts";
+import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
 import { dumpMesh, loadMesh, meshOptions, nameOf, withRollouts } from "../compatibility/hosted-mesh.ts";
 import { unpackRelease } from "../compatibility/unpack-released.ts";
 import { startApiServer } from "../support/api-server.ts";

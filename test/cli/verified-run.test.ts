@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import type { Io } from "../../src/cli/io.ts";
 import { reportRun } from "../../src/cli/run-output.ts";
 import type { ServedExpectation } from "../../src/core/model/live-step.ts";
-import type { RunResult } from "../../src/engine/run-result.ts";
+import type { RunResult } from "../../src/engine/run/run-result.ts";
 import { samplePlan } from "../report/plan-samples.ts";
 import { cliEn } from "../../src/report/messages/cli-en.ts";
 import { catalogPattern } from "../support/catalog-patterns.ts";

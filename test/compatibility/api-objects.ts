@@ -1,6 +1,6 @@
 // Stores the objects of a namespace as JSON, and restores them with their UIDs, which plans and journals refer to.
 import { type Json, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
-import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
+import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 import type { RealApiServer } from "../support/api-server.ts";
 
 /** By the key in etcd, below `/registry/`. */

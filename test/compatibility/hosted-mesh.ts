@@ -1,7 +1,7 @@
 // Stores a hosted mesh as JSON and loads it into a real API server. Used to write the fixture and to test it.
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Json, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
-import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
+import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 
 export const meshOptions = ["--profile", "hosted-mesh", "--set", "mesh=demo"];
 

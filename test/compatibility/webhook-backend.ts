@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { createSecureContext } from "node:tls";
 import { objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
-import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
+import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 import { forwardPort } from "../support/fake-kubelet.ts";
 import type { StoredObjects } from "./api-objects.ts";
 

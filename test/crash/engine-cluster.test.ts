@@ -2,10 +2,10 @@
 // nodes are consistent after a resume or rollback.
 import { beforeAll, describe, expect, it } from "vitest";
 import { liveFailpoints, rollFailpoints } from "../../src/engine/failpoints.ts";
-import { resumeRun } from "../../src/engine/resume-run.ts";
-import { rollbackRun } from "../../src/engine/rollback-run.ts";
-import { runPlan } from "../../src/engine/run-plan.ts";
-import { listRuns, unfinishedRun } from "../../src/engine/runs.ts";
+import { resumeRun } from "../../src/engine/run/resume-run.ts";
+import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
+import { runPlan } from "../../src/engine/run/run-plan.ts";
+import { listRuns, unfinishedRun } from "../../src/engine/journal/runs.ts";
 import { selectHits } from "../support/crash-points.ts";
 import { isExhaustive } from "../support/release-tier.ts";
 import { expectRunning, expectWhole } from "../support/multi-node-assertions.ts";

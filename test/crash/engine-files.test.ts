@@ -3,11 +3,11 @@
 import { beforeAll, describe, expect, it } from "vitest";
 import * as fc from "fast-check";
 import type { Plan } from "../../src/core/model/plan.ts";
-import { resumeRun } from "../../src/engine/resume-run.ts";
-import { rollbackRun } from "../../src/engine/rollback-run.ts";
-import { runPlan } from "../../src/engine/run-plan.ts";
+import { resumeRun } from "../../src/engine/run/resume-run.ts";
+import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
+import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { fileFailpoints } from "../../src/engine/failpoints.ts";
-import { listRuns, unfinishedRun } from "../../src/engine/runs.ts";
+import { listRuns, unfinishedRun } from "../../src/engine/journal/runs.ts";
 import { selectHits } from "../support/crash-points.ts";
 import { isExhaustive } from "../support/release-tier.ts";
 import { Crash, MemoryWorld, type MemoryProcess } from "../support/memory-world.ts";

@@ -3,7 +3,7 @@ import { copyFileSync, readdirSync, readFileSync, statSync, writeFileSync } from
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { ClusterView, Overview } from "../../src/daemon/views/documents.ts";
-import { openKubeClient } from "../../src/drivers/shared/kubernetes/open-kube-client.ts";
+import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
 import { certificatePem, keyPem, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
 import { runCli } from "../support/cli.ts";

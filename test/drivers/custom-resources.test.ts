@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, it } from "vitest";
 import type { Json } from "../../src/core/model/untrusted-json.ts";
-import type { KubeClient, KubeListOptions } from "../../src/drivers/shared/kubernetes/client.ts";
-import { readDefinition } from "../../src/drivers/shared/kubernetes/custom-resources.ts";
-import { openObjects } from "../../src/drivers/shared/kubernetes/objects.ts";
+import type { KubeClient, KubeListOptions } from "../../src/drivers/kubernetes/client/client.ts";
+import { readDefinition } from "../../src/drivers/kubernetes/custom-resources.ts";
+import { openObjects } from "../../src/drivers/kubernetes/objects.ts";
 
 const text = { type: "string" };
 const object = (properties: Json): Json => ({ type: "object", properties });

@@ -2,10 +2,10 @@
 import { describe, expect, it } from "vitest";
 import type { ArchiveStep, Plan } from "../../src/core/model/plan.ts";
 import { AppError } from "../../src/core/model/errors.ts";
-import { checkPlan } from "../../src/engine/check-plan.ts";
+import { checkPlan } from "../../src/engine/run/check-plan.ts";
 import type { Archives, ArchiveRequest } from "../../src/engine/ports/archives.ts";
-import { readJournal } from "../../src/engine/read-journal.ts";
-import { runPlan } from "../../src/engine/run-plan.ts";
+import { readJournal } from "../../src/engine/journal/read-journal.ts";
+import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { MemoryWorld } from "../support/memory-world.ts";
 import { installTinyCluster, planFor, sealed } from "../support/tiny-cluster.ts";
 import { livePlanFor, startTinyNode } from "../support/tiny-live.ts";

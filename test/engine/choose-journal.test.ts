@@ -1,8 +1,8 @@
 // Choosing the authoritative journal of a run among several copies.
 import { describe, expect, it } from "vitest";
 import { codeOf } from "../support/failures.ts";
-import { chooseJournal, serializeWithEntry } from "../../src/engine/choose-journal.ts";
-import { readJournal } from "../../src/engine/read-journal.ts";
+import { chooseJournal, serializeWithEntry } from "../../src/engine/journal/choose-journal.ts";
+import { readJournal } from "../../src/engine/journal/read-journal.ts";
 
 type Known = Parameters<typeof chooseJournal<string>>[0][number];
 

@@ -3,10 +3,10 @@
 import { describe, expect, it } from "vitest";
 import { AppError, isAppError } from "../../src/core/model/errors.ts";
 import type { MemberStatus } from "../../src/core/model/quorum.ts";
-import { resumeRun } from "../../src/engine/resume-run.ts";
-import { rollbackRun } from "../../src/engine/rollback-run.ts";
-import type { RunResult } from "../../src/engine/run-result.ts";
-import { runPlan } from "../../src/engine/run-plan.ts";
+import { resumeRun } from "../../src/engine/run/resume-run.ts";
+import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
+import type { RunResult } from "../../src/engine/run/run-result.ts";
+import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { formatError } from "../../src/report/error-text.ts";
 import { objectionsEn } from "../../src/report/messages/quorum.ts";
 import { type ManyScene, manyScene } from "../support/multi-node-plans.ts";

@@ -5,8 +5,8 @@ import type { Stage } from "../../src/core/model/stage.ts";
 import { withStages } from "../../src/core/plan/copies/stages.ts";
 import type { ClusterApi } from "../../src/engine/ports/cluster-api.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
-import { rollbackRun } from "../../src/engine/rollback-run.ts";
-import { runPlan } from "../../src/engine/run-plan.ts";
+import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
+import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { manyScene } from "../support/multi-node-plans.ts";
 
 const workload: Workload = { namespace: "apps", kind: "deployment", name: "web", hasEmptyDir: false };

@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { Plan, Step } from "../../src/core/model/plan.ts";
-import type { StepRecord } from "../../src/engine/derive-run.ts";
-import { findStepInProgress, findFailedStep } from "../../src/engine/failed-step.ts";
+import type { StepRecord } from "../../src/engine/journal/derive-run.ts";
+import { findStepInProgress, findFailedStep } from "../../src/engine/run/failed-step.ts";
 
 const done: StepRecord = {
   intent: true,

@@ -4,10 +4,10 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { JournalBody } from "../../src/core/model/run.ts";
-import { deriveRun } from "../../src/engine/derive-run.ts";
-import { openJournal } from "../../src/engine/journal.ts";
-import type { Lock } from "../../src/engine/lock.ts";
-import { encodeEntry, firstSum, readJournal } from "../../src/engine/read-journal.ts";
+import { deriveRun } from "../../src/engine/journal/derive-run.ts";
+import { openJournal } from "../../src/engine/journal/journal.ts";
+import type { Lock } from "../../src/engine/lock/lock.ts";
+import { encodeEntry, firstSum, readJournal } from "../../src/engine/journal/read-journal.ts";
 import { MemoryWorld, startOfTime } from "../support/memory-world.ts";
 
 const actor = new MemoryWorld().spawn().ports.processes.self();

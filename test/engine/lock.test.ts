@@ -2,7 +2,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isAppError } from "../../src/core/model/errors.ts";
-import { acquireLock, readLock, type Lock, type LockPorts } from "../../src/engine/lock.ts";
+import { acquireLock, readLock, type Lock, type LockPorts } from "../../src/engine/lock/lock.ts";
 import type { StateDirectory } from "../../src/engine/ports/state.ts";
 import { errorOf } from "../support/errors.ts";
 import { MemoryWorld, startOfTime } from "../support/memory-world.ts";

@@ -11,12 +11,12 @@ import { parsePlan } from "../../src/core/plan/parse-plan.ts";
 import { readSecretKey } from "../../src/core/plan/repair/object-values.ts";
 import { listRepairSteps } from "../../src/core/plan/repair/to-plan.ts";
 import { toPem } from "../../src/core/plan/repair/values.ts";
-import { checkPlan } from "../../src/engine/check-plan.ts";
-import { closeRun } from "../../src/engine/close-run.ts";
+import { checkPlan } from "../../src/engine/run/check-plan.ts";
+import { closeRun } from "../../src/engine/run/close-run.ts";
 import type { Failpoint } from "../../src/engine/failpoints.ts";
-import { resumeRun } from "../../src/engine/resume-run.ts";
-import { rollbackRun } from "../../src/engine/rollback-run.ts";
-import { runPlan } from "../../src/engine/run-plan.ts";
+import { resumeRun } from "../../src/engine/run/resume-run.ts";
+import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
+import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { errorOf } from "../support/errors.ts";
 import { makeCa } from "../support/in-cluster-facts.ts";
 import {

@@ -1,8 +1,8 @@
 // The preview of what a rollback would restore, shown before the confirmation prompt.
 import { describe, expect, it } from "vitest";
-import { forecastRollback } from "../../src/engine/rollback-forecast.ts";
-import { runPlan } from "../../src/engine/run-plan.ts";
-import { findLastUndoableRun, readRunDetails } from "../../src/engine/runs.ts";
+import { forecastRollback } from "../../src/engine/rollback/rollback-forecast.ts";
+import { runPlan } from "../../src/engine/run/run-plan.ts";
+import { findLastUndoableRun, readRunDetails } from "../../src/engine/journal/runs.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
 import type { RollbackImpact } from "../../src/core/model/rollback-impact.ts";
 import { runCli } from "../support/cli.ts";

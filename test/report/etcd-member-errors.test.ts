@@ -7,7 +7,7 @@ import { errorCodeReasons, faultReasons } from "../../src/core/model/reasons.ts"
 import { toFailureReason } from "../../src/core/model/error-reason.ts";
 import { makeReason } from "../../src/core/model/reason.ts";
 import { findEtcdInstability } from "../../src/core/policy/quorum.ts";
-import { orUnreachable } from "../../src/engine/members.ts";
+import { orUnreachable } from "../../src/engine/steps/processes/members.ts";
 import { renderError } from "../../src/report/error-text.ts";
 import { renderFinding } from "../../src/report/finding-text.ts";
 import { reasonText } from "../../src/report/reason-text.ts";

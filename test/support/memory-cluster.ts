@@ -1,5 +1,5 @@
 // An in-memory Kubernetes API. Objects are stored by path, each with a version that every write increments.
-import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
+import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { type Json, isObject, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
 

@@ -23,8 +23,8 @@ import { toPem } from "../../src/core/plan/repair/values.ts";
 import type { CsrFacts, StoredObject } from "../../src/core/policy/in-cluster/facts.ts";
 import { verifyServing } from "../../src/core/policy/in-cluster/tls-fault.ts";
 import { certificatesIn } from "../../src/core/policy/observe.ts";
-import { callerResources, parseCallers } from "../../src/drivers/in-cluster/parse-callers.ts";
-import { parsePendingCsr } from "../../src/drivers/in-cluster/read-csrs.ts";
+import { callerResources, parseCallers } from "../../src/drivers/kubernetes/in-cluster/parse-callers.ts";
+import { parsePendingCsr } from "../../src/drivers/kubernetes/in-cluster/read-csrs.ts";
 import type { RepairApi } from "../../src/engine/ports/repair-api.ts";
 import {
   makeBackend,

@@ -5,7 +5,7 @@ import { formatAddress, type StoredAddress } from "../../src/core/model/address.
 import { AppError } from "../../src/core/model/errors.ts";
 import type { Actor, StagedFile } from "../../src/core/model/run.ts";
 import { asPrivateKey, type PrivateKey } from "../../src/core/pki/keys.ts";
-import type { RunEvent } from "../../src/engine/events.ts";
+import type { RunEvent } from "../../src/engine/run/events.ts";
 import type { Failpoint } from "../../src/engine/failpoints.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
 import type { LiveNodePorts } from "../../src/engine/ports/live.ts";

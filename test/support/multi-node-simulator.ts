@@ -6,7 +6,7 @@ import { runCopies } from "../../src/app/run/run-copies.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { MemberReading, MemberStatus } from "../../src/core/model/quorum.ts";
 import type { NodeReport } from "../../src/core/model/readiness.ts";
-import type { RunEvent } from "../../src/engine/events.ts";
+import type { RunEvent } from "../../src/engine/run/events.ts";
 import type { Failpoint } from "../../src/engine/failpoints.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
 import type { LiveNodePorts } from "../../src/engine/ports/live.ts";

@@ -5,7 +5,7 @@ import { createRequest } from "../../src/core/pki/csr.ts";
 import { encodeSubjectAltNames } from "../../src/core/pki/extensions.ts";
 import { encodeName } from "../../src/core/pki/names.ts";
 import { encodePem } from "../../src/core/pki/pem.ts";
-import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
+import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 import {
   certificatePem,
   keyPem,

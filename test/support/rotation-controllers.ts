@@ -3,7 +3,7 @@ import { createHmac, type KeyObject, sign } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isAppError } from "../../src/core/model/errors.ts";
 import { type Json, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
-import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
+import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 
 export interface ControllerSettings {
   rootCa: string;

@@ -2,8 +2,8 @@
 import type { NamedCluster } from "../../core/model/named-cluster.ts";
 import { compareWithNodes } from "../../core/policy/named-cluster.ts";
 import { certificatesIn } from "../../core/policy/observe.ts";
-import { kubeSource, openKubeSource } from "../../drivers/shared/kubernetes/kube-source.ts";
-import { readPem } from "../../drivers/shared/kubernetes/kubeconfig-files.ts";
+import { kubeSource, openKubeSource } from "../../drivers/kubernetes/client/kube-source.ts";
+import { readPem } from "../../drivers/kubernetes/client/kubeconfig-files.ts";
 import { gather } from "../read/gather.ts";
 import { readPlaces } from "../read/read-places.ts";
 import type { Session } from "../session/session.ts";

@@ -6,7 +6,7 @@ import type { InClusterResult } from "../../core/model/in-cluster-result.ts";
 import { checkInCluster } from "../../core/plan/repair/check-in-cluster.ts";
 import { findWorstSeverity } from "../../core/policy/check.ts";
 import { withInCluster } from "../../core/plan/with-in-cluster.ts";
-import { emptyFacts } from "../../drivers/in-cluster/read-in-cluster.ts";
+import { emptyFacts } from "../../drivers/kubernetes/in-cluster/read-in-cluster.ts";
 import { runFindings } from "../check/run-findings.ts";
 import { withNextStep } from "../check/with-next-step.ts";
 import type { ReadNodes } from "../plan/plan-stages.ts";

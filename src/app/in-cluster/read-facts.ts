@@ -6,8 +6,8 @@ import type { InClusterScope } from "../../core/model/in-cluster.ts";
 import type { ApiPlace } from "../../core/model/stage.ts";
 import { findServers } from "../../core/plan/copies/stages.ts";
 import type { InClusterFacts } from "../../core/policy/in-cluster/facts.ts";
-import { readWithKubeconfig } from "../../drivers/in-cluster/read-connection.ts";
-import { tryReadInCluster } from "../../drivers/in-cluster/read-in-cluster.ts";
+import { readWithKubeconfig } from "../../drivers/kubernetes/in-cluster/read-connection.ts";
+import { tryReadInCluster } from "../../drivers/kubernetes/in-cluster/read-in-cluster.ts";
 import type { ReadNodes } from "../plan/plan-stages.ts";
 import { selectedKubeconfig, type Session } from "../session/session.ts";
 

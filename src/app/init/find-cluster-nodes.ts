@@ -11,7 +11,7 @@ import { listRegisteredNodes } from "../../drivers/health/api-nodes.ts";
 import { type ListedMember, listEtcdMembers } from "../../drivers/health/etcd-members.ts";
 import { readStoredMembers } from "../../drivers/shared/etcd/stored-members.ts";
 import { readStoredNodes } from "../../drivers/shared/etcd/stored-nodes.ts";
-import { withEtcdTarget } from "../../engine/etcd-target.ts";
+import { withEtcdTarget } from "../../engine/steps/processes/etcd-target.ts";
 import { storeOfNodes } from "../session/node-ports.ts";
 import { readRunning } from "../read/read-running.ts";
 import { type Session, singlePlace } from "../session/session.ts";

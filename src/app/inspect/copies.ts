@@ -8,7 +8,7 @@ import { toFailureReason } from "../../core/model/error-reason.ts";
 import { inspect } from "../../core/policy/inspect.ts";
 import type { Facts } from "../../core/policy/facts.ts";
 import { publicKeyFingerprint, sha256Hex } from "../../core/pki/fingerprints.ts";
-import { type KubeClientOptions, openKubeClient } from "../../drivers/shared/kubernetes/open-kube-client.ts";
+import { type KubeClientOptions, openKubeClient } from "../../drivers/kubernetes/client/open-kube-client.ts";
 import { gather } from "../read/gather.ts";
 import { listApiValues, listThroughNodes } from "./api-values.ts";
 import { inspectFile } from "./inspect.ts";

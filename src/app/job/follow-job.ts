@@ -1,8 +1,8 @@
 // Follows a Job until it ends, streaming the logs of its pods and returning the result of the last one.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
-import type { KubeClient } from "../../drivers/shared/kubernetes/client.ts";
-import { readContainerStatuses } from "../../drivers/shared/kubernetes/pods.ts";
+import type { KubeClient } from "../../drivers/kubernetes/client/client.ts";
+import { readContainerStatuses } from "../../drivers/kubernetes/pods.ts";
 import type { Timer } from "../../engine/ports/live.ts";
 import { metadataName } from "./job.ts";
 

@@ -4,7 +4,7 @@ import type { Json } from "../../core/model/untrusted-json.ts";
 import type { LiveFacts } from "../../core/model/live.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import { allSteps } from "../../core/plan/steps.ts";
-import { parseHostedPath, type ObjectPath } from "../../drivers/shared/kubernetes/paths.ts";
+import { parseHostedPath, type ObjectPath } from "../../drivers/kubernetes/paths.ts";
 
 /** The names of the Kubernetes objects that a renewal Job reads, and of those that it updates or restarts, grouped by kind. */
 export interface JobTargets {

@@ -1,7 +1,7 @@
 // Implements `job`: builds and applies the objects with which a cluster renews a hosted control plane automatically.
 import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { RenewRequest } from "../../core/model/plan.ts";
-import type { KubeClient } from "../../drivers/shared/kubernetes/client.ts";
+import type { KubeClient } from "../../drivers/kubernetes/client/client.ts";
 import { toolObjectName, toolSecretNames, type HostedSession } from "../session/api-place.ts";
 import { type JobManifests, jobManifests, type JobManifestOptions } from "./job-manifests.ts";
 import { rulesFor, findJobTargets } from "./job-rbac.ts";

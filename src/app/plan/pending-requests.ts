@@ -17,10 +17,15 @@ import { isSamePublicKey } from "../../core/pki/public-keys.ts";
 import { encodePem } from "../../core/pki/pem.ts";
 import { writeCsrFile } from "../../drivers/shared/files/csr-directory.ts";
 import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
-import type { Lock } from "../../engine/lock.ts";
-import { refuseIfUnfinished } from "../../engine/run-plan.ts";
-import { withLock } from "../../engine/with-lock.ts";
-import { readPending, writePending, type PendingKey, type PendingState } from "../../engine/pending-keys.ts";
+import type { Lock } from "../../engine/lock/lock.ts";
+import { refuseIfUnfinished } from "../../engine/run/run-plan.ts";
+import { withLock } from "../../engine/lock/with-lock.ts";
+import {
+  readPending,
+  writePending,
+  type PendingKey,
+  type PendingState,
+} from "../../engine/steps/files/pending-keys.ts";
 import { embeddedKey } from "../../core/codec/kubeconfig.ts";
 
 /** A certificate signing request (CSR) that has been written to a file. It contains no private key. */

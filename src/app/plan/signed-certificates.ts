@@ -16,7 +16,7 @@ import type {
   PendingFacts,
 } from "../../core/plan/match-signed-certificates.ts";
 import { openFileStore } from "../../drivers/store/files.ts";
-import { readPending, type PendingKey, type PendingState } from "../../engine/pending-keys.ts";
+import { readPending, type PendingKey, type PendingState } from "../../engine/steps/files/pending-keys.ts";
 import type { Observation } from "../../engine/ports/store.ts";
 import { toObjectFacts, unreadableReason } from "../read/node-view.ts";
 import { readSignedFile } from "../session/routed-store.ts";

@@ -4,7 +4,7 @@ import type { Decision } from "../../core/model/decision.ts";
 import type { RenewRequest } from "../../core/model/plan.ts";
 import { clockRefusals } from "../../core/plan/clock-refusals.ts";
 import { planCsrs } from "../../core/plan/requests.ts";
-import { encodeFileName, readPending } from "../../engine/pending-keys.ts";
+import { encodeFileName, readPending } from "../../engine/steps/files/pending-keys.ts";
 import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 import { writeCsrs, type SigningRequest } from "./pending-requests.ts";
 import { withPathsResolved } from "../../core/plan/named.ts";

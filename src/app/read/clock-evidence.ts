@@ -13,7 +13,7 @@ import {
   newestChange,
 } from "../../drivers/discovery/newest-change.ts";
 import { systemClock } from "../../drivers/shared/system-ports.ts";
-import { newestEntry } from "../../engine/runs.ts";
+import { newestEntry } from "../../engine/journal/runs.ts";
 import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 import type { Place } from "../session/place.ts";
 import { mainState, placeOfNode, type Session } from "../session/session.ts";

@@ -3,8 +3,8 @@
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { type LivenessCheck, systemProcesses } from "../../drivers/shared/processes.ts";
 import type { ProcessLiveness } from "../../engine/ports/state.ts";
-import type { LockRecord } from "../../engine/lock.ts";
-import type { ReadableState } from "../../engine/runs.ts";
+import type { LockRecord } from "../../engine/lock/lock.ts";
+import type { ReadableState } from "../../engine/journal/runs.ts";
 import { clusterStateSubdirectory, nodeStateDirectory } from "../../core/model/state-paths.ts";
 import type { Place } from "../session/place.ts";
 import type { ReadPlace } from "./read-places.ts";
@@ -45,7 +45,7 @@ export async function readRunRecords(
   const [own, others] = await Promise.all([orError(state.list("runs")), orError(state.list("clusters"))]);
   const clusters = isAppError(others) ? [] : others;
   if (!isAppError(own) && own.length === 0 && clusters.length === 0) return null;
-  const { journalFile } = await import("../../engine/journal.ts");
+  const { journalFile } = await import("../../engine/journal/journal.ts");
   const known = new Set([...clusters, ...(clusterName === null ? [] : [clusterName])]);
   const directories = ["", ...[...known].map((name) => `${clusterStateSubdirectory(name)}/`)];
   const journals = directories.map(async (directory) => {
@@ -62,7 +62,7 @@ export async function readRunRecords(
  * @throws AppError `store-unreadable` for an invalid lock record; errors of the state directory
  */
 export async function heldLock(state: ReadableState, lifeOf: LivenessCheck): Promise<HeldLock | null> {
-  const { lockDirectory, readLock } = await import("../../engine/lock.ts");
+  const { lockDirectory, readLock } = await import("../../engine/lock/lock.ts");
   const record = await readLock(state);
   if (record?.state !== "held") return null;
   if (!hasValidFields(record))

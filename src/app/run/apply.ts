@@ -3,16 +3,16 @@ import { AppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { Refusal } from "../../core/model/refusal.ts";
 import { makeReason } from "../../core/model/reason.ts";
-import { checkPlan } from "../../engine/check-plan.ts";
-import { hasTouchedNothing } from "../../engine/derive-run.ts";
-import { endUntouched } from "../../engine/end-untouched.ts";
-import { readGuards } from "../../engine/guards.ts";
-import { checkLocksFree } from "../../engine/cluster-lock.ts";
-import type { RunOptions } from "../../engine/run-context.ts";
-import { runPlan } from "../../engine/run-plan.ts";
-import { startKeys } from "../../engine/steps/issue.ts";
-import type { RunResult } from "../../engine/run-result.ts";
-import { checkNoForeignOpenRun } from "../../engine/foreign-runs.ts";
+import { checkPlan } from "../../engine/run/check-plan.ts";
+import { hasTouchedNothing } from "../../engine/journal/derive-run.ts";
+import { endUntouched } from "../../engine/run/end-untouched.ts";
+import { readGuards } from "../../engine/run/guards.ts";
+import { checkLocksFree } from "../../engine/lock/cluster-lock.ts";
+import type { RunOptions } from "../../engine/run/run-context.ts";
+import { runPlan } from "../../engine/run/run-plan.ts";
+import { startKeys } from "../../engine/steps/files/issue.ts";
+import type { RunResult } from "../../engine/run/run-result.ts";
+import { checkNoForeignOpenRun } from "../../engine/journal/foreign-runs.ts";
 import { preflightArchives } from "./archive-of-plan.ts";
 import { findClockRefusals } from "../read/clock-evidence.ts";
 import { preflightFiles } from "./file-preflight.ts";
@@ -35,8 +35,8 @@ import type { KeyGenerator } from "../../engine/ports/environment.ts";
 import { refuseStrandedRun } from "./stranded-run.ts";
 import { refuseShortLifetimes } from "../../core/plan/short-lifetime.ts";
 
-export { checkWindow, type ChangeWindow, type RunOptions } from "../../engine/run-context.ts";
-export type { RunResult } from "../../engine/run-result.ts";
+export { checkWindow, type ChangeWindow, type RunOptions } from "../../engine/run/run-context.ts";
+export type { RunResult } from "../../engine/run/run-result.ts";
 
 /**
  * Applies a plan. Before the first write, checks the clock, the state directory, the files to replace, the processes to restart

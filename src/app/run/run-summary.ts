@@ -1,8 +1,8 @@
 // Summarizes a run's journal and plan for `runs list` and `runs show`.
 import { allSteps, removeSteps } from "../../core/plan/steps.ts";
 import type { JournalEntry, RunStepSummary, RunSummary } from "../../core/model/run.ts";
-import { stepsOf } from "../../engine/phases.ts";
-import type { RunDetails } from "../../engine/runs.ts";
+import { stepsOf } from "../../engine/run/phases.ts";
+import type { RunDetails } from "../../engine/journal/runs.ts";
 
 export function summarizeRun({ view, plan, entries }: RunDetails): RunSummary {
   const { run, startedAt, endedAt, state, actor, planDigest, ticket, reason } = view;

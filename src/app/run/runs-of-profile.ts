@@ -1,6 +1,6 @@
 // Finds out whether a node has a run that was planned with a given profile file.
 import { basename } from "node:path";
-import { listRuns, readRunDetails } from "../../engine/runs.ts";
+import { listRuns, readRunDetails } from "../../engine/journal/runs.ts";
 import { mainState, type Session } from "../session/session.ts";
 
 /**

@@ -8,14 +8,14 @@ import type { RunRecord } from "../../core/model/run-record.ts";
 import { refuseDamagedResume } from "../../core/plan/rotation/damage.ts";
 import { readStageProgress } from "../../core/plan/rotation/stage-progress.ts";
 import { systemClock } from "../../drivers/shared/system-ports.ts";
-import { closeRun } from "../../engine/close-run.ts";
-import type { RunView } from "../../engine/derive-run.ts";
-import { lockDirectory } from "../../engine/lock.ts";
-import { forecastRollback } from "../../engine/rollback-forecast.ts";
-import { resumeRun } from "../../engine/resume-run.ts";
-import { rollbackRun } from "../../engine/rollback-run.ts";
-import type { RunOptions } from "../../engine/run-context.ts";
-import type { RunResult } from "../../engine/run-result.ts";
+import { closeRun } from "../../engine/run/close-run.ts";
+import type { RunView } from "../../engine/journal/derive-run.ts";
+import { lockDirectory } from "../../engine/lock/lock.ts";
+import { forecastRollback } from "../../engine/rollback/rollback-forecast.ts";
+import { resumeRun } from "../../engine/run/resume-run.ts";
+import { rollbackRun } from "../../engine/rollback/rollback-run.ts";
+import type { RunOptions } from "../../engine/run/run-context.ts";
+import type { RunResult } from "../../engine/run/run-result.ts";
 import {
   findLastUndoableRun,
   listRuns,
@@ -23,8 +23,8 @@ import {
   pruneRuns,
   readRunDetails,
   unfinishedRun,
-} from "../../engine/runs.ts";
-import { endStaleCopies } from "../../engine/foreign-runs.ts";
+} from "../../engine/journal/runs.ts";
+import { endStaleCopies } from "../../engine/journal/foreign-runs.ts";
 import { mergePlaceFacts } from "../read/read-places.ts";
 import { readStoredFacts } from "../read/stored-facts.ts";
 import { checkClockForRun, refuseOtherTarget } from "./apply.ts";

@@ -5,7 +5,7 @@ import type { Plan } from "../../core/model/plan.ts";
 import { refuseMissingMembers } from "../../core/plan/quorum-refusals.ts";
 import { allSteps } from "../../core/plan/steps.ts";
 import { systemClock } from "../../drivers/shared/system-ports.ts";
-import type { RunView } from "../../engine/derive-run.ts";
+import type { RunView } from "../../engine/journal/derive-run.ts";
 import { storeOfNodes } from "../session/node-ports.ts";
 import { probeOutsideMembers } from "../plan/outside-members.ts";
 import { mergePlaceFacts } from "../read/read-places.ts";

@@ -8,12 +8,12 @@ import { type Profile, resolveParams, substitute } from "../../core/profile/prof
 import { openApiServer } from "../../drivers/health/api-server.ts";
 import { openEtcdMember } from "../../drivers/health/etcd-member.ts";
 import { openProbes } from "../../drivers/health/probes.ts";
-import { openWorkloads } from "../../drivers/process/workloads.ts";
-import type { KubeClient } from "../../drivers/shared/kubernetes/client.ts";
-import { dialPods } from "../../drivers/shared/kubernetes/dial-pods.ts";
-import { type KubeClientOptions, openKubeClient } from "../../drivers/shared/kubernetes/open-kube-client.ts";
-import { openKubeStateDirectory, stateSecrets } from "../../drivers/shared/kubernetes/state-directory.ts";
-import { podLogs } from "../../drivers/shared/kubernetes/pod-logs.ts";
+import { openWorkloads } from "../../drivers/kubernetes/restart/workloads.ts";
+import type { KubeClient } from "../../drivers/kubernetes/client/client.ts";
+import { dialPods } from "../../drivers/kubernetes/dial-pods.ts";
+import { type KubeClientOptions, openKubeClient } from "../../drivers/kubernetes/client/open-kube-client.ts";
+import { openKubeStateDirectory, stateSecrets } from "../../drivers/kubernetes/state-directory.ts";
+import { podLogs } from "../../drivers/kubernetes/pod-logs.ts";
 import { systemProcesses } from "../../drivers/shared/processes.ts";
 import { systemClock } from "../../drivers/shared/system-ports.ts";
 import { openClusterStore } from "../../drivers/store/cluster.ts";

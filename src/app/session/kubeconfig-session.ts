@@ -10,8 +10,8 @@ import type { Facts } from "../../core/policy/facts.ts";
 import { compareWithNodes } from "../../core/policy/named-cluster.ts";
 import { certificatesIn } from "../../core/policy/observe.ts";
 import { isForbidden } from "../../core/policy/unreadable.ts";
-import { kubeSource, openKubeSource } from "../../drivers/shared/kubernetes/kube-source.ts";
-import { readPem } from "../../drivers/shared/kubernetes/kubeconfig-files.ts";
+import { kubeSource, openKubeSource } from "../../drivers/kubernetes/client/kube-source.ts";
+import { readPem } from "../../drivers/kubernetes/client/kubeconfig-files.ts";
 import { gather } from "../read/gather.ts";
 import { type Session, type SessionOptions, singlePlace, userStateDirectory } from "./session.ts";
 

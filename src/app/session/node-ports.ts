@@ -2,8 +2,8 @@
 import { parseAddress, type NodeName } from "../../core/model/address.ts";
 import type { RunId, StagedFile } from "../../core/model/run.ts";
 import { isAppError } from "../../core/model/errors.ts";
-import { commitGroups } from "../../engine/commit-groups.ts";
-import { encodeFileName } from "../../engine/pending-keys.ts";
+import { commitGroups } from "../../engine/steps/files/commit-groups.ts";
+import { encodeFileName } from "../../engine/steps/files/pending-keys.ts";
 import type { RunCopies } from "../../engine/ports/engine-ports.ts";
 import type { StateDirectory } from "../../engine/ports/state.ts";
 import type { WritableStore } from "../../engine/ports/store.ts";

@@ -11,7 +11,7 @@ import { listRunningCommands } from "../../drivers/process/running-commands.ts";
 import type { Dial } from "../../drivers/shared/network/dial.ts";
 import { localFileRanges } from "../../drivers/shared/files/file-range.ts";
 import type { LivenessCheck } from "../../drivers/shared/processes.ts";
-import type { PodLog } from "../../drivers/shared/kubernetes/pod-logs.ts";
+import type { PodLog } from "../../drivers/kubernetes/pod-logs.ts";
 import { openStateDirectory } from "../../drivers/shared/files/state-directory.ts";
 import { failpointsFromEnvironment } from "../../drivers/shared/system-ports.ts";
 import { openFileStore } from "../../drivers/store/files.ts";

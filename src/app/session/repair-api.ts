@@ -1,12 +1,12 @@
 // Connects the steps of a repair to the cluster's API server, with a kubeconfig or through a node.
 import { parseAddress } from "../../core/model/address.ts";
 import type { ApiPlace } from "../../core/model/stage.ts";
-import { openRepairObjects } from "../../drivers/in-cluster/repair-objects.ts";
-import { sendTestCall } from "../../drivers/in-cluster/test-call.ts";
-import { reinstateBackend, restartBackend } from "../../drivers/process/restart-backend.ts";
-import type { KubeClient } from "../../drivers/shared/kubernetes/client.ts";
-import { openKubeClient } from "../../drivers/shared/kubernetes/open-kube-client.ts";
-import { withAdmissionRetry } from "../../drivers/shared/kubernetes/retry-admission.ts";
+import { openRepairObjects } from "../../drivers/kubernetes/in-cluster/repair-objects.ts";
+import { sendTestCall } from "../../drivers/kubernetes/in-cluster/test-call.ts";
+import { reinstateBackend, restartBackend } from "../../drivers/kubernetes/restart/restart-backend.ts";
+import type { KubeClient } from "../../drivers/kubernetes/client/client.ts";
+import { openKubeClient } from "../../drivers/kubernetes/client/open-kube-client.ts";
+import { withAdmissionRetry } from "../../drivers/kubernetes/client/retry-admission.ts";
 import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
 import type { Timer } from "../../engine/ports/live.ts";
 import type { RepairApi } from "../../engine/ports/repair-api.ts";

@@ -15,8 +15,8 @@ import {
   systemRandomness,
   threadPoolKeyGenerator,
 } from "../../drivers/shared/system-ports.ts";
-import type { EtcdPorts } from "../../engine/etcd-target.ts";
-import { plannedEtcdMembers } from "../../engine/members.ts";
+import type { EtcdPorts } from "../../engine/steps/processes/etcd-target.ts";
+import { plannedEtcdMembers } from "../../engine/steps/processes/members.ts";
 import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
 import type { LiveNodePorts } from "../../engine/ports/live.ts";
 import { archivesOfPlan } from "../run/archive-of-plan.ts";

@@ -6,7 +6,7 @@ import { listRunningCommandsOnHost } from "../../drivers/process/running-command
 import { dialThrough } from "../../drivers/shared/network/dial.ts";
 import { remoteFileRanges } from "../../drivers/shared/files/file-range.ts";
 import type { Host } from "../../drivers/shared/ssh/host.ts";
-import { lockDirectory } from "../../engine/lock.ts";
+import { lockDirectory } from "../../engine/lock/lock.ts";
 import { remoteFacts } from "../../drivers/shared/ssh/facts.ts";
 import { checkRemoteLiveness } from "../../drivers/shared/ssh/process-liveness.ts";
 import { openRemoteStateDirectory } from "../../drivers/shared/ssh/state-directory.ts";

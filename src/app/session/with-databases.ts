@@ -5,7 +5,7 @@ import { AppError } from "../../core/model/errors.ts";
 import type { StagedFile } from "../../core/model/run.ts";
 import type { Dial } from "../../drivers/shared/network/dial.ts";
 import type { RowStore } from "../../drivers/store/rows.ts";
-import { commitGroups } from "../../engine/commit-groups.ts";
+import { commitGroups } from "../../engine/steps/files/commit-groups.ts";
 import type { CommitReport } from "../../engine/ports/store.ts";
 import type { PlaceStore } from "./place.ts";
 

@@ -1,6 +1,6 @@
 // `perennial repair` and `csr approve`, and `plan` and `apply` for their objects.
-import { planRepairFor } from "../../app/repair/plan-repair-for.ts";
-import type { SortedNames } from "../../app/repair/repair-targets.ts";
+import { planRepairFor } from "../../app/operations/repair/plan-repair-for.ts";
+import type { SortedNames } from "../../app/operations/repair/repair-targets.ts";
 import { applyPlan, dryRunPlan, refuseUnfinishedRun, refuseWhileOpen } from "../../app/run/apply.ts";
 import type { Session } from "../../app/session/session.ts";
 import { AppError } from "../../core/model/errors.ts";

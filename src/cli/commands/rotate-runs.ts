@@ -1,8 +1,12 @@
 // The parts of `resume` and `rollback` that handle a key rotation, which consists of several runs.
-import type { RotateOptions, RotationResult } from "../../app/rotate/request.ts";
-import { rollBackRotation } from "../../app/rotate/roll-back.ts";
-import { continueRotation } from "../../app/rotate/rotate.ts";
-import { hasOpenRotation, readRotationProgress, type RotationRun } from "../../app/rotate/rotation-runs.ts";
+import type { RotateOptions, RotationResult } from "../../app/operations/rotate/request.ts";
+import { rollBackRotation } from "../../app/operations/rotate/roll-back.ts";
+import { continueRotation } from "../../app/operations/rotate/rotate.ts";
+import {
+  hasOpenRotation,
+  readRotationProgress,
+  type RotationRun,
+} from "../../app/operations/rotate/rotation-runs.ts";
 import type { Resumed } from "../../app/run/runs.ts";
 import { formatObjectName } from "../../core/model/api-object.ts";
 import { encodeError } from "../../core/model/encode-records.ts";

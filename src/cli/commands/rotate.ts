@@ -1,8 +1,8 @@
 // `perennial rotate`, `rotate status` and `rotate finish`.
-import type { RotationPreview } from "../../app/rotate/request.ts";
-import { refuseReadOnlyProfile } from "../../app/rotate/begin.ts";
-import { continueRotation, startRotation } from "../../app/rotate/rotate.ts";
-import { readRotationStatus } from "../../app/rotate/status.ts";
+import type { RotationPreview } from "../../app/operations/rotate/request.ts";
+import { refuseReadOnlyProfile } from "../../app/operations/rotate/begin.ts";
+import { continueRotation, startRotation } from "../../app/operations/rotate/rotate.ts";
+import { readRotationStatus } from "../../app/operations/rotate/status.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { RotationStatus } from "../../core/model/key-rotation.ts";
 import { renderJson } from "../../report/data-text.ts";

@@ -82,7 +82,7 @@ export async function runResume(
 const loadRotation = () => import("./rotate-runs.ts");
 
 async function isRotationOpen(session: Session): Promise<boolean> {
-  return (await import("../../app/rotate/rotation-runs.ts")).hasOpenRotation(session);
+  return (await import("../../app/operations/rotate/rotation-runs.ts")).hasOpenRotation(session);
 }
 
 /** Resumes an interrupted run before a new run starts, and returns the exit code. Prints nothing if no run was interrupted. */

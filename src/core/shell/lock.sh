@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Takes the engine's lock (src/engine/lock.ts) from a shell. `take_lock` fails while the newest claim is held, unless `may_take
+# Takes the engine's lock (src/engine/lock/lock.ts) from a shell. `take_lock` fails while the newest claim is held, unless `may_take
 # CLAIM` reports that its holder is dead; no process has PID 0. The claim is created atomically with link(2), and records $what,
 # $mark and $boot.
 

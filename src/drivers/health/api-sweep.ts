@@ -12,8 +12,8 @@ import type {
 import type { WriteCheckRequest } from "../../engine/ports/live.ts";
 import type { Dial } from "../shared/network/dial.ts";
 import { findApiBackends } from "./api-backends.ts";
-import { findWorkload } from "../shared/kubernetes/pod-inputs.ts";
-import { agentOver } from "../shared/kubernetes/transport.ts";
+import { findWorkload } from "../kubernetes/pod-inputs.ts";
+import { agentOver } from "../kubernetes/client/transport.ts";
 import type { Workload } from "../../core/model/ca-copies.ts";
 import { type Json, arrayOrEmpty, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import { ReasonError } from "../../core/model/reason.ts";

@@ -29,7 +29,7 @@ import type {
   WritableStore,
 } from "../../engine/ports/store.ts";
 import { type Committed, createCommitMethods } from "../shared/commits.ts";
-import type { KubeClient } from "../shared/kubernetes/client.ts";
+import type { KubeClient } from "../kubernetes/client/client.ts";
 import {
   isDataObjectKind,
   isWorkload,
@@ -37,17 +37,17 @@ import {
   type ObjectPath,
   formatHostedPath,
   objectApiPath,
-} from "../shared/kubernetes/paths.ts";
-import { buildWorkloadPod } from "../shared/kubernetes/pod-of-workload.ts";
-import { type ObjectReader, openObjectReader } from "../shared/kubernetes/read-objects.ts";
-import { listDataKeys, decodeDataValue } from "../shared/kubernetes/values.ts";
+} from "../kubernetes/paths.ts";
+import { buildWorkloadPod } from "../kubernetes/pod-of-workload.ts";
+import { type ObjectReader, openObjectReader } from "../kubernetes/read-objects.ts";
+import { listDataKeys, decodeDataValue } from "../kubernetes/values.ts";
 import {
   type DataObjectName,
   isOwn,
   updateValues,
   type Values,
   writeValues,
-} from "../shared/kubernetes/write-values.ts";
+} from "../kubernetes/write-values.ts";
 import { batchCalls } from "../shared/batch-calls.ts";
 
 export interface ClusterStoreOptions {

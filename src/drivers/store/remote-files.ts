@@ -25,7 +25,7 @@ export interface RemoteFileStoreOptions {
   /** Additional directory trees (absolute paths on the node) into which writes may follow symbolic links. */
   readonly allowLinksTo?: readonly string[];
   /**
-   * The directory with the claims on the node's lock (engine/lock.ts), as seen on the host. The script that commits a file checks
+   * The directory with the claims on the node's lock (engine/lock/lock.ts), as seen on the host. The script that commits a file checks
    * it again just before the rename. If absent, only `fence` is checked.
    */
   readonly lock?: string;

@@ -1,7 +1,7 @@
 // The engine's interfaces to its environment: clock, randomness, key generation, fault injection and event reporting.
 import type { KeySpec, PrivateKey } from "../../core/pki/keys.ts";
 import type { Failpoint } from "../failpoints.ts";
-import type { RunEvent } from "../events.ts";
+import type { RunEvent } from "../run/events.ts";
 
 export interface Clock {
   /** Returns the wall-clock time in ms since the epoch. */

@@ -15,12 +15,12 @@ import {
 } from "../../core/plan/repair/object-values.ts";
 import { allSteps } from "../../core/plan/steps.ts";
 import { certificatesIn } from "../../core/policy/observe.ts";
-import type { RunView } from "../derive-run.ts";
-import type { StoredRun } from "../expired-before.ts";
-import { runDirectory } from "../journal.ts";
-import { nodeOf, type RunContext } from "../run-context.ts";
-import { readBackupFile } from "../undo-swaps.ts";
-import { updateCopies } from "../update-copies.ts";
+import type { RunView } from "../journal/derive-run.ts";
+import type { StoredRun } from "../rollback/expired-before.ts";
+import { runDirectory } from "../journal/journal.ts";
+import { nodeOf, type RunContext } from "../run/run-context.ts";
+import { readBackupFile } from "../rollback/undo-swaps.ts";
+import { updateCopies } from "../journal/update-copies.ts";
 import { listEdits } from "./repair-context.ts";
 
 /** Returns the key of a step's backup in the journal. The purpose is appended if the object has several backups. */

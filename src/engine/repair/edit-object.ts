@@ -14,7 +14,7 @@ import {
   readValues,
   toPatch,
 } from "../../core/plan/repair/object-values.ts";
-import { currentRunView, type RunContext } from "../run-context.ts";
+import { currentRunView, type RunContext } from "../run/run-context.ts";
 import { backUp, backupAddress, readBackup } from "./backups.ts";
 import { readIssued } from "./issued-files.ts";
 import {

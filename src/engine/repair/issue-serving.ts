@@ -8,9 +8,9 @@ import { encodePrivateKey, type PrivateKey, readKeySpec, readPrivateKey } from "
 import { encodePem } from "../../core/pki/pem.ts";
 import { readSecretKey } from "../../core/plan/repair/object-values.ts";
 import { parseTemplate, signServing } from "../../core/plan/repair/sign-serving.ts";
-import { backdateMs, newSerial, wholeSeconds } from "../issuing.ts";
-import type { RunContext } from "../run-context.ts";
-import { describeIssued } from "../steps/issued-facts.ts";
+import { backdateMs, newSerial, wholeSeconds } from "../steps/files/issuing.ts";
+import type { RunContext } from "../run/run-context.ts";
+import { describeIssued } from "../steps/files/issued-facts.ts";
 import { issuedFile } from "./issued-files.ts";
 import { repairApi, report, stepFailed } from "./repair-context.ts";
 

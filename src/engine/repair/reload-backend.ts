@@ -10,9 +10,9 @@ import { equalBytes } from "../../core/pki/der.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { readSecretKey } from "../../core/plan/repair/object-values.ts";
 import { certificatesIn } from "../../core/policy/observe.ts";
-import { noSuccessor } from "../derive-run.ts";
+import { noSuccessor } from "../journal/derive-run.ts";
 import type { BackendRestart, ProbedPod } from "../ports/repair-api.ts";
-import type { RunContext } from "../run-context.ts";
+import type { RunContext } from "../run/run-context.ts";
 import { requireWritten } from "./edit-object.ts";
 import { findRecord, poll, repairApi, report, stepFailed } from "./repair-context.ts";
 

@@ -6,10 +6,10 @@ import type { RepairProgress } from "../../core/model/repair-event.ts";
 import type { EditObjectStep, ReloadBackendStep, RepairStep } from "../../core/model/repair.ts";
 import { listRepairSteps } from "../../core/plan/repair/to-plan.ts";
 import type { Plan } from "../../core/model/plan.ts";
-import type { StepRecord } from "../derive-run.ts";
+import type { StepRecord } from "../journal/derive-run.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
 import type { RepairApi } from "../ports/repair-api.ts";
-import { checkSignal, currentRunView, type RunContext } from "../run-context.ts";
+import { checkSignal, currentRunView, type RunContext } from "../run/run-context.ts";
 
 /** @throws AppError `step-failed` if the command has access only to files */
 export function repairApi({ ports }: { readonly ports: Pick<EnginePorts, "repairApi"> }): RepairApi {

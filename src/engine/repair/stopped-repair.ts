@@ -3,7 +3,7 @@ import { formatObjectName } from "../../core/model/api-object.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { isPlannedObject } from "../../core/plan/repair/object-values.ts";
 import { listRepairSteps } from "../../core/plan/repair/to-plan.ts";
-import { currentRunView, type RunContext } from "../run-context.ts";
+import { currentRunView, type RunContext } from "../run/run-context.ts";
 import { listRoutes } from "./reload-backend.ts";
 import { findRecord, repairApi } from "./repair-context.ts";
 import { liftSuspensions } from "./suspend.ts";

@@ -12,7 +12,7 @@ import {
 } from "../../core/plan/repair/suspension.ts";
 import { listRepairSteps } from "../../core/plan/repair/to-plan.ts";
 import { findUnsuspend } from "../../core/plan/repair/validate-repair.ts";
-import type { RunContext } from "../run-context.ts";
+import type { RunContext } from "../run/run-context.ts";
 import { backUp } from "./backups.ts";
 import { changedByOthers } from "./edit-object.ts";
 import { isBegun, isDone, listEdits, maxAttempts, repairApi, report } from "./repair-context.ts";

@@ -17,7 +17,7 @@ import { decodeBase64Value, readPointer } from "../../core/plan/repair/object-va
 import { verifyServing } from "../../core/policy/in-cluster/tls-fault.ts";
 import { certificatesIn } from "../../core/policy/observe.ts";
 import type { ProbedPod } from "../ports/repair-api.ts";
-import type { RunContext } from "../run-context.ts";
+import type { RunContext } from "../run/run-context.ts";
 import { requireWritten } from "./edit-object.ts";
 import { poll, repairApi, report, stepFailed } from "./repair-context.ts";
 

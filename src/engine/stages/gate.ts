@@ -5,7 +5,7 @@ import type { Stage } from "../../core/model/stage.ts";
 import { matchObject, type CopySources } from "../../core/plan/copies/match.ts";
 import { clusterCaName } from "../../core/plan/copies/select.ts";
 import type { ClusterApi, ClusterApis, ObjectQuery } from "../ports/cluster-api.ts";
-import { checkSignal, type RunContext } from "../run-context.ts";
+import { checkSignal, type RunContext } from "../run/run-context.ts";
 
 const pollMs = 1000;
 

@@ -3,9 +3,9 @@
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Stage } from "../../core/model/stage.ts";
-import type { Journal } from "../journal.ts";
+import type { Journal } from "../journal/journal.ts";
 import type { ClusterApi } from "../ports/cluster-api.ts";
-import { type RunContext, currentRunView } from "../run-context.ts";
+import { type RunContext, currentRunView } from "../run/run-context.ts";
 
 export function enterStage(context: RunContext, stage: Stage, api: ClusterApi): RunContext {
   const journal: Journal = {

@@ -30,7 +30,7 @@ import {
 } from "../../core/plan/copies/select.ts";
 import { type StageSearchResult, toSurvey, unreachedSurvey } from "../../core/plan/copies/stage-plan.ts";
 import { credentials } from "../../core/plan/copies/stages.ts";
-import { mapInParallel } from "../batches.ts";
+import { mapInParallel } from "../run/batches.ts";
 import type { ClusterApi, ClusterApis, ObjectQuery } from "../ports/cluster-api.ts";
 import type { Store } from "../ports/store.ts";
 import { describeGate, isApiLost } from "./gate.ts";

@@ -1,6 +1,6 @@
 // The interface that every step kind implements.
 import type { AnyStep } from "../../core/model/plan.ts";
-import type { RunContext } from "../run-context.ts";
+import type { RunContext } from "../run/run-context.ts";
 
 /** What triggered a rollback: an operator's request, or a failure of the run. */
 export type UndoCause = "operator" | "failure";

@@ -1,7 +1,7 @@
 // Writes hosted-mesh/ of the fixture: the objects of a mesh before a run, after one, and after two that were killed.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { openKubeClient } from "../../../src/drivers/shared/kubernetes/open-kube-client.ts";
+import { openKubeClient } from "../../../src/drivers/kubernetes/client/open-kube-client.ts";
 import { startApiServer } from "../../support/api-server.ts";
 import { dumpMesh, loadMesh, type MeshObjects, meshOptions, withRollouts } from "../hosted-mesh.ts";
 import { longLived, type Release, run, write } from "./release.ts";

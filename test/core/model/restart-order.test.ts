@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { groupByRestartOrder, type Workload } from "../../../src/core/model/ca-copies.ts";
-import { findWorkload } from "../../../src/drivers/shared/kubernetes/pod-inputs.ts";
+import { findWorkload } from "../../../src/drivers/kubernetes/pod-inputs.ts";
 
 function makeItem(kind: string, namespace: string, name: string, spec: object = {}): { workload: Workload } {
   const ownerReferences = [{ apiVersion: "apps/v1", kind, name, controller: true }];

@@ -17,7 +17,7 @@ import {
 import { selectCopy, selectWorkloads } from "../../../src/core/plan/copies/select.ts";
 import { toSurvey } from "../../../src/core/plan/copies/stage-plan.ts";
 import { copyFindings } from "../../../src/core/policy/verify/api-copies.ts";
-import { toApiObject } from "../../../src/drivers/shared/kubernetes/object-fields.ts";
+import { toApiObject } from "../../../src/drivers/kubernetes/object-fields.ts";
 import {
   certificatePem,
   keyPem,

@@ -11,7 +11,7 @@ import type { Plan, RenewRequest } from "../../../src/core/model/plan.ts";
 import { buildPlan } from "../../../src/core/plan/build.ts";
 import type { Startability } from "../../../src/core/model/live.ts";
 import { allSteps, commandsInPlan, hasChanges } from "../../../src/core/plan/steps.ts";
-import { checkPlan, checkSteps } from "../../../src/engine/check-plan.ts";
+import { checkPlan, checkSteps } from "../../../src/engine/run/check-plan.ts";
 import {
   apiserverLeaf,
   authorityIn,

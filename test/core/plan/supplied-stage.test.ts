@@ -14,7 +14,7 @@ import { planSuppliedStage } from "../../../src/core/plan/rotation/stage-plan.ts
 import { signingBundle } from "../../../src/core/plan/signing-bundle.ts";
 import { allSteps, hasLiveSteps, listRestartSteps, stageSteps } from "../../../src/core/plan/steps.ts";
 import type { ObjectFacts } from "../../../src/core/policy/facts.ts";
-import { checkPlan } from "../../../src/engine/check-plan.ts";
+import { checkPlan } from "../../../src/engine/run/check-plan.ts";
 import { renderPlan } from "../../../src/report/plan-text.ts";
 import { controlPlane } from "../../support/control-plane.ts";
 import { type FakeLiveScan, fakeLiveScan } from "../../support/live-facts.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { parseWorkload } from "../../../src/drivers/in-cluster/read-users.ts";
+import { parseWorkload } from "../../../src/drivers/kubernetes/in-cluster/read-users.ts";
 
 const rolling = (rollingUpdate: object) => ({ strategy: { rollingUpdate } });
 const hostPort = { template: { spec: { containers: [{ ports: [{ hostPort: 443 }] }] } } };

@@ -8,7 +8,7 @@ import type { Json } from "../../../src/core/model/untrusted-json.ts";
 import { createRequest } from "../../../src/core/pki/csr.ts";
 import { encodeName } from "../../../src/core/pki/names.ts";
 import { encodePem } from "../../../src/core/pki/pem.ts";
-import type { KubeClient } from "../../../src/drivers/shared/kubernetes/client.ts";
+import type { KubeClient } from "../../../src/drivers/kubernetes/client/client.ts";
 import {
   certificatePem,
   keyPem,

@@ -15,7 +15,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { openLocalHost } from "../../../src/drivers/exec/local-host.ts";
 import { openProcesses } from "../../../src/drivers/process/open-processes.ts";
-import { openKubeClient } from "../../../src/drivers/shared/kubernetes/open-kube-client.ts";
+import { openKubeClient } from "../../../src/drivers/kubernetes/client/open-kube-client.ts";
 import type { NodeProcesses } from "../../../src/engine/ports/node-processes.ts";
 import { makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import { errorOf } from "../../support/errors.ts";

@@ -2,7 +2,7 @@
 // kubelet.
 import { describe, expect, it } from "vitest";
 import { arrayOrEmpty, type Json, objectOrEmpty } from "../../../src/core/model/untrusted-json.ts";
-import { openWorkloads } from "../../../src/drivers/process/workloads.ts";
+import { openWorkloads } from "../../../src/drivers/kubernetes/restart/workloads.ts";
 import { memoryCluster, refusal } from "../../support/memory-cluster.ts";
 
 const pods = "/api/v1/namespaces/mesh/pods";

@@ -6,7 +6,7 @@ import { checkInCluster } from "../../../../src/core/plan/repair/check-in-cluste
 import { planRepair } from "../../../../src/core/plan/repair/plan-repair.ts";
 import { toPem } from "../../../../src/core/plan/repair/values.ts";
 import type { InClusterFacts, StoredObject } from "../../../../src/core/policy/in-cluster/facts.ts";
-import { parseStoredObject } from "../../../../src/drivers/in-cluster/parse-stored.ts";
+import { parseStoredObject } from "../../../../src/drivers/kubernetes/in-cluster/parse-stored.ts";
 import { adviseRepairRefusal } from "../../../../src/report/advice/repair-refusals.ts";
 import { renderFinding } from "../../../../src/report/finding-text.ts";
 import { renderRepairPlan } from "../../../../src/report/repair-plan-text.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { openRemoteStateDirectory } from "../../../../src/drivers/shared/ssh/state-directory.ts";
-import { acquireLock, type Lock, type LockPorts } from "../../../../src/engine/lock.ts";
+import { acquireLock, type Lock, type LockPorts } from "../../../../src/engine/lock/lock.ts";
 import { describeStateDirectory } from "../../../contract/state-contract.ts";
 import { bytesOf, failure } from "../../../contract/store-contract.ts";
 import {

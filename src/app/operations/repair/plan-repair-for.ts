@@ -1,0 +1,69 @@
+// Reads the certificates inside a session's cluster, and plans the repair of webhooks and APIs or the approval of kubelet CSRs.
+import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { formatRepairTarget, type RepairTarget, wholeCluster } from "../../../core/model/in-cluster.ts";
+import type { Plan, RenewRequest } from "../../../core/model/plan.ts";
+import { planRepair } from "../../../core/plan/repair/plan-repair.ts";
+import { toRepairPlan } from "../../../core/plan/repair/to-plan.ts";
+import { type InClusterReading, readInClusterFacts } from "../../in-cluster/read-facts.ts";
+import type { Session } from "../../session/session.ts";
+import { toolVersion } from "../../version.ts";
+import { refuseShortRequest } from "../../../core/plan/short-lifetime.ts";
+
+export interface RepairRequest {
+  readonly targets: readonly RepairTarget[];
+  /** The options as the plan records them. Only the validity period and its renewal threshold apply to a repair. */
+  readonly request: RenewRequest;
+  readonly suspendsWebhooks: boolean;
+  /** The quoted arguments of the command, which the advice for a refusal repeats. */
+  readonly typed: string;
+  /** ms since the epoch. */
+  readonly at: number;
+  readonly signal: AbortSignal;
+}
+
+/** A repair does not depend on the profile of the nodes. */
+const noProfile = { id: "in-cluster", digest: "" };
+
+/**
+ * Returns the plan of a repair. Changes nothing.
+ * @throws AppError `repair-refused`, `repair-needs-api`, `lifetime-too-short`, and the errors of `readInClusterFacts`
+ */
+export async function planRepairFor(session: Session, repairRequest: RepairRequest): Promise<Plan> {
+  const { targets, request, suspendsWebhooks, typed, at } = repairRequest;
+  const { facts, place, server } = await readCluster(session, repairRequest);
+  const reason = facts.connection?.failure ?? null;
+  if (reason !== null) {
+    const refusals = targets.map((target) => ({ code: "not-read", target, what: server, reason }) as const);
+    throw new AppError("repair-refused", { refusals, typed });
+  }
+  const existing = facts.stored.flatMap(({ fields }) => fields.flatMap(({ certificates }) => certificates));
+  refuseShortRequest(request, { policy: session.cluster?.upkeep, existing });
+  const validitySeconds = request.validityIsExplicit ? request.validitySeconds : null;
+  const planned = planRepair(facts, { targets, validitySeconds, suspendsWebhooks });
+  if ("refusals" in planned) throw new AppError("repair-refused", { refusals: planned.refusals, typed });
+  const { guards, backends, skippedCsrs, steps } = planned;
+  return toRepairPlan({
+    toolVersion,
+    cluster: (session.cluster ?? session.kubeconfigFile)?.name ?? facts.connection?.context ?? server,
+    root: session.cluster === null ? (session.places[0]?.root ?? "/") : "/",
+    profile: noProfile,
+    request: { ...request, names: [] },
+    repair: { place, server, targets, guards, backends, skippedCsrs },
+    steps,
+    at,
+  });
+}
+
+async function readCluster(
+  session: Session,
+  { targets, at, signal }: RepairRequest,
+): Promise<InClusterReading> {
+  // Webhooks outside the targets can share their backend or block the repair, so the scope is never narrowed.
+  const probes = targets.some(({ kind }) => kind !== "csr" && kind !== "kubelet-csrs");
+  try {
+    return await readInClusterFacts(session, { at, scope: wholeCluster, probes, signal });
+  } catch (error) {
+    if (!isAppError(error, "needs-probe") && !isAppError(error, "not-a-node")) throw error;
+    throw new AppError("repair-needs-api", { targets: targets.map(formatRepairTarget) }, { cause: error });
+  }
+}

@@ -1,0 +1,180 @@
+// Sends requests to an API server, with timeouts and retries, and converts error responses to AppErrors.
+import type { IncomingMessage } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
+import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { readLimitedBody } from "../../shared/network/read-body.ts";
+import { startCallTimer } from "../../shared/network/call-timer.ts";
+import { unreachable } from "../../shared/network/grpc-connect.ts";
+import type { ApiRequest, ApiTransport, TlsAndCredentials } from "./transport.ts";
+import type { KubeRequestOptions } from "./client.ts";
+import { isUpgraded, parseRetryAfter, parseApiError, type Upgraded } from "./http-responses.ts";
+
+export interface ApiCallOptions extends KubeRequestOptions {
+  readonly limitBytes?: number;
+}
+
+export interface ApiResponse {
+  readonly status: number;
+  readonly body: Buffer;
+}
+
+/**
+ * A connection to an API server. All requests can reject with `endpoint-unreachable`, `kubeconfig-unusable` or the signal's
+ * reason.
+ */
+export interface ApiConnection extends Pick<ApiTransport, "presented"> {
+  readonly server: string;
+  /** Sends a request and returns the whole response, whatever its status. @throws `api-answer-too-large` */
+  request(request: ApiRequest, options?: ApiCallOptions): Promise<ApiResponse>;
+  /** Upgrades the connection to another protocol. @throws `api-refused` */
+  upgrade(request: ApiRequest, requestOptions: KubeRequestOptions): Promise<Upgraded>;
+  refusal(request: ApiRequest, response: ApiResponse): AppError<"api-refused">;
+  close(): void;
+}
+
+/** The details about the Kubernetes API client that are included in an `api-refused` error, which reports a rejected request. */
+export type ApiClientDetails = Pick<AppError<"api-refused">["params"], "kubectl" | "credentials">;
+
+const defaultDeadlineMs = 10_000;
+/** Enough for a page of 250 objects of 250 KB each. */
+const defaultLimitBytes = 64 * 2 ** 20;
+const refusalLimitBytes = 2 ** 20;
+
+export function connectApi(transport: ApiTransport, clientDetails: ApiClientDetails): ApiConnection {
+  const { server } = transport;
+  const refusal = (request: ApiRequest, { status, body }: ApiResponse): AppError<"api-refused"> => {
+    const [path = ""] = request.path.split("?");
+    return new AppError("api-refused", {
+      server,
+      verb: request.verb,
+      path,
+      status,
+      ...parseApiError(body),
+      ...clientDetails,
+    });
+  };
+  const refused = async (
+    request: ApiRequest,
+    response: IncomingMessage,
+  ): Promise<AppError<"api-refused">> => {
+    const body = await readLimitedBody(response, refusalLimitBytes);
+    return refusal(request, { status: response.statusCode ?? 0, body: body ?? Buffer.alloc(0) });
+  };
+  return {
+    server,
+    presented: () => transport.presented(),
+    refusal,
+    request: (request, { limitBytes = defaultLimitBytes, ...requestOptions } = {}) =>
+      withTimeout(transport, requestOptions, async (attempt) => {
+        const response = plain(await sendWithRetries(transport, request, attempt));
+        const body = await readDecodedBody(response, limitBytes);
+        if (body !== null) return { status: response.statusCode ?? 0, body };
+        throw new AppError("api-answer-too-large", {
+          server,
+          path: request.path,
+          limitBytes,
+          kubectl: clientDetails.kubectl,
+        });
+      }),
+    upgrade: (request, requestOptions) =>
+      withTimeout(transport, requestOptions, async (attempt) => {
+        const response = await sendWithRetries(transport, request, attempt);
+        if (!isUpgraded(response)) throw await refused(request, response);
+        return response;
+      }),
+    close: () => transport.close(),
+  };
+}
+
+/** Returns the body of a response, decompressed if necessary; null if either form exceeds `limitBytes`. */
+async function readDecodedBody(response: IncomingMessage, limitBytes: number): Promise<Buffer | null> {
+  const body = await readLimitedBody(response, limitBytes);
+  if (body === null || response.headers["content-encoding"] !== "gzip") return body;
+  const { gunzipSync } = await import("node:zlib");
+  try {
+    return gunzipSync(body, { maxOutputLength: limitBytes, chunkSize: 2 ** 18 });
+  } catch (error) {
+    if (error instanceof RangeError) return null;
+    throw error;
+  }
+}
+
+interface Attempt {
+  readonly tlsAndCredentials: TlsAndCredentials;
+  readonly signal: AbortSignal;
+  /** The deadline, on the clock of `performance.now()`. */
+  readonly endsAt: number;
+}
+
+/**
+ * Runs `work` with a timeout. The caller's signal still applies to a response that streams afterwards. A credential plugin runs
+ * first, with a separate timeout.
+ */
+async function withTimeout<T>(
+  transport: ApiTransport,
+  { signal, deadlineMs = defaultDeadlineMs }: KubeRequestOptions,
+  work: (attempt: Attempt) => Promise<T>,
+): Promise<T> {
+  const credentials = await untilAborted(transport.loadTlsAndCredentials(), signal);
+  const late = Object.assign(new Error("no answer in time"), { code: "ETIMEDOUT" });
+  const timer = startCallTimer({ deadlineMs, idleMs: deadlineMs }, () => late);
+  const either = signal ? AbortSignal.any([timer.signal, signal]) : timer.signal;
+  try {
+    const attempt = {
+      tlsAndCredentials: credentials,
+      signal: either,
+      endsAt: performance.now() + deadlineMs,
+    };
+    return await untilAborted(work(attempt), either);
+  } catch (error) {
+    if (signal?.aborted === true) throw signal.reason;
+    throw toAppError(transport.target, timer.signal.aborted ? late : error);
+  } finally {
+    timer.stop();
+  }
+}
+
+/** Sends a request, retrying as long as the server's Retry-After fits within the deadline. */
+async function sendWithRetries(
+  transport: ApiTransport,
+  request: ApiRequest,
+  { tlsAndCredentials, signal, endsAt }: Attempt,
+): Promise<IncomingMessage | Upgraded> {
+  for (;;) {
+    const response = await transport.send(request, tlsAndCredentials, signal);
+    const pauseMs = isUpgraded(response) ? null : parseRetryAfter(response);
+    if (isUpgraded(response) || pauseMs === null || performance.now() + pauseMs >= endsAt) return response;
+    response.resume();
+    await sleep(pauseMs, undefined, { signal });
+  }
+}
+
+function plain(response: IncomingMessage | Upgraded): IncomingMessage {
+  if (!isUpgraded(response)) return response;
+  response.socket.destroy();
+  throw new Error("the server changed the protocol unasked");
+}
+
+/** Converts a system error to `endpoint-unreachable`. AppErrors and TypeErrors are returned unchanged. */
+function toAppError(target: Parameters<typeof unreachable>[0], error: unknown): unknown {
+  if (isAppError(error) || error instanceof TypeError) return error;
+  const fault = unreachable(target, error);
+  if (fault.params.reason !== "not-http2") return fault;
+  return new AppError(fault.code, { ...fault.params, reason: "not-tls" }, { cause: error });
+}
+
+/** Awaits the promise, but rejects with the signal's reason if it is aborted first. */
+async function untilAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (!signal) return promise;
+  let stop = (): void => {};
+  const aborted = new Promise<never>((_, reject) => {
+    stop = () => reject(signal.reason as Error);
+    if (signal.aborted) stop();
+    else signal.addEventListener("abort", stop, { once: true });
+  });
+  try {
+    return await Promise.race([aborted, promise]);
+  } finally {
+    signal.removeEventListener("abort", stop);
+  }
+}

@@ -1,0 +1,138 @@
+// Selects and connects through an HTTP proxy, with the rules of client-go and net/http (golang.org/x/net/http/httpproxy).
+import { EventEmitter } from "node:events";
+import type { ClientRequest } from "node:http";
+import { BlockList, isIP } from "node:net";
+import { type ClusterSettings, kubeconfigUnusable } from "../../../core/kubeconfig/cluster-access.ts";
+import type { Dial } from "../../shared/network/dial.ts";
+import type { Environment } from "./kube-source.ts";
+
+/**
+ * Returns the proxy from the kubeconfig or, if the kubeconfig has none, from the environment unless NO_PROXY excludes the server.
+ * Returns null if no proxy applies.
+ * @throws AppError `kubeconfig-unusable`
+ */
+export function proxyFor(cluster: ClusterSettings, server: URL, environment: Environment): URL | null {
+  if (cluster.proxyUrl !== undefined) {
+    const url = proxyUrl(cluster.proxyUrl);
+    if (url) return url;
+    throw kubeconfigUnusable(cluster.place, "proxy-unsupported", withoutPassword(cluster.proxyUrl));
+  }
+  const found = proxyFromEnvironment(server, environment);
+  if (found === null || found instanceof URL) return found;
+  throw kubeconfigUnusable({ path: found.variable, entry: "" }, "proxy-unsupported", found.value);
+}
+
+/** A proxy environment variable whose value is not an http:// URL. Any password has been removed from the value. */
+export interface UnsupportedProxy {
+  readonly variable: string;
+  readonly value: string;
+}
+
+/** Returns the proxy in HTTPS_PROXY; null if there is none or NO_PROXY excludes the server. */
+export function proxyFromEnvironment(server: URL, environment: Environment): URL | UnsupportedProxy | null {
+  const [variable, text] = readVariable(environment, "HTTPS_PROXY", "https_proxy");
+  if (text === "" || isExcepted(server, readVariable(environment, "NO_PROXY", "no_proxy")[1])) return null;
+  return (
+    proxyUrl(text.includes("://") ? text : `http://${text}`) ?? { variable, value: withoutPassword(text) }
+  );
+}
+
+function readVariable(
+  environment: Environment,
+  ...names: readonly [string, string]
+): readonly [string, string] {
+  const name = names.find((each) => (environment[each] ?? "") !== "") ?? names[0];
+  return [name, environment[name] ?? ""];
+}
+
+function proxyUrl(text: string): URL | null {
+  const url = URL.canParse(text) ? new URL(text) : null;
+  return url?.protocol === "http:" && url.hostname !== "" ? url : null;
+}
+
+export function withoutPassword(text: string): string {
+  return text.replace(/\/\/[^/@]*@/, "//");
+}
+
+function isExcepted(server: URL, exceptions: string): boolean {
+  const host = server.hostname.replace(/^\[|\]$/g, "").toLowerCase();
+  const port = server.port === "" ? "443" : server.port;
+  if (host === "localhost" || isLoopback(host)) return true;
+  return exceptions
+    .split(",")
+    .map((text) => text.trim().toLowerCase())
+    .filter((text) => text !== "")
+    .some((text) => matches(text, host, port));
+}
+
+function isLoopback(host: string): boolean {
+  return host === "::1" || (isIP(host) === 4 && host.startsWith("127."));
+}
+
+/**
+ * Matches one NO_PROXY entry: `*`, an IP address, a network, a name with its subdomains, or `.name` for subdomains only.
+ * Addresses and names may have a port.
+ */
+function matches(text: string, host: string, port: string): boolean {
+  if (text === "*") return true;
+  if (text.includes("/")) return isInNetwork(text, host);
+  const [, name = "", wanted] = (isIP(text) === 6 ? [text, text] : /^(.*?)(?::(\d+))?$/.exec(text)) ?? [];
+  if (wanted !== undefined && wanted !== port) return false;
+  const bare = name.replace(/^\[|\]$/g, "").replace(/^\*(?=\.)/, "");
+  if (isIP(host) !== 0) return bare === host;
+  return bare.startsWith(".") ? host.endsWith(bare) : host === bare || host.endsWith(`.${bare}`);
+}
+
+function isInNetwork(text: string, host: string): boolean {
+  const [network = "", bits = ""] = text.split("/");
+  const family = isIP(network) === 6 ? "ipv6" : "ipv4";
+  const isNetwork =
+    isIP(network) !== 0 && /^\d+$/.test(bits) && Number(bits) <= (family === "ipv6" ? 128 : 32);
+  if (!isNetwork || isIP(host) === 0) return false;
+  const list = new BlockList();
+  list.addSubnet(network, Number(bits), family);
+  return list.check(host, isIP(host) === 6 ? "ipv6" : "ipv4");
+}
+
+/**
+ * Returns a function that opens a connection through an HTTP proxy with CONNECT. The function rejects with a system error or the
+ * proxy's HTTP status.
+ *
+ * The proxy library only opens the tunnel and is not used as the HTTP agent. As an agent, it would make a refusal by the proxy
+ * look like a response from the server, and would not pass the server's IP address to TLS for verification.
+ */
+export function dialThroughProxy(proxy: URL): Dial {
+  return async (target, signal) => {
+    if (target.kind === "unix") throw new TypeError("a proxy leads to no socket file");
+    const { HttpsProxyAgent } = await import("https-proxy-agent");
+    signal.throwIfAborted();
+    // The signal applies only until the tunnel is open.
+    const opening = new AbortController();
+    const abort = (): void => opening.abort(signal.reason);
+    signal.addEventListener("abort", abort, { once: true });
+    // The credentials are passed as a header, because the library logs its URL if DEBUG is set.
+    const agent = new HttpsProxyAgent(proxy.origin, {
+      headers: proxyHeaders(proxy),
+      keepAlive: true,
+      signal: opening.signal,
+    });
+    let status = 0;
+    const request = new EventEmitter().once(
+      "proxyConnect",
+      ({ statusCode }: { readonly statusCode: number }) => {
+        status = statusCode;
+      },
+    );
+    const socket = await agent
+      .connect(request as ClientRequest, { host: target.host, port: target.port, secureEndpoint: false })
+      .finally(() => signal.removeEventListener("abort", abort));
+    if (status === 200) return socket;
+    socket.destroy();
+    throw new Error(`the proxy ${proxy.host} answers CONNECT with ${status}`);
+  };
+}
+
+function proxyHeaders({ username, password }: URL): Record<string, string> {
+  const login = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
+  return username === "" ? {} : { "Proxy-Authorization": `Basic ${Buffer.from(login).toString("base64")}` };
+}

@@ -1,0 +1,36 @@
+// Connects to ports inside pods. A target's host is the name of a workload.
+import { workloadResources } from "../../core/model/address.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import { objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
+import type { Dial } from "../shared/network/dial.ts";
+import type { KubeClient } from "./client/client.ts";
+import { isRunning, listWorkloadPods } from "./pods.ts";
+
+/**
+ * Returns a function that connects to a workload's newest running pod, or else to its newest pod. Readiness is ignored, because
+ * the caller checks health.
+ */
+export function dialPods(client: KubeClient, namespace: string): Dial {
+  return async (target, signal) => {
+    if (target.kind !== "tcp") throw new TypeError("a pod has no sockets of files");
+    const { host, port } = target;
+    try {
+      const found = workloadResources.map((kind) =>
+        listWorkloadPods(client, { namespace, kind, name: host, key: null }, { signal }),
+      );
+      const pods = (await Promise.all(found)).flat();
+      const pod = pods.find(isRunning) ?? pods[0];
+      if (pod === undefined) throw unreachable(`${host}:${port}`, "there is no pod");
+      const name = stringOrEmpty(objectOrEmpty(pod["metadata"])["name"]);
+      return await client.connect({ namespace, name, port }, signal);
+    } catch (error) {
+      throw isAppError(error, "api-refused") ? unreachable(`${host}:${port}`, toFailureReason(error)) : error;
+    }
+  };
+}
+
+function unreachable(endpoint: string, detail: ReasonOrText): AppError<"endpoint-unreachable"> {
+  return new AppError("endpoint-unreachable", { endpoint, reason: "not-forwarded", detail });
+}

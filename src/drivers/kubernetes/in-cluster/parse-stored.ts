@@ -1,0 +1,109 @@
+// Converts the JSON of a Secret or ConfigMap to facts, which never include a private key.
+import { pemMarks } from "../../../core/codec/object-field.ts";
+import { type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
+import { isAuthority } from "../../../core/pki/extensions.ts";
+import { sha256Hex } from "../../../core/pki/fingerprints.ts";
+import type { StoredField, StoredObject } from "../../../core/policy/in-cluster/facts.ts";
+import { isPublished } from "../object-fields.ts";
+import { parseTime } from "../pod-inputs.ts";
+import { isOwn } from "../write-values.ts";
+import { objectsOf, parseMetadata, valueAt } from "./parse-metadata.ts";
+import { decodeText, type PemValue, parsePemValue } from "./parse-pem-value.ts";
+
+export const helmReleaseType = "helm.sh/release.v1";
+
+const marks = [...pemMarks, "client-certificate-data"];
+const certificateName = /crt|cert/i;
+
+/** Parsed CA bundles. A bundle is often copied to every namespace or Secret, and is then parsed only once. */
+export type BundleCache = Map<
+  string,
+  { readonly value: string; readonly isBase64: boolean; readonly parsed: PemValue }
+>;
+
+export interface StoredOptions {
+  readonly resource: "secrets" | "configmaps";
+  /** True for an object in the namespace of a backend. Its hashes and public keys are computed too. */
+  readonly isDetailed: boolean;
+  readonly isInScope: boolean;
+  readonly cache?: BundleCache;
+}
+
+/**
+ * Returns null if the object has no certificate, no private key and no empty certificate field, if it is a Helm release or one of Perennial's backups, or if
+ * Kubernetes keeps it up to date.
+ */
+export function parseStoredObject(item: Json, options: StoredOptions): StoredObject | null {
+  const { resource, isInScope } = options;
+  const type = stringOrEmpty(item["type"]);
+  if (type === helmReleaseType || isOwn(item)) return null;
+  const fields = [
+    ...parseFields(item["data"], resource === "secrets", options),
+    ...parseFields(item["binaryData"], true, options),
+  ];
+  const isServing = options.isDetailed && resource === "secrets";
+  const emptyFields = isServing ? listEmptyFields(item["data"]) : [];
+  if (fields.length === 0 && !emptyFields.some(({ key }) => certificateName.test(key))) return null;
+  const metadata = parseMetadata({ group: "", version: "v1", resource }, item);
+  if (isPublished(metadata.ref, item)) return null;
+  const writtenAt = isServing ? findLastWrite(item) : null;
+  return {
+    metadata,
+    type,
+    isImmutable: item["immutable"] === true,
+    fields,
+    isInScope,
+    ...(emptyFields.length > 0 && { emptyFields }),
+    ...(writtenAt !== null && { writtenAt }),
+  };
+}
+
+/** A value with nothing but a line break is empty too. */
+function listEmptyFields(data: unknown): readonly StoredField[] {
+  return Object.entries(objectOrEmpty(data)).flatMap(([key, value]): readonly StoredField[] => {
+    const isNamed = certificateName.test(key) || /key/i.test(key);
+    if (!isNamed || typeof value !== "string" || decodeText(value).trim() !== "") return [];
+    const sha256 = sha256Hex(Buffer.from(value));
+    return [{ key, form: "pem", sha256, certificates: [], hasPrivateKey: false, publicKeys: [] }];
+  });
+}
+
+/** Returns the last write by a manager of the data. That write may have changed only another field of the same manager. */
+function findLastWrite(item: Json): number | null {
+  const times = objectsOf(valueAt(item, "metadata", "managedFields")).flatMap(({ fieldsV1, time }) => {
+    const owned = objectOrEmpty(fieldsV1);
+    return "f:data" in owned || "f:stringData" in owned ? (parseTime(time) ?? []) : [];
+  });
+  return times.length === 0 ? null : Math.max(...times);
+}
+
+function parseFields(data: unknown, isBase64: boolean, options: StoredOptions): readonly StoredField[] {
+  const fields: StoredField[] = [];
+  for (const [key, value] of Object.entries(objectOrEmpty(data))) {
+    if (typeof value !== "string") continue;
+    const parsed = parseValue(value, isBase64, options);
+    if (parsed === null) continue;
+    const { form, certificates, hasPrivateKey, publicKeys } = parsed;
+    const sha256 = options.isDetailed ? sha256Hex(Buffer.from(value)) : "";
+    fields.push({ key, form, sha256, certificates, hasPrivateKey, publicKeys });
+  }
+  return fields;
+}
+
+function parseValue(
+  value: string,
+  isBase64: boolean,
+  { resource, isDetailed, cache }: StoredOptions,
+): PemValue | null {
+  // The end of a value includes part of a signature. Hashing whole values would cost as much as decoding them.
+  const tail = value.slice(-128);
+  const known = cache?.get(tail);
+  if (known?.value === value && known.isBase64 === isBase64) return known.parsed;
+  const text = isBase64 ? decodeText(value) : value;
+  if (!marks.some((mark) => text.includes(mark))) return null;
+  const parsed = parsePemValue(text, isDetailed && resource === "secrets");
+  const first = parsed?.certificates[0];
+  if (parsed?.hasPrivateKey === false && first !== undefined && isAuthority(first))
+    cache?.set(tail, { value, isBase64, parsed });
+  return parsed;
+}

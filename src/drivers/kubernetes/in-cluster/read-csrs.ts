@@ -1,0 +1,148 @@
+// Reads the pending CertificateSigningRequests of kubelets, and the names and addresses that they are compared with.
+import { readControlPlaneEndpoint } from "../../../core/kubeconfig/kubeadm-config.ts";
+import { type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
+import { parseCertificate } from "../../../core/pki/certificate.ts";
+import { subjectAltNames } from "../../../core/pki/extensions.ts";
+import type { CsrFacts, NodeAddresses, PendingCsr } from "../../../core/policy/in-cluster/facts.ts";
+import type { KubeClient } from "../client/client.ts";
+import { parseTime } from "../pod-inputs.ts";
+import { bareHost } from "../client/transport.ts";
+import { type ApiReader, withApiReader } from "./api-reader.ts";
+import { objectsOf, parseName, stringsOf, valueAt } from "./parse-metadata.ts";
+
+export const noCsrs: CsrFacts = {
+  pending: [],
+  nodes: [],
+  services: [],
+  endpointHosts: [],
+  apiServerAddresses: [],
+};
+
+const core = { group: "", version: "v1" };
+const requests = {
+  group: "certificates.k8s.io",
+  version: "v1",
+  resource: "certificatesigningrequests",
+  isRequired: true,
+} as const;
+const apiServerLeases = {
+  group: "coordination.k8s.io",
+  version: "v1",
+  resource: "leases",
+  namespace: "kube-system",
+  labelSelector: "apiserver.kubernetes.io/identity=kube-apiserver",
+};
+const signers = new Set(["kubernetes.io/kubelet-serving", "kubernetes.io/kube-apiserver-client-kubelet"]);
+
+/** @throws AppError `api-refused` or `endpoint-unreachable` if the CSRs cannot be listed; the signal's reason */
+export function readCsrFacts(
+  client: KubeClient,
+  { signal }: { readonly signal?: AbortSignal | undefined } = {},
+): Promise<CsrFacts> {
+  return withApiReader(client, signal, async (reader) => {
+    const pending = await reader.list(requests, parsePendingCsr);
+    if (pending.state === "failed") throw pending.error;
+    return addAddresses(reader, pending.items);
+  });
+}
+
+/** Reads the same facts as `readCsrFacts`, and records a failure as unchecked. */
+export async function readCsrs(reader: ApiReader): Promise<CsrFacts> {
+  return addAddresses(reader, (await reader.list(requests, parsePendingCsr)).items);
+}
+
+async function addAddresses(reader: ApiReader, pending: readonly PendingCsr[]): Promise<CsrFacts> {
+  if (pending.length === 0) return noCsrs;
+  const [nodes, services, endpoints, clusterInfo, kubeadm, hostnames] = await Promise.all([
+    reader.list({ ...core, resource: "nodes" }, parseNode),
+    reader.list({ ...core, resource: "services" }, parseService),
+    reader.get({ ...core, resource: "endpoints", namespace: "default", name: "kubernetes" }),
+    reader.get({ ...core, resource: "configmaps", namespace: "kube-public", name: "cluster-info" }),
+    reader.get({ ...core, resource: "configmaps", namespace: "kube-system", name: "kubeadm-config" }),
+    reader.list(
+      apiServerLeases,
+      (lease) => stringOrEmpty(valueAt(lease, "metadata", "labels", "kubernetes.io/hostname")) || null,
+    ),
+  ]);
+  const presented = reader.client.presented();
+  const servers = [
+    reader.client.server,
+    ...parseServers(stringOrEmpty(valueAt(clusterInfo, "data", "kubeconfig"))),
+    readControlPlaneEndpoint(stringOrEmpty(valueAt(kubeadm, "data", "ClusterConfiguration"))),
+    // A virtual IP behind a DNS name appears only here.
+    ...(presented === null ? [] : subjectAltNames(parseCertificate(presented)).map(({ value }) => value)),
+  ];
+  // The API is itself a Service, so the comparison with Services is incomplete without all of its names and addresses.
+  const isApiKnown = presented !== null && ![endpoints, clusterInfo, kubeadm].includes(undefined);
+  return {
+    pending,
+    nodes: nodes.state === "listed" ? nodes.items : null,
+    services: services.state === "listed" && isApiKnown ? services.items : null,
+    endpointHosts: [...new Set(servers.map(parseHost))].filter((host) => host !== ""),
+    apiServerHostnames: hostnames.items,
+    apiServerAddresses: objectsOf(endpoints?.["subsets"])
+      .flatMap(({ addresses, notReadyAddresses }) => [
+        ...objectsOf(addresses),
+        ...objectsOf(notReadyAddresses),
+      ])
+      .map(({ ip }) => stringOrEmpty(ip)),
+  };
+}
+
+/** Returns null for another signer, and for a CSR that is approved, denied or failed. */
+export function parsePendingCsr(item: Json): PendingCsr | null {
+  const spec = objectOrEmpty(item["spec"]);
+  const signerName = stringOrEmpty(spec["signerName"]);
+  const isDecided = objectsOf(valueAt(item, "status", "conditions")).some(
+    ({ type }) => type === "Approved" || type === "Denied" || type === "Failed",
+  );
+  if (isDecided || !signers.has(signerName)) return null;
+  return {
+    name: parseName(item).name,
+    uid: stringOrEmpty(valueAt(item, "metadata", "uid")),
+    createdAt: parseTime(valueAt(item, "metadata", "creationTimestamp")) ?? 0,
+    signerName,
+    username: stringOrEmpty(spec["username"]),
+    groups: stringsOf(spec["groups"]),
+    usages: stringsOf(spec["usages"]),
+    request: Uint8Array.from(Buffer.from(stringOrEmpty(spec["request"]), "base64")),
+  };
+}
+
+function parseNode(node: Json): NodeAddresses {
+  return {
+    name: parseName(node).name,
+    addresses: objectsOf(valueAt(node, "status", "addresses")).map(({ type, address }) => ({
+      type: stringOrEmpty(type),
+      address: stringOrEmpty(address),
+    })),
+  };
+}
+
+function parseService(service: Json): NonNullable<CsrFacts["services"]>[number] {
+  const { clusterIP, clusterIPs, externalIPs, externalName, loadBalancerIP } = objectOrEmpty(service["spec"]);
+  const balancers = objectsOf(valueAt(service, "status", "loadBalancer", "ingress")).flatMap(
+    ({ ip, hostname }) => [ip, hostname],
+  );
+  const addresses = stringsOf(
+    [clusterIP, clusterIPs, externalIPs, externalName, loadBalancerIP, balancers].flat(),
+  );
+  return {
+    ...parseName(service),
+    addresses: [...new Set(addresses)].filter((one) => one !== "" && one !== "None"),
+  };
+}
+
+/** Returns the servers in a kubeconfig. kubeadm's `cluster-info` has a cluster without a name, which `parseKubeconfig` rejects. */
+function parseServers(kubeconfig: string): readonly string[] {
+  return Array.from(
+    kubeconfig.matchAll(/\bserver["']?\s*:\s*["']?([^\s"',}]+)/g),
+    ([, server = ""]) => server,
+  );
+}
+
+/** Returns the host of a URL or of `HOST[:PORT]`. Other text, such as a bare IPv6 address, is returned unchanged. */
+function parseHost(server: string): string {
+  const url = server.includes("://") ? server : `https://${server}`;
+  return URL.canParse(url) ? bareHost(new URL(url)) : server;
+}

@@ -1,0 +1,171 @@
+// Reads the facts about the certificates inside a cluster through its API (ADR 0033). Every request is a read.
+import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { formatBackend, type InClusterScope } from "../../../core/model/in-cluster.ts";
+import { stringOrEmpty } from "../../../core/model/untrusted-json.ts";
+import type { InClusterFacts, Labels } from "../../../core/policy/in-cluster/facts.ts";
+import type { KubeClient } from "../client/client.ts";
+import { withApiReader } from "./api-reader.ts";
+import type { ScopedReader } from "./list-in-scope.ts";
+import { objectsOf, parseLabels, valueAt } from "./parse-metadata.ts";
+import { readBackends } from "./read-backends.ts";
+import { readCallers } from "./read-callers.ts";
+import { noCsrs, readCsrs } from "./read-csrs.ts";
+import { withMissingSecrets } from "./read-missing-secrets.ts";
+import { readClusterCa, readRenewalTimes, readStored } from "./read-stored.ts";
+import { indexUsers, type ParsedWorkload, readReferences, readWorkloads } from "./read-users.ts";
+import { sendCalls } from "./send-calls.ts";
+
+export interface ReadOptions {
+  /** ms since the epoch. */
+  readonly at: number;
+  readonly scope: InClusterScope;
+  /** Whether to connect to the pods of backends. */
+  readonly probes: boolean;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Reads all facts except `connection`. Anything that is denied or fails is listed in `unchecked`. If the API cannot be queried at
+ * all, the only item there is the server.
+ * @throws AppError `value-invalid` for an invalid selector, `kubeconfig-unusable`; the signal's reason
+ */
+export async function readInCluster(client: KubeClient, options: ReadOptions): Promise<InClusterFacts> {
+  const facts = await tryReadInCluster(client, options);
+  if (!isAppError(facts)) return facts;
+  return {
+    ...emptyFacts(options),
+    unchecked: [{ what: client.server, reason: toFailureReason(facts), isRequired: true }],
+  };
+}
+
+/** Reads the facts as `readInCluster` does, but returns the error if the API cannot be queried at all. */
+export async function tryReadInCluster(
+  client: KubeClient,
+  options: ReadOptions,
+): Promise<InClusterFacts | AppError> {
+  const { signal } = options;
+  let groups: ScopedReader["groups"];
+  try {
+    groups = await readGroups(client, signal);
+  } catch (error) {
+    signal?.throwIfAborted();
+    if (!isAppError(error) || isAppError(error, "kubeconfig-unusable")) throw error;
+    return error;
+  }
+  const scope = { ...options.scope, namespaces: [...new Set(options.scope.namespaces)] };
+  return withApiReader(client, signal, (reader) => readFacts({ ...reader, scope, groups }, options));
+}
+
+export function emptyFacts({ at, scope }: Pick<ReadOptions, "at" | "scope">): InClusterFacts {
+  return {
+    at,
+    scope,
+    connection: null,
+    clusterCa: [],
+    callers: [],
+    backends: [],
+    stored: [],
+    users: new Map(),
+    hasAllUsers: false,
+    renewalTimes: new Map(),
+    namespaceLabels: new Map(),
+    csrs: noCsrs,
+    unchecked: [],
+  };
+}
+
+/** Reads the list of API groups. Every authenticated user may read it, so this also tests the connection and the credentials. */
+async function readGroups(
+  client: KubeClient,
+  signal: AbortSignal | undefined,
+): Promise<ScopedReader["groups"]> {
+  const list = await client.get("/apis", signal && { signal });
+  if (!Array.isArray(list?.["groups"]))
+    throw new AppError("api-refused", {
+      server: client.server,
+      verb: "get",
+      path: "/apis",
+      status: list === null ? 404 : 200,
+      reason: "the server is not a Kubernetes API server",
+      message: "",
+      kubectl: [],
+      credentials: null,
+    });
+  return new Map(
+    objectsOf(valueAt(list, "groups")).map(({ name, versions }) => [
+      stringOrEmpty(name),
+      objectsOf(versions).map(({ version }) => stringOrEmpty(version)),
+    ]),
+  );
+}
+
+async function readFacts(reader: ScopedReader, { at, scope, probes }: ReadOptions): Promise<InClusterFacts> {
+  // Requests are sent in this order. The callers are first, because the Secrets and backends wait for them.
+  const callers = readCallers(reader);
+  const workloads = readWorkloads(reader);
+  const [ofCallers, references, clusterCa, renewalTimes, csrs] = await Promise.all([
+    callers.then((found) =>
+      readForCallers(reader, found, { probes, workloads: workloads.then(({ items }) => items) }),
+    ),
+    readReferences(reader, workloads),
+    readClusterCa(reader),
+    readRenewalTimes(reader),
+    readCsrs(reader),
+  ]);
+  return {
+    at,
+    scope,
+    connection: null,
+    ...ofCallers,
+    clusterCa,
+    users: indexUsers(references.items),
+    hasAllUsers: references.isComplete,
+    renewalTimes,
+    csrs,
+    unchecked: reader.unchecked(),
+  };
+}
+
+async function readForCallers(
+  reader: ScopedReader,
+  parsed: Awaited<ReturnType<typeof readCallers>>,
+  options: { readonly probes: boolean; readonly workloads: Promise<readonly ParsedWorkload[]> },
+): Promise<Pick<InClusterFacts, "callers" | "backends" | "stored" | "namespaceLabels">> {
+  const inScope = parsed.flatMap(({ caller }) => (caller.isInScope ? [caller.address] : []));
+  const addresses = [...new Map(inScope.map((one) => [`${one.kind} ${formatBackend(one)}`, one])).values()];
+  const namespaces = new Set(addresses.flatMap((one) => (one.kind === "service" ? [one.namespace] : [])));
+  const [stored, found, callers, namespaceLabels] = await Promise.all([
+    readStored(reader, namespaces),
+    readBackends(reader, addresses, options),
+    sendCalls(reader, parsed),
+    readNamespaces(reader, namespaces),
+  ]);
+  const backends = await Promise.all(found.map((backend) => withMissingSecrets(reader, backend, stored)));
+  return { callers, backends, stored, namespaceLabels };
+}
+
+/** Returns the labels of the backends' namespaces, and records each namespace of the scope that does not exist. */
+async function readNamespaces(
+  reader: ScopedReader,
+  ofBackends: ReadonlySet<string>,
+): Promise<ReadonlyMap<string, Labels>> {
+  const { namespaces } = reader.scope;
+  const entries = await Promise.all(
+    [...new Set([...ofBackends, ...namespaces])].map(async (name) => {
+      const ref = { group: "", version: "v1", resource: "namespaces", namespace: null, name };
+      const found = await reader.get(ref, { isQuiet: !ofBackends.has(name) });
+      if (found === null && namespaces.includes(name))
+        reader.record({
+          what: `namespaces/${name}`,
+          reason: "the namespace does not exist",
+          isRequired: true,
+          isMissing: true,
+        });
+      return found && ofBackends.has(name)
+        ? [[name, parseLabels(valueAt(found, "metadata", "labels"))] as const]
+        : [];
+    }),
+  );
+  return new Map(entries.flat());
+}

@@ -1,0 +1,90 @@
+// Reads the certificates in Secrets and ConfigMaps.
+import { formatObjectName } from "../../../core/model/api-object.ts";
+import { type Json, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
+import type { Certificate } from "../../../core/pki/certificate.ts";
+import type { StoredObject } from "../../../core/policy/in-cluster/facts.ts";
+import { parseTime, rootCa } from "../pod-inputs.ts";
+import { listInScope, type ScopedReader } from "./list-in-scope.ts";
+import { parseName, valueAt } from "./parse-metadata.ts";
+import { parseBundle } from "./parse-pem-value.ts";
+import { type BundleCache, helmReleaseType, parseStoredObject, type StoredOptions } from "./parse-stored.ts";
+
+/** The API server leaves these objects out. Helm releases are often most of the bytes in a cluster's Secrets. */
+const fieldSelectors = {
+  secrets: `type!=${helmReleaseType},type!=kubernetes.io/service-account-token`,
+  configmaps: `metadata.name!=${rootCa}`,
+} as const;
+
+/** Reads the Secrets and ConfigMaps in the scope, and all Secrets in the namespaces of backends. */
+export async function readStored(
+  reader: ScopedReader,
+  backendNamespaces: ReadonlySet<string>,
+): Promise<readonly StoredObject[]> {
+  const { selector, namespaces } = reader.scope;
+  const cache: BundleCache = new Map();
+  const parse = (resource: StoredOptions["resource"], isInScope: boolean) => (item: Json) =>
+    parseStoredObject(item, {
+      resource,
+      isInScope,
+      cache,
+      isDetailed: backendNamespaces.has(parseName(item).namespace),
+    });
+  const query = (resource: StoredOptions["resource"]) =>
+    ({
+      group: "",
+      resource,
+      fieldSelector: fieldSelectors[resource],
+      isRequired: true,
+      // Keys and certificates hardly compress.
+      isCompressed: resource !== "secrets",
+    }) as const;
+  const list = (resource: StoredOptions["resource"]) =>
+    listInScope(
+      reader,
+      { ...query(resource), versions: ["v1"], ...(selector !== null && { labelSelector: selector }) },
+      parse(resource, true),
+    );
+  const [secrets, configMaps] = await Promise.all([list("secrets"), list("configmaps")]);
+  // A user who may not list all Secrets may still have access to the namespace of a backend.
+  const needsMore = selector !== null || (!secrets.isComplete && namespaces.length === 0);
+  const more = await Promise.all(
+    (needsMore ? [...backendNamespaces] : []).map((namespace) =>
+      reader.list(
+        { ...query("secrets"), version: "v1", namespace, isQuiet: !secrets.isComplete },
+        parse("secrets", selector === null),
+      ),
+    ),
+  );
+  const name = ({ metadata }: StoredObject): string => formatObjectName(metadata.ref);
+  const known = new Set(needsMore ? secrets.items.map(name) : []);
+  return [
+    ...secrets.items,
+    ...more.flatMap(({ items }) => items).filter((one) => !known.has(name(one))),
+    ...configMaps.items,
+  ];
+}
+
+/** Reads `kube-root-ca.crt` from the first namespace in which it is readable. Returns no certificates if there is none. */
+export async function readClusterCa(reader: ScopedReader): Promise<readonly Certificate[]> {
+  const namespaces = [...new Set([...reader.scope.namespaces, reader.client.namespace, "kube-system"])];
+  for (const [index, namespace] of namespaces.entries()) {
+    const ref = { group: "", version: "v1", resource: "configmaps", namespace, name: rootCa };
+    const found = await reader.get(ref, { isQuiet: index > 0 });
+    if (found) return parseBundle(Buffer.from(stringOrEmpty(valueAt(found, "data", "ca.crt"))));
+  }
+  return [];
+}
+
+/** Reads when cert-manager plans to renew each of its Secrets. */
+export async function readRenewalTimes(reader: ScopedReader): Promise<ReadonlyMap<string, number>> {
+  const query = { group: "cert-manager.io", versions: ["v1"], resource: "certificates", deadlineMs: 10_000 };
+  return new Map((await listInScope(reader, query, parseRenewalTime)).items);
+}
+
+/** Returns the formatted name of a Certificate's Secret and its renewal time; null if it has none yet. */
+export function parseRenewalTime(certificate: Json): readonly [string, number] | null {
+  const time = parseTime(valueAt(certificate, "status", "renewalTime"));
+  const name = stringOrEmpty(valueAt(certificate, "spec", "secretName"));
+  const { namespace } = parseName(certificate);
+  return time === null ? null : [formatObjectName({ group: "", resource: "secrets", namespace, name }), time];
+}

@@ -1,0 +1,149 @@
+// Reads and writes the objects of a repair, and probes the pods of its backends.
+import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { formatBackend } from "../../../core/model/in-cluster.ts";
+import { makeReason } from "../../../core/model/reason.ts";
+import { retiringLabel } from "../../../core/model/repair.ts";
+import { type Json, objectOrEmpty } from "../../../core/model/untrusted-json.ts";
+import { withoutReconnectMark } from "../../../core/plan/repair/caller-bundle.ts";
+import { readPointer } from "../../../core/plan/repair/object-values.ts";
+import type { RequiredAccess } from "../../../core/plan/repair/required-access.ts";
+import type { Backend } from "../../../core/policy/in-cluster/facts.ts";
+import type { Clock } from "../../../engine/ports/environment.ts";
+import type { RepairApi, ServiceAddress } from "../../../engine/ports/repair-api.ts";
+import type { KubeClient } from "../client/client.ts";
+import { collectionPath, objectPath, withoutValues } from "../objects.ts";
+import { withApiReader } from "./api-reader.ts";
+import { objectsOf, parseName } from "./parse-metadata.ts";
+import { readBackends } from "./read-backends.ts";
+import { readCsrFacts } from "./read-csrs.ts";
+
+export interface RepairObjectsOptions {
+  readonly client: KubeClient;
+  readonly clock: Clock;
+  /** The options with which kubectl connects as the same user, for advice. */
+  readonly kubectl: readonly string[];
+}
+
+export function openRepairObjects(
+  options: RepairObjectsOptions,
+): Omit<RepairApi, "timer" | "restart" | "reinstate" | "call"> {
+  const { client, clock } = options;
+  return {
+    async requireAccess(actions) {
+      for (const action of actions) if (!(await isAllowed(client, action))) throw forbidden(options, action);
+    },
+    async read(ref) {
+      const object = await client.get(objectPath(ref));
+      return ref.group === "" || object === null ? object : withoutMarks(object);
+    },
+    write(ref, current, patch) {
+      const path = "/metadata/resourceVersion";
+      const condition = { op: "replace", path, value: readPointer(current, path) };
+      return unlessChanged(
+        () => client.patch(objectPath(ref), [condition, ...patch]),
+        async () => {
+          const now = await client.get(objectPath(ref));
+          return readPointer(now ?? {}, path) !== condition.value;
+        },
+      );
+    },
+    async probePods(address) {
+      const { pods } = await readBackend(client, address, true);
+      return pods.flatMap(({ uid, name, isReady, labels, served }) =>
+        retiringLabel in labels ? [] : [{ id: uid, name, isReady, served }],
+      );
+    },
+    // The kubelet syncs a pod whose annotations change. Its periodic sync can take a minute and a half.
+    async refreshVolumes(address) {
+      const annotations = { "perennial/refreshed-at": new Date(clock.now()).toISOString() };
+      for (const { name } of (await readBackend(client, address, false)).pods)
+        await client
+          .patch(`/api/v1/namespaces/${address.namespace}/pods/${name}`, { metadata: { annotations } })
+          .catch((error: unknown) => {
+            if (!isAppError(error, "api-refused")) throw error;
+          });
+    },
+    readCsrs: () => readCsrFacts(client),
+    approveCsr(csr) {
+      const status = objectOrEmpty(csr["status"]);
+      const approval = {
+        type: "Approved",
+        status: "True",
+        reason: "PerennialApprove",
+        message: "An operator approved this CSR with Perennial.",
+      };
+      const path = `/apis/certificates.k8s.io/v1/certificatesigningrequests/${encodeURIComponent(parseName(csr).name)}/approval`;
+      const approved = {
+        ...csr,
+        status: { ...status, conditions: [...objectsOf(status["conditions"]), approval] },
+      };
+      return unlessChanged(() => client.replace(path, approved));
+    },
+  };
+}
+
+/**
+ * Returns false if a conditional write finds another version of the object. A patch that does not fit that version is rejected as
+ * invalid before the versions are compared, so `hasChanged` decides then.
+ */
+async function unlessChanged(
+  write: () => Promise<unknown>,
+  hasChanged?: () => Promise<boolean>,
+): Promise<boolean> {
+  try {
+    await write();
+    return true;
+  } catch (error) {
+    if (!isAppError(error, "api-refused")) throw error;
+    const { status, message } = error.params;
+    if (status === 409 || status === 404 || (status === 422 && (await hasChanged?.()) === true)) return false;
+    throw new AppError("api-refused", { ...error.params, message: withoutValues(message) });
+  }
+}
+
+function withoutMarks(object: Json): Json {
+  return JSON.parse(JSON.stringify(object), (key, value: unknown) =>
+    key === "caBundle" && typeof value === "string" ? withoutReconnectMark(value) : value,
+  ) as Json;
+}
+
+async function isAllowed(client: KubeClient, action: RequiredAccess): Promise<boolean> {
+  const access = { ...action, namespace: action.namespace ?? "" };
+  if (await client.isAllowed(access)) return true;
+  // A role can also grant all signers of a domain.
+  return action.resource === "signers" && client.isAllowed({ ...access, name: "kubernetes.io/*" });
+}
+
+/** Returns the error with which the API server would reject an action. */
+function forbidden(
+  { client, kubectl }: RepairObjectsOptions,
+  action: RequiredAccess,
+): AppError<"api-refused"> {
+  const [resource = "", ...subresource] = action.resource.split("/");
+  const collection = collectionPath({ ...action, resource, version: "v1" });
+  const path = [
+    collection,
+    ...(action.name === "" ? [] : [encodeURIComponent(action.name)]),
+    ...subresource,
+  ].join("/");
+  const { server } = client;
+  return new AppError("api-refused", {
+    server,
+    verb: action.verb,
+    path,
+    status: 403,
+    reason: "Forbidden",
+    message: "",
+    kubectl,
+    credentials: null,
+  });
+}
+
+function readBackend(client: KubeClient, address: ServiceAddress, probes: boolean): Promise<Backend> {
+  return withApiReader(client, undefined, async (reader) => {
+    const [backend] = await readBackends(reader, [address], { probes, workloads: Promise.resolve([]) });
+    if (backend !== undefined && backend.state !== "unknown") return backend;
+    const reason = makeReason("its pods could not be listed: {}", reader.unchecked()[0]?.reason ?? "");
+    throw new AppError("step-failed", { step: formatBackend(address), reason });
+  });
+}

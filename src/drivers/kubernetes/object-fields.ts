@@ -1,0 +1,99 @@
+// Extracts the fields that may hold PEM data from an API object, and determines which tool manages the object.
+import { pemMarks } from "../../core/codec/object-field.ts";
+import type { ApiObject, Field, ObjectOwner, ObjectRef } from "../../core/model/api-object.ts";
+import {
+  arrayOrEmpty,
+  isObject,
+  type Json,
+  objectOrEmpty,
+  stringOrEmpty,
+} from "../../core/model/untrusted-json.ts";
+import { readDefinition } from "./custom-resources.ts";
+
+export function toApiObject(kind: Pick<ObjectRef, "group" | "version" | "resource">, item: Json): ApiObject {
+  const { metadata: rawMetadata, status: _status, ...content } = item;
+  const metadata = objectOrEmpty(rawMetadata);
+  const [namespace, name] = [stringOrEmpty(metadata["namespace"]) || null, stringOrEmpty(metadata["name"])];
+  const { group, version, resource } = kind;
+  const ref = { group, version, resource, namespace, name };
+  const fields: Field[] = [];
+  collectFields(content, "", fields);
+  const defines = group === "apiextensions.k8s.io" ? readDefinition(item) : null;
+  const certManagerName = stringOrEmpty(
+    objectOrEmpty(metadata["annotations"])["cert-manager.io/certificate-name"],
+  );
+  // Validate the name: anyone can write the annotation, and its value becomes an argument of a suggested command.
+  const isIssued =
+    group === "" && resource === "secrets" && /^[a-z\d][a-z\d.-]{0,252}$/.test(certManagerName);
+  return {
+    ref,
+    uid: stringOrEmpty(metadata["uid"]),
+    resourceVersion: stringOrEmpty(metadata["resourceVersion"]),
+    fields,
+    isImmutable: item["immutable"] === true,
+    isPublished: isPublished(ref, item),
+    owner: findOwner(metadata),
+    ...(isIssued && { certManagerName }),
+    ...(defines !== null && { defines }),
+  };
+}
+
+function collectFields(value: unknown, pointer: string, fields: Field[]): void {
+  if (typeof value === "string") {
+    const encoding = detectEncoding(value);
+    if (encoding !== null) fields.push({ pointer, encoding, value });
+  } else if (Array.isArray(value) || isObject(value)) {
+    for (const [name, child] of Object.entries(value))
+      collectFields(child, `${pointer}/${name.replaceAll("~", "~0").replaceAll("/", "~1")}`, fields);
+  }
+}
+
+/** No PEM block is shorter than this, so most strings can be skipped by their length. */
+const minLength = 64;
+
+/** Returns how a string encodes PEM data, or null if it contains none. */
+export function detectEncoding(text: string): Field["encoding"] | null {
+  if (text.length < minLength) return null;
+  if (/^[A-Za-z\d+/\r\n]+={0,2}\s*$/.test(text)) {
+    if (text.startsWith(pemMarks[1])) return "base64";
+    const bytes = Buffer.from(text, "base64");
+    return pemMarks.some((mark) => bytes.includes(mark)) ? "base64" : null;
+  }
+  return pemMarks.some((mark) => text.includes(mark)) ? "text" : null;
+}
+
+export function isPublished({ group, resource, namespace, name }: ObjectRef, { type }: Json): boolean {
+  if (group !== "") return false;
+  if (resource === "secrets") return type === "kubernetes.io/service-account-token";
+  return (
+    name === "kube-root-ca.crt" ||
+    (namespace === "kube-system" && name === "extension-apiserver-authentication")
+  );
+}
+
+export function findOwner(metadata: Json): ObjectOwner | null {
+  const [labels, annotations] = [objectOrEmpty(metadata["labels"]), objectOrEmpty(metadata["annotations"])];
+  const controller = arrayOrEmpty(metadata["ownerReferences"])
+    .map(objectOrEmpty)
+    .find((one) => one["controller"] === true);
+  const isHelm = labels["app.kubernetes.io/managed-by"] === "Helm" || labels["heritage"] === "Helm";
+  // Check for Helm after the tools that use Helm to deploy.
+  const candidates: readonly (readonly [ObjectOwner["tool"], unknown])[] = [
+    ["operator", controller && `${stringOrEmpty(controller["kind"])}/${stringOrEmpty(controller["name"])}`],
+    [
+      "operator",
+      [
+        "cert-manager.io/certificate-name",
+        "cert-manager.io/inject-ca-from",
+        "cert-manager.io/inject-ca-from-secret",
+      ].some((key) => key in annotations) && "cert-manager",
+    ],
+    ["argo-cd", stringOrEmpty(annotations["argocd.argoproj.io/tracking-id"]).split(":")[0]],
+    ["argo-cd", labels["argocd.argoproj.io/instance"]],
+    ["flux", labels["kustomize.toolkit.fluxcd.io/name"] ?? labels["helm.toolkit.fluxcd.io/name"]],
+    ["helm", annotations["meta.helm.sh/release-name"]],
+    ["helm", isHelm && (labels["app.kubernetes.io/instance"] ?? labels["release"])],
+  ];
+  const found = candidates.find(([, name]) => stringOrEmpty(name) !== "");
+  return found === undefined ? null : { tool: found[0], name: stringOrEmpty(found[1]) };
+}

@@ -1,0 +1,54 @@
+// Reads cluster objects with few requests. Reads in the same turn of the event loop are shared, and lists are cached.
+import { type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
+import { isAppError } from "../../core/model/errors.ts";
+import type { KubeClient } from "./client/client.ts";
+import { collectionApiPath, type ObjectPath, objectApiPath } from "./paths.ts";
+
+export type ObjectKind = Pick<ObjectPath, "namespace" | "kind">;
+export type ObjectName = ObjectKind & Pick<ObjectPath, "name">;
+
+export interface ObjectReader {
+  /** Returns an object, or null if it does not exist. If its kind was listed, the result comes from that cached list. */
+  get(object: ObjectName): Promise<Json | null>;
+  /** Returns the objects of a kind by name; null if listing them is forbidden. */
+  list(kind: ObjectKind): Promise<ReadonlyMap<string, Json> | null>;
+}
+
+export function openObjectReader(client: KubeClient): ObjectReader {
+  const pendingReads = new Map<string, Promise<Json | null>>();
+  const lists = new Map<string, Promise<ReadonlyMap<string, Json> | null>>();
+  const known = new Map<string, ReadonlyMap<string, Json>>();
+  return {
+    get: (object) => {
+      const listed = known.get(collectionApiPath(object));
+      if (listed) return Promise.resolve(listed.get(object.name) ?? null);
+      const path = objectApiPath(object);
+      const response = pendingReads.get(path) ?? client.get(path);
+      if (!pendingReads.has(path)) {
+        pendingReads.set(path, response);
+        setImmediate(() => pendingReads.delete(path));
+      }
+      return response;
+    },
+    list: (kind) => {
+      const path = collectionApiPath(kind);
+      const response = lists.get(path) ?? listAll(client, path);
+      lists.set(path, response);
+      void response.then(
+        (found) => found && known.set(path, found),
+        () => lists.delete(path),
+      );
+      return response;
+    },
+  };
+}
+
+async function listAll(client: KubeClient, path: string): Promise<ReadonlyMap<string, Json> | null> {
+  try {
+    const { items } = await client.list(path);
+    return new Map(items.map((item) => [stringOrEmpty(objectOrEmpty(item["metadata"])["name"]), item]));
+  } catch (error) {
+    if (isAppError(error, "api-refused") && error.params.status === 403) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,83 @@
+// Atomically writes keys of a Secret or ConfigMap, provided that it has not changed since it was read.
+import { isAppError } from "../../core/model/errors.ts";
+import { type Json, objectOrEmpty } from "../../core/model/untrusted-json.ts";
+import type { KubeClient, KubeWriteOptions } from "./client/client.ts";
+import { collectionApiPath, type DataObjectKind, objectApiPath } from "./paths.ts";
+import type { ObjectName } from "./read-objects.ts";
+import { buildDataPatch, readResourceVersion } from "./values.ts";
+
+export type DataObjectName = ObjectName & { readonly kind: DataObjectKind };
+
+/** The values to write, by key. Null removes a key. */
+export type Values = ReadonlyMap<string, Uint8Array | null>;
+
+const kindNames = { secrets: "Secret", configmaps: "ConfigMap" } as const;
+const ownLabel = "app.kubernetes.io/managed-by";
+/** The labels of every object that this tool creates in a cluster. */
+export const ownLabels = { [ownLabel]: "perennial" };
+
+/** Returns true if a Kubernetes object has the label that Perennial sets on the objects it creates. */
+export function isOwn({ metadata }: Json): boolean {
+  return objectOrEmpty(objectOrEmpty(metadata)["labels"])[ownLabel] === ownLabels[ownLabel];
+}
+
+interface Change {
+  readonly found: Json | null;
+  readonly values: Values;
+  /** The labels to set if the object is created. */
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
+/**
+ * Writes keys of a Secret or ConfigMap. `found` is the object as it was last read, or null to create it. Returns the written
+ * object, or null if another client has changed or created the object in the meantime.
+ */
+export async function writeValues(
+  client: KubeClient,
+  holder: DataObjectName,
+  { found, values, labels = {} }: Change,
+  options: KubeWriteOptions = {},
+): Promise<Json | null> {
+  const change = buildDataPatch(holder.kind, values);
+  try {
+    if (found !== null) {
+      const metadata = { resourceVersion: readResourceVersion(found) };
+      return await client.patch(objectApiPath(holder), { metadata, ...change }, options);
+    }
+    const { name, namespace, kind } = holder;
+    const object = {
+      apiVersion: "v1",
+      kind: kindNames[kind],
+      metadata: { name, namespace, labels },
+      ...change,
+    };
+    return await client.create(collectionApiPath(holder), object, options);
+  } catch (error) {
+    if (isAppError(error, "api-refused") && error.params.status === 409) return null;
+    throw error;
+  }
+}
+
+/** Each failed attempt means that another writer made progress. */
+const maxAttempts = 20;
+
+/**
+ * Updates a Secret or ConfigMap that Perennial owns with read-modify-write, retrying on conflicts. If `decide` returns null for
+ * `values`, nothing is written.
+ */
+export async function updateValues<T>(
+  client: KubeClient,
+  holder: DataObjectName,
+  decide: (found: Json | null) => { readonly values: Values | null; readonly result: T },
+  known?: Json | null,
+): Promise<{ readonly result: T; readonly object: Json | null }> {
+  let found = known === undefined ? await client.get(objectApiPath(holder)) : known;
+  for (let tries = 1; ; tries++) {
+    const { values, result } = decide(found);
+    if (values === null) return { result, object: found };
+    const object = await writeValues(client, holder, { found, values, labels: ownLabels });
+    if (object !== null) return { result, object };
+    found = await client.get(objectApiPath(holder));
+    if (tries === maxAttempts) throw new Error(`${objectApiPath(holder)} changes all the time`);
+  }
+}

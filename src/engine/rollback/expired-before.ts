@@ -1,0 +1,107 @@
+// Determines which certificates would be expired after a rollback.
+import { type NodeName, parseAddress } from "../../core/model/address.ts";
+import type { ExpiredBackupCertificate } from "../../core/model/rollback-impact.ts";
+import type { SlotId } from "../../core/model/inventory.ts";
+import type { Plan, StageStep } from "../../core/model/plan.ts";
+import { isExpired } from "../../core/model/validity.ts";
+import { allSteps, isAuthorityStep, issueSteps, stageSteps, swapSteps } from "../../core/plan/steps.ts";
+import type { RunView } from "../journal/derive-run.ts";
+import { plannedEtcdMembers } from "../steps/processes/members.ts";
+import type { EnginePorts } from "../ports/engine-ports.ts";
+import { type RunContext, currentRunView } from "../run/run-context.ts";
+import { readBackupFile } from "./undo-swaps.ts";
+import { extractCertificates } from "../../core/codec/content.ts";
+
+/** A run's id and plan, with access to the state directory that holds its backups. Reading them does not require the lock. */
+export interface StoredRun extends Pick<RunContext, "plan" | "run"> {
+  readonly ports: Pick<EnginePorts, "state" | "clock">;
+}
+
+/**
+ * Returns the names of the certificates that a rollback would restore in an expired state, on `node` or on all nodes. Names are
+ * unique and in plan order, and include certificates embedded in kubeconfigs.
+ */
+export async function listExpiredBackupNames(
+  context: RunContext,
+  node?: NodeName,
+): Promise<readonly string[]> {
+  const expired = await findExpiredBackups(context, currentRunView(context), node);
+  return [...new Set(expired.map(({ name }) => name))];
+}
+
+/** Returns true if a rollback would restore an expired etcd server, peer or CA certificate. */
+export async function restoresExpiredEtcd(context: RunContext): Promise<boolean> {
+  const servers = new Set(plannedEtcdMembers(context).map(({ access }) => access.server));
+  if (servers.size === 0) return false;
+  const expired = await findExpiredBackups(context, currentRunView(context));
+  return expired.some(
+    ({ slot }) => servers.has(slot) || slot.endsWith("/etcd-peer") || isEtcdAuthority(context.plan, slot),
+  );
+}
+
+/** Returns true if `slot` is the id of etcd's CA certificate and the plan renews that CA. */
+export function isEtcdAuthority(plan: Plan, slot: SlotId): boolean {
+  const used = new Set(plannedEtcdMembers({ plan }).map(({ access }) => access.authorityCertificate));
+  return issueSteps(plan).some(
+    (step) => isAuthorityStep(step) && step.slot === slot && used.has(step.authorityCertificate),
+  );
+}
+
+/**
+ * Returns the certificates that a rollback would restore in an expired state, each once.
+ * @throws AppError `store-mismatch` for a damaged backup
+ */
+export async function findExpiredBackups(
+  storedRun: StoredRun,
+  view: RunView,
+  node?: NodeName,
+): Promise<readonly ExpiredBackupCertificate[]> {
+  if (storedRun.plan.repair) return (await import("../repair/backups.ts")).findExpiredValues(storedRun, view);
+  const names = new Map(
+    allSteps(storedRun.plan).flatMap((step) => ("slot" in step ? [[step.slot, step.name] as const] : [])),
+  );
+  const swaps = new Map(swapSteps(storedRun.plan).map(({ object, id }) => [object, id]));
+  const authorities = new Set(
+    issueSteps(storedRun.plan).flatMap((step) => (isAuthorityStep(step) ? [step.slot] : [])),
+  );
+  const found = new Map<string, ExpiredBackupCertificate>();
+  // Skip recreated objects, which had no certificate before the run.
+  const recreated = new Set(issueSteps(storedRun.plan).flatMap(({ recreates }) => recreates?.object ?? []));
+  for (const step of stageSteps(storedRun.plan).filter(({ object }) => !recreated.has(object))) {
+    const { node: own } = parseAddress(step.object);
+    if (node !== undefined && own !== node) continue;
+    for (const { slot, notAfter } of await findExpiredInBackup(storedRun, view, {
+      step,
+      swap: swaps.get(step.object),
+    }))
+      found.set(slot, {
+        slot,
+        node: own,
+        name: names.get(slot) ?? slot,
+        notAfter,
+        ...(authorities.has(slot) ? { isAuthority: true } : {}),
+      });
+  }
+  return [...found.values()];
+}
+
+/**
+ * Returns the expired certificates in an object's backup, if the run began to change the object. For an adopted journal every
+ * object counts, because the copy may be incomplete.
+ */
+async function findExpiredInBackup(
+  storedRun: StoredRun,
+  view: RunView,
+  { step: { object, content }, swap }: { readonly step: StageStep; readonly swap: string | undefined },
+): Promise<readonly Pick<ExpiredBackupCertificate, "slot" | "notAfter">[]> {
+  const image = view.images.get(object);
+  const isBegun = swap !== undefined && (view.steps.get(swap)?.intent === true || view.adopted);
+  if (!isBegun || !image || image.file === null) return [];
+  const now = storedRun.ports.clock.now();
+  const bytes = await readBackupFile(storedRun, image);
+  const old = extractCertificates(bytes, content);
+  bytes.fill(0);
+  return old.flatMap(({ slot, certificate }) =>
+    certificate && isExpired(certificate, now) ? [{ slot, notAfter: certificate.notAfter }] : [],
+  );
+}

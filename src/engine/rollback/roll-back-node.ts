@@ -1,0 +1,57 @@
+// Rolls back a single failed node of a multi-node run, unless that would restore expired certificates.
+import type { NodeName } from "../../core/model/address.ts";
+import { type AppError, isAppError } from "../../core/model/errors.ts";
+import type { NodeFailureOutcome } from "../../core/model/faults.ts";
+import { isForwardOnly } from "../../core/model/key-rotation.ts";
+import { allSteps, planOfNode } from "../../core/plan/steps.ts";
+import { listExpiredBackupNames } from "./expired-before.ts";
+import { isTouched } from "../journal/node-progress.ts";
+import { type RunContext, currentRunView } from "../run/run-context.ts";
+import { undoNode } from "./undo-node.ts";
+
+export interface NodeRollbackResult {
+  readonly outcome: NodeFailureOutcome;
+  /** The rollback's error if the outcome is `stuck`; otherwise null. */
+  readonly failure: AppError | null;
+}
+
+/**
+ * Rolls back one failed node of a multi-node run and returns the outcome. Leaves the node unchanged if the rollback would restore
+ * expired certificates (see {@link wouldRestoreExpired}) or remove the replacement of a lost key.
+ * @throws AppError `lock-lost`, `interrupted`
+ */
+export async function rollBackNode(context: RunContext, node: NodeName): Promise<NodeRollbackResult> {
+  if (!isTouched(context, node)) return { outcome: "untouched", failure: null };
+  try {
+    if (isForwardOnly(context.plan.rotation)) return { outcome: "kept", failure: null };
+    if (await wouldRestoreExpired(context, node)) return { outcome: "left", failure: null };
+    await undoNode(context, node);
+    return { outcome: "rolled-back", failure: null };
+  } catch (error) {
+    // The run stays open with a partly restored node. Both resume and rollback can continue from there.
+    if (!isAppError(error) || isRunStopError(error)) throw error;
+    const { code, message } = error;
+    await context.journal.append({ type: "failed", step: `${node}/`, code, detail: message });
+    context.emit({ type: "step-failed", step: node, code });
+    return { outcome: "stuck", failure: error };
+  }
+}
+
+/** Returns true for errors that stop the whole run and are not caused by a node. */
+export function isRunStopError(error: AppError): boolean {
+  return isAppError(error, "interrupted") || isAppError(error, "lock-lost");
+}
+
+/**
+ * Returns true if an automatic rollback must be skipped because it would restore expired certificates. This applies only once the
+ * new files have been verified or a restart has begun: a process that fails with valid new certificates would also fail with the
+ * expired ones.
+ */
+export async function wouldRestoreExpired(context: RunContext, node?: NodeName): Promise<boolean> {
+  const { steps } = currentRunView(context);
+  const own = allSteps(node === undefined ? context.plan : planOfNode(context.plan, node));
+  const hasRestarted = own.some(({ id }) => (steps.get(id)?.instances ?? null) !== null);
+  const proofs = own.filter(({ kind }) => kind === "prove");
+  const isVerified = proofs.length > 0 && proofs.every(({ id }) => (steps.get(id)?.proof ?? null) !== null);
+  return (hasRestarted || isVerified) && (await listExpiredBackupNames(context, node)).length > 0;
+}

@@ -1,0 +1,53 @@
+// Closes an unfinished run without changing any file in use. Used if another program has changed the run's files or one of its
+// nodes no longer exists.
+import { type NodeName, parseAddress } from "../../core/model/address.ts";
+import { isAppError } from "../../core/model/errors.ts";
+import type { RunId } from "../../core/model/run.ts";
+import { stageSteps } from "../../core/plan/steps.ts";
+import { isOpen } from "../journal/derive-run.ts";
+import { openRun } from "./open-run.ts";
+import type { EnginePorts } from "../ports/engine-ports.ts";
+import { removeIssuedKeys } from "../repair/issued-files.ts";
+import { createContext, type RunOptions, createEventReporter } from "./run-context.ts";
+import { updateCopies } from "../journal/update-copies.ts";
+import { withLock } from "../lock/with-lock.ts";
+
+/**
+ * Marks an unfinished run as closed without resuming it or rolling it back. Removes its staged files and keeps its backups.
+ * With access to the API, it first ends the suspensions and handovers of a repair. Returns the `nodes` whose staged files were removed.
+ * @throws AppError `locked`, `run-not-open`, `run-unknown`, `journal-damaged`
+ */
+export function closeRun(
+  ports: EnginePorts,
+  run: RunId,
+  { nodes, ...options }: RunOptions & { readonly nodes: readonly NodeName[] },
+): Promise<readonly NodeName[]> {
+  const tell = createEventReporter(ports, options);
+  return withLock(
+    ports,
+    { what: "runs close", breakLock: options.breakLock ?? false, emit: tell },
+    async (lock) => {
+      const opened = await openRun(ports, lock, { run, accepts: isOpen, emit: tell });
+      const staged = stageSteps(opened.plan).map(({ object }) => parseAddress(object));
+      const swept: NodeName[] = [];
+      for (const node of nodes) {
+        try {
+          await ports.store.sweep(
+            staged.filter((address) => address.node === node),
+            lock.token,
+          );
+          swept.push(node);
+        } catch (error) {
+          if (!isAppError(error)) throw error;
+        }
+      }
+      const context = createContext(ports, options, { ...opened, lock });
+      if (opened.plan.repair && ports.repairApi)
+        await (await import("../repair/stopped-repair.ts")).releaseRepair(context);
+      await removeIssuedKeys(context);
+      await opened.journal.append({ type: "run-ended", outcome: "closed" });
+      await updateCopies(context);
+      return swept;
+    },
+  );
+}

@@ -1,0 +1,156 @@
+// Executes a run's phases, and decides the outcome when something fails.
+//
+// - Before `all-staged` (back up, issue, stage), a failure or signal abandons the run.
+// - After it (swap, verify, restart), a failure rolls the run back, with the exceptions in `endFailed`.
+// - The run stays open (`interrupted`) after a lost lock, a signal after `all-staged`, a failed journal write or a failed
+//   rollback.
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import { isForwardOnly } from "../../core/model/key-rotation.ts";
+import { listRestartSteps } from "../../core/plan/steps.ts";
+import { findFailedStep } from "./failed-step.ts";
+import { openJournal } from "../journal/journal.ts";
+import { removeIssuedKeys } from "../repair/issued-files.ts";
+import { checkWorkers } from "./roll.ts";
+import { zeroSecrets, currentRunView, type RunContext } from "./run-context.ts";
+import { runPhases } from "./run-phases.ts";
+import { asAppError, buildRunResult, type RunResult, withCause } from "./run-result.ts";
+import { startStopped } from "./start-stopped.ts";
+import { runStages } from "../stages/run-stages.ts";
+import { startKeys } from "../steps/files/issue.ts";
+import { discardStaged } from "../steps/files/stage.ts";
+import type { DriveMode } from "../steps/step-handler.ts";
+import { wouldRestoreExpired } from "../rollback/roll-back-node.ts";
+import { undoRun } from "../rollback/undo-run.ts";
+import { updateCopies } from "../journal/update-copies.ts";
+
+/** Executes a run to its end. Failures are reported in the result instead of being thrown. */
+export async function drive(context: RunContext, mode: DriveMode): Promise<RunResult> {
+  if (context.plan.repair) return (await import("../repair/drive-repair.ts")).driveRepair(context);
+  try {
+    if (!currentRunView(context).areNodesDone) await runNodes(context, mode);
+    await runStages(context);
+    await endSucceeded(context);
+    await updateCopies(context);
+    return buildRunResult(currentRunView(context), "succeeded");
+  } catch (error) {
+    return await settle(context, errorOf(context, error));
+  } finally {
+    zeroSecrets(context);
+  }
+}
+
+async function runNodes(context: RunContext, mode: DriveMode): Promise<void> {
+  if (mode === "apply") startKeys(context.ports, context.plan, context.memory.keys);
+  if (mode === "recover") await startStopped(context);
+  await runPhases(context, mode);
+  checkWorkers(context);
+}
+
+export async function endSucceeded({ ports, journal, run, emit: tell }: RunContext): Promise<void> {
+  await ports.failpoints.hit("run.before-ended");
+  await journal.append({ type: "run-ended", outcome: "succeeded" });
+  await ports.failpoints.hit("run.after-ended");
+  tell({ type: "run-ended", run, outcome: "succeeded" });
+}
+
+/** Converts an error to an AppError. An aborted port throws the signal's reason, which can be any value. */
+export function errorOf({ signal }: RunContext, error: unknown): AppError {
+  if (signal?.aborted !== true || error !== signal.reason) return asAppError(error);
+  return new AppError("interrupted", { signal: typeof error === "string" ? error : "abort" });
+}
+
+/** A takeover can first appear as another failure, such as a missing temporary file or an expired timeout. */
+export function findLockLoss({ lock }: RunContext): Promise<AppError | null> {
+  return lock.fence(undefined, { allowUnreachable: true }).then(
+    () => null,
+    (error: unknown) => (isAppError(error, "lock-lost") ? error : null),
+  );
+}
+
+async function settle(context: RunContext, error: AppError): Promise<RunResult> {
+  const view = currentRunView(context);
+  if (view.state === "succeeded") return buildRunResult(view, "succeeded");
+  // Another process holds the lock now, so nothing more may be written.
+  const lost = isAppError(error, "lock-lost") ? error : await findLockLoss(context);
+  if (lost !== null) return buildRunResult(view, "interrupted", { error: lost });
+  context.emit({ type: "step-failed", step: findFailedStep(context.plan, view, error), code: error.code });
+  if (!view.allStaged) return abandon(context, error);
+  if (isAppError(error, "interrupted")) return buildRunResult(view, "interrupted", { error });
+  return endFailed(context, error);
+}
+
+/**
+ * Ends a run that failed before it changed any file in use, and removes its temporary files. Reopens the journal to record this,
+ * because an earlier write error may have closed the journal.
+ */
+export async function abandon(context: RunContext, error: AppError): Promise<RunResult> {
+  const { ports, run, lock, emit: tell } = context;
+  try {
+    await discardStaged(context);
+    await removeIssuedKeys(context);
+    const journal = await openJournal(ports, run, lock);
+    await journal.append(failedEntry(context, error), { type: "run-ended", outcome: "abandoned" });
+    tell({ type: "run-ended", run, outcome: "abandoned" });
+    await updateCopies(context);
+    return buildRunResult(currentRunView(context), "abandoned", { error });
+  } catch (second) {
+    return buildRunResult(currentRunView(context), "interrupted", describeFailedRollback(error, second));
+  }
+}
+
+/** Reports both the original failure and the reason why the run is still open. */
+export function describeFailedRollback(
+  error: AppError,
+  second: unknown,
+): Pick<RunResult, "error" | "rollbackError"> {
+  return { error: withCause(error, second), rollbackError: asAppError(second) };
+}
+
+/**
+ * Ends a failed run. Rolls back if this process changed live state, unless `staysOpen` applies or that would restore expired
+ * certificates. Otherwise the run stays open.
+ */
+async function endFailed(context: RunContext, error: AppError): Promise<RunResult> {
+  try {
+    await context.journal.append(failedEntry(context, error));
+    if (!context.memory.liveTouched || staysOpen(context, error) || (await wouldRestoreExpired(context))) {
+      await updateCopies(context);
+      return buildRunResult(currentRunView(context), "interrupted", { error });
+    }
+    const { leftAlone } = await undoRun(context, "failure");
+    return buildRunResult(currentRunView(context), "rolled-back", { error, leftAlone, changed: [] });
+  } catch (second) {
+    return buildRunResult(currentRunView(context), "interrupted", describeFailedRollback(error, second));
+  }
+}
+
+/**
+ * Returns true if the run must not be rolled back automatically. A failed node was already handled, and finished nodes stay
+ * renewed. Once a multi-node run has restarted a process, rolling back is as disruptive as resuming, so the operator decides.
+ */
+function staysOpen(context: RunContext, error: AppError): boolean {
+  if (currentRunView(context).areNodesDone || isForwardOnly(context.plan.rotation)) return true;
+  if (context.plan.nodes === undefined) return false;
+  if (isAppError(error, "node-failed"))
+    return error.params.done.length > 0 || error.params.outcome !== "rolled-back";
+  if (isAppError(error, "gate-refused") || isAppError(error, "workers-failed")) return true;
+  const { steps } = currentRunView(context);
+  return listRestartSteps(context.plan).some(({ id }) => (steps.get(id)?.instances ?? null) !== null);
+}
+
+function failedEntry(
+  context: RunContext,
+  error: AppError,
+): {
+  readonly type: "failed";
+  readonly step: string;
+  readonly code: string;
+  readonly detail: string;
+} {
+  return {
+    type: "failed",
+    step: findFailedStep(context.plan, currentRunView(context), error),
+    code: error.code,
+    detail: error.message,
+  };
+}

@@ -1,0 +1,75 @@
+// The step runner: executes the phases of a plan, or of one of its stages.
+import type { AnyStep, Phase } from "../../core/model/plan.ts";
+import { verifySet } from "../../core/plan/verify-set.ts";
+import { groupSteps, isByNode, type StepGroup } from "./phases.ts";
+import { checkWorkers, roll, runWorkerBatch } from "./roll.ts";
+import {
+  checkClock,
+  checkSignal,
+  checkWindow,
+  zeroSecrets,
+  currentRunView,
+  type RunContext,
+} from "./run-context.ts";
+import { getStepHandler } from "../steps/handlers.ts";
+import { guardedBytes } from "../steps/files/issued-facts.ts";
+import type { DriveMode } from "../steps/step-handler.ts";
+import { updateCopies } from "../journal/update-copies.ts";
+
+export async function runPhases(context: RunContext, mode: DriveMode): Promise<void> {
+  for (const phase of context.plan.phases) await doPhase(context, phase, mode);
+}
+
+async function doPhase(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {
+  // A worker that failed may still need the files.
+  if (phase.id === "remove") checkWorkers(context);
+  if (!isByNode(phase)) return runGroups(context, phase, mode);
+  if (!currentRunView(context).allStaged) await seal(context);
+  await (phase.id === "roll" ? roll : runWorkerBatch)(context, phase, mode);
+}
+
+/**
+ * Executes one phase of a plan. Groups the phase's steps by kind, such as `issue` or `swap`, and passes each group to the handler
+ * for that kind.
+ */
+export async function runGroups(context: RunContext, phase: Phase<AnyStep>, mode: DriveMode): Promise<void> {
+  for (const group of groupSteps(phase)) await doGroup(context, group, mode);
+  await updateCopies(context);
+}
+
+async function doGroup(
+  context: RunContext,
+  { phase, kind, steps }: StepGroup<AnyStep>,
+  mode: DriveMode,
+): Promise<void> {
+  const handler = getStepHandler(kind);
+  if (handler.changesLive && !currentRunView(context).allStaged) await seal(context);
+  context.emit({ type: "phase-started", phase, steps: steps.length });
+  await handler[mode](context, steps);
+}
+
+/**
+ * Verifies that the new certificates and keys in the temporary files are consistent, and records `all-staged` in the journal.
+ * Called just before the first file in use is replaced. If the run crashes after this point, `resume` completes it from the
+ * temporary files.
+ */
+export async function seal(context: RunContext): Promise<void> {
+  const { ports, plan, journal, memory } = context;
+  checkSignal(context);
+  // The change window is not checked again for the later stages, so a run that started in time can finish.
+  if (context.window && context.stage === undefined) checkWindow(context.window, ports.clock.now());
+  checkClock(context);
+  await ports.failpoints.hit("run.before-verify-staged");
+  const before = guardedBytes(context);
+  verifySet({
+    plan,
+    before,
+    objects: new Map([...before, ...memory.composed]),
+    issued: currentRunView(context).issued,
+  });
+  zeroSecrets(context);
+  await journal.append({ type: "all-staged" });
+  // Update the nodes' copies of the journal. Without this entry, another operator would conclude that no file in use was changed.
+  await updateCopies(context);
+  await ports.failpoints.hit("run.after-all-staged");
+}

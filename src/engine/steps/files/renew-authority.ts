@@ -1,0 +1,95 @@
+// Part of the step kind `issue`: renews a CA certificate with its existing key, once for all nodes. Every certificate that the CA
+// signed is reread and must remain valid under the new one.
+import { parseAddress } from "../../../core/model/address.ts";
+import { AppError } from "../../../core/model/errors.ts";
+import type { IssuedCertificateInfo } from "../../../core/model/run.ts";
+import { makeReason } from "../../../core/model/reason.ts";
+import type { AuthorityStep } from "../../../core/plan/steps.ts";
+import { type Certificate, parseCertificate } from "../../../core/pki/certificate.ts";
+import { renewAuthority } from "../../../core/pki/issue.ts";
+import { encodePrivateKey, readPrivateKey } from "../../../core/pki/keys.ts";
+import { verifiesAgainstCa, isSignedBy } from "../../../core/pki/verify.ts";
+import { backdateMs, newSerial, wholeSeconds } from "./issuing.ts";
+import type { RunContext } from "../../run/run-context.ts";
+import { describeIssued, guardedBytes } from "./issued-facts.ts";
+import { certificateAt } from "../../../core/codec/pem.ts";
+import { embeddedCertificate } from "../../../core/codec/kubeconfig.ts";
+
+interface RenewedAuthority {
+  readonly step: AuthorityStep;
+  readonly facts: IssuedCertificateInfo;
+}
+
+/**
+ * Renews the CA certificates.
+ * @throws AppError `step-failed` if the renewal would invalidate a certificate that one of the CAs has signed
+ */
+export async function renewAuthorities(
+  context: RunContext,
+  steps: readonly AuthorityStep[],
+): Promise<readonly RenewedAuthority[]> {
+  const { material } = context.memory;
+  const signing = steps.filter(({ template }) => template.sameAs === undefined);
+  for (const step of signing) material.set(step.slot, await renewed(context, step));
+  return steps.map((step) => {
+    const { slot, template } = step;
+    const own = material.get(template.sameAs ?? slot);
+    if (!own)
+      throw new AppError("step-failed", {
+        step: step.id,
+        reason: makeReason("{} was not made", step.authority),
+      });
+    // Copy the key, because each copy is zeroed separately.
+    material.set(slot, template.sameAs === undefined ? own : { ...own, keyPem: Uint8Array.from(own.keyPem) });
+    return { step, facts: describeIssued(step, parseCertificate(own.certificateDer)) };
+  });
+}
+
+type Material = RunContext["memory"]["material"] extends Map<string, infer M> ? M : never;
+
+async function renewed(context: RunContext, step: AuthorityStep): Promise<Material> {
+  const bytes = guardedBytes(context);
+  const { template } = step;
+  const old = certificateAt(bytes.get(template.certificate) ?? new Uint8Array(), template.index);
+  const key = readPrivateKey(bytes.get(step.authorityKey) ?? new Uint8Array());
+  const now = context.ports.clock.now();
+  const certificateDer = renewAuthority({
+    old,
+    key,
+    ...(template.keepsSerial === true ? {} : { serial: newSerial(context.ports.randomness) }),
+    notBefore: wholeSeconds(now - backdateMs),
+    notAfter: wholeSeconds(Math.min(now + step.validitySeconds * 1000, step.notAfterCap)),
+  });
+  await checkBelow(context, step, { old, successor: parseCertificate(certificateDer) });
+  return { certificateDer, keyPem: encodePrivateKey(key.keyObject, key.format), keyKept: true };
+}
+
+/**
+ * Checks the signed certificates against the new CA. Rereads them, because the kubelet may have rotated its own since planning.
+ */
+async function checkBelow(
+  context: RunContext,
+  { id, template: { below } }: AuthorityStep,
+  { old, successor }: { readonly old: Certificate; readonly successor: Certificate },
+): Promise<void> {
+  const addresses = [
+    ...new Set(below.map(({ template }) => (template.form === "pem" ? template.certificate : template.file))),
+  ];
+  const { store } = context.ports;
+  const read = await Promise.all(addresses.map((address) => store.read(parseAddress(address))));
+  const objects = new Map(addresses.map((address, index) => [address, read[index]]));
+  for (const { slot, template } of below) {
+    const object = objects.get(template.form === "pem" ? template.certificate : template.file);
+    if (object?.state !== "present") continue;
+    const leaf =
+      template.form === "pem"
+        ? certificateAt(object.bytes, template.index)
+        : embeddedCertificate(object.bytes, template.user);
+    if (isSignedBy(leaf, old) && !verifiesAgainstCa(leaf, successor))
+      throw new AppError("step-failed", {
+        step: id,
+        reason: makeReason("{} would not hold under the new CA", slot),
+      });
+  }
+  for (const object of objects.values()) if (object?.state === "present") object.bytes.fill(0);
+}

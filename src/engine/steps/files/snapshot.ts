@@ -1,0 +1,153 @@
+// Step kind `snapshot`: saves and verifies etcd's data in the run's directory before anything is written.
+import { AppError, isAppError } from "../../../core/model/errors.ts";
+import type { SnapshotStep } from "../../../core/model/live-step.ts";
+import type { MemberReading } from "../../../core/model/quorum.ts";
+import type { Snapshot } from "../../../core/model/run.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { isExpired } from "../../../core/model/validity.ts";
+import { isAuthorityStep, issueSteps } from "../../../core/plan/steps.ts";
+import { isEtcdDenial } from "../processes/etcd-denial.ts";
+import { withEtcd } from "../processes/etcd-target.ts";
+import { runDirectory } from "../../journal/journal.ts";
+import { type LiveNodePorts, type SavedEtcdData } from "../../ports/live.ts";
+import { plannedEtcdMembers, readMembers } from "../processes/members.ts";
+import {
+  checkSignal,
+  livePortsForStep,
+  livePortsForNode,
+  eventNode,
+  nodeOf,
+  type RunContext,
+} from "../../run/run-context.ts";
+import { nothingToUndo, type StepHandler } from "../step-handler.ts";
+
+const copyAttempts = 5;
+const copyPauseMs = 300;
+
+export const snapshot: StepHandler<SnapshotStep> = {
+  changesLive: false,
+  apply: saveAll,
+  // After `all-staged`, the snapshot has already been taken.
+  recover: async () => {},
+  prepareUndo: nothingToUndo,
+};
+
+async function saveAll(context: RunContext, steps: readonly SnapshotStep[]): Promise<void> {
+  const { ports, journal, emit: tell } = context;
+  for (const step of steps) {
+    checkSignal(context);
+    await ports.failpoints.hit("run.before-snapshot");
+    const saved = await save(context, await sourceOf(context, step));
+    await journal.append({ type: "snapshot", step: step.id, snapshot: saved });
+    tell({ type: "snapshot-taken", snapshot: saved, ...eventNode(context, step.id) });
+    tell({ type: "step-done", phase: "snapshot", step, changed: true });
+    await ports.failpoints.hit("run.after-snapshot");
+  }
+}
+
+interface Source {
+  readonly live: LiveNodePorts;
+  readonly step: SnapshotStep;
+  /** True if the cluster member was just queried and did not respond. */
+  readonly isSilent: boolean;
+}
+
+/**
+ * Selects the member to back up: the planned one, or a healthy one if the planned one is unhealthy. Every member has the
+ * cluster's data, and the planned one may be the very node that needs repair.
+ */
+async function sourceOf(context: RunContext, step: SnapshotStep): Promise<Source> {
+  const readings = await readMembers(context);
+  const own = readings.find(({ node }) => node === nodeOf(context, step.id))?.answer;
+  const isHealthy = (response: MemberReading["answer"]): boolean =>
+    !("unreachable" in response) && response.readFailure === null;
+  const healthy = readings.find(({ answer }) => isHealthy(answer));
+  const other = plannedEtcdMembers(context).find(({ node }) => node === healthy?.node);
+  if (other === undefined || (own !== undefined && isHealthy(own)))
+    return {
+      live: livePortsForStep(context, step),
+      step,
+      isSilent: own !== undefined && "unreachable" in own,
+    };
+  return {
+    live: livePortsForNode(context, other.node),
+    step: { ...step, access: other.access, dataDirectory: null },
+    isSilent: false,
+  };
+}
+
+/** Takes a snapshot of a responding member, or copies the files of a stopped one. Fails if a member runs but does not respond. */
+async function save(context: RunContext, { live, step, isSilent }: Source): Promise<Snapshot> {
+  const { ports, run, signal } = context;
+  const at = (name: string): string => `${ports.state.path}/${runDirectory(run)}/${name}`;
+  // Without a quorum, a running member does not change its data, so its files can be copied.
+  const isIdle = context.plan.nodes?.order === "outage" && isSilent;
+  if (isIdle && step.dataDirectory !== null)
+    return described("cold-copy", "etcd-data", await copyFiles(context, live, step.dataDirectory));
+  try {
+    // The directory exists, because it holds plan.json.
+    const saved = await withEtcd(context, step.access, (target) =>
+      live.etcd.snapshot(target, at("etcd-snapshot.db"), signal),
+    );
+    return described("snapshot", "etcd-snapshot.db", saved);
+  } catch (error) {
+    if (!isAppError(error)) throw error;
+    if (isEtcdDenial(error)) {
+      const reason = "etcd has authentication enabled and allows snapshots only to the root role";
+      throw new AppError("snapshot-failed", { step: step.id, reason }, { cause: error });
+    }
+    const { instances } = await live.processes.observe("etcd", signal ? { signal } : {});
+    const isRunning = instances.some(({ state }) => state === "running");
+    if ((isRunning && !hasExpiredCa(context, step)) || step.dataDirectory === null)
+      throw new AppError(
+        "snapshot-failed",
+        {
+          step: step.id,
+          reason: toFailureReason(error),
+          ...(isAlone(context, isRunning) ? { isAlone: true } : {}),
+        },
+        { cause: error },
+      );
+  }
+  return described("cold-copy", "etcd-data", await copyFiles(context, live, step.dataDirectory));
+}
+
+/**
+ * Returns true if etcd's CA has expired. The member then accepts no new client until it restarts, so only its files can be saved.
+ */
+function hasExpiredCa({ plan, ports }: RunContext, { access }: SnapshotStep): boolean {
+  return issueSteps(plan).some(
+    (step) =>
+      isAuthorityStep(step) &&
+      step.authorityCertificate === access.authorityCertificate &&
+      step.old !== null &&
+      isExpired(step.old, ports.clock.now()),
+  );
+}
+
+/** Returns true for a running member in a single-node plan. It may be waiting for peers that the plan does not know. */
+function isAlone({ plan }: RunContext, isRunning: boolean): boolean {
+  return isRunning && plan.nodes === undefined;
+}
+
+/** Copies the data directory. Retries if it changes meanwhile, because a member without a leader still writes occasionally. */
+async function copyFiles(
+  context: RunContext,
+  live: LiveNodePorts,
+  dataDirectory: string,
+): Promise<SavedEtcdData> {
+  const { ports, run, signal } = context;
+  const directory = `${ports.state.path}/${runDirectory(run)}/etcd-data`;
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await live.etcd.coldCopy(dataDirectory, directory, signal);
+    } catch (error) {
+      if (!isAppError(error, "snapshot-failed") || attempt === copyAttempts) throw error;
+      await live.timer.sleep(copyPauseMs, signal);
+    }
+  }
+}
+
+function described(form: Snapshot["form"], file: string, saved: SavedEtcdData): Snapshot {
+  return { form, file, ...saved };
+}

@@ -1,0 +1,38 @@
+// Calls a node's API server as its administrator, with the kubeconfig as it is stored at that moment.
+import { parseAddress } from "../../../core/model/address.ts";
+import type { VerifyLiveStep } from "../../../core/model/live-step.ts";
+import { allSteps } from "../../../core/plan/steps.ts";
+import type { WriteCheckRequest } from "../../ports/live.ts";
+import { nodeOf, type RunContext } from "../../run/run-context.ts";
+
+export type AdminAccess = NonNullable<VerifyLiveStep["api"]>;
+export type AdminLogin = Omit<WriteCheckRequest, "name">;
+
+/**
+ * Returns the plan's settings for accessing the API server as an administrator, on the node of the given step. Returns null if
+ * that node has no usable admin kubeconfig.
+ */
+export function adminAccessFor(context: RunContext, { id }: { readonly id: string }): AdminAccess | null {
+  const node = nodeOf(context, id);
+  const proofs = allSteps(context.plan).filter((step) => step.kind === "prove-live");
+  return proofs.find((step) => nodeOf(context, step.id) === node)?.api ?? null;
+}
+
+/**
+ * Reads the admin kubeconfig, passes it to `call`, and then erases it from memory. Returns undefined if the kubeconfig does not
+ * exist.
+ */
+export async function asAdmin<T>(
+  { ports }: RunContext,
+  { kubeconfig: address, user, endpoint }: AdminAccess,
+  call: (login: AdminLogin) => Promise<T>,
+): Promise<T | undefined> {
+  const observation = await ports.store.read(parseAddress(address));
+  if (observation.state === "absent") return undefined;
+  const { bytes: kubeconfig } = observation;
+  try {
+    return await call({ kubeconfig, user, endpoint });
+  } finally {
+    kubeconfig.fill(0);
+  }
+}

@@ -1,0 +1,85 @@
+// Waits for the kubelet to apply a static pod manifest that a run or its rollback has replaced.
+//
+// Until the kubelet has read the new manifest, it would replace a stopped container with one from the old manifest. A static pod's
+// UID is a hash of its manifest, so a container with another pod UID shows that the kubelet has read it.
+import { isAppError } from "../../../core/model/errors.ts";
+import type { RestartStep } from "../../../core/model/live-step.ts";
+import { listRestartSteps, swapSteps } from "../../../core/plan/steps.ts";
+import type { LiveNodePorts } from "../../ports/live.ts";
+import type { ProcessInstance } from "../../ports/node-processes.ts";
+import {
+  checkSignal,
+  currentRunView,
+  livePortsForStep,
+  nodeOf,
+  type RunContext,
+} from "../../run/run-context.ts";
+import { awaitSuccessor } from "./replace-process.ts";
+
+/** The kubelet usually notices a change at once, and otherwise reads its manifests every 20 s. */
+const noticeMs = 30_000;
+const pollMs = 100;
+
+/** Returns true if the run has started to replace the manifest of the step's pod. */
+export function isManifestChanged(context: RunContext, { changedManifest }: RestartStep): boolean {
+  if (changedManifest === undefined) return false;
+  const swap = swapSteps(context.plan).find(({ object }) => object === changedManifest);
+  return swap !== undefined && currentRunView(context).steps.get(swap.id)?.intent === true;
+}
+
+/** Records the containers of the static pods whose manifests are among `objects`. Call this just before replacing them. */
+export async function recordPodsBeforeChange(context: RunContext, objects: readonly string[]): Promise<void> {
+  if (context.ports.live === undefined) return;
+  for (const step of listRestartSteps(context.plan)) {
+    if (step.changedManifest === undefined || !objects.includes(step.changedManifest)) continue;
+    context.memory.beforeManifest.delete(step.id);
+    try {
+      const { instances } = await livePortsForStep(context, step).processes.observe(step.consumer);
+      context.memory.beforeManifest.set(step.id, instances);
+    } catch (error) {
+      // Without a record, `awaitChangedManifest` forces the kubelet to read the manifest.
+      if (!isAppError(error, "process-unknowable")) throw error;
+    }
+  }
+}
+
+/**
+ * Returns once the kubelet uses the current manifest of the step's pod. If that cannot be observed, as after a crash, makes the
+ * kubelet recreate the pod.
+ */
+export async function awaitChangedManifest(
+  context: RunContext,
+  live: LiveNodePorts,
+  step: RestartStep,
+): Promise<void> {
+  const { consumer, timeoutSeconds } = step;
+  if (!isManifestChanged(context, step) || !live.processes.restartsAutomatically(consumer)) return;
+  if (await awaitOtherPod(context, live, step)) return;
+  const before = (await live.processes.observe(consumer)).instances.map(({ id }) => id);
+  await context.lock.fence(nodeOf(context, step.id));
+  await live.processes.revive(consumer, { timeoutSeconds });
+  await awaitSuccessor(context, live, { step, before });
+}
+
+/** Waits for a new container in a pod other than the recorded one. Returns false on timeout, or if no pod was recorded. */
+async function awaitOtherPod(
+  context: RunContext,
+  { processes, timer }: LiveNodePorts,
+  { id, consumer }: RestartStep,
+): Promise<boolean> {
+  const before = context.memory.beforeManifest.get(id) ?? [];
+  const oldUid = (before.find(({ state }) => state === "running") ?? before[0])?.podUid;
+  if (oldUid === undefined) return false;
+  // Exited containers from an earlier version of the manifest may still be listed.
+  const isNew = (instance: ProcessInstance): boolean =>
+    instance.podUid !== oldUid &&
+    instance.startedAt !== null &&
+    before.every((old) => old.id !== instance.id);
+  const end = timer.elapsedMs() + noticeMs;
+  for (;;) {
+    if ((await processes.observe(consumer)).instances.some(isNew)) return true;
+    if (timer.elapsedMs() >= end) return false;
+    checkSignal(context);
+    await timer.sleep(pollMs, context.signal);
+  }
+}

@@ -1,0 +1,91 @@
+// Step kind `gate`: waits until etcd has the required health. `recover` queries again, so a gate never passes on an old result.
+import type { NodeName } from "../../../core/model/address.ts";
+import type { GateStep } from "../../../core/model/live-step.ts";
+import type { MemberReading, EtcdGateProblem } from "../../../core/model/quorum.ts";
+import { canonicalJson } from "../../../core/plan/digest.ts";
+import { allSteps, planOfNode } from "../../../core/plan/steps.ts";
+import { sha256Hex } from "../../../core/pki/fingerprints.ts";
+import {
+  findEtcdInstability,
+  othersInstability,
+  checkEtcdQuorum,
+  checkSpareVoter,
+} from "../../../core/policy/quorum.ts";
+import { createGateError, readMembers } from "./members.ts";
+import { isNodeDone, isTouched } from "../../journal/node-progress.ts";
+import { checkSignal, livePortsForStep, nodeOf, type RunContext } from "../../run/run-context.ts";
+import { nothingToUndo, type StepHandler } from "../step-handler.ts";
+
+const pollMs = 300;
+
+export const gate: StepHandler<GateStep> = {
+  changesLive: false,
+  apply: passAll,
+  recover: passAll,
+  prepareUndo: nothingToUndo,
+};
+
+async function passAll(context: RunContext, steps: readonly GateStep[]): Promise<void> {
+  for (const step of steps) {
+    checkSignal(context);
+    await context.ports.failpoints.hit("run.before-gate");
+    const readings = await pass(context, step);
+    const text = canonicalJson(readings);
+    await context.journal.append({
+      type: "proof",
+      step: step.id,
+      sha256: sha256Hex(new TextEncoder().encode(text)),
+    });
+    const requirement = findEtcdInstability(readings).length === 0 ? step.demand : "quorum";
+    context.emit({ type: "gate-passed", step: step.id, demand: requirement, members: readings.length });
+    context.emit({ type: "step-done", phase: "gate", step, changed: false });
+    await context.ports.failpoints.hit("run.after-gate");
+  }
+}
+
+/** Polls the members until the gate passes. @throws AppError `gate-refused` on timeout */
+async function pass(context: RunContext, step: GateStep): Promise<readonly MemberReading[]> {
+  const { timer } = livePortsForStep(context, step);
+  const end = timer.elapsedMs() + step.timeoutSeconds * 1000;
+  for (;;) {
+    const readings = await readMembers(context);
+    const blockers = findBlockers(context, step, readings);
+    if (blockers.length === 0) return readings;
+    checkSignal(context);
+    if (timer.elapsedMs() >= end)
+      throw await createGateError(context, readings, {
+        step: step.id,
+        node: nodeOf(context, step.id),
+        objections: blockers,
+      });
+    await timer.sleep(pollMs, context.signal);
+  }
+}
+
+/**
+ * Returns the reasons why the gate cannot pass. Ignores problems of the node's own member while the run is about to fix them: the
+ * node is unfinished, and is either partly changed or gets new etcd certificates.
+ */
+function findBlockers(
+  context: RunContext,
+  { id, demand }: GateStep,
+  readings: readonly MemberReading[],
+): readonly EtcdGateProblem[] {
+  if (demand === "quorum") return checkEtcdQuorum(readings);
+  const node = nodeOf(context, id);
+  const isBeingRepaired =
+    !isFinished(context, node) && (isTouched(context, node) || renewsEtcd(context, node));
+  const blockers = isBeingRepaired ? othersInstability(readings, node) : findEtcdInstability(readings);
+  return blockers.length === 0 ? [] : [...blockers, ...checkSpareVoter(readings)];
+}
+
+/** Returns true if the plan restarts the node's etcd. The node may have been unreachable when the others were renewed. */
+function renewsEtcd({ plan }: RunContext, node: NodeName): boolean {
+  return allSteps(planOfNode(plan, node)).some((step) => step.kind === "bounce" && step.consumer === "etcd");
+}
+
+function isFinished(context: RunContext, node: NodeName): boolean {
+  return planOfNode(context.plan, node).phases.every(
+    (phase) => phase.id !== "roll" || phase.nodes.every((each) => isNodeDone(context, each)),
+  );
+}

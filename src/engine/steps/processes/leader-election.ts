@@ -1,0 +1,101 @@
+// Verifies that the scheduler and the controller-manager have a leader. Without one, no pod is scheduled or replaced.
+//
+// A lease has a leader if it is renewed between two polls. A restarted process becomes leader once its predecessor's lease is
+// released or has expired, which takes 15 s. The check fails after two lease durations plus a margin.
+import { AppError } from "../../../core/model/errors.ts";
+import type { RestartStep, VerifyLiveStep } from "../../../core/model/live-step.ts";
+import { type ReasonOrText, makeReason } from "../../../core/model/reason.ts";
+import { findConsumerKind } from "../../../core/policy/consumers.ts";
+import { listRestartSteps } from "../../../core/plan/steps.ts";
+import type { LeaderLease } from "../../ports/live.ts";
+import type { ProcessInstance } from "../../ports/node-processes.ts";
+import { checkSignal, livePortsForStep, nodeOf, type RunContext } from "../../run/run-context.ts";
+import { adminAccessFor, asAdmin } from "./admin-api.ts";
+
+const pollMs = 500;
+/** Added to two lease durations, because an API server that has just started is slow too. */
+const marginMs = 30_000;
+
+/**
+ * Waits until each leader-elected component that this run restarts has a leader. Does nothing without API access.
+ * @throws AppError `live-proof-failed`, `interrupted`
+ */
+export async function verifyLeaders(context: RunContext, step: VerifyLiveStep): Promise<void> {
+  const consumers = [
+    ...new Set(
+      listRestartSteps(context.plan).flatMap(({ consumer }) =>
+        findConsumerKind(consumer)?.usesLeaderElection === true ? [consumer] : [],
+      ),
+    ),
+  ];
+  const { timer, api } = livePortsForStep(context, step);
+  if (consumers.length === 0 || step.api === null || api.leases === undefined) return;
+  const first = new Map<string, LeaderLease>();
+  const begin = timer.elapsedMs();
+  for (;;) {
+    const response = await readLeases(context, step, consumers);
+    const leases = "failure" in response ? [] : response.leases;
+    for (const lease of leases) if (!first.has(lease.consumer)) first.set(lease.consumer, lease);
+    const late = leases.filter((lease) => !isRenewed(lease, first.get(lease.consumer)));
+    if (!("failure" in response) && late.length === 0) {
+      if (leases.length > 0)
+        context.emit({ type: "leading", consumers: leases.map(({ consumer }) => consumer) });
+      return;
+    }
+    checkSignal(context);
+    const maxWaitMs = Math.max(0, ...leases.map(({ durationSeconds }) => durationSeconds * 2000)) + marginMs;
+    if (timer.elapsedMs() - begin >= maxWaitMs) throw notLed(response, late);
+    await timer.sleep(pollMs, context.signal);
+  }
+}
+
+type QueryResult = { readonly leases: readonly LeaderLease[] } | { readonly failure: ReasonOrText };
+
+async function readLeases(
+  context: RunContext,
+  step: VerifyLiveStep,
+  consumers: readonly string[],
+): Promise<QueryResult> {
+  const { api } = livePortsForStep(context, step);
+  if (step.api === null) return { leases: [] };
+  const response = await asAdmin(
+    context,
+    step.api,
+    async (login) => (await api.leases?.({ ...login, consumers }, context.signal)) ?? { leases: [] },
+  );
+  return response ?? { failure: makeReason("{} is not there", step.api.kubeconfig) };
+}
+
+/**
+ * Releases the leader election Lease that a restarted component still holds from before its restart, so that a new leader is
+ * elected sooner. Errors are ignored, because the Lease expires anyway.
+ */
+export async function releasePredecessorLease(
+  context: RunContext,
+  step: RestartStep,
+  { startedAt }: ProcessInstance,
+): Promise<void> {
+  const { consumer, workload } = step;
+  if (findConsumerKind(consumer)?.usesLeaderElection !== true || workload !== undefined || startedAt === null)
+    return;
+  const access = adminAccessFor(context, step);
+  if (access === null) return;
+  const { api } = livePortsForStep(context, step);
+  const predecessor = { consumer, node: nodeOf(context, step.id), successorStartedAt: startedAt };
+  await asAdmin(context, access, async (login) =>
+    api.releaseLease?.({ ...login, ...predecessor }, context.signal),
+  );
+}
+
+/** Returns true if the lease has changed since the first poll. This avoids comparing the clocks of two machines. */
+function isRenewed({ holder, renewed }: LeaderLease, first: LeaderLease | undefined): boolean {
+  return holder !== "" && first !== undefined && renewed !== first.renewed;
+}
+
+function notLed(response: QueryResult, [first]: readonly LeaderLease[]): AppError<"live-proof-failed"> {
+  if ("failure" in response)
+    return new AppError("live-proof-failed", { where: "kube-apiserver", reason: response.failure });
+  const { consumer = "", renewed = "", holder = "" } = first ?? {};
+  const reason = `nobody leads: its lease was renewed last at ${renewed} by ${holder}`;
+  return new AppError("live-proof-failed", { where: consumer, reason });
+}

@@ -1,0 +1,91 @@
+// Checks a running node: every listener must serve the expected certificate, and every process must be healthy.
+import type { HealthCheck } from "../../../core/model/live.ts";
+import type { EtcdAccess, ServedExpectation } from "../../../core/model/live-step.ts";
+import { withEtcd } from "./etcd-target.ts";
+import type { LiveNodePorts } from "../../ports/live.ts";
+import { type RunContext, currentRunView } from "../../run/run-context.ts";
+import { isExpired } from "../../../core/model/validity.ts";
+import type { ReasonOrText } from "../../../core/model/reason.ts";
+
+/** A failed check, described for the operator. */
+export interface FailedLiveCheck {
+  readonly what: "served" | "health";
+  /** Id of the endpoint, or name of the consumer */
+  readonly where: string;
+  readonly reason: ReasonOrText;
+}
+
+/** Checks that the endpoint serves the expected certificate and that it has not expired. Returns null on success. */
+export async function checkServedCertificate(
+  context: RunContext,
+  live: LiveNodePorts,
+  expectation: ServedExpectation,
+): Promise<FailedLiveCheck | null> {
+  const served = await live.probes.served(expectation.endpoint, context.signal);
+  const fail = (reason: ReasonOrText): FailedLiveCheck => ({ what: "served", where: expectation.id, reason });
+  if (served.state === "unreachable") return fail(served.reason);
+  const issued = expectation.slot === null ? undefined : currentRunView(context).issued.get(expectation.slot);
+  const expected = issued?.certificateSha256 ?? expectation.sha256;
+  if (expected !== null && served.certificateSha256 !== expected)
+    return fail(
+      `serial ${served.serialHex} is served, serial ${issued?.serialHex ?? "of the file"} is expected`,
+    );
+  if (isExpired(served, context.ports.clock.now()))
+    return fail(`the certificate served expired at ${new Date(served.notAfter).toISOString()}`);
+  return null;
+}
+
+/** Runs a process's health check. Returns null if it is healthy. */
+export async function checkProcessHealth(
+  context: RunContext,
+  live: LiveNodePorts,
+  { consumer, check, access }: ProcessHealthRequest,
+): Promise<FailedLiveCheck | null> {
+  const problem = await runHealthCheck(context, live, { consumer, check, access });
+  return problem === null ? null : { what: "health", where: consumer, reason: problem };
+}
+
+export interface ProcessHealthRequest {
+  readonly consumer: string;
+  readonly check: HealthCheck;
+  readonly access: EtcdAccess | null;
+}
+
+async function runHealthCheck(
+  context: RunContext,
+  live: LiveNodePorts,
+  { consumer, check, access }: ProcessHealthRequest,
+): Promise<ReasonOrText | null> {
+  if (check.form === "supervisor") {
+    const lack = await live.processes.describeWait?.(
+      consumer,
+      context.signal ? { signal: context.signal } : {},
+    );
+    if (lack || access === null) return lack ?? null;
+  }
+  if (check.form === "http") return live.probes.checkHealth(check.endpoint, check.path, context.signal);
+  if (check.form === "none" || access === null) return null;
+  return withEtcd(context, access, (target) => live.etcd.checkHealth(target, context.signal));
+}
+
+/**
+ * Polls `check` until it passes or `timeoutMs` has elapsed. Returns the last failure, or null. The interval grows over time,
+ * because an API server rereads its files only once a minute and each poll costs a TLS handshake.
+ */
+export async function pollUntilPassing(
+  { timer }: LiveNodePorts,
+  timeoutMs: number,
+  check: () => Promise<FailedLiveCheck | null>,
+  signal?: AbortSignal,
+): Promise<FailedLiveCheck | null> {
+  const begin = timer.elapsedMs();
+  for (;;) {
+    const failure = await check();
+    const waitedMs = timer.elapsedMs() - begin;
+    if (failure === null || waitedMs >= timeoutMs || signal?.aborted === true) return failure;
+    await timer.sleep(Math.min(Math.max(shortestPollMs, waitedMs / 15), longestPollMs), signal);
+  }
+}
+
+const shortestPollMs = 100;
+const longestPollMs = 1000;

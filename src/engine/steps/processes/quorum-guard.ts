@@ -1,0 +1,115 @@
+// Protects etcd's quorum before a member is stopped, and moves leadership away from that member.
+import type { NodeName } from "../../../core/model/address.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import type { MemberReading } from "../../../core/model/quorum.ts";
+import {
+  lacksEtcdQuorum,
+  leaderNode,
+  othersInstability,
+  stopObjections,
+  chooseNextLeader,
+} from "../../../core/policy/quorum.ts";
+import { isEtcdDenial } from "./etcd-denial.ts";
+import { withEtcd } from "./etcd-target.ts";
+import { createGateError, plannedEtcdMembers, readMembers } from "./members.ts";
+import { checkSignal, livePortsForNode, type RunContext, currentRunView } from "../../run/run-context.ts";
+
+/** A member that has just started needs time to catch up with the others. */
+const maxWaitMs = 30_000;
+const leaderTransferMs = 15_000;
+const pollMs = 300;
+
+/**
+ * Waits until the etcd member on `node` can be stopped without losing quorum. If that member is the leader, transfers leadership
+ * to another member. Does not wait if the cluster has no quorum to protect or the operator has accepted an outage.
+ * @throws AppError `gate-refused`
+ */
+export async function guardQuorum(
+  context: RunContext,
+  step: { readonly id: string },
+  node: NodeName,
+): Promise<void> {
+  if (plannedEtcdMembers(context).length === 0 || context.memory.revivesExpired) return;
+  const readings = await until(context, { step, node, objectionsTo: stopObjections });
+  if (leaderNode(readings) === node) await transferLeadership(context, readings, node);
+}
+
+/**
+ * Before a node is rolled back, waits until the etcd members on all other nodes are healthy. Does not wait if the member on `node`
+ * is not running or the cluster has no quorum to protect.
+ * @throws AppError `gate-refused`
+ */
+export async function guardUndo(context: RunContext, node: NodeName): Promise<void> {
+  if (plannedEtcdMembers(context).length === 0 || context.memory.revivesExpired) return;
+  const { instances } = await livePortsForNode(context, node).processes.observe("etcd");
+  if (!instances.some(({ state }) => state === "running")) return;
+  await until(context, { step: { id: `${node}/rollback` }, node, objectionsTo: othersInstability });
+}
+
+interface QuorumCheck {
+  readonly step: { readonly id: string };
+  readonly node: NodeName;
+  readonly objectionsTo: typeof stopObjections;
+}
+
+async function until(
+  context: RunContext,
+  { step, node, objectionsTo }: QuorumCheck,
+): Promise<readonly MemberReading[]> {
+  const { timer } = livePortsForNode(context, node);
+  const end = timer.elapsedMs() + maxWaitMs;
+  for (;;) {
+    const readings = await readMembers(context);
+    const blockers = objectionsTo(readings, node);
+    if (blockers.length === 0 || lacksEtcdQuorum(readings)) return readings;
+    if (context.plan.nodes?.acceptOutage === true) return readings;
+    checkSignal(context);
+    if (timer.elapsedMs() >= end)
+      throw await createGateError(context, readings, { step: step.id, node, objections: blockers });
+    await timer.sleep(pollMs, context.signal);
+  }
+}
+
+/**
+ * Transfers leadership away from the node's member, if possible. Members before 3.3 lack MoveLeader, and recent ones with
+ * `auth enable` reserve it for root. They transfer leadership on SIGTERM, or an election is held.
+ */
+async function transferLeadership(
+  context: RunContext,
+  readings: readonly MemberReading[],
+  node: NodeName,
+): Promise<void> {
+  const nextLeader = chooseNextLeader(readings, node, (each) => isDone(context, each));
+  const member = plannedEtcdMembers(context).find((each) => each.node === node);
+  if (!nextLeader || !member) return;
+  const live = livePortsForNode(context, node);
+  try {
+    await withEtcd(context, member.access, (target) =>
+      live.etcd.moveLeader(target, nextLeader.memberId, context.signal),
+    );
+  } catch (error) {
+    if (isAppError(error, "etcd-not-supported") || isEtcdDenial(error)) return;
+    throw error;
+  }
+  context.emit({ type: "leader-moved", from: node, to: nextLeader.node });
+  const end = live.timer.elapsedMs() + leaderTransferMs;
+  while (leaderNode(await readMembers(context)) === node && live.timer.elapsedMs() < end)
+    await live.timer.sleep(pollMs, context.signal);
+}
+
+/** Returns true if this run has already restarted the node's member, so it will not be stopped again. */
+function isDone({ plan, ...context }: RunContext, node: NodeName): boolean {
+  const { steps } = currentRunView(context);
+  return plan.phases.some(({ nodes }) =>
+    nodes.some(
+      (each) =>
+        each.node === node &&
+        each.steps.some(
+          (step) =>
+            step.kind === "bounce" &&
+            step.consumer === "etcd" &&
+            (steps.get(step.id)?.effect ?? null) !== null,
+        ),
+    ),
+  );
+}

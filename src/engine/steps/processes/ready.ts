@@ -1,0 +1,174 @@
+// Step kind `ready`: waits until enough kubelets report to the API server, and records their number.
+//
+// A node counts if it is Ready and has sent a heartbeat since the first poll, so the step never passes on old status. It passes
+// when all nodes count, or when enough do after the settle time. Otherwise it fails at the timeout.
+import { AppError, isAppError } from "../../../core/model/errors.ts";
+import type { ApiAccess, ReadyStep } from "../../../core/model/live-step.ts";
+import type { NodeReport, Readiness, ReadyCount } from "../../../core/model/readiness.ts";
+import { type ReasonOrText, joinReasons, makeReason } from "../../../core/model/reason.ts";
+import { countRequiredNodes, evaluateNodeReadiness } from "../../../core/policy/readiness.ts";
+import { allSteps } from "../../../core/plan/steps.ts";
+import {
+  checkSignal,
+  livePortsForStep,
+  livePortsForNode,
+  nodeOf,
+  type RunContext,
+  currentRunView,
+} from "../../run/run-context.ts";
+import { asAdmin } from "./admin-api.ts";
+import { nothingToUndo, type StepHandler } from "../step-handler.ts";
+
+/** Each poll lists all nodes, so large clusters are polled less often. */
+const pollMs = (nodes: number): number => (nodes > 50 ? 1500 : 500);
+
+export const ready: StepHandler<ReadyStep> = {
+  changesLive: false,
+  apply: passAll,
+  recover: passRest,
+  prepareUndo: nothingToUndo,
+};
+
+/**
+ * Records the latest kubelet heartbeat of each node, once the API servers have restarted. The run later waits for newer
+ * heartbeats as evidence that the kubelets can reach the API server. Recording them early shortens that wait.
+ */
+export async function noteHeartbeats(
+  context: RunContext,
+  isAwaited: (step: ReadyStep) => boolean,
+): Promise<void> {
+  const { firstHeartbeats } = context.memory;
+  const step = allSteps(context.plan).find((each) => each.kind === "ready" && isAwaited(each));
+  if (step?.kind === "ready" && firstHeartbeats.size === 0)
+    await pollReadiness(context, step, firstHeartbeats);
+}
+
+/** Resumes the `ready` steps. Skips those for a single node that have already passed, but repeats the cluster-wide ones. */
+async function passRest(context: RunContext, steps: readonly ReadyStep[]): Promise<void> {
+  const view = currentRunView(context);
+  await passAll(
+    context,
+    steps.filter(({ id, of }) => of === "cluster" || (view.steps.get(id)?.proof ?? null) === null),
+  );
+}
+
+async function passAll(context: RunContext, steps: readonly ReadyStep[]): Promise<void> {
+  for (const step of steps) {
+    checkSignal(context);
+    await context.ports.failpoints.hit("run.before-ready");
+    const count = await pass(context, step);
+    await context.journal.append({ type: "nodes-ready", step: step.id, count });
+    context.emit({ type: "nodes-ready", step: step.id, count });
+    context.emit({ type: "step-done", phase: "ready", step, changed: false });
+    await context.ports.failpoints.hit("run.after-ready");
+  }
+}
+
+/** Polls until enough nodes report. @throws AppError `nodes-not-ready` on timeout */
+async function pass(context: RunContext, step: ReadyStep): Promise<ReadyCount> {
+  const { timer } = livePortsForStep(context, step);
+  const first = step.of === "node" ? new Map<string, string>() : context.memory.firstHeartbeats;
+  const begin = timer.elapsedMs();
+  for (;;) {
+    const polled = await pollReadiness(context, step, first);
+    const waitedMs = timer.elapsedMs() - begin;
+    const count = countOf(context, step, polled.readiness);
+    if (isPassed(step, polled, { count, waitedMs })) return count;
+    checkSignal(context);
+    if (waitedMs >= step.timeoutSeconds * 1000) throw refusal(step, polled, count);
+    await timer.sleep(pollMs(count.of), context.signal);
+  }
+}
+
+interface ReadinessPoll {
+  readonly readiness: Readiness;
+  /** Why no API server could be queried; null if one responded. */
+  readonly problem: ReasonOrText | null;
+}
+
+function isPassed(
+  { settleSeconds, timeoutSeconds }: ReadyStep,
+  { readiness: { ready: reported, silent }, problem }: ReadinessPoll,
+  { count, waitedMs }: { readonly count: ReadyCount; readonly waitedMs: number },
+): boolean {
+  if (problem === null && silent.length === 0 && reported.length > 0) return true;
+  const isSettled = waitedMs >= Math.min(settleSeconds, timeoutSeconds) * 1000;
+  // Without a required number, any count passes. Without a response from an API server, there is no count.
+  return isSettled && problem === null && count.ready >= (count.needed ?? (count.of === 0 ? 1 : 0));
+}
+
+function countOf({ minReady }: RunContext, step: ReadyStep, readiness: Readiness): ReadyCount {
+  const total = readiness.ready.length + readiness.silent.length;
+  const need = step.need !== null && minReady !== undefined ? minReady : step.need;
+  const ofCluster = need === null ? null : countRequiredNodes(need, total);
+  return {
+    ready: readiness.ready.length,
+    of: total,
+    needed: step.of === "node" ? total : ofCluster,
+    silent: readiness.silent,
+  };
+}
+
+function refusal(
+  step: ReadyStep,
+  { problem }: ReadinessPoll,
+  { ready: reported, of, needed, silent }: ReadyCount,
+): AppError {
+  return new AppError("nodes-not-ready", {
+    step: step.id,
+    ready: reported,
+    of,
+    needed: needed ?? of,
+    silent,
+    problem: problem ?? "",
+  });
+}
+
+/** Queries the API servers until one responds. Records each node's first observed heartbeat in `first`. */
+async function pollReadiness(
+  context: RunContext,
+  step: ReadyStep,
+  first: Map<string, string>,
+): Promise<ReadinessPoll> {
+  const problems: ReasonOrText[] = [];
+  for (const api of step.apis) {
+    const response = await queryNodes(context, step, api);
+    if ("failure" in response) {
+      problems.push(makeReason("{}: {}", api.node, response.failure));
+      continue;
+    }
+    for (const { name, heartbeat } of response.nodes) if (!first.has(name)) first.set(name, heartbeat);
+    return {
+      readiness: withMissing(context, step, evaluateNodeReadiness(first, response.nodes, step.without)),
+      problem: null,
+    };
+  }
+  return { readiness: { ready: [], silent: [] }, problem: joinReasons(problems, "{}; {}") };
+}
+
+/** Reports an awaited node that the API server does not know as `no-such-node`, instead of omitting it. */
+function withMissing(
+  context: RunContext,
+  step: ReadyStep,
+  { ready: reported, silent }: Readiness,
+): Readiness {
+  if (step.of === "cluster" || reported.length + silent.length > 0) return { ready: reported, silent };
+  return { ready: reported, silent: [{ node: nodeOf(context, step.id), why: "no-such-node", reason: "" }] };
+}
+
+type QueryResult = { readonly nodes: readonly NodeReport[] } | { readonly failure: ReasonOrText };
+
+async function queryNodes(context: RunContext, step: ReadyStep, api: ApiAccess): Promise<QueryResult> {
+  const name = step.of === "node" ? nodeOf(context, step.id) : null;
+  try {
+    const response = await asAdmin(context, api, (login) =>
+      livePortsForNode(context, api.node).api.nodeReports({ ...login, name }, context.signal),
+    );
+    return response ?? { failure: makeReason("{} is not there", api.kubeconfig) };
+  } catch (error) {
+    // If this node is unreachable, the next API server may still respond.
+    if (isAppError(error) && error.code !== "interrupted" && error.code !== "lock-lost")
+      return { failure: error.code };
+    throw error;
+  }
+}

@@ -1,0 +1,220 @@
+// Replaces a process with a new instance. Used by the step kind `bounce` and by its rollback.
+import { AppError, isAppError } from "../../../core/model/errors.ts";
+import type { ProcessState } from "../../../core/model/event.ts";
+import type { RestartStep } from "../../../core/model/live-step.ts";
+import { isUnverified } from "../../../core/plan/steps.ts";
+import type { LiveNodePorts } from "../../ports/live.ts";
+import type { ProcessInstance } from "../../ports/node-processes.ts";
+import { findSupervisor } from "./process-errors.ts";
+import { checkSignal, eventNode, type RunContext } from "../../run/run-context.ts";
+import { type BackOffClearer, isDown } from "./back-off.ts";
+
+/** The kubelet checks its pods every second and its manifests every 20 s. If it takes longer, `revive` is needed. */
+const returnMs = 25_000;
+/** Timeout for a kubelet that is slow until the API server responds: it admits pods one at a time, 10 s each. */
+const slowReturnMs = 90_000;
+/** A kubelet that has just started has no back-off, and starts its static pods within this time unless they are disturbed. */
+const kubeletStartsPodsMs = 10_000;
+const pollMs = 100;
+
+export function reportProcessState(
+  context: RunContext,
+  step: RestartStep,
+  state: ProcessState | "down",
+): void {
+  const progress = state === "down" ? ({ state: "stopping", isDown: true } as const) : { state };
+  const unverified = state === "well" && isUnverified(step) && ({ isUnverified: true } as const);
+  context.emit({
+    type: "process",
+    ...eventNode(context, step.id),
+    consumer: step.consumer,
+    ...progress,
+    ...unverified,
+  });
+}
+
+interface ProcessReplacement {
+  readonly step: Pick<
+    RestartStep,
+    | "id"
+    | "consumer"
+    | "unit"
+    | "workload"
+    | "commands"
+    | "graceSeconds"
+    | "timeoutSeconds"
+    | "demands"
+    | "isOutOfService"
+  >;
+  /** The instances from the latest poll. `before` may also have ids from an earlier one. */
+  readonly instances: readonly ProcessInstance[];
+  readonly before: readonly string[];
+  readonly help: BackOffClearer;
+  /** Wraps the call that stops the process, to do other work during its shutdown. */
+  readonly aroundStop?: AroundStop | undefined;
+}
+
+export type AroundStop = (stop: () => Promise<void>) => Promise<void>;
+
+/** How long to wait for a process that is expected to fail. Longer than a kubelet needs to start it once. */
+const briefWaitMs = 10_000;
+
+/**
+ * Stops a process and returns the new instance that replaces it. Starts the new instance if none appears automatically.
+ * @throws AppError `bounce-failed` on timeout
+ */
+export async function replaceProcess(
+  context: RunContext,
+  live: LiveNodePorts,
+  replacement: ProcessReplacement,
+): Promise<ProcessInstance> {
+  const { consumer, timeoutSeconds } = replacement.step;
+  const returns = live.processes.restartsAutomatically(consumer);
+  if (isDown(replacement.instances) && (await live.processes.isAboutToStart?.(consumer)) === true) {
+    const started = await untilReturned(context, live, { ...replacement, timeoutMs: slowReturnMs });
+    if (started) return started;
+  }
+  const kubeletUpMs = context.memory.beforeKubelet.get(replacement.step.id)?.kubeletUpMs;
+  if (kubeletUpMs !== undefined && !replacement.instances.some(({ state }) => state === "running")) {
+    const timeoutMs = kubeletUpMs + kubeletStartsPodsMs - live.timer.elapsedMs();
+    const started = await untilReturned(context, live, {
+      step: replacement.step,
+      before: replacement.before,
+      timeoutMs,
+    });
+    if (started) return started;
+  }
+  const { aroundStop = (stop) => stop() } = replacement;
+  await aroundStop(() => stopOrRevive(context, live, replacement));
+  const first = await untilReturned(context, live, {
+    ...replacement,
+    timeoutMs: returns ? returnMs : timeoutSeconds * 1000,
+  });
+  if (first) return first;
+  if (returns) {
+    await context.lock.fence();
+    await live.processes.revive(consumer, { timeoutSeconds });
+  }
+  const second = await untilReturned(context, live, { ...replacement, timeoutMs: timeoutSeconds * 1000 });
+  if (second) return second;
+  throw new AppError("bounce-failed", {
+    consumer,
+    stage: "return",
+    where: consumer,
+    reason: "no new process",
+    ...(await findSupervisor(live, replacement.step)),
+    ...eventNode(context, replacement.step.id),
+  });
+}
+
+/**
+ * Restarts a process that will probably not start, because a rollback restored unusable certificate files (for example, expired
+ * ones). Waits briefly and does not retry. Returns undefined if no new instance appears.
+ */
+export async function restartWithoutRetry(
+  context: RunContext,
+  live: LiveNodePorts,
+  replacement: Omit<ProcessReplacement, "help">,
+): Promise<ProcessInstance | undefined> {
+  await stopOrRevive(context, live, replacement);
+  return untilReturned(context, live, { ...replacement, timeoutMs: briefWaitMs });
+}
+
+async function stopOrRevive(
+  context: RunContext,
+  live: LiveNodePorts,
+  { step, instances }: Omit<ProcessReplacement, "help">,
+): Promise<void> {
+  const { consumer, timeoutSeconds } = step;
+  const isStopped = instances.length > 0 && live.processes.restartsAutomatically(consumer);
+  const graceSeconds = isStopped ? await gracePeriod(context, live, step) : null;
+  // The lock may have been taken over during the waits and probes since the caller checked it.
+  await context.lock.fence();
+  if (graceSeconds === null) await live.processes.revive(consumer, { timeoutSeconds });
+  else await stopIfThere(live, consumer, graceSeconds);
+  await context.ports.failpoints.hit("run.after-stop");
+}
+
+/**
+ * Returns the seconds to wait between SIGTERM and SIGKILL. The grace period is skipped if clients reject the server or none of
+ * its endpoints is reachable: such a server has no requests to finish, and an API server that waits for etcd ignores SIGTERM for
+ * up to 20 s. etcd always gets its full grace period, because it has data to write.
+ */
+export async function gracePeriod(
+  context: RunContext,
+  live: LiveNodePorts,
+  { consumer, graceSeconds, demands, commands, isOutOfService }: ProcessReplacement["step"],
+): Promise<number> {
+  if (consumer === "etcd" || demands.length === 0) return graceSeconds;
+  if (isOutOfService !== true) {
+    const { shortTimeoutProbes: probes = live.probes } = live;
+    const served = await Promise.all(demands.map(({ endpoint }) => probes.served(endpoint, context.signal)));
+    if (served.some(({ state }) => state !== "unreachable")) return graceSeconds;
+  }
+  // For an operator's custom stop command, the grace period is its timeout.
+  return commands?.stop === undefined ? 0 : Math.min(graceSeconds, 1);
+}
+
+/** Stops a process, and ignores the error if the process does not exist. */
+export async function stopIfThere(
+  { processes }: LiveNodePorts,
+  consumer: string,
+  graceSeconds: number,
+): Promise<void> {
+  try {
+    await processes.stop(consumer, { graceSeconds });
+  } catch (error) {
+    if (!isAppError(error, "process-not-found")) throw error;
+  }
+}
+
+interface SuccessorWait extends Pick<ProcessReplacement, "step" | "before"> {
+  readonly help?: BackOffClearer;
+  readonly timeoutMs: number;
+}
+
+/** Waits a limited time for the kubelet to replace a static pod that was just stopped. */
+export async function awaitSuccessor(
+  context: RunContext,
+  live: LiveNodePorts,
+  replacement: Pick<ProcessReplacement, "step" | "before">,
+): Promise<void> {
+  if (live.processes.restartsAutomatically(replacement.step.consumer))
+    await untilReturned(context, live, { ...replacement, timeoutMs: returnMs });
+}
+
+/** Waits for a successor. @throws AppError `interrupted`; the supervisor or the next command then starts the stopped process */
+async function untilReturned(
+  context: RunContext,
+  { processes, timer }: LiveNodePorts,
+  { step, before, help, timeoutMs }: SuccessorWait,
+): Promise<ProcessInstance | undefined> {
+  const end = timer.elapsedMs() + timeoutMs;
+  for (;;) {
+    const { instances } = await processes.observe(step.consumer);
+    const successor = findRunningSuccessor(instances, before);
+    if (successor || timer.elapsedMs() >= end) return successor;
+    checkSignal(context);
+    await help?.seen(instances);
+    await timer.sleep(pollMs, context.signal);
+  }
+}
+
+/** Checks whether the step's pod was deleted after planning. If so, no container of that pod will start again. */
+export async function isPodGone(
+  { processes }: LiveNodePorts,
+  { consumer, pod }: RestartStep,
+): Promise<boolean> {
+  return pod?.namespace !== undefined && (await processes.observe(consumer)).instances.length === 0;
+}
+
+/**
+ * Returns a running instance of a restarted process. `before` holds the ids of the instances from before the restart, which are
+ * ignored.
+ */
+export function findRunningSuccessor(
+  instances: readonly ProcessInstance[],
+  before: readonly string[],
+): ProcessInstance | undefined {
+  return instances.find(({ id, state }) => state === "running" && !before.includes(id));
+}

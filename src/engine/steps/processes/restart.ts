@@ -1,0 +1,267 @@
+// Step kind `bounce`: restarts a process. The step is done when a new instance is healthy and serves the expected certificates.
+//
+// 1. Record the current instances in `bounce-begun`, and stop them.
+// 2. Wait for a new instance. If none appears in time, call `revive`.
+// 3. Wait until it is healthy and serving, and record the effect.
+//
+// After a crash, any instance that the journal does not list is a successor. After a recorded failure the step starts over,
+// because that successor was unhealthy.
+import { AppError, isAppError } from "../../../core/model/errors.ts";
+import type { RestartStep } from "../../../core/model/live-step.ts";
+import { noSuccessor } from "../../journal/derive-run.ts";
+import type { LiveNodePorts } from "../../ports/live.ts";
+import type { ProcessInstance } from "../../ports/node-processes.ts";
+import { findSupervisor } from "./process-errors.ts";
+import { guardQuorum } from "./quorum-guard.ts";
+import {
+  eventNode,
+  checkSignal,
+  livePortsForStep,
+  nodeOf,
+  type RunContext,
+  currentRunView,
+} from "../../run/run-context.ts";
+import { type AdminLogin, adminAccessFor, asAdmin } from "./admin-api.ts";
+import { type BackOffClearer, createBackOffClearer } from "./back-off.ts";
+import { withKubeletRelease } from "./blocked-kubelet.ts";
+import { isClient, restartsSerially } from "../../../core/policy/consumers.ts";
+import { replaceProcess, isPodGone, findRunningSuccessor, reportProcessState } from "./replace-process.ts";
+import {
+  checkProcessHealth,
+  type FailedLiveCheck,
+  checkServedCertificate,
+  pollUntilPassing,
+} from "./live-checks.ts";
+import { awaitChangedManifest } from "./changed-manifest.ts";
+import { whileDrained } from "./drain.ts";
+import { withStaticPodsRecorded } from "./kubelet-restart.ts";
+import { releasePredecessorLease } from "./leader-election.ts";
+import { noteHeartbeats } from "./ready.ts";
+import { prepareUndoRestarts } from "./undo-restarts.ts";
+import type { StepHandler } from "../step-handler.ts";
+
+export const restartHandler: StepHandler<RestartStep> = {
+  changesLive: true,
+  apply: bounceAll,
+  recover: bounceAll,
+  prepareUndo: prepareUndoRestarts,
+};
+
+/** Runs the restart steps, nodes in parallel. Nodes take turns instead if other replicas can keep serving during a restart. */
+async function bounceAll(context: RunContext, steps: readonly RestartStep[]): Promise<void> {
+  const nodes = [...new Set(steps.map(({ id }) => nodeOf(context, id)))];
+  if (steps.some(({ consumer }) => isClient(consumer)))
+    await noteHeartbeats(context, ({ need }) => need !== null);
+  const isAlone = nodes.length < 2 || (await isAnyHealthy(context, steps));
+  if (isAlone) return bounceInTurn(context, steps);
+  const outcomes = await Promise.allSettled(
+    nodes.map((node) =>
+      bounceInTurn(
+        context,
+        steps.filter(({ id }) => nodeOf(context, id) === node),
+      ),
+    ),
+  );
+  for (const end of outcomes) if (end.status === "rejected") throw end.reason;
+}
+
+/**
+ * Returns true if a process that is restarted one node at a time is healthy. If none is, taking turns keeps no service up. A
+ * process without a health check counts as healthy while it runs.
+ */
+async function isAnyHealthy(context: RunContext, steps: readonly RestartStep[]): Promise<boolean> {
+  const responses = steps
+    .filter(({ consumer, isOutOfService }) => restartsSerially(consumer) && isOutOfService !== true)
+    .map(async ({ health, access, consumer, ...step }) => {
+      const live = livePortsForStep(context, step);
+      if (health.form !== "none")
+        return (await checkProcessHealth(context, live, { consumer, check: health, access })) === null;
+      const { instances } = await live.processes.observe(consumer);
+      return instances.some(({ state }) => state === "running");
+    });
+  return (await Promise.all(responses)).includes(true);
+}
+
+/** Runs the steps in order, independent ones in parallel. Throws the first failure after all parallel steps have settled. */
+async function bounceInTurn(context: RunContext, steps: readonly RestartStep[]): Promise<void> {
+  for (const wave of wavesOf(steps)) {
+    checkSignal(context);
+    const outcomes = await Promise.allSettled(wave.map((step) => bounceUnlessDone(context, step)));
+    for (const end of outcomes) if (end.status === "rejected") throw end.reason;
+  }
+}
+
+async function bounceUnlessDone(context: RunContext, step: RestartStep): Promise<void> {
+  const isDone = (currentRunView(context).steps.get(step.id)?.effect ?? null) !== null;
+  const changed = !isDone && (await bounceOne(context, step));
+  context.emit({ type: "step-done", phase: "restart", step, changed });
+}
+
+/** Groups consecutive steps that can run in parallel. */
+function wavesOf(steps: readonly RestartStep[]): readonly (readonly RestartStep[])[] {
+  const waves: RestartStep[][] = [];
+  for (const step of steps) {
+    const last = waves.at(-1);
+    if (last?.every(({ consumer }) => isClient(consumer)) === true && isClient(step.consumer))
+      last.push(step);
+    else waves.push([step]);
+  }
+  return waves;
+}
+
+/** Restarts one process. Returns false if it reloaded the new certificate without a restart, or its pod is gone. */
+async function bounceOne(context: RunContext, step: RestartStep): Promise<boolean> {
+  const { journal, ports } = context;
+  const live = livePortsForStep(context, step);
+  await ports.failpoints.hit("run.before-bounce");
+  if (step.when === "if-needed" && !isBegun(context, step)) {
+    reportProcessState(context, step, "reloading");
+    const failedCheck = await awaitHealthy(context, step, step.reloadSeconds * 1000);
+    if (failedCheck === null && !(await isRejectedByKubelet(context, step))) {
+      reportProcessState(context, step, "reloaded");
+      await journal.append({ type: "effect", step: step.id, sha256: "reloaded" });
+      return false;
+    }
+    checkSignal(context);
+  }
+  if (!isBegun(context, step) && (await isPodGone(live, step))) {
+    await journal.append({ type: "effect", step: step.id, sha256: noSuccessor });
+    return false;
+  }
+  const help = withKubeletRelease(context, { live, step }, createBackOffClearer(context, live, step));
+  const restart = (): Promise<ProcessInstance> => replace(context, live, { step, help });
+  const instance = await (step.consumer === "kubelet"
+    ? withStaticPodsRecorded(context, { live, kubelet: step }, restart)
+    : restart());
+  reportProcessState(context, step, "returned");
+  await releasePredecessorLease(context, step, instance);
+  await ports.failpoints.hit("run.after-return");
+  const healthProblem = await awaitHealthy(context, step, step.timeoutSeconds * 1000, help);
+  checkSignal(context);
+  if (healthProblem !== null) throw await failure(context, live, step, healthProblem);
+  await journal.append({
+    type: "effect",
+    step: step.id,
+    sha256: await currentInstanceId(live, step, instance),
+  });
+  reportProcessState(context, step, "well");
+  await ports.failpoints.hit("run.after-bounce");
+  return true;
+}
+
+/**
+ * Checks whether the node's kubelet rejects the API server, which then must be restarted. An API server that has reloaded its
+ * files keeps its connections to kubelets for up to five minutes, authenticated with the expired certificate. One new connection
+ * makes it close all of them.
+ */
+async function isRejectedByKubelet(context: RunContext, step: RestartStep): Promise<boolean> {
+  const { api } = livePortsForStep(context, step);
+  const access = step.isOutOfService === true ? adminAccessFor(context, step) : null;
+  if (access === null) return false;
+  const node = nodeOf(context, step.id);
+  const check = async (login: AdminLogin): Promise<boolean | undefined> =>
+    api.isRejectedByKubelet?.({ ...login, node }, context.signal);
+  return (await asAdmin(context, access, check)) === true;
+}
+
+/** Returns the id of the running instance. The first successor may have crashed and been replaced. */
+async function currentInstanceId(
+  live: LiveNodePorts,
+  { consumer }: RestartStep,
+  first: ProcessInstance,
+): Promise<string> {
+  const { instances } = await live.processes.observe(consumer).catch((error: unknown) => {
+    // The process is known to be healthy, even if the runtime cannot list it now.
+    if (isAppError(error, "process-unknowable")) return { instances: [first] };
+    throw error;
+  });
+  return (instances.find(({ state }) => state === "running") ?? first).id;
+}
+
+function isBegun(context: RunContext, { id }: RestartStep): boolean {
+  return (currentRunView(context).steps.get(id)?.instances ?? null) !== null;
+}
+
+/** Stops the running instance, unless that happened before a crash, and waits for its successor. */
+async function replace(
+  context: RunContext,
+  live: LiveNodePorts,
+  { step, help }: { readonly step: RestartStep; readonly help: BackOffClearer },
+): Promise<ProcessInstance> {
+  const { journal, ports, lock } = context;
+  const { consumer } = step;
+  // First restore any manifest that an interrupted run moved away. Without it, the process cannot start.
+  await live.processes.restore();
+  if (!isBegun(context, step)) await awaitChangedManifest(context, live, step);
+  const found = await live.processes.observe(consumer);
+  const record = currentRunView(context).steps.get(step.id);
+  const known = record?.failed === null ? record.instances : null;
+  const before =
+    known ?? context.memory.beforeKubelet.get(step.id)?.instances ?? found.instances.map(({ id }) => id);
+  if (known === null) await journal.append({ type: "bounce-begun", step: step.id, instances: before });
+  await ports.failpoints.hit("run.after-bounce-intent");
+  const successor = findRunningSuccessor(found.instances, before);
+  // The pods of a workload restart one at a time: if an interrupted run left an old one, the restart begins again.
+  const isPartial =
+    step.workload !== undefined &&
+    found.instances.some(({ id, state }) => state === "running" && before.includes(id));
+  if (successor && !isPartial) return successor;
+  const node = nodeOf(context, step.id);
+  const isUp = found.instances.some(({ state }) => state === "running");
+  const needsQuorum = consumer === "etcd" && isUp;
+  if (needsQuorum) await guardQuorum(context, step, node);
+  await lock.fence(node);
+  context.memory.liveTouched = true;
+  return whileDrained(context, { live, etcd: step }, async () => {
+    // Draining can take minutes, in which another member may have failed.
+    if (needsQuorum && step.drains !== undefined) await guardQuorum(context, step, node);
+    reportProcessState(context, step, isUp ? "stopping" : "down");
+    return replaceProcess(context, live, { step, before, instances: found.instances, help });
+  });
+}
+
+/**
+ * Waits until the process is healthy and serves the expected certificates. Clears the kubelet's back-off meanwhile, because the
+ * process may crash until its dependencies are up.
+ */
+function awaitHealthy(
+  context: RunContext,
+  step: RestartStep,
+  timeoutMs: number,
+  help?: BackOffClearer,
+): Promise<FailedLiveCheck | null> {
+  const live = livePortsForStep(context, step);
+  const { consumer, health, access, demands } = step;
+  const check = async (): Promise<FailedLiveCheck | null> => {
+    const failedCheck = await fallsShort();
+    if (failedCheck) await help?.poll();
+    return failedCheck;
+  };
+  const fallsShort = async (): Promise<FailedLiveCheck | null> => {
+    const healthFailure = await checkProcessHealth(context, live, { consumer, check: health, access });
+    if (healthFailure) return healthFailure;
+    for (const expectation of demands) {
+      const failedCheck = await checkServedCertificate(context, live, expectation);
+      if (failedCheck) return failedCheck;
+    }
+    return null;
+  };
+  return pollUntilPassing(live, timeoutMs, check, context.signal);
+}
+
+async function failure(
+  context: RunContext,
+  live: LiveNodePorts,
+  step: RestartStep,
+  { what, where, reason }: FailedLiveCheck,
+): Promise<AppError> {
+  const runBy = await findSupervisor(live, step);
+  return new AppError("bounce-failed", {
+    consumer: step.consumer,
+    stage: what,
+    where,
+    reason,
+    ...runBy,
+    ...eventNode(context, step.id),
+  });
+}

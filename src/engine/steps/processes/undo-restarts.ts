@@ -1,0 +1,267 @@
+// Rolls back `bounce` steps.
+import { AppError, type ErrorParams } from "../../../core/model/errors.ts";
+import type { RestartStep } from "../../../core/model/live-step.ts";
+import { isExpired } from "../../../core/model/validity.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { installSteps, issueSteps, swapSteps } from "../../../core/plan/steps.ts";
+import { noSuccessor } from "../../journal/derive-run.ts";
+import type { LiveNodePorts } from "../../ports/live.ts";
+import type { ProcessInstance } from "../../ports/node-processes.ts";
+import { isProcessError, findSupervisor } from "./process-errors.ts";
+import { guardQuorum } from "./quorum-guard.ts";
+import {
+  eventNode,
+  checkSignal,
+  livePortsForStep,
+  nodeOf,
+  type RunContext,
+  currentRunView,
+} from "../../run/run-context.ts";
+import { touchedNodes } from "../../journal/touched-nodes.ts";
+import { createBackOffClearer } from "./back-off.ts";
+import { awaitChangedManifest, isManifestChanged } from "./changed-manifest.ts";
+import { duringShutdown } from "./drain.ts";
+import {
+  type AroundStop,
+  replaceProcess,
+  isPodGone,
+  restartWithoutRetry,
+  reportProcessState,
+} from "./replace-process.ts";
+import {
+  checkProcessHealth,
+  checkServedCertificate,
+  type FailedLiveCheck,
+  pollUntilPassing,
+} from "./live-checks.ts";
+import type { PreparedUndo } from "../step-handler.ts";
+
+/**
+ * Prepares the process restarts of a rollback, which make the processes load the restored files. Nothing is restarted if the run
+ * wrote no files. A restart does not fail on a health check, because the restored certificates may have expired. If one process
+ * fails to start, the others are still restarted, and all failures are reported at the end.
+ */
+export async function prepareUndoRestarts(
+  context: RunContext,
+  steps: readonly RestartStep[],
+): Promise<PreparedUndo> {
+  const view = currentRunView(context);
+  const wrote = swapSteps(context.plan).some(({ id }) => view.steps.get(id)?.intent === true);
+  const touched = await touchedNodes(context, view);
+  // Read this now: restoring the files clears the `reloaded` effect from the run's state.
+  const reloaded = new Set(steps.filter(({ id }) => view.steps.get(id)?.effect === "reloaded"));
+  const begun = steps.filter((step) => {
+    const record = view.steps.get(step.id);
+    if (record?.undone === true) return false;
+    return (
+      touched.has(nodeOf(context, step.id)) ||
+      isManifestChanged(context, step) ||
+      (wrote && (reloaded.has(step) || (record?.instances ?? null) !== null))
+    );
+  });
+  return {
+    restored: [],
+    leftAlone: [],
+    run: async () => {},
+    afterRestore: async () => {
+      // Restart the kubelet last: it may fail to start with expired certificates, and no static pod starts without it.
+      const failures: RestartFailure[] = [];
+      const rank = ({ consumer }: RestartStep): number => (consumer === "kubelet" ? 1 : 0);
+      context.memory.beforeKubelet.clear();
+      const pending = new Set(begun.toReversed().toSorted((one, other) => rank(one) - rank(other)));
+      for (const step of pending) {
+        checkSignal(context);
+        if (reloaded.has(step) && (await reloadsPreviousFiles(context, step))) continue;
+        const restart = (await keepsServing(context, step))
+          ? restartApiServer(context, step, pending)
+          : tryRestart(context, step);
+        failures.push(...(await restart));
+      }
+      if (failures.length > 0) throw new AppError("rebounce-failed", { failures });
+    },
+    discard: async () => {},
+  };
+}
+
+/**
+ * Waits for a process that loaded its new files without a restart to load the restored ones too. Returns false if it needs a
+ * restart. An API server before 1.23 takes up to a minute.
+ */
+async function reloadsPreviousFiles(context: RunContext, step: RestartStep): Promise<boolean> {
+  // Do not restart a process that still serves a valid certificate if it would load an expired one.
+  if (
+    context.ports.live === undefined ||
+    failsWithRestoredFiles(context, step) ||
+    restoresExpired(context, step)
+  )
+    return true;
+  const live = livePortsForStep(context, step);
+  const findRenewed = async (): Promise<FailedLiveCheck | null> => {
+    for (const expectation of step.demands.filter(({ slot }) => slot !== null))
+      if ((await checkServedCertificate(context, live, expectation)) === null)
+        return { what: "served", where: expectation.id, reason: "" };
+    return null;
+  };
+  if ((await findRenewed()) === null) return true;
+  reportProcessState(context, step, "reloading");
+  const renewed = await pollUntilPassing(live, step.reloadSeconds * 1000, findRenewed, context.signal);
+  checkSignal(context);
+  return renewed === null;
+}
+
+function restoresExpired({ plan, ports }: RunContext, { demands }: RestartStep): boolean {
+  return [...issueSteps(plan), ...installSteps(plan)].some(
+    ({ slot, old }) =>
+      demands.some((expectation) => expectation.slot === slot) &&
+      (old === null || isExpired(old, ports.clock.now())),
+  );
+}
+
+type RestartFailure = ErrorParams["rebounce-failed"]["failures"][number];
+
+/** Checks whether the step restarts a healthy API server that also works with the restored files. */
+async function keepsServing(context: RunContext, step: RestartStep): Promise<boolean> {
+  if (step.consumer !== "kube-apiserver" || context.ports.live === undefined) return false;
+  if (failsWithRestoredFiles(context, step) || restoresExpired(context, step)) return false;
+  return step.health.form !== "none" && (await checkHealth(context, step)) === null;
+}
+
+function checkHealth(context: RunContext, step: RestartStep): Promise<FailedLiveCheck | null> {
+  const { consumer, health: check, access } = step;
+  return checkProcessHealth(context, livePortsForStep(context, step), { consumer, check, access });
+}
+
+/**
+ * Restarts a serving API server as a run does: its etcd, which is removed from `pending`, restarts while it shuts down. The next
+ * node waits until it is healthy. If it stays unhealthy, the rollback continues, and its final health check reports that.
+ */
+async function restartApiServer(
+  context: RunContext,
+  step: RestartStep,
+  pending: Set<RestartStep>,
+): Promise<readonly RestartFailure[]> {
+  const live = livePortsForStep(context, step);
+  const etcd = [...pending].find(({ drains }) => drains === step.id);
+  const failures: RestartFailure[] = [];
+  const aroundStop: AroundStop | undefined =
+    etcd &&
+    ((stop) =>
+      duringShutdown(live, { step, graceSeconds: step.graceSeconds, stop }, async () => {
+        pending.delete(etcd);
+        failures.push(...(await tryRestart(context, etcd)));
+      }));
+  const own = await tryRestart(context, step, aroundStop);
+  failures.push(...own);
+  if (failures.length === 0)
+    await pollUntilPassing(
+      live,
+      step.timeoutSeconds * 1000,
+      () => checkHealth(context, step),
+      context.signal,
+    );
+  return failures;
+}
+
+/**
+ * Restarts a process and returns its failure, if any. A failure is not returned if the process cannot work with its old files or
+ * already failed in an earlier attempt. It then no longer keeps the rollback open, and the final health check reports it as down.
+ */
+async function tryRestart(
+  context: RunContext,
+  step: RestartStep,
+  aroundStop?: AroundStop,
+): Promise<readonly RestartFailure[]> {
+  const { undoIntent = false, failed = null } = currentRunView(context).steps.get(step.id) ?? {};
+  const isLastTry = failsWithRestoredFiles(context, step) || (undoIntent && failed !== null);
+  try {
+    await restartProcess(context, step, aroundStop);
+    return [];
+  } catch (error) {
+    if (!isProcessError(error)) throw error;
+    const { id, consumer } = step;
+    await context.journal.append({ type: "failed", step: id, code: error.code, detail: error.message });
+    context.emit({
+      type: "step-failed",
+      step: id,
+      code: error.code,
+      ...(isLastTry && { staysDown: consumer }),
+    });
+    if (!isLastTry)
+      return [
+        {
+          consumer,
+          reason: toFailureReason(error),
+          ...(await findSupervisor(livePortsForStep(context, step), step)),
+          ...eventNode(context, step.id),
+        },
+      ];
+    await context.journal.append({ type: "undone", step: id, sha256: noSuccessor });
+    return [];
+  }
+}
+
+/** Returns true if the process cannot work with the restored files. */
+function failsWithRestoredFiles(context: RunContext, { id, consumer }: RestartStep): boolean {
+  const node = nodeOf(context, id);
+  const dead = context.memory.outlook?.dead ?? [];
+  return dead.some((each) => each.node === node && each.consumer === consumer);
+}
+
+async function restartProcess(
+  context: RunContext,
+  step: RestartStep,
+  aroundStop?: AroundStop,
+): Promise<void> {
+  const { journal, ports, lock } = context;
+  // Without a running node (`--root` without `--probe`), only files are restored.
+  if (ports.live === undefined) return;
+  const live = livePortsForStep(context, step);
+  const node = nodeOf(context, step.id);
+  await live.processes.restore();
+  await journal.append({ type: "undo-intent", step: step.id });
+  await ports.failpoints.hit("rollback.before-rebounce");
+  if (await isPodGone(live, step)) {
+    await journal.append({ type: "undone", step: step.id, sha256: noSuccessor });
+    return;
+  }
+  await awaitChangedManifest(context, live, step);
+  const { instances } = await live.processes.observe(step.consumer);
+  const { original = null } = currentRunView(context).steps.get(step.id) ?? {};
+  const survivor = instances.find(({ id, state }) => state === "running" && original?.includes(id) === true);
+  if (survivor && step.when === "always" && original !== null && !isManifestChanged(context, step)) {
+    // The restart was recorded but never happened, so the running instance has only loaded the old files.
+    await journal.append({ type: "undone", step: step.id, sha256: survivor.id });
+    return;
+  }
+  const isUp = instances.some(({ state }) => state === "running");
+  if (step.consumer === "etcd" && isUp) await guardQuorum(context, step, node);
+  await lock.fence(node);
+  reportProcessState(context, step, isUp ? "stopping" : "down");
+  const successor = await restartAfterRestore(context, live, { step, instances, aroundStop });
+  await ports.failpoints.hit("rollback.after-rebounce");
+  await journal.append({ type: "undone", step: step.id, sha256: successor?.id ?? noSuccessor });
+  if (successor) reportProcessState(context, step, "returned");
+}
+
+interface RestoredProcess {
+  readonly step: RestartStep;
+  readonly instances: readonly ProcessInstance[];
+  readonly aroundStop: AroundStop | undefined;
+}
+
+/** Restarts the process. Returns undefined only if it cannot work with its files and does not come back promptly. */
+function restartAfterRestore(
+  context: RunContext,
+  live: LiveNodePorts,
+  { step, instances, aroundStop }: RestoredProcess,
+): Promise<ProcessInstance | undefined> {
+  const replacement = {
+    step,
+    before: instances.map((instance) => instance.id),
+    instances,
+    aroundStop,
+  };
+  return failsWithRestoredFiles(context, step)
+    ? restartWithoutRetry(context, live, replacement)
+    : replaceProcess(context, live, { ...replacement, help: createBackOffClearer(context, live, step) });
+}

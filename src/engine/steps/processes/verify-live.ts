@@ -1,0 +1,109 @@
+// Step kind `prove-live`: verifies the running node. It checks every listener and etcd, and creates and deletes an API object.
+import { AppError } from "../../../core/model/errors.ts";
+import type { VerifyLiveStep } from "../../../core/model/live-step.ts";
+import { makeReason } from "../../../core/model/reason.ts";
+import { sha256Hex } from "../../../core/pki/fingerprints.ts";
+import { canonicalJson } from "../../../core/plan/digest.ts";
+import type { LiveNodePorts } from "../../ports/live.ts";
+import {
+  checkSignal,
+  livePortsForStep,
+  eventNode,
+  type RunContext,
+  currentRunView,
+} from "../../run/run-context.ts";
+import { asAdmin } from "./admin-api.ts";
+import { verifyLeaders } from "./leader-election.ts";
+import {
+  checkProcessHealth,
+  type FailedLiveCheck,
+  checkServedCertificate,
+  pollUntilPassing,
+} from "./live-checks.ts";
+import { noteHeartbeats } from "./ready.ts";
+import { nothingToUndo, type StepHandler } from "../step-handler.ts";
+
+/** The last process may have only just become healthy, and a new API server needs time before it authorizes administrators. */
+const maxWaitMs = 60_000;
+
+export const verifyLiveHandler: StepHandler<VerifyLiveStep> = {
+  changesLive: false,
+  apply: verifyAll,
+  recover: verifyRemaining,
+  prepareUndo: nothingToUndo,
+};
+
+/** Runs the verifications that are not in the journal yet. Those recorded before a crash still count. */
+async function verifyRemaining(context: RunContext, steps: readonly VerifyLiveStep[]): Promise<void> {
+  const view = currentRunView(context);
+  await verifyAll(
+    context,
+    steps.filter(({ id }) => (view.steps.get(id)?.proof ?? null) === null),
+  );
+}
+
+async function verifyAll(context: RunContext, steps: readonly VerifyLiveStep[]): Promise<void> {
+  const { ports, journal, emit: tell } = context;
+  const last = steps.findLast(({ api }) => api !== null);
+  // Every process has been restarted, so the wait for the kubelets can overlap with the verification.
+  if (last !== undefined) await noteHeartbeats(context, ({ of }) => of === "cluster");
+  for (const step of steps) {
+    checkSignal(context);
+    await ports.failpoints.hit("run.before-prove-live");
+    const live = livePortsForStep(context, step);
+    const failure = await pollUntilPassing(
+      live,
+      maxWaitMs,
+      () => checkNode(context, live, step),
+      context.signal,
+    );
+    checkSignal(context);
+    if (failure) throw new AppError("live-proof-failed", { where: failure.where, reason: failure.reason });
+    const served = await Promise.all(step.demands.map(({ endpoint }) => live.probes.served(endpoint)));
+    tell({
+      type: "live-proved",
+      ...eventNode(context, step.id),
+      served: step.demands.map(({ id }) => id),
+      wrote: step.api !== null,
+    });
+    // Leadership is cluster-wide, so check it once, at the last node with API access.
+    if (step === last) await verifyLeaders(context, step);
+    await journal.append({ type: "proof", step: step.id, sha256: hashOf(served) });
+    tell({ type: "step-done", phase: "prove-live", step, changed: false });
+    await ports.failpoints.hit("run.after-prove-live");
+  }
+}
+
+function hashOf(value: unknown): string {
+  return sha256Hex(new TextEncoder().encode(canonicalJson(value)));
+}
+
+async function checkNode(
+  context: RunContext,
+  live: LiveNodePorts,
+  step: VerifyLiveStep,
+): Promise<FailedLiveCheck | null> {
+  const { access } = step;
+  const responses = await Promise.all([
+    ...step.demands.map((expectation) => checkServedCertificate(context, live, expectation)),
+    ...step.health.map(({ consumer, check }) =>
+      checkProcessHealth(context, live, { consumer, check, access }),
+    ),
+  ]);
+  return responses.find((response) => response !== null) ?? (await writeShortfall(context, live, step));
+}
+
+async function writeShortfall(
+  context: RunContext,
+  live: LiveNodePorts,
+  { api }: VerifyLiveStep,
+): Promise<FailedLiveCheck | null> {
+  if (api === null) return null;
+  const name = `perennial-proof-${context.run.toLowerCase()}`;
+  const failure = await asAdmin(context, api, (login) =>
+    live.api.writeFailure({ ...login, name }, context.signal),
+  );
+  if (failure === undefined)
+    return { what: "health", where: api.kubeconfig, reason: makeReason("{} is not there", "the kubeconfig") };
+  return failure === null ? null : { what: "health", where: "kube-apiserver", reason: failure };
+}
