@@ -21,8 +21,8 @@ export function blocksInField(field: Field): readonly PemBlock[] {
   );
 }
 
-/** Returns the new PEM of a block, or null to keep it. */
-export type BlockChange = (block: PemBlock) => Uint8Array | null;
+/** Returns the new PEM of a block, or null to keep it. `siblings` are all blocks of the same PEM text, in order. */
+export type BlockChange = (block: PemBlock, siblings: readonly PemBlock[]) => Uint8Array | null;
 
 /**
  * Applies `change` to the PEM blocks in a field of a Kubernetes API object, and returns the field's new value. All other bytes of
@@ -40,8 +40,8 @@ export function changeField(field: Field, change: BlockChange): string {
 }
 
 function changeBlocks(pem: Buffer, change: BlockChange): Buffer {
-  const changes = parsePem(pem).blocks.flatMap((block) => {
-    const replacement = change(block);
+  const changes = parsePem(pem).blocks.flatMap((block, _index, siblings) => {
+    const replacement = change(block, siblings);
     return replacement === null ? [] : [[block, replacement] as const];
   });
   return Buffer.from(replacePemBlocks(pem, new Map(changes)));

@@ -138,6 +138,14 @@ export interface DueLeaf {
   readonly isNamed: boolean;
 }
 
+/**
+ * Why a certificate in a Kubernetes API object cannot be reissued:
+ * - `managed`: a controller or a GitOps tool would overwrite the new certificate.
+ * - `no-key`: the object lacks the private key, or the key is encrypted.
+ * - `intermediate`: the certificate is itself a CA.
+ */
+export type ReissueObstacle = "not-secret" | "managed" | "immutable" | "no-key" | "intermediate";
+
 export interface StaleWorkload {
   readonly workload: Workload;
   /** The updated objects that the workload loads, as formatted by `formatObjectName`. */
