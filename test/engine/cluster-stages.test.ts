@@ -8,6 +8,7 @@ import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { manyScene } from "../support/multi-node-plans.ts";
+import { parsePod } from "../../src/drivers/kubernetes/resources/pods.ts";
 
 const workload: Workload = { namespace: "apps", kind: "deployment", name: "web", hasEmptyDir: false };
 
@@ -28,7 +29,15 @@ const stage: Stage = {
 it("is rolled back node by node after its stage has restarted a workload", async () => {
   const { many, plan, before } = manyScene({ expired: false });
   const restarted: Workload[] = [];
-  const pod = { workload, uid: "1", createdAt: 0, objects: [], mountsCa: false, caLoadedAt: null };
+  const pod = {
+    ...parsePod({}),
+    workload,
+    uid: "1",
+    createdAt: 0,
+    objects: [],
+    mountsCa: false,
+    caLoadedAt: null,
+  };
   const api: ClusterApi = {
     scan: async () => {},
     scanCustom: async () => [],

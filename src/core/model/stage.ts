@@ -158,7 +158,7 @@ export interface StaleWorkload {
   readonly loopbackNotAfter?: number;
   /** When the outdated certificate in the workload's memory expires, or null if that is unknown. */
   readonly failsAt: number | null;
-  /** `needs-naming`: see `mustBeNamed`. `not-published`: a new pod would get the old CA certificate again. */
+  /** `needs-naming`: see `findNamingReason`. `not-published`: a new pod would get the old CA certificate again. */
   readonly verdict: "restart" | "not-selected" | "needs-naming" | "not-published";
 }
 

@@ -1,8 +1,11 @@
 // Converts a workload to a pod manifest, so that the code for static pods can read it. Secret and ConfigMap volumes become
 // hostPath volumes whose paths identify those objects.
-import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
-import { readGeneratedConfiguration } from "./etcd-containers.ts";
+import type { IDeployment } from "kubernetes-models/apps/v1/Deployment";
+import type { Json } from "../../core/model/untrusted-json.ts";
+import { readGeneratedConfiguration } from "./resources/etcd-containers.ts";
 import { type DataObjectKind, type ObjectPath, formatHostedPath } from "./paths.ts";
+import { type ContainerSpec, listVolumeObjects, type PodSpec, type Volume } from "./resources/pod-spec.ts";
+import { parseWorkloadFields } from "./resources/workloads.ts";
 
 /** Returns the keys of a Secret or ConfigMap; empty if it is absent or unreadable. */
 export type ListObjectKeys = (object: {
@@ -26,17 +29,18 @@ export async function buildWorkloadPod(
   path: ObjectPath,
   keysOf: ListObjectKeys,
 ): Promise<Json> {
-  const template = objectOrEmpty(objectOrEmpty(workload["spec"])["template"]);
-  const spec = objectOrEmpty(template["spec"]);
-  const claims = readClaimNames(workload).map((name) => ({
+  const { template, volumeClaimTemplates } = parseWorkloadFields(workload).spec;
+  const { spec } = template;
+  // The manifest keeps every field of the containers and volumes, including those that the schema drops.
+  const original = (workload as Partial<IDeployment>).spec?.template?.spec;
+  const claims = volumeClaimTemplates.map(({ metadata: { name } }) => ({
     name,
     persistentVolumeClaim: { claimName: name },
   }));
-  const volumes: readonly Json[] = [...arrayOrEmpty(spec["volumes"]).map(objectOrEmpty), ...claims];
   const mounted = new Map<string, readonly Mounted[]>();
-  for (const volume of volumes) {
+  for (const volume of spec.volumes) {
     const files = await filesOf(volume, path.namespace, keysOf);
-    if (files !== null) mounted.set(stringOrEmpty(volume["name"]), files);
+    if (files !== null) mounted.set(volume.name, files);
   }
   const shown = [...new Set([...mounted.values()].flat().map((one) => one.path))];
   return {
@@ -45,83 +49,63 @@ export async function buildWorkloadPod(
     metadata: {
       name: path.name,
       namespace: path.namespace,
-      labels: objectOrEmpty(objectOrEmpty(template["metadata"])["labels"]),
+      labels: template.metadata.labels,
     },
     spec: {
-      hostNetwork: spec["hostNetwork"] === true,
-      containers: arrayOrEmpty(spec["containers"]).map((container) =>
-        withMounts(withGeneratedFlags(objectOrEmpty(container), spec), mounted),
-      ),
+      hostNetwork: spec.hostNetwork,
+      containers: spec.containers.map((container, index) => ({
+        ...original?.containers[index],
+        ...generatedCommand(container, spec),
+        volumeMounts: convertMounts(container, mounted),
+      })),
       volumes: [
-        ...volumes.filter((volume) => !mounted.has(stringOrEmpty(volume["name"]))),
+        ...[...(original?.volumes ?? []), ...claims].filter((volume) => !mounted.has(volume.name)),
         ...shown.map((one) => ({ name: one, hostPath: { path: one } })),
       ],
     },
   };
 }
 
-/**
- * Returns the names of a StatefulSet's volumeClaimTemplates. The pod template mounts these claims without listing them under
- * `volumes`.
- */
-export function readClaimNames({ spec }: Json): readonly string[] {
-  const claims = arrayOrEmpty(objectOrEmpty(spec)["volumeClaimTemplates"]).map(objectOrEmpty);
-  return claims.map(({ metadata }) => stringOrEmpty(objectOrEmpty(metadata)["name"]));
-}
-
 /** Replaces etcd's `--config-file` flag with the file's settings as flags, if that file exists only inside the pod. */
-function withGeneratedFlags(container: Json, podSpec: Json): Json {
+function generatedCommand(container: ContainerSpec, podSpec: PodSpec): Json {
   const flags = [...readGeneratedConfiguration(container, podSpec)].map(
     ([name, value]) => `--${name}=${value}`,
   );
-  return flags.length === 0 ? container : { ...container, command: ["etcd"], args: flags };
+  return flags.length === 0 ? {} : { command: ["etcd"], args: flags };
 }
 
-function withMounts(container: Json, mounted: ReadonlyMap<string, readonly Mounted[]>): Json {
-  const volumeMounts = arrayOrEmpty(container["volumeMounts"])
-    .map(objectOrEmpty)
-    .flatMap((mount): readonly Json[] => {
-      const files = mounted.get(stringOrEmpty(mount["name"]));
-      if (files === undefined) return [mount];
-      const [at, only] = [stringOrEmpty(mount["mountPath"]), stringOrEmpty(mount["subPath"])];
-      if (only !== "")
-        return files.flatMap(({ file, path }) => (file === only ? [{ name: path, mountPath: at }] : []));
-      return files.map(({ file, path }) => ({
-        name: path,
-        mountPath: file === "" ? at : `${at.replace(/\/$/, "")}/${file}`,
-      }));
-    });
-  return { ...container, volumeMounts };
+function convertMounts(
+  { volumeMounts }: ContainerSpec,
+  mounted: ReadonlyMap<string, readonly Mounted[]>,
+): readonly Json[] {
+  return volumeMounts.flatMap(({ name, mountPath: at, subPath: only, readOnly }): readonly Json[] => {
+    const files = mounted.get(name);
+    if (files === undefined)
+      return [{ name, mountPath: at, ...(only !== "" && { subPath: only }), ...(readOnly && { readOnly }) }];
+    if (only !== "")
+      return files.flatMap(({ file, path }) => (file === only ? [{ name: path, mountPath: at }] : []));
+    return files.map(({ file, path }) => ({
+      name: path,
+      mountPath: file === "" ? at : `${at.replace(/\/$/, "")}/${file}`,
+    }));
+  });
 }
 
 /** Returns the files of a volume; null if it is not backed by a Secret or ConfigMap. */
 async function filesOf(
-  volume: Json,
+  volume: Volume,
   namespace: string,
   keysOf: ListObjectKeys,
 ): Promise<readonly Mounted[] | null> {
-  const sources =
-    "projected" in volume ? arrayOrEmpty(objectOrEmpty(volume["projected"])["sources"]) : [volume];
-  const objects = sources.map(objectOrEmpty).flatMap((source) => {
-    const [secret, configMap] = [objectOrEmpty(source["secret"]), objectOrEmpty(source["configMap"])];
-    return [
-      {
-        kind: "secrets" as const,
-        name: stringOrEmpty(secret["secretName"]) || stringOrEmpty(secret["name"]),
-        said: secret,
-      },
-      { kind: "configmaps" as const, name: stringOrEmpty(configMap["name"]), said: configMap },
-    ].filter(({ name }) => name !== "");
-  });
+  const objects = listVolumeObjects(volume);
   if (objects.length === 0) return null;
   const files = await Promise.all(
-    objects.map(async ({ kind, name, said }): Promise<readonly Mounted[]> => {
+    objects.map(async ({ kind, name, items }): Promise<readonly Mounted[]> => {
       const object = { namespace, kind, name };
-      const items = arrayOrEmpty(said["items"]).map(objectOrEmpty);
       if (items.length > 0)
         return items.map((item) => ({
-          file: stringOrEmpty(item["path"]),
-          path: formatHostedPath(object, stringOrEmpty(item["key"])),
+          file: item.path,
+          path: formatHostedPath(object, item.key),
         }));
       const keys = await keysOf(object);
       // Mount the whole object too, because a flag may refer to a key that does not exist.

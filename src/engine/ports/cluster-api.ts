@@ -1,9 +1,10 @@
 // The interface for updating Kubernetes API objects and restarting workloads after the nodes' certificates have changed.
 import type { ApiObject, CustomResource, Field, ObjectRef } from "../../core/model/api-object.ts";
-import type { PodInputs, PublishedCa, Workload } from "../../core/model/ca-copies.ts";
+import type { PublishedCa, Workload } from "../../core/model/ca-copies.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import type { ApiPlace, ObjectSelector, UncheckedItem } from "../../core/model/stage.ts";
 import type { Timer } from "./live.ts";
+import type { Pod } from "../../core/model/cluster/pod.ts";
 
 export interface ObjectQuery extends ObjectSelector {
   /** A field selector that the API server evaluates. */
@@ -35,7 +36,8 @@ export interface ClusterApi {
   read(object: ObjectRef): Promise<ApiObject | null>;
   /** Replaces the fields in one write. Returns false, with nothing written, if the object has changed since it was read. */
   write(object: ApiObject, fields: readonly Field[]): Promise<boolean>;
-  listPods(): Promise<{ readonly pods: readonly PodInputs[]; readonly published: readonly PublishedCa[] }>;
+  /** Static, terminating and completed pods are excluded. */
+  listPods(): Promise<{ readonly pods: readonly Pod[]; readonly published: readonly PublishedCa[] }>;
   /** Returns when the in-memory certificate of each aggregated API server in the namespace expires, by the UID of its pod. */
   readLoopbacks(namespace: string): Promise<ReadonlyMap<string, number>>;
   /**

@@ -1,5 +1,5 @@
 // Advice for outdated certificate copies in Kubernetes API objects, and for workloads that still use an old certificate.
-import { formatWorkload, mustBeNamed, type Workload } from "../../core/model/ca-copies.ts";
+import { formatWorkload, findNamingReason, type Workload } from "../../core/model/cluster/workload.ts";
 import type { StaleCopy } from "../../core/model/stage.ts";
 import { workloadRemedy } from "../../core/plan/copies/remedies.ts";
 import { flags } from "../flags.ts";
@@ -15,7 +15,7 @@ const maxSeparate = 5;
 /** Returns the suggested action that restarts `workloads`, with a warning if a restart may lose data. */
 export function restartNamed(workloads: readonly Workload[], tool: Tool): Action {
   const options = workloads.map((one) => `${flags.restart} ${shellQuote(formatWorkload(one))}`);
-  const mayLoseData = workloads.some(mustBeNamed);
+  const mayLoseData = workloads.some((one) => findNamingReason(one) !== null);
   return run(mayLoseData ? "restart-named-pods" : "restart-workload", tool(["renew", ...options].join(" ")));
 }
 

@@ -2,7 +2,7 @@
 import { createPrivateKey, createPublicKey } from "node:crypto";
 import { beforeAll, describe, expect, it } from "vitest";
 import { tryParseObjectName } from "../../../src/core/model/api-object.ts";
-import type { PodInputs, Workload } from "../../../src/core/model/ca-copies.ts";
+import type { Workload } from "../../../src/core/model/ca-copies.ts";
 import type { Json } from "../../../src/core/model/untrusted-json.ts";
 import type { StaleCopy, WorkloadRule } from "../../../src/core/model/stage.ts";
 import { parseCertificate } from "../../../src/core/pki/certificate.ts";
@@ -28,6 +28,8 @@ import {
 } from "../../../src/lab/lab-issuer.ts";
 import { surveyLines } from "../../../src/report/stage-text.ts";
 import { day, expired, now, valid, years } from "../../support/machine-time.ts";
+import type { Pod } from "../../../src/core/model/cluster/pod.ts";
+import { parsePod } from "../../../src/drivers/kubernetes/resources/pods.ts";
 
 const identity = { commonName: "etcd-client", organizations: ["readers"], usages: ["clientAuth"] };
 const made = {} as { ca: LabPair; current: LabPair; old: LabPair; sources: CopySources };
@@ -196,14 +198,15 @@ describe("a pod that holds the old CA", () => {
   function decide(
     workload: Partial<Workload>,
     rule: Partial<WorkloadRule> = {},
-    change: Partial<PodInputs> = {},
+    change: Partial<Pod> = {},
     copies: readonly StaleCopy[] = [],
   ) {
     const ca = {
       ...toSource("ca", made.ca),
       replaces: { sha256: sha256Hex(new Uint8Array()), notAfter: now + day },
     };
-    const pod: PodInputs = {
+    const pod: Pod = {
+      ...parsePod({}),
       workload: { kind: "deployment", namespace: "shop", name: "web", hasEmptyDir: false, ...workload },
       uid: "1",
       createdAt: now - 20 * day,

@@ -1,14 +1,10 @@
 // Decides which outdated API objects a stage of a run updates, and which workloads it restarts.
 import { hashFields } from "../../codec/object-field.ts";
-import { type ApiObject, type FieldRef, formatObjectName, isSameObject } from "../../model/api-object.ts";
-import {
-  formatWorkload,
-  mustBeNamed,
-  type PodInputs,
-  type PublishedCa,
-  type Workload,
-  workloadObject,
-} from "../../model/ca-copies.ts";
+import { type ApiObject, type FieldRef, formatObjectName } from "../../model/api-object.ts";
+import type { PublishedCa } from "../../model/ca-copies.ts";
+import type { Pod } from "../../model/cluster/pod.ts";
+import { groupByWorkload } from "../../model/cluster/workload.ts";
+import { isNamedWorkload, selectRestart } from "../../policy/restart/select-restart.ts";
 import type { CopyRule, StaleCopy, StaleWorkload, WorkloadRule } from "../../model/stage.ts";
 import { isUnpublished } from "../../policy/verify/api-copies.ts";
 import { availableSince } from "../../policy/verify/old-ca.ts";
@@ -74,7 +70,7 @@ function findObstacle(object: ApiObject, replaceable: number): StaleCopy["verdic
 }
 
 export interface RunningPods {
-  readonly pods: readonly PodInputs[];
+  readonly pods: readonly Pod[];
   readonly published: readonly PublishedCa[];
   /** The expiry dates of in-memory serving certificates that are due, by the pod's UID. */
   readonly loopbacks: ReadonlyMap<string, number>;
@@ -105,11 +101,11 @@ export function selectWorkloads(input: WorkloadInput): readonly FoundWorkload[] 
   const published = new Map(running.published.map((one) => [one.namespace, one]));
   return groupByWorkload(running.pods).flatMap(({ workload, pods }): readonly FoundWorkload[] => {
     const unpublished = late.find(({ object }) => object.namespace === workload.namespace);
-    const hasOldCa = (pod: PodInputs): boolean =>
+    const hasOldCa = (pod: Pod): boolean =>
       ca !== undefined &&
       pod.mountsCa &&
       (unpublished !== undefined || mayHoldOldCa(pod, ca, published.get(workload.namespace)));
-    const isNamed = rule.named.some((name) => isSameObject(name, workloadObject(workload)));
+    const isNamed = isNamedWorkload(workload, rule.named);
     const stale = pods.filter(
       (pod) =>
         isNamed ||
@@ -140,7 +136,7 @@ export function selectWorkloads(input: WorkloadInput): readonly FoundWorkload[] 
 /** The kubelet refreshes a volume at its next sync of the pod, so a container that restarts until then loads the old content again. */
 const volumeDelayMs = 2 * 60_000;
 
-function mayHoldOldCa(pod: PodInputs, ca: CopySource, published: PublishedCa | undefined): boolean {
+function mayHoldOldCa(pod: Pod, ca: CopySource, published: PublishedCa | undefined): boolean {
   if (isPending(ca)) return true;
   const since = availableSince(ca.certificate, published);
   if (pod.createdAt >= since) return false;
@@ -153,30 +149,8 @@ export function decideRestart(
   { oldCa }: WorkloadRule,
   isPublished: boolean,
 ): StaleWorkload["verdict"] {
-  const { kind, namespace } = found.workload;
   if (found.isNamed) return "restart";
-  if (mustBeNamed(found.workload)) return "needs-naming";
-  if (found.loads.length > 0 || found.hasOldLoopback) return "restart";
-  if (!isPublished) return "not-published";
-  return oldCa === "all" || (namespace === "kube-system" && kind !== "statefulset")
-    ? "restart"
-    : "not-selected";
-}
-
-/**
- * Groups pods by workload. A workload counts as having an emptyDir if any of its pods does, because pods may differ during
- * a rollout.
- */
-function groupByWorkload(
-  all: readonly PodInputs[],
-): readonly { readonly workload: Workload; readonly pods: readonly PodInputs[] }[] {
-  const groups = new Map<string, { workload: Workload; readonly pods: PodInputs[] }>();
-  for (const pod of all) {
-    const key = formatWorkload(pod.workload);
-    const group = groups.get(key) ?? { workload: pod.workload, pods: [] };
-    if (pod.workload.hasEmptyDir) group.workload = pod.workload;
-    group.pods.push(pod);
-    groups.set(key, group);
-  }
-  return [...groups.values()];
+  const loadsUpdated = found.loads.length > 0 || found.hasOldLoopback;
+  const verdict = selectRestart(found.workload, { named: [], others: oldCa }, { loadsUpdated });
+  return isPublished || loadsUpdated || verdict === "needs-naming" ? verdict : "not-published";
 }

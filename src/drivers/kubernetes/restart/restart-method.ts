@@ -2,9 +2,10 @@
 import { isAppError } from "../../../core/model/errors.ts";
 import { type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 import type { KubeClient } from "../client/client.ts";
-import { type EtcdContainer, findEtcdContainers } from "../etcd-containers.ts";
+import type { EtcdContainer } from "../../../core/model/cluster/pod.ts";
 import type { ObjectPath } from "../paths.ts";
-import { readClaimNames } from "../pod-of-workload.ts";
+import { parsePod } from "../resources/pods.ts";
+import { parseController } from "../resources/workloads.ts";
 import { isActive, isOnDelete, isReady, readTemplateSpec } from "../pods.ts";
 
 /** A workload and its pods, read together. */
@@ -52,8 +53,8 @@ export function readPartition({ spec }: Json): number {
 /** Finds the etcd containers in the template and in the pods, which may have been created from an older template. */
 function findEtcd({ object, pods }: WorkloadState): readonly EtcdContainer[] {
   return [
-    ...findEtcdContainers(readTemplateSpec(object), readClaimNames(object)),
-    ...pods.filter(isActive).flatMap(({ spec }) => findEtcdContainers(objectOrEmpty(spec))),
+    ...parseController("statefulset", object).template.etcd,
+    ...pods.filter(isActive).flatMap((pod) => parsePod(pod).etcd),
   ];
 }
 

@@ -1,0 +1,173 @@
+// Parses and reads pods.
+import type { IPod } from "kubernetes-models/v1/Pod";
+import type { Pod, PodContainer } from "../../../core/model/cluster/pod.ts";
+import type { Workload } from "../../../core/model/cluster/workload.ts";
+import type { KubeClient, KubeListOptions } from "../client/client.ts";
+import { allContainers, listVolumeObjects, podSpec } from "./pod-spec.ts";
+import { findMarks, toPodTemplate } from "./pod-template.ts";
+import { findRestartRisks } from "./restart-risks.ts";
+import * as s from "./schema.ts";
+
+/** The ConfigMap in which each namespace gets the cluster CA. */
+export const rootCa = "kube-root-ca.crt";
+
+const statuses = s.list(
+  s.object({
+    name: s.text,
+    image: s.text,
+    imageID: s.text,
+    restartCount: s.count,
+    state: s.object({
+      running: s.objectOrNull({ startedAt: s.time }),
+      waiting: s.object({ reason: s.text }),
+      terminated: s.object({ exitCode: s.count }),
+    }),
+    lastState: s.object({ terminated: s.object({ startedAt: s.time }) }),
+  }),
+);
+
+const parseFields = s.parser<IPod>()(
+  s.object({
+    metadata: s.metadata,
+    spec: podSpec,
+    status: s.object({
+      phase: s.text,
+      conditions: s.conditions,
+      initContainerStatuses: statuses,
+      containerStatuses: statuses,
+    }),
+  }),
+);
+type PodFields = ReturnType<typeof parseFields>;
+
+/** Parses a pod. `mountsCa` ignores service account token Secrets; see {@link parsePodWithTokens}. */
+export function parsePod(item: unknown): Pod {
+  return parsePodWithTokens(item, new Set());
+}
+
+/** `tokens` lists the service account token Secrets as `NAMESPACE/NAME`. They also contain the cluster CA. */
+export function parsePodWithTokens(item: unknown, tokens: ReadonlySet<string>): Pod {
+  const fields = parseFields(item);
+  const { metadata, spec, status } = fields;
+  const { namespace, name, uid, deletionTimestamp: deletedAt } = metadata;
+  const template = toPodTemplate(fields, namespace);
+  const containers = [...toContainers(fields, true), ...toContainers(fields, false)];
+  const caUsers = findCaUsers(fields, tokens);
+  const isActive = deletedAt === null && status.phase !== "Failed" && status.phase !== "Succeeded";
+  const scheduled = status.conditions.find(({ type }) => type === "PodScheduled");
+  return {
+    workload: { namespace, ...findRestartRisks(spec, template), ...findController(fields) },
+    namespace,
+    name,
+    uid,
+    createdAt: metadata.creationTimestamp ?? 0,
+    deletedAt,
+    phase: status.phase,
+    isActive,
+    isStatic: "kubernetes.io/config.mirror" in metadata.annotations,
+    isReady: status.conditions.some((one) => one.type === "Ready" && one.status === "True"),
+    schedulingFailure: isActive && scheduled?.reason === "Unschedulable" ? scheduled.message : "",
+    containers,
+    namedPorts: [...spec.containers, ...spec.initContainers]
+      .flatMap(({ ports }) => ports.filter((one) => one.name !== ""))
+      .map((one) => ({ name: one.name, port: one.containerPort })),
+    startedAt: oldestStart(containers.filter(({ role }) => role !== "init")),
+    mountsCa: caUsers.length > 0,
+    caLoadedAt: oldestStart(containers.filter((one) => caUsers.includes(one.name))),
+    marks: findMarks(metadata.annotations),
+    ...template,
+  };
+}
+
+function toContainers({ spec, status }: PodFields, isInit: boolean): readonly PodContainer[] {
+  const specs = isInit ? spec.initContainers : spec.containers;
+  return (isInit ? status.initContainerStatuses : status.containerStatuses).map(
+    ({ name, image, imageID, restartCount, state, lastState }) => {
+      const index = specs.findIndex((one) => one.name === name);
+      const initRole = specs[index]?.restartPolicy === "Always" ? "sidecar" : "init";
+      // During the back-off, the 1.34 kubelet mostly reports a container as terminated, not waiting.
+      const keepsFailing =
+        state.waiting.reason === "CrashLoopBackOff" || (state.terminated.exitCode !== 0 && restartCount >= 2);
+      return {
+        name,
+        role: isInit ? initRole : "main",
+        index,
+        image: specs[index]?.image || image,
+        // dockershim puts docker-pullable:// or docker:// in front.
+        imageId: imageID.replace(/^[\w-]+:\/\//, ""),
+        restarts: restartCount,
+        isRunning: state.running !== null,
+        startedAt: state.running?.startedAt ?? null,
+        lastStartedAt: lastState.terminated.startedAt,
+        waitingReason: state.waiting.reason,
+        isCrashLooping: keepsFailing && status.phase !== "Failed",
+      };
+    },
+  );
+}
+
+export function oldestStart(containers: readonly PodContainer[]): number | null {
+  const starts = containers.flatMap(({ startedAt }) => startedAt ?? []);
+  return starts.length === 0 ? null : Math.min(...starts);
+}
+
+/** Returns the names of the containers that mount the cluster CA. */
+function findCaUsers({ metadata, spec }: PodFields, tokens: ReadonlySet<string>): readonly string[] {
+  const volumes = spec.volumes.filter((volume) =>
+    listVolumeObjects(volume).some(({ kind, name }) =>
+      kind === "secrets" ? tokens.has(`${metadata.namespace}/${name}`) : name === rootCa,
+    ),
+  );
+  return allContainers(spec)
+    .filter(({ volumeMounts }) => volumeMounts.some(({ name }) => volumes.some((one) => one.name === name)))
+    .map(({ name }) => name);
+}
+
+function findController({
+  metadata,
+  spec,
+}: PodFields): Pick<Workload, "kind" | "name" | "owner" | "runsOnce"> {
+  const owner = metadata.ownerReferences.find(({ controller }) => controller);
+  // A Node owns the mirror of a static pod, and does not restart the pod when the mirror is deleted.
+  if (owner === undefined || owner.kind === "Node") return { kind: "pod", name: metadata.name };
+  const { apiVersion, kind, name } = owner;
+  // Other API groups have kinds of the same names, which kubectl rollout does not restart.
+  if (apiVersion.startsWith("apps/")) {
+    if (kind === "DaemonSet") return { kind: "daemonset", name };
+    if (kind === "StatefulSet") return { kind: "statefulset", name };
+    // A Deployment names its ReplicaSets NAME-HASH.
+    const suffix = `-${metadata.labels["pod-template-hash"] ?? ""}`;
+    if (kind === "ReplicaSet" && name.endsWith(suffix))
+      return { kind: "deployment", name: name.slice(0, -suffix.length) };
+  }
+  return {
+    kind: "pod",
+    name: metadata.name,
+    owner: { kind, name },
+    ...(spec.restartPolicy !== "Always" && { runsOnce: true }),
+  };
+}
+
+export function podPath({ namespace, name }: Pick<Pod, "namespace" | "name">): string {
+  return `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}`;
+}
+
+export async function readPod(client: KubeClient, pod: Pick<Pod, "namespace" | "name">): Promise<Pod | null> {
+  const item = await client.get(podPath(pod));
+  return item && parsePod(item);
+}
+
+/** Lists the pods of a namespace, or of the cluster if it is null. Only one page of unparsed objects is in memory at a time. */
+export async function listPods(
+  client: KubeClient,
+  namespace: string | null,
+  { tokens = new Set(), ...options }: KubeListOptions & { readonly tokens?: ReadonlySet<string> } = {},
+): Promise<readonly Pod[]> {
+  const path = namespace === null ? "/api/v1/pods" : `/api/v1/namespaces/${namespace}/pods`;
+  // Pods repeat if the list expires and starts again.
+  const pods = new Map<string, Pod>();
+  for await (const page of client.pages(path, options))
+    for (const pod of page.map((item) => parsePodWithTokens(item, tokens)))
+      pods.set(`${pod.namespace}/${pod.name}`, pod);
+  return [...pods.values()];
+}
