@@ -77,7 +77,7 @@ export async function dryRunPlan(session: Session, plan: Plan, options: RunOptio
   await refuseWhileOpen(session, plan);
   await checkClockForRun(session, plan, options);
   if (plan.repair) {
-    const { checkRepair } = await import("../../engine/repair/check-repair.ts");
+    const { checkRepair } = await import("../../engine/steps/repair/check-repair.ts");
     return withPlan(session, plan, async (ports) => {
       await preflightState(session, plan, ports);
       await checkRepair(ports, plan);

@@ -44,7 +44,7 @@ type RestartFailure = ErrorParams["rebounce-failed"]["failures"][number];
  *   `rebounce-failed`; the errors of the store and the state directory
  */
 export async function undoRun(context: RunContext, cause: UndoCause): Promise<UndoReport> {
-  if (context.plan.repair) return (await import("../repair/undo-repair.ts")).undoRepair(context, cause);
+  if (context.plan.repair) return (await import("../steps/repair/undo-repair.ts")).undoRepair(context, cause);
   const { ports, journal, run, emit: tell } = context;
   const undos: GroupUndo[] = [];
   const stages: UndoneStages[] = [];
@@ -97,7 +97,7 @@ function restartedIn(context: RunContext): readonly string[] | null {
  */
 export async function checkUndo(context: RunContext, cause: UndoCause): Promise<void> {
   if (context.plan.repair)
-    return void (await (await import("../repair/undo-repair.ts")).checkRepairUndo(context));
+    return void (await (await import("../steps/repair/undo-repair.ts")).checkRepairUndo(context));
   const undos: GroupUndo[] = [];
   try {
     await prepareAll(context, cause, undos);

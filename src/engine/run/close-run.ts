@@ -7,7 +7,7 @@ import { stageSteps } from "../../core/plan/steps.ts";
 import { isOpen } from "../journal/derive-run.ts";
 import { openRun } from "./open-run.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
-import { removeIssuedKeys } from "../repair/issued-files.ts";
+import { removeIssuedKeys } from "../steps/repair/issued-files.ts";
 import { createContext, type RunOptions, createEventReporter } from "./run-context.ts";
 import { updateCopies } from "../journal/update-copies.ts";
 import { withLock } from "../lock/with-lock.ts";
@@ -43,7 +43,7 @@ export function closeRun(
       }
       const context = createContext(ports, options, { ...opened, lock });
       if (opened.plan.repair && ports.repairApi)
-        await (await import("../repair/stopped-repair.ts")).releaseRepair(context);
+        await (await import("../steps/repair/stopped-repair.ts")).releaseRepair(context);
       await removeIssuedKeys(context);
       await opened.journal.append({ type: "run-ended", outcome: "closed" });
       await updateCopies(context);

@@ -9,7 +9,7 @@ import { isForwardOnly } from "../../core/model/key-rotation.ts";
 import { listRestartSteps } from "../../core/plan/steps.ts";
 import { findFailedStep } from "./failed-step.ts";
 import { openJournal } from "../journal/journal.ts";
-import { removeIssuedKeys } from "../repair/issued-files.ts";
+import { removeIssuedKeys } from "../steps/repair/issued-files.ts";
 import { checkWorkers } from "./roll.ts";
 import { zeroSecrets, currentRunView, type RunContext } from "./run-context.ts";
 import { runPhases } from "./run-phases.ts";
@@ -25,7 +25,7 @@ import { updateCopies } from "../journal/update-copies.ts";
 
 /** Executes a run to its end. Failures are reported in the result instead of being thrown. */
 export async function drive(context: RunContext, mode: DriveMode): Promise<RunResult> {
-  if (context.plan.repair) return (await import("../repair/drive-repair.ts")).driveRepair(context);
+  if (context.plan.repair) return (await import("../steps/repair/drive-repair.ts")).driveRepair(context);
   try {
     if (!currentRunView(context).areNodesDone) await runNodes(context, mode);
     await runStages(context);

@@ -42,7 +42,7 @@ export async function runPlan(ports: EnginePorts, plan: Plan, options: RunOption
     const { found, differences } = await readGuards(ports.store, plan.guards, options.signal);
     if (differences.length > 0) throw await staleError(ports, plan, differences);
     if (plan.repair) {
-      const changed = await (await import("../repair/check-repair.ts")).readRepairGuards(ports, plan);
+      const changed = await (await import("../steps/repair/check-repair.ts")).readRepairGuards(ports, plan);
       if (changed.length > 0) throw await staleError(ports, plan, changed);
     }
     await ports.failpoints.hit("run.after-guards");

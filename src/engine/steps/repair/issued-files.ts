@@ -1,8 +1,8 @@
 // The files in the run's directory that hold what a repair has issued. The key is kept only until its Secret has it.
-import { AppError } from "../../core/model/errors.ts";
-import { allSteps } from "../../core/plan/steps.ts";
-import { runDirectory } from "../journal/journal.ts";
-import { nodeOf, type RunContext } from "../run/run-context.ts";
+import { AppError } from "../../../core/model/errors.ts";
+import { allSteps } from "../../../core/plan/steps.ts";
+import { runDirectory } from "../../journal/journal.ts";
+import { nodeOf, type RunContext } from "../../run/run-context.ts";
 
 export type IssuedOutput = "certificate" | "key" | "ca";
 

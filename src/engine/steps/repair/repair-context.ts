@@ -1,15 +1,15 @@
 // Helpers that the steps of a repair share.
-import { isSameObject } from "../../core/model/api-object.ts";
-import { AppError } from "../../core/model/errors.ts";
-import type { Reason } from "../../core/model/reason.ts";
-import type { RepairProgress } from "../../core/model/repair-event.ts";
-import type { EditObjectStep, ReloadBackendStep, RepairStep } from "../../core/model/repair.ts";
-import { listRepairSteps } from "../../core/plan/repair/to-plan.ts";
-import type { Plan } from "../../core/model/plan.ts";
-import type { StepRecord } from "../journal/derive-run.ts";
-import type { EnginePorts } from "../ports/engine-ports.ts";
-import type { RepairApi } from "../ports/repair-api.ts";
-import { checkSignal, currentRunView, type RunContext } from "../run/run-context.ts";
+import { isSameObject } from "../../../core/model/api-object.ts";
+import { AppError } from "../../../core/model/errors.ts";
+import type { Reason } from "../../../core/model/reason.ts";
+import type { RepairProgress } from "../../../core/model/repair-event.ts";
+import type { EditObjectStep, ReloadBackendStep, RepairStep } from "../../../core/model/repair.ts";
+import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
+import type { Plan } from "../../../core/model/plan.ts";
+import type { StepRecord } from "../../journal/derive-run.ts";
+import type { EnginePorts } from "../../ports/engine-ports.ts";
+import type { RepairApi } from "../../ports/repair-api.ts";
+import { checkSignal, currentRunView, type RunContext } from "../../run/run-context.ts";
 
 /** @throws AppError `step-failed` if the command has access only to files */
 export function repairApi({ ports }: { readonly ports: Pick<EnginePorts, "repairApi"> }): RepairApi {

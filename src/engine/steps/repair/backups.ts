@@ -1,26 +1,26 @@
 // Saves and reads the old values of the fields that a repair edits. Each backup is a patch for
 // `kubectl patch --type json --patch-file`.
-import { formatObjectName, isSameObject } from "../../core/model/api-object.ts";
-import type { Plan } from "../../core/model/plan.ts";
-import type { EditObjectStep } from "../../core/model/repair.ts";
-import type { ExpiredBackupCertificate } from "../../core/model/rollback-impact.ts";
-import { type Json, tryParseJsonBytes } from "../../core/model/untrusted-json.ts";
-import { isExpired } from "../../core/model/validity.ts";
-import { sha256Hex } from "../../core/pki/fingerprints.ts";
+import { formatObjectName, isSameObject } from "../../../core/model/api-object.ts";
+import type { Plan } from "../../../core/model/plan.ts";
+import type { EditObjectStep } from "../../../core/model/repair.ts";
+import type { ExpiredBackupCertificate } from "../../../core/model/rollback-impact.ts";
+import { type Json, tryParseJsonBytes } from "../../../core/model/untrusted-json.ts";
+import { isExpired } from "../../../core/model/validity.ts";
+import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import {
   decodeBase64Value,
   type FieldValues,
   formatApiAddress,
   valuesInPatch,
-} from "../../core/plan/repair/object-values.ts";
-import { allSteps } from "../../core/plan/steps.ts";
-import { certificatesIn } from "../../core/policy/observe.ts";
-import type { RunView } from "../journal/derive-run.ts";
-import type { StoredRun } from "../rollback/expired-before.ts";
-import { runDirectory } from "../journal/journal.ts";
-import { nodeOf, type RunContext } from "../run/run-context.ts";
-import { readBackupFile } from "../rollback/undo-swaps.ts";
-import { updateCopies } from "../journal/update-copies.ts";
+} from "../../../core/plan/repair/object-values.ts";
+import { allSteps } from "../../../core/plan/steps.ts";
+import { certificatesIn } from "../../../core/policy/observe.ts";
+import type { RunView } from "../../journal/derive-run.ts";
+import type { StoredRun } from "../../rollback/expired-before.ts";
+import { runDirectory } from "../../journal/journal.ts";
+import { nodeOf, type RunContext } from "../../run/run-context.ts";
+import { readBackupFile } from "../../rollback/undo-swaps.ts";
+import { updateCopies } from "../../journal/update-copies.ts";
 import { listEdits } from "./repair-context.ts";
 
 /** Returns the key of a step's backup in the journal. The purpose is appended if the object has several backups. */

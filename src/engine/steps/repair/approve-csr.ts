@@ -1,9 +1,9 @@
 // Step kind `approve-csr`: reviews the CSR of a kubelet again, approves it, and waits for the certificate.
-import { makeReason, type Reason } from "../../core/model/reason.ts";
-import type { ApproveCsrStep } from "../../core/model/repair.ts";
-import { csrRef, passesReview, readCsrState } from "../../core/plan/repair/csr-state.ts";
-import type { CsrFacts } from "../../core/policy/in-cluster/facts.ts";
-import { checkSignal, type RunContext } from "../run/run-context.ts";
+import { makeReason, type Reason } from "../../../core/model/reason.ts";
+import type { ApproveCsrStep } from "../../../core/model/repair.ts";
+import { csrRef, passesReview, readCsrState } from "../../../core/plan/repair/csr-state.ts";
+import type { CsrFacts } from "../../../core/policy/in-cluster/facts.ts";
+import { checkSignal, type RunContext } from "../../run/run-context.ts";
 import { findRecord, isDone, maxAttempts, poll, repairApi, report, stepFailed } from "./repair-context.ts";
 
 const signingSeconds = 60;

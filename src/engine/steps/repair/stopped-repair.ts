@@ -1,9 +1,9 @@
 // Checks and cleans up a repair that an earlier process left behind.
-import { formatObjectName } from "../../core/model/api-object.ts";
-import { AppError } from "../../core/model/errors.ts";
-import { isPlannedObject } from "../../core/plan/repair/object-values.ts";
-import { listRepairSteps } from "../../core/plan/repair/to-plan.ts";
-import { currentRunView, type RunContext } from "../run/run-context.ts";
+import { formatObjectName } from "../../../core/model/api-object.ts";
+import { AppError } from "../../../core/model/errors.ts";
+import { isPlannedObject } from "../../../core/plan/repair/object-values.ts";
+import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
+import { currentRunView, type RunContext } from "../../run/run-context.ts";
 import { listRoutes } from "./reload-backend.ts";
 import { findRecord, repairApi } from "./repair-context.ts";
 import { liftSuspensions } from "./suspend.ts";

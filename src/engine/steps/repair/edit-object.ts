@@ -1,9 +1,9 @@
 // Step kind `edit-object`, for certificates and keys: replaces fields of an object, and restores them.
 //
 //   read ─▶ as the run left it? ─▶ back up ─▶ intent ─▶ write if the resourceVersion still holds ─▶ read back ─▶ effect
-import { formatObjectName, isSameObject } from "../../core/model/api-object.ts";
-import { makeReason } from "../../core/model/reason.ts";
-import type { EditObjectStep, FieldEdit } from "../../core/model/repair.ts";
+import { formatObjectName, isSameObject } from "../../../core/model/api-object.ts";
+import { makeReason } from "../../../core/model/reason.ts";
+import type { EditObjectStep, FieldEdit } from "../../../core/model/repair.ts";
 import {
   compareWithGuard,
   composeValue,
@@ -13,8 +13,8 @@ import {
   hashValues,
   readValues,
   toPatch,
-} from "../../core/plan/repair/object-values.ts";
-import { currentRunView, type RunContext } from "../run/run-context.ts";
+} from "../../../core/plan/repair/object-values.ts";
+import { currentRunView, type RunContext } from "../../run/run-context.ts";
 import { backUp, backupAddress, readBackup } from "./backups.ts";
 import { readIssued } from "./issued-files.ts";
 import {

@@ -1,23 +1,23 @@
 // Step kind `verify-backend`: checks each pod against each live `caBundle`, and sends requests through the API server.
-import { formatObjectName } from "../../core/model/api-object.ts";
-import { type AppError, isAppError } from "../../core/model/errors.ts";
+import { formatObjectName } from "../../../core/model/api-object.ts";
+import { type AppError, isAppError } from "../../../core/model/errors.ts";
 import {
   type BackendAddress,
   backendServerName,
   type CallerRef,
   formatBackend,
   type TlsFault,
-} from "../../core/model/in-cluster.ts";
-import { hasReason, makeReason, type Reason } from "../../core/model/reason.ts";
-import { faultReasons } from "../../core/model/reasons.ts";
-import type { VerifyBackendStep } from "../../core/model/repair.ts";
-import type { Certificate } from "../../core/pki/certificate.ts";
-import { findBundlePointer } from "../../core/plan/repair/caller-bundle.ts";
-import { decodeBase64Value, readPointer } from "../../core/plan/repair/object-values.ts";
-import { verifyServing } from "../../core/policy/in-cluster/tls-fault.ts";
-import { certificatesIn } from "../../core/policy/observe.ts";
-import type { ProbedPod } from "../ports/repair-api.ts";
-import type { RunContext } from "../run/run-context.ts";
+} from "../../../core/model/in-cluster.ts";
+import { hasReason, makeReason, type Reason } from "../../../core/model/reason.ts";
+import { faultReasons } from "../../../core/model/reasons.ts";
+import type { VerifyBackendStep } from "../../../core/model/repair.ts";
+import type { Certificate } from "../../../core/pki/certificate.ts";
+import { findBundlePointer } from "../../../core/plan/repair/caller-bundle.ts";
+import { decodeBase64Value, readPointer } from "../../../core/plan/repair/object-values.ts";
+import { verifyServing } from "../../../core/policy/in-cluster/tls-fault.ts";
+import { certificatesIn } from "../../../core/policy/observe.ts";
+import type { ProbedPod } from "../../ports/repair-api.ts";
+import type { RunContext } from "../../run/run-context.ts";
 import { requireWritten } from "./edit-object.ts";
 import { poll, repairApi, report, stepFailed } from "./repair-context.ts";
 

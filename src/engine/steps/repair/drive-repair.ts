@@ -3,12 +3,12 @@
 // - Before the first change, a failure or signal abandons the run.
 // - After it, a failure rolls the run back, unless that would restore expired certificates or `keepsEdits` applies.
 // - Otherwise the run stays open (`interrupted`).
-import { type AppError, isAppError } from "../../core/model/errors.ts";
-import { abandon, describeFailedRollback, endSucceeded, errorOf, findLockLoss } from "../run/drive.ts";
-import { currentRunView, type RunContext } from "../run/run-context.ts";
-import { buildRunResult, type RunResult } from "../run/run-result.ts";
-import { isApiLost } from "../stages/gate.ts";
-import { updateCopies } from "../journal/update-copies.ts";
+import { type AppError, isAppError } from "../../../core/model/errors.ts";
+import { abandon, describeFailedRollback, endSucceeded, errorOf, findLockLoss } from "../../run/drive.ts";
+import { currentRunView, type RunContext } from "../../run/run-context.ts";
+import { buildRunResult, type RunResult } from "../../run/run-result.ts";
+import { isApiLost } from "../../stages/gate.ts";
+import { updateCopies } from "../../journal/update-copies.ts";
 import { findExpiredValues } from "./backups.ts";
 import { removeIssuedKeys } from "./issued-files.ts";
 import { findCurrentStep, hasBegunChanges, keepsEdits, listChangedObjects, runRepair } from "./run-repair.ts";

@@ -1,18 +1,18 @@
 // Step kind `edit-object`, for failure policies. A suspension lasts only while a process is working on the run: it ends whenever
 // the run stops, and `resume` or `rollback` starts it again.
-import { formatObjectName, isSameObject } from "../../core/model/api-object.ts";
-import type { EditObjectStep } from "../../core/model/repair.ts";
-import type { Json } from "../../core/model/untrusted-json.ts";
-import { hashValues } from "../../core/plan/repair/object-values.ts";
+import { formatObjectName, isSameObject } from "../../../core/model/api-object.ts";
+import type { EditObjectStep } from "../../../core/model/repair.ts";
+import type { Json } from "../../../core/model/untrusted-json.ts";
+import { hashValues } from "../../../core/plan/repair/object-values.ts";
 import {
   listSuspendable,
   toManualUnsuspendPatch,
   toSuspendPatch,
   toUnsuspendPatch,
-} from "../../core/plan/repair/suspension.ts";
-import { listRepairSteps } from "../../core/plan/repair/to-plan.ts";
-import { findUnsuspend } from "../../core/plan/repair/validate-repair.ts";
-import type { RunContext } from "../run/run-context.ts";
+} from "../../../core/plan/repair/suspension.ts";
+import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
+import { findUnsuspend } from "../../../core/plan/repair/validate-repair.ts";
+import type { RunContext } from "../../run/run-context.ts";
 import { backUp } from "./backups.ts";
 import { changedByOthers } from "./edit-object.ts";
 import { isBegun, isDone, listEdits, maxAttempts, repairApi, report } from "./repair-context.ts";

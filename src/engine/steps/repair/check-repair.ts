@@ -1,12 +1,12 @@
 // Checks the preconditions of a repair, without changing anything.
-import { AppError } from "../../core/model/errors.ts";
-import type { PlanDifference } from "../../core/model/faults.ts";
-import type { Plan } from "../../core/model/plan.ts";
-import { csrRef, readCsrState } from "../../core/plan/repair/csr-state.ts";
-import { compareWithGuard, formatApiAddress } from "../../core/plan/repair/object-values.ts";
-import { listRequiredAccess } from "../../core/plan/repair/required-access.ts";
-import { listRepairSteps } from "../../core/plan/repair/to-plan.ts";
-import type { EnginePorts } from "../ports/engine-ports.ts";
+import { AppError } from "../../../core/model/errors.ts";
+import type { PlanDifference } from "../../../core/model/faults.ts";
+import type { Plan } from "../../../core/model/plan.ts";
+import { csrRef, readCsrState } from "../../../core/plan/repair/csr-state.ts";
+import { compareWithGuard, formatApiAddress } from "../../../core/plan/repair/object-values.ts";
+import { listRequiredAccess } from "../../../core/plan/repair/required-access.ts";
+import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
+import type { EnginePorts } from "../../ports/engine-ports.ts";
 import { repairApi } from "./repair-context.ts";
 
 type Ports = Pick<EnginePorts, "repairApi">;

@@ -1,15 +1,15 @@
 // Rolls back a repair. The steps are undone in reverse order, except that pods are reloaded only after their Secret is restored.
 // Every `caBundle` then trusts what the pods serve at each moment, as it does in the repair.
-import { AppError } from "../../core/model/errors.ts";
-import type { Plan } from "../../core/model/plan.ts";
-import type { RepairStep } from "../../core/model/repair.ts";
-import { listRepairSteps } from "../../core/plan/repair/to-plan.ts";
-import { isOpen } from "../journal/derive-run.ts";
-import { findLaterRuns } from "../journal/later-runs.ts";
-import { checkSignal, currentRunView, type RunContext } from "../run/run-context.ts";
-import type { UndoCause } from "../steps/step-handler.ts";
-import type { UndoReport } from "../rollback/undo-run.ts";
-import { updateCopies } from "../journal/update-copies.ts";
+import { AppError } from "../../../core/model/errors.ts";
+import type { Plan } from "../../../core/model/plan.ts";
+import type { RepairStep } from "../../../core/model/repair.ts";
+import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
+import { isOpen } from "../../journal/derive-run.ts";
+import { findLaterRuns } from "../../journal/later-runs.ts";
+import { checkSignal, currentRunView, type RunContext } from "../../run/run-context.ts";
+import type { UndoCause } from "../step-handler.ts";
+import type { UndoReport } from "../../rollback/undo-run.ts";
+import { updateCopies } from "../../journal/update-copies.ts";
 import { forecastRestores, restoreObject } from "./edit-object.ts";
 import { removeIssuedKeys } from "./issued-files.ts";
 import { reloadRestored } from "./reload-backend.ts";

@@ -1,12 +1,12 @@
 // Executes the steps of a repair in plan order. Each step reads the cluster first, so a resumed run uses the same code.
-import { isSameObject } from "../../core/model/api-object.ts";
-import type { AppError } from "../../core/model/errors.ts";
-import type { ApproveCsrStep, EditObjectStep, RepairStep } from "../../core/model/repair.ts";
-import { formatApiAddress } from "../../core/plan/repair/object-values.ts";
-import { listRepairSteps } from "../../core/plan/repair/to-plan.ts";
-import { checkSignal, currentRunView, type RunContext } from "../run/run-context.ts";
-import { seal } from "../run/run-phases.ts";
-import { updateCopies } from "../journal/update-copies.ts";
+import { isSameObject } from "../../../core/model/api-object.ts";
+import type { AppError } from "../../../core/model/errors.ts";
+import type { ApproveCsrStep, EditObjectStep, RepairStep } from "../../../core/model/repair.ts";
+import { formatApiAddress } from "../../../core/plan/repair/object-values.ts";
+import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
+import { checkSignal, currentRunView, type RunContext } from "../../run/run-context.ts";
+import { seal } from "../../run/run-phases.ts";
+import { updateCopies } from "../../journal/update-copies.ts";
 import { approveCsrs } from "./approve-csr.ts";
 import { checkRepair } from "./check-repair.ts";
 import { editObject } from "./edit-object.ts";
