@@ -5,10 +5,12 @@ import { randomBytes } from "node:crypto";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { inParallel } from "../../src/app/in-parallel.ts";
-import { toClusterApi } from "../../src/app/session/cluster-apis.ts";
+import { systemTimer } from "../../src/app/session/live.ts";
 import { parseCertificate } from "../../src/core/pki/certificate.ts";
 import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
+import { openClusterApi } from "../../src/drivers/kubernetes/cluster-api.ts";
+import { failpointsFromEnvironment, systemClock } from "../../src/drivers/shared/system-ports.ts";
 import { findObjects } from "../../src/engine/stages/survey.ts";
 import { certificatePem, keyPem, type LabPair, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import { startApiServer } from "../../test/support/api-server.ts";
@@ -43,7 +45,12 @@ async function search([kubeconfig = "", ca = "", leaf = ""]: readonly string[]):
     replaces: undefined,
   });
   const sources = { authorities: [read(ca)], leaves: [{ ...read(leaf), issuer: read(ca).certificate }] };
-  const api = toClusterApi(await connect(kubeconfig), {});
+  const api = openClusterApi(await connect(kubeconfig), {
+    timer: systemTimer,
+    clock: systemClock,
+    failpoints: failpointsFromEnvironment({}),
+    kubectl: [],
+  });
   const rule = { authorities: [], leaves: [], named: [], others: "list", workloads: null } as const;
   const { length: found } = (await findObjects({ api, rule, sources, at: Date.now() }, [])).stale;
   api.close();

@@ -34,7 +34,7 @@ const examples: Readonly<Record<ExampleKey, string>> = {
   apply: "apply plan.json",
   applyCluster: "apply plan.json -f cluster.yaml --ticket CHG-1234",
   repairWebhook: "repair webhook/policy --kubeconfig admin.conf",
-  repairApi: "repair apiservice/v1.example.com --dry-run",
+  repairAggregated: "repair apiservice/v1.example.com --dry-run",
   csrApprove: "csr approve --kubeconfig admin.conf",
   csrGenerate: "csr generate --out ./csr",
   csrApproveOne: "csr approve csr-8b2kq",

@@ -105,23 +105,24 @@ export const rollFailpoints = [
 export const stageFailpoints = [
   "stage.after-ended",
   "stage.after-started",
+  "workload.before-restart",
+  "workload.after-restart",
+] as const;
+
+/** The failpoints of the writer of API objects. */
+export const objectFailpoints = [
   "object.before-write",
   "object.after-write",
   "object.after-restore",
-  "workload.before-restart",
-  "workload.after-restart",
 ] as const;
 
 /** The failpoints of a repair inside the cluster. */
 export const repairFailpoints = [
   "repair.after-issue",
-  "repair.before-write",
-  "repair.after-write",
   "repair.after-policy",
   "repair.before-restart",
   "repair.after-restart",
   "repair.after-approval",
-  "repair.after-restore",
 ] as const;
 
 /** The failpoints of the handover from the old pods of a backend to new ones. */
@@ -143,6 +144,7 @@ export const failpoints = [
   ...liveFailpoints,
   ...rollFailpoints,
   ...stageFailpoints,
+  ...objectFailpoints,
   ...repairFailpoints,
   ...handoverFailpoints,
 ] as const;

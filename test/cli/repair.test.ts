@@ -220,7 +220,7 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
     it("is reported by check and runs, blocks other runs, and is rolled back after a preview", async () => {
       const read = async () => (await made.kube.get(`${webhookConfigurations}/guard`))?.["webhooks"];
       const before = await read();
-      await crash("repair.after-write", ["repair", "webhook/guard", "--suspend-webhooks", "--yes"]);
+      await crash("object.after-write", ["repair", "webhook/guard", "--suspend-webhooks", "--yes"]);
       expect(await read()).toMatchObject([{ failurePolicy: "Ignore" }]);
 
       const listed = JSON.parse((await cli(["runs", "-o", "json"])).out) as readonly { run: string }[];
@@ -249,7 +249,7 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
     });
 
     it("ends with check when it is closed", async () => {
-      await crash("repair.after-write", ["repair", "webhook/guard", "--suspend-webhooks", "--yes"]);
+      await crash("object.after-write", ["repair", "webhook/guard", "--suspend-webhooks", "--yes"]);
       const { out } = await cli(["runs", "close", "last", "--yes"]);
       expect(lastLine(out)).toBe(
         words.result.verify(`perennial check --kubeconfig ${made.server.kubeconfig}`),

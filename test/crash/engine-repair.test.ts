@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { isAppError } from "../../src/core/model/errors.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
-import { repairFailpoints } from "../../src/engine/failpoints.ts";
+import { objectFailpoints, repairFailpoints } from "../../src/engine/failpoints.ts";
 import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
@@ -161,5 +161,7 @@ it("reaches every failpoint of a repair", async () => {
   const process = cluster.spawn();
   await runPlan(process.ports, cluster.plan([{ kind: "webhook", name: "policy" }, { kind: "kubelet-csrs" }]));
   await rollBack(process);
-  expect(repairFailpoints.filter((point) => !process.hits.includes(point))).toEqual([]);
+  expect([...objectFailpoints, ...repairFailpoints].filter((point) => !process.hits.includes(point))).toEqual(
+    [],
+  );
 });

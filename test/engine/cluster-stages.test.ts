@@ -3,12 +3,12 @@ import { expect, it } from "vitest";
 import { type Workload, workloadObject } from "../../src/core/model/ca-copies.ts";
 import type { Stage } from "../../src/core/model/stage.ts";
 import { withStages } from "../../src/core/plan/copies/stages.ts";
-import type { ClusterApi } from "../../src/engine/ports/cluster-api.ts";
+import { parsePod } from "../../src/drivers/kubernetes/resources/pods.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { manyScene } from "../support/multi-node-plans.ts";
-import { parsePod } from "../../src/drivers/kubernetes/resources/pods.ts";
+import { partialApi } from "../support/partial-api.ts";
 
 const workload: Workload = { namespace: "apps", kind: "deployment", name: "web", hasEmptyDir: false };
 
@@ -38,7 +38,7 @@ it("is rolled back node by node after its stage has restarted a workload", async
     mountsCa: false,
     caLoadedAt: null,
   };
-  const api: ClusterApi = {
+  const api = partialApi({
     scan: async () => {},
     scanCustom: async () => [],
     read: async () => null,
@@ -50,7 +50,7 @@ it("is rolled back node by node after its stage has restarted a workload", async
       return null;
     },
     close: () => {},
-  };
+  });
   const withApi = (ports: EnginePorts): EnginePorts => ({
     ...ports,
     apis: { connect: async () => api, timer: ports.live!("m1").timer },

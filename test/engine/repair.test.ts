@@ -129,7 +129,7 @@ describe("a repair", () => {
 
   it("removes the new key when an unfinished run is closed", async () => {
     const cluster = new MemoryRepair();
-    const process: MemoryProcess = spawnWith(cluster, "repair.before-write", 1, () =>
+    const process: MemoryProcess = spawnWith(cluster, "object.before-write", 1, () =>
       cluster.world.kill(process),
     );
     const { run } = await repair(cluster, process).catch(() => ({
@@ -233,7 +233,7 @@ describe("the preconditions of a repair", () => {
 describe("another client", () => {
   it("may change other fields during a write", async () => {
     const cluster = new MemoryRepair();
-    const process = spawnWith(cluster, "repair.before-write", 2, () =>
+    const process = spawnWith(cluster, "object.before-write", 2, () =>
       cluster.patch(secret, [{ op: "add", path: "/data/other", value: "eA==" }]),
     );
     expect((await repair(cluster, process)).outcome).toBe("succeeded");
@@ -345,7 +345,7 @@ describe("a suspended webhook", () => {
   it("fails closed again after a signal", async () => {
     const cluster = new MemoryRepair(blocksItself);
     const controller = new AbortController();
-    const { ports } = spawnWith(cluster, "repair.after-write", 1, () => controller.abort("SIGINT"));
+    const { ports } = spawnWith(cluster, "object.after-write", 1, () => controller.abort("SIGINT"));
     const { outcome, error } = await runPlan(ports, cluster.plan(), { signal: controller.signal });
     expect([outcome, error?.code, suspension(cluster)]).toEqual([
       "interrupted",

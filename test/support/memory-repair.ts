@@ -1,4 +1,5 @@
 // A cluster in memory with one webhook, whose pods load their Secret when they start. It implements the port of a repair.
+import { readPointer } from "../../src/core/codec/json-fields.ts";
 import { formatObjectName, type ObjectRef } from "../../src/core/model/api-object.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { RepairTarget } from "../../src/core/model/in-cluster.ts";
@@ -11,12 +12,7 @@ import { encodeSubjectAltNames } from "../../src/core/pki/extensions.ts";
 import { encodePrivateKey, type KeyFormat } from "../../src/core/pki/keys.ts";
 import { encodeName } from "../../src/core/pki/names.ts";
 import { encodePem } from "../../src/core/pki/pem.ts";
-import {
-  decodeBase64Value,
-  hashValue,
-  readPointer,
-  readSecretKey,
-} from "../../src/core/plan/repair/object-values.ts";
+import { decodeBase64Value, hashValue, readSecretKey } from "../../src/core/plan/repair/object-values.ts";
 import { planRepair } from "../../src/core/plan/repair/plan-repair.ts";
 import { toRepairPlan } from "../../src/core/plan/repair/to-plan.ts";
 import { toPem } from "../../src/core/plan/repair/values.ts";
@@ -25,7 +21,7 @@ import { verifyServing } from "../../src/core/policy/in-cluster/tls-fault.ts";
 import { certificatesIn } from "../../src/core/policy/observe.ts";
 import { callerResources, parseCallers } from "../../src/drivers/kubernetes/in-cluster/parse-callers.ts";
 import { parsePendingCsr } from "../../src/drivers/kubernetes/in-cluster/read-csrs.ts";
-import type { RepairApi } from "../../src/engine/ports/repair-api.ts";
+import type { ClusterApi } from "../../src/engine/ports/cluster-api.ts";
 import {
   makeBackend,
   makeCa,
@@ -38,6 +34,7 @@ import {
   type Pair,
 } from "./in-cluster-facts.ts";
 import { Crash, type MemoryProcess, MemoryWorld, type ProcessOptions, toolVersion } from "./memory-world.ts";
+import { partialApi } from "./partial-api.ts";
 import { renewRequest } from "./renew-request.ts";
 
 export const configuration: ObjectRef = { ...callerResources.validating, namespace: null, name: "policy" };
@@ -275,12 +272,12 @@ export class MemoryRepair {
   spawn(options: ProcessOptions = {}): MemoryProcess {
     const process = this.world.spawn(options);
     const alive = new Proxy(this.api(), {
-      get(api, name: keyof RepairApi) {
+      get(api, name: keyof ClusterApi) {
         if (process.isDead) throw new Crash("the process is dead");
         return api[name];
       },
     });
-    return Object.assign(process, { ports: { ...process.ports, repairApi: alive } });
+    return Object.assign(process, { ports: { ...process.ports, api: alive } });
   }
 
   private csrFacts(): CsrFacts {
@@ -294,19 +291,16 @@ export class MemoryRepair {
       throw refusal(500, "failed calling webhook");
   }
 
-  private api(): RepairApi {
+  private api(): ClusterApi {
     const { world } = this;
-    return {
+    return partialApi({
       timer: { elapsedMs: () => world.now, sleep: async (ms) => void (world.now += ms) },
       requireAccess: async (actions) => {
         if (actions.some(({ resource }) => resource === this.forbiddenResource)) throw refusal(403, "");
       },
-      read: async (ref) => this.get(ref),
-      write: async (ref, current, patch) => {
-        if (
-          this.value(ref, "/metadata/resourceVersion") !== readPointer(current, "/metadata/resourceVersion")
-        )
-          return false;
+      readJson: async (ref) => this.get(ref),
+      write: async (ref, resourceVersion, patch) => {
+        if (this.value(ref, "/metadata/resourceVersion") !== resourceVersion) return false;
         this.admit(ref.resource);
         this.patch(ref, patch);
         return true;
@@ -323,7 +317,7 @@ export class MemoryRepair {
               : { state: "not-checked", reason: "forbidden", isForbidden: true },
         })),
       refreshVolumes: async () => {},
-      restart: async ({ pods, onStart }) => {
+      restartBackend: async ({ pods, onStart }) => {
         if (pods.length === 0) return null;
         onStart();
         const failure = this.restartFailures.shift();
@@ -354,7 +348,7 @@ export class MemoryRepair {
         ]);
         return true;
       },
-    };
+    });
   }
 }
 

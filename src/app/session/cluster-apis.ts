@@ -10,17 +10,15 @@ import { AppError, isAppError } from "../../core/model/errors.ts";
 import { formatEndpointUrl } from "../../core/model/live.ts";
 import type { ApiAccess } from "../../core/model/live-step.ts";
 import type { ApiPlace } from "../../core/model/stage.ts";
-import { replacePods } from "../../drivers/kubernetes/restart/replace-pods.ts";
+import type { ClusterApiOptions } from "../../drivers/kubernetes/cluster-api.ts";
 import type { KubeRequestOptions, KubeClient } from "../../drivers/kubernetes/client/client.ts";
-import { readLoopbacks } from "../../drivers/kubernetes/loopback.ts";
-import { openObjects } from "../../drivers/kubernetes/objects.ts";
 import { connectKubeClient, openKubeClient } from "../../drivers/kubernetes/client/open-kube-client.ts";
-import { listPodInputs } from "../../drivers/kubernetes/pod-inputs.ts";
 import { bareHost } from "../../drivers/kubernetes/client/transport.ts";
+import { failpointsFromEnvironment, systemClock } from "../../drivers/shared/system-ports.ts";
 import type { ClusterApi, ClusterApis } from "../../engine/ports/cluster-api.ts";
 import type { Store } from "../../engine/ports/store.ts";
 import { systemTimer } from "./live.ts";
-import { placeOfNode, type Session } from "./session.ts";
+import { placeOfNode, type Session, selectedKubeconfig } from "./session.ts";
 
 type Reader = Pick<Store, "read">;
 
@@ -30,13 +28,46 @@ export function openClusterApis(session: Session, store: Reader): ClusterApis {
   return {
     timer: systemTimer,
     async connect(place, path, signal) {
-      const requestOptions = signal === undefined ? {} : { signal };
-      return toClusterApi(
-        await connectToPlace(session, store, { place, path, ...requestOptions }),
-        requestOptions,
-      );
+      const client = await connectToPlace(session, store, { place, path, ...(signal && { signal }) });
+      return toClusterApi(session, client, { kubectl: toKubectlOptions(place), signal });
     },
   };
+}
+
+/**
+ * Connects to the API that a plan's own steps change. The kubeconfig of this command takes precedence over the plan's, so that a
+ * saved plan can be applied on another machine. The plan's UIDs tie it to its cluster.
+ */
+export async function connectPlanApi(
+  session: Session,
+  store: Reader,
+  planned: ApiPlace,
+): Promise<ClusterApi> {
+  const selection = selectedKubeconfig(session);
+  const place: ApiPlace = selection ? { ...selection, id: "global" } : planned;
+  const client = await (place.id === "global"
+    ? openKubeClient({ ...place, environment: session.environment })
+    : connectToPlace(session, store, { place, path: "/readyz" }));
+  return toClusterApi(session, client, { kubectl: toKubectlOptions(place), retriesAdmission: true });
+}
+
+function toKubectlOptions(place: ApiPlace): readonly string[] {
+  if (place.id === "cluster")
+    return place.servers
+      .slice(0, 1)
+      .flatMap(({ kubeconfig }) => ["--kubeconfig", parseAddress(kubeconfig).path]);
+  const { kubeconfig, context } = place;
+  return [...(kubeconfig ? ["--kubeconfig", kubeconfig] : []), ...(context ? ["--context", context] : [])];
+}
+
+async function toClusterApi(
+  { environment }: Session,
+  client: KubeClient,
+  options: Omit<ClusterApiOptions, "timer" | "clock" | "failpoints">,
+): Promise<ClusterApi> {
+  const { openClusterApi } = await import("../../drivers/kubernetes/cluster-api.ts");
+  const failpoints = failpointsFromEnvironment(environment);
+  return openClusterApi(client, { ...options, timer: systemTimer, clock: systemClock, failpoints });
 }
 
 type PlaceRequest = KubeRequestOptions & { readonly place: ApiPlace; readonly path: string };
@@ -128,14 +159,4 @@ export async function openThroughNode(
   };
   const { dial } = placeOfNode(session, node);
   return connectKubeClient({ access, environment: {}, dial }, ["--kubeconfig", address.path]);
-}
-
-export function toClusterApi(client: KubeClient, requestOptions: KubeRequestOptions): ClusterApi {
-  return {
-    ...openObjects(client, requestOptions),
-    listPods: () => listPodInputs(client, requestOptions),
-    readLoopbacks: (namespace) => readLoopbacks(client, namespace, requestOptions),
-    restart: (request) => replacePods({ client, timer: systemTimer, signal: requestOptions.signal }, request),
-    close: () => client.close(),
-  };
 }

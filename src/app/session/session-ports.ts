@@ -73,10 +73,9 @@ export async function withPlan<T>(
   return withStores(read, async (stores) => {
     const ports = buildEnginePorts(session, { nodes, stores, live });
     if (plan.repair) {
-      const { withRepairApi } = await import("./repair-api.ts");
-      return withRepairApi(session, { place: plan.repair.place, ports }, (repairApi) =>
-        action({ ...ports, repairApi }, stores),
-      );
+      const { connectPlanApi } = await import("./cluster-apis.ts");
+      const api = await connectPlanApi(session, ports.store, plan.repair.place);
+      return action({ ...ports, api }, stores).finally(() => api.close());
     }
     const archives = await archivesOfPlan(plan, ports.failpoints);
     return action({ ...ports, ...archives, ...(await apiPorts(session, plan, ports)) }, stores);

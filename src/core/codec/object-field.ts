@@ -1,8 +1,7 @@
 // Reads and replaces the PEM blocks in a field of an API object, including those that a kubeconfig in it embeds as base64.
-import type { ApiObject, Field } from "../model/api-object.ts";
-import type { UpdateObjectStep } from "../model/stage.ts";
-import { sha256Hex } from "../pki/fingerprints.ts";
+import type { Field } from "../model/api-object.ts";
 import { type PemBlock, parsePem, replacePemBlocks } from "../pki/pem.ts";
+import { hashValues } from "./json-fields.ts";
 
 /** The beginning of a PEM block, in plain text and as base64. */
 export const pemMarks = ["-----BEGIN ", "LS0tLS1CRUdJTi"] as const;
@@ -56,26 +55,5 @@ export function hashFields(
   fields: readonly Field[],
 ): string {
   const values = pointers.map(({ pointer }) => fields.find((one) => one.pointer === pointer)?.value ?? null);
-  return sha256Hex(Buffer.from(JSON.stringify(values)));
-}
-
-export interface ObjectState {
-  readonly is: "original" | "updated" | "other";
-  readonly sha256: string;
-}
-
-/**
- * Determines whether a Kubernetes API object has the values from before an update step (`original`), the values that the step
- * writes (`updated`), or neither (`other`). The parameter `updated` is the hash of the written values, if known. An object that
- * was deleted and recreated counts as `other`.
- */
-export function compareObject(
-  step: UpdateObjectStep,
-  object: ApiObject | null,
-  updated: string | undefined,
-): ObjectState {
-  const sha256 = object === null ? "absent" : hashFields(step.fields, object.fields);
-  if (object?.uid !== step.uid) return { is: "other", sha256 };
-  if (sha256 === step.sha256) return { is: "original", sha256 };
-  return { is: sha256 === updated ? "updated" : "other", sha256 };
+  return hashValues(values);
 }

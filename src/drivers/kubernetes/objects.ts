@@ -6,11 +6,12 @@ import {
   type Resource,
 } from "../../core/model/api-object.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
-import { AppError, isAppError } from "../../core/model/errors.ts";
+import { isAppError } from "../../core/model/errors.ts";
 import { type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { UncheckedItem } from "../../core/model/stage.ts";
-import type { ClusterApi, ObjectQuery } from "../../engine/ports/cluster-api.ts";
+import type { ObjectApi, ObjectQuery } from "../../engine/ports/cluster-api.ts";
 import type { KubeRequestOptions, KubeClient } from "./client/client.ts";
+import { patchIfUnchanged } from "./conditional-write.ts";
 import { toApiObject } from "./object-fields.ts";
 import { isOwn } from "./write-values.ts";
 import { timeoutSignal } from "../shared/timeout-signal.ts";
@@ -28,7 +29,7 @@ export function openObjects(
   client: KubeClient,
   requestOptions: KubeRequestOptions,
   limits = customLimits,
-): Pick<ClusterApi, "scan" | "scanCustom" | "read" | "write"> {
+): ObjectApi {
   return {
     scan: (query, visit) => scan({ client, asking: requestOptions }, query, visit),
     async scanCustom(resources, visit) {
@@ -57,18 +58,10 @@ export function openObjects(
       const item = await client.get(objectPath(ref), requestOptions);
       return item === null ? null : toApiObject(ref, item);
     },
-    async write({ ref, resourceVersion }, fields) {
-      const values = [{ pointer: "/metadata/resourceVersion", value: resourceVersion }, ...fields];
-      const patch = values.map(({ pointer, value }) => ({ op: "replace", path: pointer, value }));
-      try {
-        await client.patch(objectPath(ref), patch, requestOptions);
-        return true;
-      } catch (error) {
-        if (!isAppError(error, "api-refused")) throw error;
-        if (error.params.status === 409 || error.params.status === 404) return false;
-        throw new AppError("api-refused", { ...error.params, message: withoutValues(error.params.message) });
-      }
-    },
+    readJson: (ref) => client.get(objectPath(ref), requestOptions),
+    write: async (ref, resourceVersion, patch) =>
+      (await patchIfUnchanged(client, { path: objectPath(ref), resourceVersion }, patch, requestOptions)) !==
+      null,
   };
 }
 
@@ -86,14 +79,6 @@ async function scan(
       if (isSelected && !isOwn(item)) visit(toApiObject(kind, item));
     }
   }
-}
-
-/**
- * Removes values from an error message. Validation errors and admission webhooks can quote the rejected value, which may be a
- * private key.
- */
-export function withoutValues(message: string): string {
-  return message.replace(/(?:-----BEGIN |[A-Za-z\d+/]{40}|\[\]byte\{|(?:\d+,? ){16}).*/s, "...");
 }
 
 /** Returns the preferred version of an API group; null if the cluster does not have the group. */

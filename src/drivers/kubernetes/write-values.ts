@@ -2,6 +2,7 @@
 import { isAppError } from "../../core/model/errors.ts";
 import { type Json, objectOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { KubeClient, KubeWriteOptions } from "./client/client.ts";
+import { patchIfUnchanged } from "./conditional-write.ts";
 import { collectionApiPath, type DataObjectKind, objectApiPath } from "./paths.ts";
 import type { ObjectName } from "./read-objects.ts";
 import { buildDataPatch, readResourceVersion } from "./values.ts";
@@ -30,7 +31,7 @@ interface Change {
 
 /**
  * Writes keys of a Secret or ConfigMap. `found` is the object as it was last read, or null to create it. Returns the written
- * object, or null if another client has changed or created the object in the meantime.
+ * object, or null if another client has changed, deleted or created the object in the meantime.
  */
 export async function writeValues(
   client: KubeClient,
@@ -39,11 +40,11 @@ export async function writeValues(
   options: KubeWriteOptions = {},
 ): Promise<Json | null> {
   const change = buildDataPatch(holder.kind, values);
+  if (found !== null) {
+    const version = { path: objectApiPath(holder), resourceVersion: readResourceVersion(found) };
+    return patchIfUnchanged(client, version, change, options);
+  }
   try {
-    if (found !== null) {
-      const metadata = { resourceVersion: readResourceVersion(found) };
-      return await client.patch(objectApiPath(holder), { metadata, ...change }, options);
-    }
     const { name, namespace, kind } = holder;
     const object = {
       apiVersion: "v1",

@@ -50,6 +50,8 @@ export interface RunView {
   /** The latest staged version of each object, keyed by `formatAddress`. */
   readonly staged: ReadonlyMap<string, StagedFile>;
   readonly images: ReadonlyMap<string, ObjectBackup>;
+  /** The key in `images` of each step's latest backup, by step ID. */
+  readonly backupKeys: ReadonlyMap<string, string>;
   readonly issued: ReadonlyMap<SlotId, IssuedCertificateInfo>;
   readonly snapshots: readonly Snapshot[];
   /** All completed archives, oldest first. A resumed run writes the archive again. */
@@ -98,6 +100,7 @@ const noWork = {
   steps: new Map(),
   staged: new Map(),
   images: new Map(),
+  backupKeys: new Map(),
   issued: new Map(),
   snapshots: [],
   archives: [],
@@ -182,7 +185,11 @@ function withOwnEntry(view: RunView, { at, body }: JournalEntry): RunView {
     case "intent":
       return withStep(view, body.step, { intent: true, undone: false });
     case "before-image":
-      return { ...view, images: new Map(view.images).set(body.image.object, body.image) };
+      return {
+        ...view,
+        images: new Map(view.images).set(body.image.object, body.image),
+        backupKeys: new Map(view.backupKeys).set(body.step, body.image.object),
+      };
     case "issued":
       return { ...view, issued: new Map(view.issued).set(body.issued.slot, body.issued) };
     case "staged":

@@ -1,8 +1,12 @@
-// The interface for updating Kubernetes API objects and restarting workloads after the nodes' certificates have changed.
-import type { ApiObject, CustomResource, Field, ObjectRef } from "../../core/model/api-object.ts";
+// The interface through which every run reads and changes a Kubernetes API.
+import type { ApiObject, CustomResource, ObjectRef } from "../../core/model/api-object.ts";
 import type { PublishedCa, Workload } from "../../core/model/ca-copies.ts";
+import type { BackendAddress, CallerRef } from "../../core/model/in-cluster.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import type { ApiPlace, ObjectSelector, UncheckedItem } from "../../core/model/stage.ts";
+import type { Json } from "../../core/model/untrusted-json.ts";
+import type { RequiredAccess } from "../../core/plan/repair/required-access.ts";
+import type { CallResult, CsrFacts, Served } from "../../core/policy/in-cluster/facts.ts";
 import type { Timer } from "./live.ts";
 import type { Pod } from "../../core/model/cluster/pod.ts";
 
@@ -21,11 +25,43 @@ export interface RestartRequest {
   readonly markedAt: number;
 }
 
+export type ServiceAddress = Extract<BackendAddress, { readonly kind: "service" }>;
+
+export interface ProbedPod {
+  /** The pod's UID. */
+  readonly id: string;
+  readonly name: string;
+  readonly isReady: boolean;
+  readonly served: Served;
+}
+
+export interface BackendRestart {
+  readonly workload: Workload;
+  /** The IDs of the pods to replace. Those of other workloads are ignored. */
+  readonly pods: readonly string[];
+  /** The names of the Services through which the API server calls the pods. */
+  readonly services: readonly string[];
+  /** The configurations that refer to those Services. */
+  readonly callers: readonly CallerRef[];
+  /** If true, the restart fails instead of stopping the workload's last Ready pod. */
+  readonly keepsReadyPod: boolean;
+  /** Called before the first change, if there is anything to do. */
+  readonly onStart: () => void;
+  readonly signal: AbortSignal | undefined;
+}
+
 /**
  * The operations that a run performs on Kubernetes API objects. All methods can reject with `api-refused` for a denied request,
  * with `endpoint-unreachable`, or with the abort signal's reason.
  */
-export interface ClusterApi {
+export interface ClusterApi extends ObjectApi, WorkloadApi, BackendApi, CsrApi {
+  readonly timer: Timer;
+  /** @throws AppError `api-refused` for the first action that is not permitted */
+  requireAccess(actions: readonly RequiredAccess[]): Promise<void>;
+  close(): void;
+}
+
+export interface ObjectApi {
   /** Lists objects and calls `visit` for each, without keeping them in memory. Visits nothing if the resource type does not exist. */
   scan(query: ObjectQuery, visit: (object: ApiObject) => void): Promise<void>;
   /** Scans custom resources within a time limit. Returns those that could not be listed, and rejects only with the signal's reason. */
@@ -33,9 +69,18 @@ export interface ClusterApi {
     resources: readonly CustomResource[],
     visit: (object: ApiObject) => void,
   ): Promise<readonly UncheckedItem[]>;
+  /** Returns the fields of an object that hold PEM, as `scan` does. */
   read(object: ObjectRef): Promise<ApiObject | null>;
-  /** Replaces the fields in one write. Returns false, with nothing written, if the object has changed since it was read. */
-  write(object: ApiObject, fields: readonly Field[]): Promise<boolean>;
+  /** Returns a whole object. It may contain private keys. */
+  readJson(object: ObjectRef): Promise<Json | null>;
+  /**
+   * Applies a JSON patch. Returns false, with nothing written, if the object was deleted or has another version. Steps write
+   * through `steps/api/write-objects.ts`, which backs up and journals.
+   */
+  write(object: ObjectRef, resourceVersion: string, patch: readonly Json[]): Promise<boolean>;
+}
+
+interface WorkloadApi {
   /** Static, terminating and completed pods are excluded. */
   listPods(): Promise<{ readonly pods: readonly Pod[]; readonly published: readonly PublishedCa[] }>;
   /** Returns when the in-memory certificate of each aggregated API server in the namespace expires, by the UID of its pod. */
@@ -45,7 +90,30 @@ export interface ClusterApi {
    * why they are not.
    */
   restart(request: RestartRequest): Promise<ReasonOrText | null>;
-  close(): void;
+  /**
+   * Replaces pods, creates the pods of a workload that has none, and completes an interrupted restart. Returns null when the new
+   * pods are Ready, and otherwise the reason why they are not.
+   * @throws the signal's reason
+   */
+  restartBackend(request: BackendRestart): Promise<ReasonOrText | null>;
+  /** Undoes what an interrupted `restart` has left: gives retiring pods back to their ReplicaSet, and removes its marks. */
+  reinstate(request: Pick<BackendRestart, "workload" | "callers">): Promise<void>;
+}
+
+/** The servers behind webhooks and aggregated APIs. */
+interface BackendApi {
+  /** Returns the active pods that a Service selects, with the certificates that they serve. */
+  probePods(address: ServiceAddress): Promise<readonly ProbedPod[]>;
+  /** Makes the kubelets update the Secret volumes of a Service's pods now, if that is permitted. */
+  refreshVolumes(address: ServiceAddress): Promise<void>;
+  /** Sends a request that changes nothing and makes the API server call the backend. `not-sent` means that nothing was proved. */
+  call(caller: CallerRef): Promise<CallResult>;
+}
+
+interface CsrApi {
+  readCsrs(): Promise<CsrFacts>;
+  /** Approves a CSR as `readJson` returned it. Returns false, with nothing written, if it has changed since. */
+  approveCsr(csr: Json): Promise<boolean>;
 }
 
 export interface ClusterApis {

@@ -2,9 +2,8 @@
 import type { Profile } from "../../core/profile/profile.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { Archives } from "./archives.ts";
-import type { ClusterApis } from "./cluster-api.ts";
+import type { ClusterApis, ClusterApi } from "./cluster-api.ts";
 import type { LiveNodes } from "./live.ts";
-import type { RepairApi } from "./repair-api.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import type { Actor, RunId } from "../../core/model/run.ts";
 import type { StateDirectory, Processes } from "./state.ts";
@@ -32,8 +31,11 @@ export interface EnginePorts {
   readonly live?: LiveNodes;
   /** The Kubernetes APIs that later stages use; absent in a files-only run. */
   readonly apis?: ClusterApis;
-  /** The API that a repair changes; absent for other plans, and if only files are accessed. */
-  readonly repairApi?: RepairApi;
+  /**
+   * The API that the plan's own steps change; absent if they change none, and in a files-only run. The run's signal does not abort
+   * its requests, because an interrupted run still has to clean up.
+   */
+  readonly api?: ClusterApi;
   /** Writes encrypted archives; absent when the plan has none. */
   readonly archives?: Archives;
   /** Returns the profile that a plan was made with; null if this version does not have it. */

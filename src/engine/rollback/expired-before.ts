@@ -56,7 +56,8 @@ export async function findExpiredBackups(
   view: RunView,
   node?: NodeName,
 ): Promise<readonly ExpiredBackupCertificate[]> {
-  if (storedRun.plan.repair) return (await import("../steps/repair/backups.ts")).findExpiredValues(storedRun, view);
+  if (storedRun.plan.repair)
+    return (await import("../steps/repair/backups.ts")).findExpiredValues(storedRun, view);
   const names = new Map(
     allSteps(storedRun.plan).flatMap((step) => ("slot" in step ? [[step.slot, step.name] as const] : [])),
   );

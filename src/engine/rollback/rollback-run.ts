@@ -54,7 +54,8 @@ export async function rollbackRun(
       await refuseIfOtherOpen(ports, id);
       await checkNoForeignOpenRun(ports);
       const context = createContext(ports, options, { ...opened, lock });
-      if (opened.plan.repair) await (await import("../steps/repair/stopped-repair.ts")).requireSameCluster(context);
+      if (opened.plan.repair)
+        await (await import("../steps/repair/stopped-repair.ts")).requireSameCluster(context);
       if (!options.acceptExpired && opened.view.state !== "rolling-back") await refuseExpired(context);
       return undo(context, lock, opened.view);
     },

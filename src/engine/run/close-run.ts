@@ -42,7 +42,7 @@ export function closeRun(
         }
       }
       const context = createContext(ports, options, { ...opened, lock });
-      if (opened.plan.repair && ports.repairApi)
+      if (opened.plan.repair && ports.api)
         await (await import("../steps/repair/stopped-repair.ts")).releaseRepair(context);
       await removeIssuedKeys(context);
       await opened.journal.append({ type: "run-ended", outcome: "closed" });

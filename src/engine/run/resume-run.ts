@@ -78,7 +78,7 @@ async function resumeOpenedRun(
   const { view, journal, run } = opened;
   const window = windowOf(opened, options);
   const context = createContext(ports, { ...options, ...(window ? { window } : {}) }, { ...opened, lock });
-  const repair = opened.plan.repair && ports.repairApi ? await import("../steps/repair/stopped-repair.ts") : null;
+  const repair = opened.plan.repair && ports.api ? await import("../steps/repair/stopped-repair.ts") : null;
   // Only finishing a rollback is allowed outside the change window. Resuming a renewal replaces files in use or restarts
   // processes.
   try {
@@ -98,8 +98,8 @@ async function resumeOpenedRun(
   return view.allStaged ? drive(context, "recover") : startAgain(ports, context, options);
 }
 
-function needsProbe({ live, apis, repairApi }: EnginePorts, { plan }: OpenedRun): boolean {
-  if (plan.repair) return !repairApi;
+function needsProbe({ live, apis, api }: EnginePorts, { plan }: OpenedRun): boolean {
+  if (plan.repair) return !api;
   return (!live && hasLiveSteps(plan)) || (!apis && plan.stages !== undefined);
 }
 

@@ -93,6 +93,8 @@ export interface RunMemory {
   readonly composed: Map<string, Uint8Array>;
   /** The staged objects, including those that could not be recorded in the journal. */
   readonly staged: Map<string, StagedFile>;
+  /** The files that a new backup of an API object must not overwrite. */
+  readonly backupFiles: Set<string>;
   /** True once this process is about to change, or has changed, a file or other object that is in use. */
   liveTouched: boolean;
   /** The webhooks that this process has suspended and not restored yet, by the formatted name of their configuration. */
@@ -144,6 +146,11 @@ export function createContext(
     identities: new Map(),
     composed: new Map(),
     staged: new Map(),
+    backupFiles: new Set(
+      parts.journal
+        .entries()
+        .flatMap(({ body }) => (body.type === "before-image" ? (body.image.file ?? []) : [])),
+    ),
     liveTouched: false,
     suspended: new Map(),
     failedWorkers: [],

@@ -289,7 +289,7 @@ export const cliHelpEn = {
     rotateRevoke: "Revoke a leaked kubeconfig, and save a new one",
     renewCa: "Renew the cluster CA, and restart the workloads that use it",
     repairWebhook: "Repair the certificate of an admission webhook",
-    repairApi: "Preview the repair of an aggregated API, on a control-plane node",
+    repairAggregated: "Preview the repair of an aggregated API, on a control-plane node",
     csrApprove: "Approve the pending CSRs of kubelets",
     csrApproveOne: "Approve one CSR, on a control-plane node",
     csrGenerate: "Write CSRs for this node's certificates that are due for renewal",

@@ -268,7 +268,7 @@ export const cliHelpZh: typeof cliHelpEn = {
     rotateRevoke: "吊销泄露的 kubeconfig，并保存新的 kubeconfig",
     renewCa: "续期集群 CA，并重启使用它的工作负载",
     repairWebhook: "修复准入 Webhook 的证书",
-    repairApi: "在控制平面节点上预览聚合 API 的修复",
+    repairAggregated: "在控制平面节点上预览聚合 API 的修复",
     csrApprove: "批准 kubelet 待处理的 CSR",
     csrApproveOne: "在控制平面节点上批准一个 CSR",
     csrGenerate: "为本节点需要续期的证书生成 CSR",

@@ -124,7 +124,7 @@ async function interruptRepair({ directory, namespaces, run, save, defer }: Reco
   await loadObjects({ api, client }, webhook, backend.route(await dumpObjects(client, webhook)));
   save("objects-before", await dumpObjects(client, webhook));
   const renew = ["renew", `webhook/${webhook}`, "--suspend-webhooks", "--validity", "90y", "--yes"];
-  outputOf(await run([...renew, ...targets.repair], { PERENNIAL_FAILPOINT: "repair.after-write:2" }), -1);
+  outputOf(await run([...renew, ...targets.repair], { PERENNIAL_FAILPOINT: "object.after-write:2" }), -1);
   save("objects", await dumpObjects(client, webhook));
 }
 

@@ -5,13 +5,13 @@ import type { Socket } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { toRepairApi } from "../../../src/app/session/repair-api.ts";
+import { readPointer } from "../../../src/core/codec/json-fields.ts";
 import type { ObjectRef } from "../../../src/core/model/api-object.ts";
 import type { CallerRef } from "../../../src/core/model/in-cluster.ts";
 import { retiringLabel } from "../../../src/core/model/repair.ts";
 import type { Json } from "../../../src/core/model/untrusted-json.ts";
-import { withReconnectMark } from "../../../src/core/plan/repair/caller-bundle.ts";
-import { readPointer } from "../../../src/core/plan/repair/object-values.ts";
+import { withReconnectMark, withoutReconnectMarks } from "../../../src/core/plan/repair/caller-bundle.ts";
+import { openClusterApi } from "../../../src/drivers/kubernetes/cluster-api.ts";
 import { callerResources } from "../../../src/drivers/kubernetes/in-cluster/parse-callers.ts";
 import { readLabels } from "../../../src/drivers/kubernetes/restart/retiring-pods.ts";
 import type { KubeClient } from "../../../src/drivers/kubernetes/client/client.ts";
@@ -20,7 +20,7 @@ import { openKubeClient } from "../../../src/drivers/kubernetes/client/open-kube
 import { isReady, podName, podUid } from "../../../src/drivers/kubernetes/pods.ts";
 import { changeBundles } from "../../../src/drivers/kubernetes/reconnect-mark.ts";
 import { type Failpoint, handoverFailpoints } from "../../../src/engine/failpoints.ts";
-import type { BackendRestart, RepairApi } from "../../../src/engine/ports/repair-api.ts";
+import type { BackendRestart, ClusterApi } from "../../../src/engine/ports/cluster-api.ts";
 import { certificatePem, type LabPair, makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import { type RealApiServer, startApiServer } from "../../support/api-server.ts";
 import { errorOf } from "../../support/errors.ts";
@@ -53,14 +53,15 @@ interface Simulation {
   readonly onHit?: (point: Failpoint) => Promise<void>;
 }
 
-function open({ client = made.kube, onSleep, onHit }: Simulation = {}): RepairApi {
+function open({ client = made.kube, onSleep, onHit }: Simulation = {}): ClusterApi {
   let elapsed = 0;
   const sleep = async (ms: number): Promise<void> => {
     // Polls count for more than their interval, so that timeouts need few requests.
     elapsed += ms === 250 ? 10_000 : ms;
     await onSleep?.();
   };
-  return toRepairApi(client, {
+  return openClusterApi(client, {
+    retriesAdmission: true,
     timer: { elapsedMs: () => elapsed, sleep },
     clock: { now: () => now, elapsedMs: () => elapsed },
     failpoints: { hit: (point) => onHit?.(point) },
@@ -143,13 +144,13 @@ describe("the port of a repair", needs("api-server"), () => {
   describe("writes", () => {
     it("only to the version that it has read", async () => {
       const [api, ref] = [open(), await createSecret("default")];
-      const first = (await api.read(ref))!;
+      const first = (await api.read(ref))!.resourceVersion;
       expect(await api.write(ref, first, setKey("new"))).toBe(true);
       expect(await api.write(ref, first, setKey("late"))).toBe(false);
       expect(await api.write(ref, first, [{ op: "test", path: "/data/key", value: base64("old") }])).toBe(
         false,
       );
-      expect(readPointer((await api.read(ref))!, "/data/key")).toBe(base64("new"));
+      expect(readPointer((await api.readJson(ref))!, "/data/key")).toBe(base64("new"));
     });
 
     it("without quoting a key that a webhook quotes", async () => {
@@ -157,7 +158,7 @@ describe("the port of a repair", needs("api-server"), () => {
       const [api, ref] = [open(), await createSecret("quotes")];
       await untilRejected(ref);
       const key = "secret material ".repeat(8);
-      const { message } = await errorOf(api.write(ref, (await api.read(ref))!, setKey(key)));
+      const { message } = await errorOf(api.write(ref, (await api.read(ref))!.resourceVersion, setKey(key)));
       expect(message).toContain("denied the request");
       expect(message).not.toContain(base64(key).slice(0, 20));
     });
@@ -172,7 +173,7 @@ describe("the port of a repair", needs("api-server"), () => {
           { op: "add", path: "/webhooks/0/failurePolicy", value: "Ignore" },
         ]);
       const api = open({ onSleep });
-      expect(await api.write(ref, (await api.read(ref))!, setKey("new"))).toBe(true);
+      expect(await api.write(ref, (await api.read(ref))!.resourceVersion, setKey("new"))).toBe(true);
     });
 
     it("only after it has checked the user's permissions", async () => {
@@ -243,7 +244,7 @@ describe("the port of a repair", needs("api-server"), () => {
     expect([await countSockets(), await countSockets()]).toEqual([1, 1]);
     await changeBundles(made.kube, [caller], (bundle) => withReconnectMark(bundle, now));
     await expect.poll(countSockets).toBe(2);
-    expect(readPointer((await open().read(caller.object))!, bundlePointer)).toBe(
+    expect(readPointer(withoutReconnectMarks((await open().readJson(caller.object))!), bundlePointer)).toBe(
       base64(certificatePem(made.ca)),
     );
   });
@@ -313,7 +314,7 @@ describe("the port of a repair", needs("api-server"), () => {
       const { request, reconcile, observe, isRolledOut } = await createBackend("ordered");
       const seen: (readonly string[])[] = [];
       expect(
-        await open({ onSleep: reconcile, onHit: async () => void seen.push(await observe()) }).restart(
+        await open({ onSleep: reconcile, onHit: async () => void seen.push(await observe()) }).restartBackend(
           request,
         ),
       ).toBeNull();
@@ -333,15 +334,15 @@ describe("the port of a repair", needs("api-server"), () => {
       await new Promise<void>((crashed, failed) => {
         const onHit = (hit: Failpoint): Promise<void> =>
           hit === point ? new Promise(() => crashed()) : Promise.resolve();
-        open({ onSleep: reconcile, onHit }).restart(request).catch(failed);
+        open({ onSleep: reconcile, onHit }).restartBackend(request).catch(failed);
       });
-      expect(await open({ onSleep: reconcile }).restart({ ...request, pods: [] })).toBeNull();
+      expect(await open({ onSleep: reconcile }).restartBackend({ ...request, pods: [] })).toBeNull();
       expect(await observe()).toEqual([managed("new")]);
     });
 
     it("only to Ready pods, and otherwise gives the old pod back", async () => {
       const { request, reconcile, observe } = await createBackend("unready");
-      expect(String(await open({ onSleep: () => reconcile("False") }).restart(request))).toBe(
+      expect(String(await open({ onSleep: () => reconcile("False") }).restartBackend(request))).toBe(
         "0 of 1 pods are Ready",
       );
       expect(await observe()).toEqual([managed("new unready"), managed("old")]);
@@ -354,7 +355,7 @@ describe("the port of a repair", needs("api-server"), () => {
         if (point === "handover.after-mark")
           await made.kube.patch("/api/v1/namespaces/fails-later/pods/new/status", { status });
       };
-      expect(String(await open({ onSleep: reconcile, onHit }).restart(request))).toBe(
+      expect(String(await open({ onSleep: reconcile, onHit }).restartBackend(request))).toBe(
         "0 of 1 pods are Ready",
       );
       expect(await observe()).toEqual([managed("new unready"), managed("old")]);
@@ -374,7 +375,7 @@ describe("the port of a repair", needs("api-server"), () => {
       await made.kube.patch(`${pods}/other/status`, {
         status: { conditions: [{ type: "Ready", status: "True" }] },
       });
-      await open().restart(request);
+      await open().restartBackend(request);
       expect(await observe()).toEqual([managed("old"), managed("other")]);
     });
 
@@ -385,14 +386,16 @@ describe("the port of a repair", needs("api-server"), () => {
         addressType: "IPv4",
         endpoints: [{ addresses: ["192.0.2.1"], targetRef: { uid: request.pods[0] } }],
       });
-      expect(await open({ onSleep: reconcile }).restart(request)).toContain("did not become endpoints");
+      expect(await open({ onSleep: reconcile }).restartBackend(request)).toContain(
+        "did not become endpoints",
+      );
       expect(await observe()).toEqual([managed("new"), managed("old")]);
     });
 
     it("or fails, if a rollout would stop the last Ready pod of a webhook for its own pods", async () => {
       const strategy = { rollingUpdate: { maxUnavailable: 1 } };
       const { request, observe, isRolledOut } = await createBackend("last-pod", { strategy });
-      expect(await open().restart({ ...request, keepsReadyPod: true })).toContain("would reject them");
+      expect(await open().restartBackend({ ...request, keepsReadyPod: true })).toContain("would reject them");
       expect([await observe(), await isRolledOut()]).toEqual([[managed("old")], false]);
     });
 
@@ -401,7 +404,7 @@ describe("the port of a repair", needs("api-server"), () => {
       await new Promise<void>((crashed, failed) => {
         const onHit = (hit: Failpoint): Promise<void> =>
           hit === "handover.after-mark" ? new Promise(() => crashed()) : Promise.resolve();
-        open({ onSleep: reconcile, onHit }).restart(request).catch(failed);
+        open({ onSleep: reconcile, onHit }).restartBackend(request).catch(failed);
       });
       await open().reinstate(request);
       expect(await observe()).toEqual([managed("new"), managed("old")]);
@@ -410,7 +413,7 @@ describe("the port of a repair", needs("api-server"), () => {
     it("not after a signal, which gives the old pod back", async () => {
       const { request, observe } = await createBackend("signalled");
       const controller = new AbortController();
-      const restart = open({ onSleep: async () => controller.abort("SIGINT") }).restart({
+      const restart = open({ onSleep: async () => controller.abort("SIGINT") }).restartBackend({
         ...request,
         signal: controller.signal,
       });
@@ -423,7 +426,7 @@ describe("the port of a repair", needs("api-server"), () => {
       ["its strategy forbids two pods", "recreate", { strategy: { type: "Recreate" } }],
     ])("by a rollout if %s", async (_, namespace, deployment) => {
       const { request, observe, isRolledOut } = await createBackend(namespace, deployment);
-      expect(await open().restart(request)).toBe("its controller has not started the rollout");
+      expect(await open().restartBackend(request)).toBe("its controller has not started the rollout");
       expect([await observe(), await isRolledOut()]).toEqual([[managed("old")], true]);
     });
 
@@ -450,15 +453,18 @@ describe("the port of a repair", needs("api-server"), () => {
         .poll(() => client.isAllowed({ verb: "patch", group: "", resource: "pods", namespace: "limited" }))
         .toBe(true);
       const hits: Failpoint[] = [];
-      await open({ client, onHit: async (point) => void hits.push(point) }).restart(request);
+      await open({ client, onHit: async (point) => void hits.push(point) }).restartBackend(request);
       expect([hits, await observe(), await isRolledOut()]).toEqual([[], [managed("old")], true]);
     });
 
     it("nothing if no pod is stale, but starts a rollout if there is no pod", async () => {
       const { request, isRolledOut } = await createBackend("empty");
-      expect([await open().restart({ ...request, pods: [] }), await isRolledOut()]).toEqual([null, false]);
+      expect([await open().restartBackend({ ...request, pods: [] }), await isRolledOut()]).toEqual([
+        null,
+        false,
+      ]);
       await made.kube.remove("/api/v1/namespaces/empty/pods/old");
-      await open().restart({ ...request, pods: [] });
+      await open().restartBackend({ ...request, pods: [] });
       expect(await isRolledOut()).toBe(true);
     });
   });

@@ -26,7 +26,7 @@ it.each<[string, (pem: Buffer) => string]>([
     { metadata: { namespace: "a", name: "b" } },
   );
 
-  await expect(openObjects(cluster.client, {}).write(object, [])).rejects.toMatchObject({
+  await expect(openObjects(cluster.client, {}).write(object.ref, "1", [])).rejects.toMatchObject({
     params: { status: 422, message: 'Invalid value: "...' },
   });
 });

@@ -37,6 +37,8 @@ const authenticationFields: Partial<Record<RotatedKeyName, string>> = {
 /** How long a pruned CA must stay absent. An API server that still trusts it adds it again as soon as it sees the change. */
 const settleMs = 1500;
 
+const toReplace = ({ pointer, value }: Field) => ({ op: "replace", path: pointer, value });
+
 function pendingObject(ref: ObjectRef, reason: Reason): Pending {
   return { what: formatCopyName(ref), reason };
 }
@@ -54,7 +56,7 @@ export function alignClusterInfo(context: ApiContext, ca: RotatedCa): Promise<vo
     );
     if (due.length > 0) {
       const fields = due.map((field) => withTrusted(field, ca));
-      if (!(await objects.write(object, fields)))
+      if (!(await objects.write(object.ref, object.resourceVersion, fields.map(toReplace))))
         return pendingObject(clusterInfo, "another client keeps changing it");
       context.onEvent({ type: "object-updated", name });
     }
@@ -87,7 +89,7 @@ export function alignAuthentication(context: ApiContext, cas: readonly RotatedCa
     if (behind.some(({ field, ca }) => ca.trusted.some((age) => !listHeld(field, ca).includes(age))))
       return pendingObject(authentication, "no API server has added the trusted CA");
     const fields = behind.map(({ field, ca }) => withTrusted(field, ca));
-    if (!(await objects.write(object, fields)))
+    if (!(await objects.write(object.ref, object.resourceVersion, fields.map(toReplace))))
       return pendingObject(authentication, "another client keeps changing it");
     if (!isReported) context.onEvent({ type: "object-updated", name });
     isReported = true;
@@ -127,7 +129,13 @@ export function alignCopies(context: ApiContext, cas: readonly RotatedCa[]): Pro
     let pending: Pending | null = null;
     for (const { object, fields } of updates) {
       try {
-        if (await openObjects(call.client, call.options).write(object, fields))
+        if (
+          await openObjects(call.client, call.options).write(
+            object.ref,
+            object.resourceVersion,
+            fields.map(toReplace),
+          )
+        )
           context.onEvent({ type: "object-updated", name: formatCopyName(object.ref) });
         else pending = pendingObject(object.ref, "another client keeps changing it");
       } catch (error) {

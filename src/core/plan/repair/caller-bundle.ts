@@ -24,3 +24,10 @@ export function withoutReconnectMark(bundle: string): string {
   const text = Buffer.from(bundle, "base64").toString("latin1");
   return reconnectMark.test(text) ? btoa(text.replace(reconnectMark, "")) : bundle;
 }
+
+/** Returns a copy of a caller's object in which no `caBundle` has a mark. */
+export function withoutReconnectMarks(object: Json): Json {
+  return JSON.parse(JSON.stringify(object), (key, value: unknown) =>
+    key === "caBundle" && typeof value === "string" ? withoutReconnectMark(value) : value,
+  ) as Json;
+}

@@ -1,24 +1,10 @@
 // Reads, compares and patches the fields that a repair edits, in the JSON of an API object.
+import { type FieldValues, readPointer } from "../../codec/json-fields.ts";
 import { formatObjectName, type ObjectRef } from "../../model/api-object.ts";
 import type { PlanDifference } from "../../model/faults.ts";
 import type { EditObjectStep, FieldEdit, ObjectGuard, ValuePart } from "../../model/repair.ts";
-import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../model/untrusted-json.ts";
+import type { Json } from "../../model/untrusted-json.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
-
-/** The values of a step's fields, in the order of its edits; null for an absent field. They may contain a private key. */
-export type FieldValues = readonly (string | null)[];
-
-/** Returns the string at a JSON pointer, or null. The pointers of a repair need no escapes. */
-export function readPointer(object: Json, pointer: string): string | null {
-  const value = pointer
-    .split("/")
-    .slice(1)
-    .reduce<unknown>(
-      (parent, name) => (Array.isArray(parent) ? parent[Number(name)] : objectOrEmpty(parent)[name]),
-      object,
-    );
-  return typeof value === "string" ? value : null;
-}
 
 export function decodeBase64Value(value: string | null): Uint8Array {
   return Buffer.from(value ?? "", "base64");
@@ -31,10 +17,6 @@ export function readSecretKey(secret: Json | null, key: string): Uint8Array {
 
 export function hashValue(value: string | null): string | null {
   return value === null ? null : sha256Hex(Buffer.from(value));
-}
-
-export function hashValues(values: FieldValues): string {
-  return sha256Hex(Buffer.from(JSON.stringify(values)));
 }
 
 /** Returns the name of an object in journals and JSON output. */
@@ -86,22 +68,9 @@ export async function composeValue(
   return Buffer.concat(parts).toString(encoding === "base64" ? "base64" : "utf8");
 }
 
-/** Returns the JSON patch that gives a step's fields these values. It fails if the webhooks were reordered. */
-export function toPatch({ edits }: EditObjectStep, values: FieldValues): readonly Json[] {
-  return edits.flatMap((edit, index) => {
-    const [path, value] = [edit.pointer, values[index] ?? null];
-    return [
-      ...(edit.webhook === null ? [] : [{ op: "test", path: namePointer(edit), value: edit.webhook }]),
-      value === null ? { op: "remove", path } : { op: "add", path, value },
-    ];
-  });
-}
-
-/** Returns the values in a patch that {@link toPatch} built. */
-export function valuesInPatch({ edits }: EditObjectStep, patch: unknown): FieldValues {
-  const operations = arrayOrEmpty(patch).map(objectOrEmpty);
-  return edits.map(({ pointer }) => {
-    const added = operations.find(({ op, path }) => op === "add" && path === pointer);
-    return added === undefined ? null : stringOrEmpty(added["value"]);
-  });
+/** Returns the JSON patch operations that fail if a step's webhooks were reordered. */
+export function toOrderTests({ edits }: EditObjectStep): readonly Json[] {
+  return edits.flatMap((edit) =>
+    edit.webhook === null ? [] : [{ op: "test", path: namePointer(edit), value: edit.webhook }],
+  );
 }

@@ -1,17 +1,17 @@
 // Builds the JSON patches that make webhooks fail open during a repair, and fail closed again. The annotation that marks a
 // suspension changes in the same write as the failure policy, so the object alone shows whether a run has suspended it.
+import { toParentPatch } from "../../codec/json-fields.ts";
 import { distinct } from "../../model/distinct.ts";
 import { type EditObjectStep, type Suspension, suspensionAnnotation } from "../../model/repair.ts";
 import type { RunId } from "../../model/run.ts";
 import {
   arrayOrEmpty,
-  isObject,
   type Json,
   objectOrEmpty,
   stringOrEmpty,
   tryParseJsonBytes,
 } from "../../model/untrusted-json.ts";
-import { isPlannedObject, readValues, toPatch } from "./object-values.ts";
+import { isPlannedObject, readValues, toOrderTests } from "./object-values.ts";
 
 const annotationPointer = `/metadata/annotations/${suspensionAnnotation.replace("/", "~1")}`;
 
@@ -23,6 +23,10 @@ function readSuspension({ metadata }: Json): Suspension {
 
 function listWebhooks({ edits }: EditObjectStep): readonly string[] {
   return edits.flatMap(({ webhook }) => webhook ?? []);
+}
+
+function setPolicies(step: EditObjectStep, value: "Fail" | "Ignore"): readonly Json[] {
+  return [...toOrderTests(step), ...step.edits.map(({ pointer }) => ({ op: "add", path: pointer, value }))];
 }
 
 function annotate(suspension: Suspension): Json {
@@ -53,13 +57,9 @@ export function toSuspendPatch(
   const [marked, names] = [readSuspension(object), listSuspendable(step, object, run)];
   if (listWebhooks(step).some((name) => marked.webhooks.includes(name) && !names.includes(name))) return null;
   if (!policies.includes("Fail")) return [];
-  const hasAnnotations = isObject(objectOrEmpty(object["metadata"])["annotations"]);
   return [
-    ...toPatch(
-      step,
-      policies.map(() => "Ignore"),
-    ),
-    ...(hasAnnotations ? [] : [{ op: "add", path: "/metadata/annotations", value: {} }]),
+    ...setPolicies(step, "Ignore"),
+    ...toParentPatch(object, [annotationPointer]),
     annotate({ run, webhooks: distinct([...marked.webhooks, ...names]) }),
   ];
 }
@@ -90,11 +90,5 @@ export function toUnsuspendPatch(
 
 /** Returns the patch with which an operator can end a suspension by hand. */
 export function toManualUnsuspendPatch(step: EditObjectStep): readonly Json[] {
-  return [
-    ...toPatch(
-      step,
-      step.edits.map(() => "Fail"),
-    ),
-    { op: "remove", path: annotationPointer },
-  ];
+  return [...setPolicies(step, "Fail"), { op: "remove", path: annotationPointer }];
 }

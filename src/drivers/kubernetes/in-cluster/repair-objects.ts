@@ -1,17 +1,17 @@
-// Reads and writes the objects of a repair, and probes the pods of its backends.
+// Checks permissions, probes the pods of backends, and approves CSRs.
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { formatBackend } from "../../../core/model/in-cluster.ts";
 import { makeReason } from "../../../core/model/reason.ts";
 import { retiringLabel } from "../../../core/model/repair.ts";
-import { type Json, objectOrEmpty } from "../../../core/model/untrusted-json.ts";
-import { withoutReconnectMark } from "../../../core/plan/repair/caller-bundle.ts";
-import { readPointer } from "../../../core/plan/repair/object-values.ts";
+import { objectOrEmpty } from "../../../core/model/untrusted-json.ts";
 import type { RequiredAccess } from "../../../core/plan/repair/required-access.ts";
 import type { Backend } from "../../../core/policy/in-cluster/facts.ts";
 import type { Clock } from "../../../engine/ports/environment.ts";
-import type { RepairApi, ServiceAddress } from "../../../engine/ports/repair-api.ts";
+import type { ServiceAddress, ClusterApi } from "../../../engine/ports/cluster-api.ts";
 import type { KubeClient } from "../client/client.ts";
-import { collectionPath, objectPath, withoutValues } from "../objects.ts";
+import { unlessChanged } from "../conditional-write.ts";
+import { collectionPath } from "../objects.ts";
+import { readResourceVersion } from "../values.ts";
 import { withApiReader } from "./api-reader.ts";
 import { objectsOf, parseName } from "./parse-metadata.ts";
 import { readBackends } from "./read-backends.ts";
@@ -26,26 +26,11 @@ export interface RepairObjectsOptions {
 
 export function openRepairObjects(
   options: RepairObjectsOptions,
-): Omit<RepairApi, "timer" | "restart" | "reinstate" | "call"> {
+): Pick<ClusterApi, "requireAccess" | "probePods" | "refreshVolumes" | "readCsrs" | "approveCsr"> {
   const { client, clock } = options;
   return {
     async requireAccess(actions) {
       for (const action of actions) if (!(await isAllowed(client, action))) throw forbidden(options, action);
-    },
-    async read(ref) {
-      const object = await client.get(objectPath(ref));
-      return ref.group === "" || object === null ? object : withoutMarks(object);
-    },
-    write(ref, current, patch) {
-      const path = "/metadata/resourceVersion";
-      const condition = { op: "replace", path, value: readPointer(current, path) };
-      return unlessChanged(
-        () => client.patch(objectPath(ref), [condition, ...patch]),
-        async () => {
-          const now = await client.get(objectPath(ref));
-          return readPointer(now ?? {}, path) !== condition.value;
-        },
-      );
     },
     async probePods(address) {
       const { pods } = await readBackend(client, address, true);
@@ -64,7 +49,7 @@ export function openRepairObjects(
           });
     },
     readCsrs: () => readCsrFacts(client),
-    approveCsr(csr) {
+    async approveCsr(csr) {
       const status = objectOrEmpty(csr["status"]);
       const approval = {
         type: "Approved",
@@ -72,39 +57,15 @@ export function openRepairObjects(
         reason: "PerennialApprove",
         message: "An operator approved this CSR with Perennial.",
       };
-      const path = `/apis/certificates.k8s.io/v1/certificatesigningrequests/${encodeURIComponent(parseName(csr).name)}/approval`;
+      const path = `/apis/certificates.k8s.io/v1/certificatesigningrequests/${encodeURIComponent(parseName(csr).name)}`;
       const approved = {
         ...csr,
         status: { ...status, conditions: [...objectsOf(status["conditions"]), approval] },
       };
-      return unlessChanged(() => client.replace(path, approved));
+      const version = { path, resourceVersion: readResourceVersion(csr) };
+      return (await unlessChanged(client, version, client.replace(`${path}/approval`, approved))) !== null;
     },
   };
-}
-
-/**
- * Returns false if a conditional write finds another version of the object. A patch that does not fit that version is rejected as
- * invalid before the versions are compared, so `hasChanged` decides then.
- */
-async function unlessChanged(
-  write: () => Promise<unknown>,
-  hasChanged?: () => Promise<boolean>,
-): Promise<boolean> {
-  try {
-    await write();
-    return true;
-  } catch (error) {
-    if (!isAppError(error, "api-refused")) throw error;
-    const { status, message } = error.params;
-    if (status === 409 || status === 404 || (status === 422 && (await hasChanged?.()) === true)) return false;
-    throw new AppError("api-refused", { ...error.params, message: withoutValues(message) });
-  }
-}
-
-function withoutMarks(object: Json): Json {
-  return JSON.parse(JSON.stringify(object), (key, value: unknown) =>
-    key === "caBundle" && typeof value === "string" ? withoutReconnectMark(value) : value,
-  ) as Json;
 }
 
 async function isAllowed(client: KubeClient, action: RequiredAccess): Promise<boolean> {

@@ -5,7 +5,7 @@ import { formatBackend } from "../../../core/model/in-cluster.ts";
 import { mapReasonText } from "../../../core/model/reason.ts";
 import { arrayOrEmpty } from "../../../core/model/untrusted-json.ts";
 import type { Caller, CallResult } from "../../../core/policy/in-cluster/facts.ts";
-import { withoutValues } from "../objects.ts";
+import { withoutValues } from "../conditional-write.ts";
 import { type ApiReader, refusalStatus } from "./api-reader.ts";
 import { createLimit } from "./limit.ts";
 import type { ParsedCaller } from "./parse-callers.ts";

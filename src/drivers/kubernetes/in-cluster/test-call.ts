@@ -14,7 +14,7 @@ import { listTestWrites, type TestWrite } from "./test-writes.ts";
 const notSent = { state: "not-sent" } as const;
 const maxWrites = 6;
 
-/** Implements `RepairApi.call`. */
+/** Implements `ClusterApi.call`. */
 export async function sendTestCall(client: KubeClient, caller: CallerRef): Promise<CallResult> {
   const object = await client.get(objectPath(caller.object));
   if (object === null) return notSent;

@@ -8,7 +8,7 @@ import { makeReason, type Reason } from "../../../core/model/reason.ts";
 import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 import { withReconnectMark } from "../../../core/plan/repair/caller-bundle.ts";
 import type { Failpoints } from "../../../engine/ports/environment.ts";
-import type { BackendRestart } from "../../../engine/ports/repair-api.ts";
+import type { BackendRestart } from "../../../engine/ports/cluster-api.ts";
 import { isReady, podName, podPath, podUid } from "../pods.ts";
 import { changeBundles } from "../reconnect-mark.ts";
 import {

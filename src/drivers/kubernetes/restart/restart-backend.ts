@@ -6,7 +6,7 @@ import { objectOrEmpty } from "../../../core/model/untrusted-json.ts";
 import { withoutReconnectMark } from "../../../core/plan/repair/caller-bundle.ts";
 import type { Clock, Failpoints } from "../../../engine/ports/environment.ts";
 import type { Timer } from "../../../engine/ports/live.ts";
-import type { BackendRestart } from "../../../engine/ports/repair-api.ts";
+import type { BackendRestart } from "../../../engine/ports/cluster-api.ts";
 import type { KubeClient } from "../client/client.ts";
 import { type ObjectPath, objectApiPath } from "../paths.ts";
 import { isReady, podUid } from "../pods.ts";
@@ -25,7 +25,7 @@ export interface BackendRestartOptions {
   readonly failpoints: Failpoints;
 }
 
-/** Implements `RepairApi.restart`. */
+/** Implements `ClusterApi.restart`. */
 export async function restartBackend(
   options: BackendRestartOptions,
   request: BackendRestart,
@@ -42,7 +42,7 @@ export async function restartBackend(
   return reason;
 }
 
-/** Implements `RepairApi.reinstate`. */
+/** Implements `ClusterApi.reinstate`. */
 export async function reinstateBackend(
   client: KubeClient,
   { workload, callers }: Pick<BackendRestart, "workload" | "callers">,

@@ -4,7 +4,9 @@ import type { ApproveCsrStep } from "../../../core/model/repair.ts";
 import { csrRef, passesReview, readCsrState } from "../../../core/plan/repair/csr-state.ts";
 import type { CsrFacts } from "../../../core/policy/in-cluster/facts.ts";
 import { checkSignal, type RunContext } from "../../run/run-context.ts";
-import { findRecord, isDone, maxAttempts, poll, repairApi, report, stepFailed } from "./repair-context.ts";
+import { currentApi } from "../api/current-api.ts";
+import { maxAttempts } from "../api/write-objects.ts";
+import { findRecord, isDone, poll, report, stepFailed, readObject } from "./repair-context.ts";
 
 const signingSeconds = 60;
 /** A review lists all nodes and Services, which is too much to repeat for each of hundreds of CSRs. */
@@ -15,7 +17,7 @@ const maxFactsAgeMs = 10_000;
  * failure is thrown at the end. A resumed run does not try it again.
  */
 export async function approveCsrs(context: RunContext, steps: readonly ApproveCsrStep[]): Promise<void> {
-  const api = repairApi(context);
+  const api = currentApi(context);
   let cached: { readonly facts: CsrFacts; readonly at: number } | null = null;
   const readFacts = async (): Promise<CsrFacts> => {
     const at = api.timer.elapsedMs();
@@ -46,9 +48,9 @@ async function approve(
   readFacts: () => Promise<CsrFacts>,
 ): Promise<Reason | null> {
   const { ports, journal, lock } = context;
-  const api = repairApi(context);
+  const api = currentApi(context);
   for (let attempt = 0; attempt <= maxAttempts; attempt++) {
-    const csr = await api.read(csrRef(step));
+    const csr = await readObject(context, csrRef(step));
     if (csr === null || readCsrState(step, csr) !== "pending") return null;
     if (!passesReview(step, await readFacts()))
       return makeReason("CSR {} was not approved, because it no longer passes the review", step.name);
@@ -64,7 +66,7 @@ async function awaitCertificate(context: RunContext, step: ApproveCsrStep): Prom
   const state = await poll(
     context,
     { seconds: signingSeconds, everyMs: 200 },
-    async () => readCsrState(step, await repairApi(context).read(csrRef(step))),
+    async () => readCsrState(step, await readObject(context, csrRef(step))),
     (found) => found !== "approved",
   );
   if (state === "approved")

@@ -12,7 +12,7 @@ import { backdateMs, newSerial, wholeSeconds } from "../files/issuing.ts";
 import type { RunContext } from "../../run/run-context.ts";
 import { describeIssued } from "../files/issued-facts.ts";
 import { issuedFile } from "./issued-files.ts";
-import { repairApi, report, stepFailed } from "./repair-context.ts";
+import { report, stepFailed, readObject } from "./repair-context.ts";
 
 export async function issueServing(context: RunContext, step: IssueServingStep): Promise<void> {
   const { ports, journal } = context;
@@ -56,7 +56,7 @@ async function readKey(
   step: IssueServingStep,
   { secret, key }: SecretKeyRef,
 ): Promise<PrivateKey> {
-  const bytes = readSecretKey(await repairApi(context).read(secret), key);
+  const bytes = readSecretKey(await readObject(context, secret), key);
   try {
     return readPrivateKey(bytes);
   } catch (error) {

@@ -11,10 +11,11 @@ import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import { readSecretKey } from "../../../core/plan/repair/object-values.ts";
 import { certificatesIn } from "../../../core/policy/observe.ts";
 import { noSuccessor } from "../../journal/derive-run.ts";
-import type { BackendRestart, ProbedPod } from "../../ports/repair-api.ts";
+import type { BackendRestart, ProbedPod } from "../../ports/cluster-api.ts";
 import type { RunContext } from "../../run/run-context.ts";
+import { currentApi } from "../api/current-api.ts";
 import { requireWritten } from "./edit-object.ts";
-import { findRecord, poll, repairApi, report, stepFailed } from "./repair-context.ts";
+import { findRecord, poll, report, stepFailed, readObject } from "./repair-context.ts";
 
 /** controller-runtime polls its certificate files every 10 s, and the kubelet needs a moment to update the volume. */
 const reloadSeconds = 12;
@@ -22,7 +23,7 @@ const reloadSeconds = 12;
 export async function reloadBackend(context: RunContext, step: ReloadBackendStep): Promise<void> {
   const leaf = await readLeaf(context, step);
   await requireWritten(context, "add-ca", "write-secret");
-  const ready = (await repairApi(context).probePods(step.address)).filter(({ isReady }) => isReady);
+  const ready = (await currentApi(context).probePods(step.address)).filter(({ isReady }) => isReady);
   await context.journal.append({
     type: "bounce-begun",
     step: step.id,
@@ -61,7 +62,7 @@ async function readLeaf(
   context: RunContext,
   { certificate }: ReloadBackendStep,
 ): Promise<Certificate | undefined> {
-  return certificatesIn(readSecretKey(await repairApi(context).read(certificate.secret), certificate.key))[0];
+  return certificatesIn(readSecretKey(await readObject(context, certificate.secret), certificate.key))[0];
 }
 
 function hashLeaf(leaf: Certificate | undefined): string {
@@ -74,7 +75,7 @@ async function reload(
   step: ReloadBackendStep,
   leaf: Certificate | undefined,
 ): Promise<Reason | null> {
-  const api = repairApi(context);
+  const api = currentApi(context);
   const { address } = step;
   const isCurrent = ({ served }: ProbedPod): boolean =>
     served.state === "served" &&
@@ -104,7 +105,7 @@ async function reload(
     };
     await context.ports.failpoints.hit("repair.before-restart");
     await context.lock.fence();
-    const reason = await api.restart({
+    const reason = await api.restartBackend({
       ...listRoutes(context, step),
       workload,
       pods,

@@ -1,20 +1,26 @@
 // Helpers that the steps of a repair share.
-import { isSameObject } from "../../../core/model/api-object.ts";
+import { readPointer } from "../../../core/codec/json-fields.ts";
+import { isSameObject, type ObjectRef } from "../../../core/model/api-object.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { Reason } from "../../../core/model/reason.ts";
 import type { RepairProgress } from "../../../core/model/repair-event.ts";
 import type { EditObjectStep, ReloadBackendStep, RepairStep } from "../../../core/model/repair.ts";
+import type { Json } from "../../../core/model/untrusted-json.ts";
+import { withoutReconnectMarks } from "../../../core/plan/repair/caller-bundle.ts";
 import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
 import type { Plan } from "../../../core/model/plan.ts";
 import type { StepRecord } from "../../journal/derive-run.ts";
-import type { EnginePorts } from "../../ports/engine-ports.ts";
-import type { RepairApi } from "../../ports/repair-api.ts";
 import { checkSignal, currentRunView, type RunContext } from "../../run/run-context.ts";
+import { currentApi } from "../api/current-api.ts";
 
-/** @throws AppError `step-failed` if the command has access only to files */
-export function repairApi({ ports }: { readonly ports: Pick<EnginePorts, "repairApi"> }): RepairApi {
-  if (ports.repairApi) return ports.repairApi;
-  throw new AppError("step-failed", { step: "repair", reason: "this command works on files only" });
+/** Reads an object without the marks that a restart leaves in a `caBundle`, so that they do not count as changes. */
+export async function readObject(context: Pick<RunContext, "ports">, ref: ObjectRef): Promise<Json | null> {
+  const object = await currentApi(context).readJson(ref);
+  return ref.group === "" || object === null ? object : withoutReconnectMarks(object);
+}
+
+export function readVersion(object: Json): string {
+  return readPointer(object, "/metadata/resourceVersion") ?? "";
 }
 
 export function report({ emit }: RunContext, progress: RepairProgress): void {
@@ -27,12 +33,6 @@ export function stepFailed({ id }: RepairStep, reason: Reason): AppError<"step-f
 
 export function findRecord(context: RunContext, { id }: RepairStep): StepRecord | undefined {
   return currentRunView(context).steps.get(id);
-}
-
-/** Returns true if the step may have changed something that has not been rolled back. */
-export function isBegun(context: RunContext, step: RepairStep): boolean {
-  const record = findRecord(context, step);
-  return record?.intent === true && !record.undone;
 }
 
 /** A repair records each finished step as an `effect`, because undoing one step clears the `proof` of others. */
@@ -54,15 +54,12 @@ export function listSecretWrites(plan: Plan, { certificate }: ReloadBackendStep)
   return listEdits(plan, "write-secret").filter(({ object }) => isSameObject(object, certificate.secret));
 }
 
-/** The limit on write conflicts. Each conflict means that another client changed an unrelated field of the object. */
-export const maxAttempts = 10;
-
 /** API servers learn of a changed configuration through a watch, and do not report when they have applied it. */
 export const propagationMs = 2000;
 
 /** @throws AppError `interrupted` */
 export async function pause(context: RunContext, ms: number): Promise<void> {
-  await repairApi(context).timer.sleep(ms, context.signal);
+  await currentApi(context).timer.sleep(ms, context.signal);
   checkSignal(context);
 }
 
@@ -73,7 +70,7 @@ export async function poll<T>(
   read: () => Promise<T>,
   isFinal: (result: T) => boolean,
 ): Promise<T> {
-  const { timer } = repairApi(context);
+  const { timer } = currentApi(context);
   const deadline = timer.elapsedMs() + seconds * 1000;
   for (;;) {
     const result = await read();

@@ -7,13 +7,14 @@ import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
 import { checkSignal, currentRunView, type RunContext } from "../../run/run-context.ts";
 import { seal } from "../../run/run-phases.ts";
 import { updateCopies } from "../../journal/update-copies.ts";
+import { isBegun } from "../api/object-backups.ts";
 import { approveCsrs } from "./approve-csr.ts";
 import { checkRepair } from "./check-repair.ts";
 import { editObject } from "./edit-object.ts";
 import { issueServing } from "./issue-serving.ts";
 import { removeIssuedKeys } from "./issued-files.ts";
 import { reloadBackend } from "./reload-backend.ts";
-import { isBegun, isDone, listEdits, listSecretWrites, pause, propagationMs } from "./repair-context.ts";
+import { isDone, listEdits, listSecretWrites, pause, propagationMs } from "./repair-context.ts";
 import { isEnded, suspend, unsuspend } from "./suspend.ts";
 import { isUnverifiable, verifyBackend } from "./verify-backend.ts";
 

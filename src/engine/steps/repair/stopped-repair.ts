@@ -4,8 +4,9 @@ import { AppError } from "../../../core/model/errors.ts";
 import { isPlannedObject } from "../../../core/plan/repair/object-values.ts";
 import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
 import { currentRunView, type RunContext } from "../../run/run-context.ts";
+import { currentApi } from "../api/current-api.ts";
 import { listRoutes } from "./reload-backend.ts";
-import { findRecord, repairApi } from "./repair-context.ts";
+import { findRecord, readObject } from "./repair-context.ts";
 import { liftSuspensions } from "./suspend.ts";
 
 /**
@@ -16,7 +17,7 @@ import { liftSuspensions } from "./suspend.ts";
 export async function requireSameCluster(context: RunContext): Promise<void> {
   const { guards = [], server = "" } = context.plan.repair ?? {};
   if (guards.length === 0 || !currentRunView(context).allStaged) return;
-  for (const guard of guards) if (isPlannedObject(await repairApi(context).read(guard.object), guard)) return;
+  for (const guard of guards) if (isPlannedObject(await readObject(context, guard.object), guard)) return;
   const objects = guards.map(({ object }) => formatObjectName(object));
   throw new AppError("repair-other-cluster", { run: context.run, server, objects });
 }
@@ -32,7 +33,7 @@ export async function releaseRepair(context: RunContext): Promise<void> {
       if (step.kind !== "reload-backend" || findRecord(context, step) === undefined) continue;
       const { callers } = listRoutes(context, step);
       await context.lock.fence(undefined, { allowUnreachable: true });
-      for (const workload of step.workloads) await repairApi(context).reinstate({ workload, callers });
+      for (const workload of step.workloads) await currentApi(context).reinstate({ workload, callers });
     }
   } finally {
     await liftSuspensions(context);

@@ -1,9 +1,9 @@
 // Step kind `edit-object`, for failure policies. A suspension lasts only while a process is working on the run: it ends whenever
 // the run stops, and `resume` or `rollback` starts it again.
+import { hashValues } from "../../../core/codec/json-fields.ts";
 import { formatObjectName, isSameObject } from "../../../core/model/api-object.ts";
 import type { EditObjectStep } from "../../../core/model/repair.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
-import { hashValues } from "../../../core/plan/repair/object-values.ts";
 import {
   listSuspendable,
   toManualUnsuspendPatch,
@@ -13,9 +13,12 @@ import {
 import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
 import { findUnsuspend } from "../../../core/plan/repair/validate-repair.ts";
 import type { RunContext } from "../../run/run-context.ts";
-import { backUp } from "./backups.ts";
+import { currentApi } from "../api/current-api.ts";
+import { isBegun, recordIntents } from "../api/object-backups.ts";
+import { maxAttempts } from "../api/write-objects.ts";
+import { identifyWrite } from "./backups.ts";
 import { changedByOthers } from "./edit-object.ts";
-import { isBegun, isDone, listEdits, maxAttempts, repairApi, report } from "./repair-context.ts";
+import { isDone, listEdits, report, readObject, readVersion } from "./repair-context.ts";
 
 function hashPolicies({ edits }: EditObjectStep, policy: "Fail" | "Ignore"): string {
   return hashValues(edits.map(() => policy));
@@ -28,14 +31,14 @@ async function converge(
   toChange: (object: Json | null) => Promise<readonly Json[] | null>,
   onWritten?: (previous: Json) => void,
 ): Promise<boolean> {
-  const api = repairApi(context);
+  const api = currentApi(context);
   for (let attempt = 0; attempt <= maxAttempts; attempt++) {
-    const object = await api.read(step.object);
+    const object = await readObject(context, step.object);
     const patch = await toChange(object);
     if (patch?.length === 0) return attempt > 0;
     if (patch === null || object === null) break;
     await context.lock.fence(undefined, { allowUnreachable: true });
-    if (!(await api.write(step.object, object, patch))) continue;
+    if (!(await api.write(step.object, readVersion(object), patch))) continue;
     onWritten?.(object);
     await context.ports.failpoints.hit("repair.after-policy");
   }
@@ -69,12 +72,8 @@ export async function suspend(
       if (!context.memory.suspended.has(formatObjectName(step.object))) remember(object);
       return patch;
     }
-    if (!isBegun(context, step))
-      await backUp(context, step, {
-        undo: toManualUnsuspendPatch(step),
-        expect: hashPolicies(step, "Fail"),
-        sha256,
-      });
+    const [undo, expect] = [toManualUnsuspendPatch(step), hashPolicies(step, "Fail")];
+    await recordIntents(context, [{ ...identifyWrite(context.plan, step), undo, expect, sha256 }]);
     context.memory.liveTouched = true;
     return patch;
   };

@@ -1,21 +1,18 @@
 // Rolls back a repair. The steps are undone in reverse order, except that pods are reloaded only after their Secret is restored.
 // Every `caBundle` then trusts what the pods serve at each moment, as it does in the repair.
-import { AppError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan.ts";
 import type { RepairStep } from "../../../core/model/repair.ts";
 import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
-import { isOpen } from "../../journal/derive-run.ts";
-import { findLaterRuns } from "../../journal/later-runs.ts";
 import { checkSignal, currentRunView, type RunContext } from "../../run/run-context.ts";
+import { isBegun } from "../api/object-backups.ts";
 import type { UndoCause } from "../step-handler.ts";
 import type { UndoReport } from "../../rollback/undo-run.ts";
 import { updateCopies } from "../../journal/update-copies.ts";
-import { forecastRestores, restoreObject } from "./edit-object.ts";
+import { checkRestores, restoreObject } from "./edit-object.ts";
 import { removeIssuedKeys } from "./issued-files.ts";
 import { reloadRestored } from "./reload-backend.ts";
 import {
   findRecord,
-  isBegun,
   isDone,
   listEdits,
   listSecretWrites,
@@ -31,18 +28,13 @@ import { liftSuspension, liftSuspensions, listEndedBy, suspend } from "./suspend
  * @throws AppError `rollback-refused` if another client has changed one, `store-mismatch` for a damaged backup
  */
 export async function checkRepairUndo(context: RunContext): Promise<readonly string[]> {
-  const { restored, changed } = await forecastRestores(context);
-  if (changed.length === 0) return restored;
-  const view = currentRunView(context);
-  const later = await findLaterRuns(context.ports.state, view, changed);
-  // A crashed run may still be suspending webhooks, and a refusal must not leave them so.
-  await liftSuspensions(context);
-  throw new AppError("rollback-refused", {
-    run: context.run,
-    changed,
-    ...(later.length > 0 && { later }),
-    ...(isOpen(view) && { isOpen: true }),
-  });
+  try {
+    return await checkRestores(context);
+  } catch (error) {
+    // A crashed run may still be suspending webhooks, and a refusal must not leave them so.
+    await liftSuspensions(context);
+    throw error;
+  }
 }
 
 /** Idempotent: steps that are undone are skipped. A failure leaves the run open, but no webhook suspended. */

@@ -1,4 +1,5 @@
 // Step kind `verify-backend`: checks each pod against each live `caBundle`, and sends requests through the API server.
+import { readPointer } from "../../../core/codec/json-fields.ts";
 import { formatObjectName } from "../../../core/model/api-object.ts";
 import { type AppError, isAppError } from "../../../core/model/errors.ts";
 import {
@@ -13,13 +14,14 @@ import { faultReasons } from "../../../core/model/reasons.ts";
 import type { VerifyBackendStep } from "../../../core/model/repair.ts";
 import type { Certificate } from "../../../core/pki/certificate.ts";
 import { findBundlePointer } from "../../../core/plan/repair/caller-bundle.ts";
-import { decodeBase64Value, readPointer } from "../../../core/plan/repair/object-values.ts";
+import { decodeBase64Value } from "../../../core/plan/repair/object-values.ts";
 import { verifyServing } from "../../../core/policy/in-cluster/tls-fault.ts";
 import { certificatesIn } from "../../../core/policy/observe.ts";
-import type { ProbedPod } from "../../ports/repair-api.ts";
+import type { ProbedPod } from "../../ports/cluster-api.ts";
 import type { RunContext } from "../../run/run-context.ts";
+import { currentApi } from "../api/current-api.ts";
 import { requireWritten } from "./edit-object.ts";
-import { poll, repairApi, report, stepFailed } from "./repair-context.ts";
+import { poll, report, stepFailed, readObject } from "./repair-context.ts";
 
 /** The API server checks an unavailable APIService only every 30 s. */
 const timeoutSeconds = 75;
@@ -70,7 +72,7 @@ async function verify(
   context: RunContext,
   { address, callers, wasProbed }: VerifyBackendStep,
 ): Promise<Verdict> {
-  const api = repairApi(context);
+  const api = currentApi(context);
   const failed = (failure: Reason): Verdict => ({ failure, pods: 0, called: [] });
   const pods = address.kind === "service" ? await api.probePods(address) : [];
   if (address.kind === "service" && !pods.some(({ isReady }) => isReady))
@@ -122,7 +124,7 @@ function explainUnverifiable(address: BackendAddress, pods: readonly ProbedPod[]
 }
 
 async function readBundle(context: RunContext, caller: CallerRef): Promise<readonly Certificate[]> {
-  const object = (await repairApi(context).read(caller.object)) ?? {};
+  const object = (await readObject(context, caller.object)) ?? {};
   const pointer = findBundlePointer(caller, object);
   return pointer === null ? [] : certificatesIn(decodeBase64Value(readPointer(object, pointer)));
 }
