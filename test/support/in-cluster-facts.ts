@@ -88,6 +88,7 @@ export function makeMetadata(ref: ObjectRef, changes: Partial<ObjectMetadata> = 
     annotations: {},
     ownerReferences: [],
     managers: [],
+    writers: [],
     managedBy: null,
     ...changes,
   };

@@ -27,7 +27,13 @@ export type AccessFailure =
   | { readonly code: "request-failed" };
 
 /** What depends on a certificate, whether or not a pod mounts it. */
-export type ImplicitUse = "etcd-client" | "mesh" | "webhook" | "managed-cluster" | "cert-manager";
+export type ImplicitUse =
+  | "etcd-client"
+  | "mesh"
+  | "webhook"
+  | "managed-cluster"
+  | "database"
+  | "cert-manager";
 
 export interface StoredCertificate {
   readonly object: ObjectName;

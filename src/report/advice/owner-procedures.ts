@@ -115,6 +115,41 @@ const rancher: Procedure = ({ tool, namespace, kubectl, isCa }) => [
   run("restart-owner", kubectl("delete", "pod", "-l", "app=rancher-webhook")),
 ];
 
+const longhorn: Procedure = (context) => {
+  const { tool, namespace, kubectl, isCa, cause } = context;
+  const names = ["longhorn-webhook-tls", ...(isCa === true ? ["longhorn-webhook-ca"] : [])];
+  const known = restart("restart-owner", context);
+  return [
+    ...when(
+      cause !== "bundle",
+      note("backup-before-deletion"),
+      run("delete-regenerated-secret", saveAndDeleteCommand(tool, namespace, ["secret", ...names])),
+    ),
+    ...(known.length > 0
+      ? known
+      : [run("restart-owner", kubectl("rollout", "restart", "daemonset/longhorn-manager"))]),
+  ];
+};
+
+/** The operator renews whatever is due when it starts, and the servers reload their certificates. */
+function throughOperator(selector: string): Procedure {
+  return ({ kubectl }) => [
+    run("read-operator-log", kubectl("logs", "-l", selector, "--tail=50")),
+    run("restart-operator", kubectl("rollout", "restart", "deployment", "-l", selector)),
+  ];
+}
+
+const cloudNativePg = "app.kubernetes.io/name=cloudnative-pg";
+
+/** The operator runs in another namespace than the database, whose pods must not be restarted. */
+const cloudNativePgCluster: Procedure = ({ tool, owner, kubectl }) => [
+  run("find-database-operator", kubectlCommand(tool, null, ["get", "pods", "-A", "-l", cloudNativePg])),
+  run(
+    "describe-database",
+    kubectl("describe", (owner.instance ?? "cluster/").toLowerCase().replace("/", ".postgresql.cnpg.io/")),
+  ),
+];
+
 const kyverno: Procedure = (context) => {
   const { address, secret, tool, namespace } = context;
   const service =
@@ -197,6 +232,11 @@ const procedures: Readonly<Record<OwnerId, Procedure>> = {
           ...restart("restart-to-load", context),
         ],
   rancher,
+  longhorn,
+  dynamiclistener: throughController,
+  kubevirt: throughOperator("kubevirt.io=virt-operator"),
+  "cloudnative-pg-webhook": throughOperator(cloudNativePg),
+  "cloudnative-pg": cloudNativePgCluster,
   gatekeeper: (context) => restartOwner(context, "gatekeeper.sh/operation=webhook"),
   kyverno,
   "istio-plugged-ca": (context) => [note("reissue-istio-ca"), restartIstiod(context), note("restart-mesh")],
@@ -259,6 +299,10 @@ const procedures: Readonly<Record<OwnerId, Procedure>> = {
   knative: throughController,
   "addon-manager": throughController,
   controller: throughController,
+  operator: ({ owner: { instance } }) => [
+    note("renew-through-operator", { instance }),
+    note("release-from-operator"),
+  ],
   "argo-cd": updateSource,
   flux: updateSource,
   helm: updateSource,

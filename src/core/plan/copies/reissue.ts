@@ -87,7 +87,10 @@ function findWriteObstacle({ ref, owner, isPublished, isImmutable }: ApiObject):
 
 function canServe(certificate: Certificate): boolean {
   const usages = extendedKeyUsages(certificate)?.usages;
-  return subjectAltNames(certificate).length > 0 && (usages?.includes("serverAuth") ?? true);
+  return (
+    subjectAltNames(certificate).length > 0 &&
+    (usages?.some((one) => one === "serverAuth" || one === "any") ?? true)
+  );
 }
 
 /**

@@ -58,7 +58,8 @@ export function assessStored(
         const renewalTime = facts.renewalTimes.get(name);
         const scheduled =
           renewalTime !== undefined && isIssued(certificate, object) ? renewalTime : undefined;
-        return { certificate, renewal: judgeRenewal({ owner, certificate, scheduled }, facts.at) };
+        const deadline = renewalDeadline(owner, certificate, { renewalTime: scheduled, holder: object });
+        return { certificate, renewal: judgeRenewal(deadline, scheduled, facts.at) };
       });
     return { object, name, owner, users, use, isInUse, needed };
   });
@@ -80,18 +81,10 @@ function isIssued(certificate: Certificate, { fields }: StoredObject): boolean {
 }
 
 function judgeRenewal(
-  {
-    owner,
-    certificate,
-    scheduled,
-  }: {
-    readonly owner: CertificateOwner | null;
-    readonly certificate: Certificate;
-    readonly scheduled: number | undefined;
-  },
+  deadline: number | null,
+  scheduled: number | undefined,
   at: number,
 ): NeededCertificate["renewal"] {
-  const deadline = renewalDeadline(owner, certificate, scheduled);
   if (deadline === null) return "manual";
   if (at <= deadline) return "on-time";
   return scheduled === undefined ? "missed-estimated" : "missed-scheduled";

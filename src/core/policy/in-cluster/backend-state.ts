@@ -28,8 +28,11 @@ export function callersInScope({ callers }: BackendDiagnosis): readonly CallerDi
 }
 
 /** Checks whether the Secret was renewed so recently that its pods may still load it without a restart. */
-export function isReloading({ secret }: BackendDiagnosis, at: number): boolean {
-  return secret !== null && at - secret.leaf.notBefore < reloadGraceMs;
+export function isReloading({ secret, owner }: BackendDiagnosis, at: number): boolean {
+  if (secret === null) return false;
+  // Some controllers backdate a certificate by hours or days.
+  const writtenAt = owner?.renewsAutomatically === true ? secret.object.writtenAt : undefined;
+  return at - Math.max(secret.leaf.notBefore, writtenAt ?? 0) < reloadGraceMs;
 }
 
 /** Returns whether the backend's owner renews a certificate, and if so, whether it is late. */
@@ -40,7 +43,7 @@ export function findRenewalState(
 ): "manual" | "on-time" | "overdue" {
   const isStoredLeaf = secret !== null && isSameCertificate(certificate, secret.leaf);
   const scheduled = isStoredLeaf ? renewalTimes.get(formatObjectName(secret.object.metadata.ref)) : undefined;
-  const deadline = renewalDeadline(owner, certificate, scheduled);
+  const deadline = renewalDeadline(owner, certificate, { renewalTime: scheduled, holder: secret?.object });
   if (deadline === null) return "manual";
   return at > deadline ? "overdue" : "on-time";
 }

@@ -17,6 +17,8 @@ export interface ObjectMetadata {
   readonly ownerReferences: readonly OwnerReference[];
   /** The names of the field managers. */
   readonly managers: readonly string[];
+  /** Those of `managers` that own a value in `data`, or a `caBundle`. */
+  readonly writers: readonly string[];
   /** The tool that the labels, annotations and owner references name. */
   readonly managedBy: ObjectOwner | null;
 }

@@ -12,6 +12,10 @@ export interface ObjectPattern {
   readonly annotation?: readonly [key: string, value?: RegExp];
   /** The kind in the owner reference of the object's controller. */
   readonly controller?: RegExp;
+  /** The API group in that owner reference. */
+  readonly controllerGroup?: string;
+  /** Set if {@link findOperator} has to find a controller. */
+  readonly hasOperator?: true;
   /** The name of a field manager. */
   readonly manager?: RegExp;
   readonly managedBy?: ObjectOwner["tool"];
@@ -33,10 +37,29 @@ export function matchesPattern({ metadata, fields = [] }: MatchedObject, pattern
     (annotation === undefined || hasAnnotation(metadata, annotation)) &&
     (controller === undefined ||
       metadata.ownerReferences.some(({ isController, kind }) => isController && controller.test(kind))) &&
+    (pattern.controllerGroup === undefined || hasControllerIn(metadata, pattern.controllerGroup)) &&
+    (pattern.hasOperator === undefined || findOperator(metadata) !== null) &&
     (manager === undefined || metadata.managers.some((one) => manager.test(one))) &&
     (managedBy === undefined || managedBy === metadata.managedBy?.tool) &&
     (key === undefined || fields.some((field) => field.key === key))
   );
+}
+
+function hasControllerIn({ ownerReferences }: ObjectMetadata, group: string): boolean {
+  return ownerReferences.some(
+    ({ isController, apiVersion }) => isController && apiVersion.startsWith(`${group}/`),
+  );
+}
+
+/** A field manager is named after its program, and Kubebuilder names every program `manager`. */
+const controllerName = /(?:^|[-_.])(?:operator|controller|manager)(?:$|[-_.])/i;
+/** These controllers only apply manifests that a person maintains. */
+const installerName = /^(?:helm|kustomize|argocd|kapp)-/;
+
+/** Returns the controller that an object's label or field managers name. Many controllers set no owner reference. */
+export function findOperator({ labels, writers }: ObjectMetadata): string | null {
+  const names = [labels["app.kubernetes.io/managed-by"] ?? "", ...writers];
+  return names.find((name) => controllerName.test(name) && !installerName.test(name)) ?? null;
 }
 
 function hasLabel({ labels }: ObjectMetadata, label: string): boolean {

@@ -10,6 +10,7 @@ export type InstanceSource =
   /** The first group of the pattern, applied to the object's name. */
   | { readonly name: RegExp }
   | "controller"
+  | "operator"
   | "managed-by";
 
 export interface OwnerPattern extends ObjectPattern {
@@ -21,6 +22,8 @@ export interface OwnerEntry {
   readonly role: CertificateOwner["role"];
   /** How long before expiry the owner renews by default, in days or as a share of the lifetime. Absent if it never does. */
   readonly renews?: { readonly days: number } | { readonly share: number };
+  /** Set if the owner backdates a leaf certificate to its CA's start: the annotation with the real lifetime, and its default. */
+  readonly leafLifetime?: { readonly annotation: string; readonly days: number };
   /** Set if the owner renews only leaf certificates. */
   readonly keepsCa?: true;
   /** Patterns for the Secret or ConfigMap. */
@@ -29,6 +32,8 @@ export interface OwnerEntry {
   readonly callers?: readonly OwnerPattern[];
   /** Set if `callers` applies only while the pods mount no Secret with their certificate. */
   readonly isInMemory?: true;
+  /** Set if `callers` applies only while the pods mount such a Secret. */
+  readonly needsSecret?: true;
   /** Set if `callers` applies only to an APIService with `insecureSkipTLSVerify`. */
   readonly isUnverified?: true;
 }
@@ -41,6 +46,10 @@ const injectFromSecret = "cert-manager.io/inject-ca-from-secret";
 const clusterName = "cluster.x-k8s.io/cluster-name";
 const clusterKubeconfig = /^(.+)-kubeconfig$/;
 const clusterCa = /^(.+)-(?:ca|etcd|proxy)$/;
+
+const virtOperator = ["virt-operator", "kubevirt-operator"].map((name) => ({
+  label: `app.kubernetes.io/managed-by=${name}`,
+}));
 
 function managedBy(tool: NonNullable<ObjectPattern["managedBy"]>) {
   const patterns = [{ managedBy: tool, instance: "managed-by" }] as const;
@@ -86,6 +95,44 @@ export const ownerTable = {
     keepsCa: true,
     stored: [{ namespace: "cattle-system", name: /^cattle-webhook-(?:tls|ca)$/ }],
     callers: [{ name: /^rancher\.cattle\.io$/ }],
+  },
+  longhorn: {
+    product: "Longhorn",
+    role: "controller",
+    renews: { days: 90 },
+    keepsCa: true,
+    stored: [{ name: /^longhorn-webhook-(?:tls|ca)$/ }],
+    callers: [{ name: /^longhorn-webhook-(?:validator|mutator)$|\.longhorn\.io$/ }],
+  },
+  // The library behind Rancher's and Longhorn's servers. Its users renew between 30 and 90 days before expiry.
+  dynamiclistener: {
+    product: "dynamiclistener",
+    role: "controller",
+    renews: { days: 30 },
+    keepsCa: true,
+    stored: [{ annotation: ["listener.cattle.io/fingerprint"] }],
+  },
+  kubevirt: {
+    product: "KubeVirt",
+    role: "controller",
+    renews: { share: 0.2 },
+    leafLifetime: { annotation: "kubevirt.io/duration", days: 1 },
+    stored: virtOperator,
+    callers: virtOperator,
+  },
+  "cloudnative-pg-webhook": {
+    product: "CloudNativePG",
+    role: "controller",
+    renews: { days: 7 },
+    stored: [{ name: /^cnpg-(?:webhook-cert|ca-secret)$/ }],
+    callers: [{ name: /^cnpg-(?:validating|mutating)-webhook-configuration$/ }],
+  },
+  // A Secret that the user supplies to a database cluster has no owner reference, and is not renewed.
+  "cloudnative-pg": {
+    product: "CloudNativePG",
+    role: "controller",
+    renews: { days: 7 },
+    stored: [{ controllerGroup: "postgresql.cnpg.io", instance: "controller" }],
   },
   gatekeeper: {
     product: "Gatekeeper",
@@ -268,6 +315,14 @@ export const ownerTable = {
     renews: lastThird,
     stored: [{ controller: /^/, instance: "controller" }],
     callers: [{ controller: /^/, instance: "controller" }],
+  },
+  // Nothing shows whether this controller renews, so the certificate is reported by its expiry date.
+  operator: {
+    product: "controller",
+    role: "controller",
+    needsSecret: true,
+    stored: [{ hasOperator: true, instance: "operator" }],
+    callers: [{ hasOperator: true, instance: "operator" }],
   },
   "argo-cd": { product: "Argo CD", ...managedBy("argo-cd") },
   flux: { product: "Flux", ...managedBy("flux") },

@@ -21,6 +21,7 @@ const usesByEffect: readonly (ImplicitUse | null)[] = [
   "mesh",
   "webhook",
   "managed-cluster",
+  "database",
   null,
 ];
 

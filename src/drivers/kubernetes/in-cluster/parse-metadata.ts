@@ -25,8 +25,15 @@ export function parseMetadata({ group, version, resource }: ResourceVersion, ite
       isController: owner["controller"] === true,
     })),
     managers: [...new Set(managers)],
+    writers: objectsOf(metadata["managedFields"])
+      .filter(({ fieldsV1 }) => ownsCertificates(fieldsV1))
+      .map(({ manager }) => stringOrEmpty(manager)),
     managedBy: findOwner(metadata),
   };
+}
+
+function ownsCertificates(fieldsV1: unknown): boolean {
+  return /"f:(?:data|stringData|caBundle)"/.test(JSON.stringify(fieldsV1 ?? {}));
 }
 
 function isSafeAnnotation(key: string, value: string): boolean {

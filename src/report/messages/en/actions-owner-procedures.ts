@@ -58,6 +58,16 @@ export const ownerProcedureActions = {
   "check-front-proxy-client": "check that front-proxy-client is valid",
   "check-kubelet-scrapes":
     "look for x509 errors about kubelets. A self-signed kubelet certificate cannot be verified, so set serverTLSBootstrap: true in the kubelet configuration and approve the serving CSRs",
+  "read-operator-log": "find out why the operator has not renewed the certificate",
+  "restart-operator":
+    "restart the operator, which renews the certificates that are due and updates the caBundle",
+  "find-database-operator":
+    "CloudNativePG renews this certificate without restarting the database; check that its operator is running",
+  "describe-database": "find out why the operator has not reconciled the database cluster",
+  "renew-through-operator": (p: Instance) =>
+    `the controller ${p.instance ?? ""} writes the certificate or its caBundle and may revert a manual change; check its log and use its renewal procedure`,
+  "release-from-operator":
+    "only if that controller is gone or never renews: in the Secret and the objects with its caBundle, remove the label app.kubernetes.io/managed-by and set metadata.managedFields to [{}]. Then repeat this command",
   "renew-through-controller": (p: Instance) =>
     `the controller of ${p.instance ?? "this object"} manages the certificate and would revert a manual change; check its log and use its renewal procedure`,
   "update-installer-source": (p: Texts<"product"> & Instance) =>

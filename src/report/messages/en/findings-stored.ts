@@ -31,6 +31,7 @@ const uses: Readonly<Record<ImplicitUse, string>> = {
   "etcd-client": "clients of etcd, such as the pod network or monitoring, depend on it",
   mesh: "mutual TLS in the service mesh depends on it",
   webhook: "calls to an admission webhook depend on it",
+  database: "connections to a database and its replication depend on it",
   "managed-cluster": "access to another cluster depends on it",
   "cert-manager": "a Certificate requests it",
 };

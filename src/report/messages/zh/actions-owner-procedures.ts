@@ -48,6 +48,14 @@ export const ownerProcedureActions: typeof english = {
   "check-front-proxy-client": "检查 front-proxy-client 是否有效",
   "check-kubelet-scrapes":
     "查找与 kubelet 有关的 x509 错误。自签名的 kubelet 证书无法通过验证，请在 kubelet 配置中设置 serverTLSBootstrap: true，并批准服务证书的 CSR",
+  "read-operator-log": "查明 Operator 为何没有续期该证书",
+  "restart-operator": "重启 Operator，它会续期即将或已经过期的证书并更新 caBundle",
+  "find-database-operator": "CloudNativePG 续期该证书时无需重启数据库；请检查其 Operator 是否在运行",
+  "describe-database": "查明 Operator 为何没有调谐该数据库集群",
+  "renew-through-operator": (p) =>
+    `控制器 ${p.instance ?? ""} 负责写入该证书或其 caBundle，可能还原手动更改；请查看其日志并按其流程续期`,
+  "release-from-operator":
+    "仅当该控制器已卸载或从不续期时：在 Secret 和含有其 caBundle 的对象中删除标签 app.kubernetes.io/managed-by，并把 metadata.managedFields 设为 [{}]，然后重新运行本命令",
   "renew-through-controller": (p) =>
     `该证书由${p.instance === null ? "此对象" : ` ${p.instance} `}的控制器管理，手动修改会被还原；请查看控制器的日志，并按它的流程续期`,
   "update-installer-source": (p) =>

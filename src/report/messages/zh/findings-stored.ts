@@ -32,6 +32,7 @@ const uses: Readonly<Record<ImplicitUse, string>> = {
   "etcd-client": "Pod 网络、监控等 etcd 客户端依赖该证书",
   mesh: "服务网格的双向 TLS 依赖该证书",
   webhook: "对准入 Webhook 的调用依赖该证书",
+  database: "数据库连接和复制依赖该证书",
   "managed-cluster": "对另一个集群的访问依赖该证书",
   "cert-manager": "该证书由 Certificate 对象申请",
 };

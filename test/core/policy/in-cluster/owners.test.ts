@@ -69,7 +69,9 @@ it.each(Object.entries(ownerTable))(
       for (const line of actionLines(actions, lang)) expect(line).not.toMatch(/[\p{Cc}\p{Cf}]|undefined/u);
     const deletions = actions.flatMap(({ command = "" }) => (command.includes(" delete ") ? command : []));
     // These webhooks regenerate their CA and publish it themselves.
-    expect(deletions.length > 0).toBe(["cert-manager-webhook", "rancher", "kyverno"].includes(id));
+    expect(deletions.length > 0).toBe(
+      ["cert-manager-webhook", "rancher", "longhorn", "kyverno"].includes(id),
+    );
     for (const command of deletions.filter((one) => !one.includes(" delete pod ")))
       expect(command).toMatch(/ get .*mktemp .* && .* delete /s);
     expect(deletions.join("\n")).not.toMatch(/crd|customresourcedefinition/);
