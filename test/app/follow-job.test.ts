@@ -30,7 +30,9 @@ async function follow(probes: readonly Look[]): Promise<{ readonly end: JobEnd; 
     {
       ...client,
       get: async () => ({ ...job, status: { conditions: now().conditions ?? [] } }),
-      list: async () => ({ items: now().pods, resourceVersion: "1" }),
+      async *pages() {
+        yield now().pods;
+      },
       text: async (path) => {
         const log = now().logs?.[/pods\/([^/]+)\/log$/.exec(path)?.[1] ?? ""];
         if (log === undefined) throw refusal(400, path);

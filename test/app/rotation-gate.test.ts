@@ -17,7 +17,6 @@ import {
 } from "../../src/core/model/key-rotation.ts";
 import { encodePem } from "../../src/core/pki/pem.ts";
 import { discoverLive } from "../../src/drivers/discovery/live.ts";
-import { createApiClient } from "../../src/drivers/health/api-server.ts";
 import type { Dial } from "../../src/drivers/shared/network/dial.ts";
 import type { Timer } from "../../src/engine/ports/live.ts";
 import { certificatePem, type LabPair, makeAuthority } from "../../src/lab/lab-issuer.ts";
@@ -28,6 +27,7 @@ import { freshFolder } from "../support/fixtures.ts";
 import { expired, valid, years } from "../support/machine-time.ts";
 import { needs } from "../support/prerequisites.ts";
 import { closeServers, https, servingPair } from "../support/tls-server.ts";
+import { withProbe } from "../../src/drivers/kubernetes/probes/probe.ts";
 
 const [first, second, stranger, proxy, p384] = await Promise.all([
   makeAuthority("first", "RSA-2048", years),
@@ -152,9 +152,11 @@ describe("the gate at a real API server", needs("api-server"), () => {
     ]);
     base = { consumer: "kube-apiserver", ports: { apiserver: server.port }, kubeconfig: server.kubeconfig };
     const endpoint = { scheme: "https", host: "127.0.0.1", port: server.port, serverName: null } as const;
-    const send = createApiClient({ kubeconfig: readFileSync(server.kubeconfig), user: "admin", endpoint });
+    const login = { kubeconfig: readFileSync(server.kubeconfig), user: "admin", endpoint };
     // The controller-manager creates this account in a cluster.
-    await send("POST", "/api/v1/namespaces/kube-system/serviceaccounts", { metadata: { name: "default" } });
+    await withProbe(login, [], ({ client }) =>
+      client.create("/api/v1/namespaces/kube-system/serviceaccounts", { metadata: { name: "default" } }),
+    );
   });
   afterAll(() => server.stop());
 

@@ -7,7 +7,7 @@ import type { ObservationResult } from "../../core/model/verification.ts";
 import { etcdAccess } from "../../core/plan/etcd-access.ts";
 import { findReadinessApis } from "../../core/plan/readiness.ts";
 import { type ClusterHints, parseUrlHost } from "../../drivers/discovery/cluster-hints.ts";
-import { listRegisteredNodes } from "../../drivers/health/api-nodes.ts";
+import { listRegisteredNodes } from "../../drivers/kubernetes/probes/node-reports.ts";
 import { type ListedMember, listEtcdMembers } from "../../drivers/health/etcd-members.ts";
 import { readStoredMembers } from "../../drivers/shared/etcd/stored-members.ts";
 import { readStoredNodes } from "../../drivers/shared/etcd/stored-nodes.ts";

@@ -1,10 +1,12 @@
 // Follows a Job until it ends, streaming the logs of its pods and returning the result of the last one.
-import { AppError, isAppError } from "../../core/model/errors.ts";
-import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
+import { AppError } from "../../core/model/errors.ts";
+import type { Json } from "../../core/model/untrusted-json.ts";
 import type { KubeClient } from "../../drivers/kubernetes/client/client.ts";
-import { readContainerStatuses } from "../../drivers/kubernetes/pods.ts";
 import type { Timer } from "../../engine/ports/live.ts";
-import { metadataName } from "./job.ts";
+import { type Job, readJob } from "../../drivers/kubernetes/resources/jobs.ts";
+import { readPodLog, listPods, podPath } from "../../drivers/kubernetes/resources/pods.ts";
+import { parseAnyObject } from "../../drivers/kubernetes/resources/any-object.ts";
+import type { Pod } from "../../core/model/cluster/pod.ts";
 
 export interface FollowOptions {
   readonly timer: Timer;
@@ -31,15 +33,15 @@ const podStartTimeoutMs = 60_000;
  */
 export async function followJob(client: KubeClient, job: Json, options: FollowOptions): Promise<JobEnd> {
   const { timer, signal, onText, pollMs = 500 } = options;
-  const namespace = stringOrEmpty(objectOrEmpty(job["metadata"])["namespace"]);
-  const name = metadataName(job);
+  const { namespace, name } = parseAnyObject(job).metadata;
   const printedLengths = new Map<string, number>();
   const startedMs = timer.elapsedMs();
   for (;;) {
     signal.throwIfAborted();
-    const found = await client.get(`/apis/batch/v1/namespaces/${namespace}/jobs/${name}`, { signal });
+    const found = await readJob(client, { namespace, name }, { signal });
     const end = found === null ? null : jobOutcome(found);
-    const pods = await podsOfJob(client, { namespace, name, signal });
+    const listed = await listPods(client, namespace, { labelSelector: `job-name=${name}`, signal });
+    const pods = listed.toSorted((a, b) => a.createdAt - b.createdAt);
     for (const pod of pods) await emitNewLog(client, pod, { printedLengths, isLast: end !== null, onText });
     if (end !== null) return { ...end, exitCode: exitCodeOf(pods) };
     const isLate = timer.elapsedMs() - startedMs > podStartTimeoutMs;
@@ -49,32 +51,13 @@ export async function followJob(client: KubeClient, job: Json, options: FollowOp
   }
 }
 
-function jobOutcome({ status }: Json): Omit<JobEnd, "exitCode"> | null {
-  const conditions = arrayOrEmpty(objectOrEmpty(status)["conditions"]).map(objectOrEmpty);
-  const last = conditions.find(
-    (one) => one["status"] === "True" && (one["type"] === "Complete" || one["type"] === "Failed"),
+function jobOutcome({ status }: Job): Omit<JobEnd, "exitCode"> | null {
+  const last = status.conditions.find(
+    (one) => one.status === "True" && ["Complete", "Failed"].includes(one.type),
   );
   if (last === undefined) return null;
-  const isComplete = last["type"] === "Complete";
-  return { isComplete, reason: isComplete ? "" : stringOrEmpty(last["reason"]) };
-}
-
-interface PodsOfJob {
-  readonly namespace: string;
-  readonly name: string;
-  readonly signal: AbortSignal;
-}
-
-/** Lists the pods of a Job, oldest first. */
-async function podsOfJob(
-  client: KubeClient,
-  { namespace, name, signal }: PodsOfJob,
-): Promise<readonly Json[]> {
-  const path = `/api/v1/namespaces/${namespace}/pods`;
-  const { items } = await client.list(path, { labelSelector: `job-name=${name}`, signal });
-  const createdAt = ({ metadata }: Json): string =>
-    stringOrEmpty(objectOrEmpty(metadata)["creationTimestamp"]);
-  return items.toSorted((a, b) => (createdAt(a) < createdAt(b) ? -1 : 1));
+  const isComplete = last.type === "Complete";
+  return { isComplete, reason: isComplete ? "" : last.reason };
 }
 
 interface LogCursor {
@@ -86,16 +69,12 @@ interface LogCursor {
 
 async function emitNewLog(
   client: KubeClient,
-  pod: Json,
+  pod: Pod,
   { printedLengths: told, isLast, onText }: LogCursor,
 ): Promise<void> {
-  const hasBegun = readContainerStatuses(pod["status"]).some(
-    ({ state }) => !("waiting" in objectOrEmpty(state)),
-  );
-  if (!hasBegun) return;
-  const name = metadataName(pod);
-  const namespace = stringOrEmpty(objectOrEmpty(pod["metadata"])["namespace"]);
-  const log = await readLogOrEmpty(() => client.text(`/api/v1/namespaces/${namespace}/pods/${name}/log`));
+  if (mainContainers(pod).every(({ waitingReason }) => waitingReason !== "")) return;
+  const { name } = pod;
+  const log = await readPodLog(client, `${podPath(pod)}/log`);
   const from = told.get(name) ?? 0;
   const to = isLast ? log.length : log.lastIndexOf("\n") + 1;
   if (to <= from) return;
@@ -103,22 +82,12 @@ async function emitNewLog(
   told.set(name, to);
 }
 
-/** Returns an empty string if a log is unavailable, because the pod has just started or was deleted. */
-async function readLogOrEmpty(readLog: () => Promise<string>): Promise<string> {
-  try {
-    return await readLog();
-  } catch (error) {
-    if (isAppError(error, "api-refused") && [400, 404].includes(error.params.status)) return "";
-    throw error;
-  }
+function mainContainers({ containers }: Pod): Pod["containers"] {
+  return containers.filter(({ role }) => role === "main");
 }
 
-function exitCodeOf(pods: readonly Json[]): number | null {
-  const codes = pods
-    .flatMap((pod) => readContainerStatuses(pod["status"]))
-    .map(({ state }) => objectOrEmpty(objectOrEmpty(state)["terminated"])["exitCode"])
-    .filter((code) => typeof code === "number");
-  return codes.at(-1) ?? null;
+function exitCodeOf(pods: readonly Pod[]): number | null {
+  return pods.flatMap(mainContainers).findLast(({ exitCode }) => exitCode !== null)?.exitCode ?? null;
 }
 
 interface Obstacle {
@@ -143,19 +112,13 @@ const fatalWaitingReasons = new Set([
   "CreateContainerError",
 ]);
 
-function obstacleOf(pods: readonly Json[], isLate: boolean): Obstacle | null {
+function obstacleOf(pods: readonly Pod[], isLate: boolean): Obstacle | null {
   const last = pods.at(-1);
   if (last === undefined) return isLate ? { ...nothing, reason: "NoPod" } : null;
-  const node = stringOrEmpty(objectOrEmpty(last["spec"])["nodeName"]);
-  const at = { ...nothing, pod: metadataName(last), node };
-  for (const { state, image } of readContainerStatuses(last["status"])) {
-    const waiting = objectOrEmpty(objectOrEmpty(state)["waiting"]);
-    const reason = stringOrEmpty(waiting["reason"]);
-    if (fatalWaitingReasons.has(reason))
-      return { ...at, image: stringOrEmpty(image), reason, detail: stringOrEmpty(waiting["message"]) };
-  }
-  if (node !== "" || !isLate) return null;
-  const conditions = arrayOrEmpty(objectOrEmpty(last["status"])["conditions"]).map(objectOrEmpty);
-  const unplaced = conditions.find((one) => one["type"] === "PodScheduled" && one["status"] === "False");
-  return { ...at, reason: "Unschedulable", detail: stringOrEmpty(unplaced?.["message"]) };
+  const at = { ...nothing, pod: last.name, node: last.node };
+  for (const { image, waitingReason: reason, waitingMessage: detail } of mainContainers(last))
+    if (fatalWaitingReasons.has(reason)) return { ...at, image, reason, detail };
+  return last.node === "" && isLate
+    ? { ...at, reason: "Unschedulable", detail: last.schedulingFailure }
+    : null;
 }

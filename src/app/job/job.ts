@@ -1,11 +1,13 @@
 // Implements `job`: builds and applies the objects with which a cluster renews a hosted control plane automatically.
-import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
+import type { Json } from "../../core/model/untrusted-json.ts";
 import type { RenewRequest } from "../../core/model/plan.ts";
 import type { KubeClient } from "../../drivers/kubernetes/client/client.ts";
 import { toolObjectName, toolSecretNames, type HostedSession } from "../session/api-place.ts";
 import { type JobManifests, jobManifests, type JobManifestOptions } from "./job-manifests.ts";
 import { rulesFor, findJobTargets } from "./job-rbac.ts";
 import { planFrom, readForPlan } from "../plan/plan.ts";
+import { parseAnyObject } from "../../drivers/kubernetes/resources/any-object.ts";
+import { readCronJobVersion } from "../../drivers/kubernetes/resources/jobs.ts";
 
 export interface JobRequest extends Pick<
   JobManifestOptions,
@@ -23,7 +25,7 @@ export async function planJob(
   const { request, at } = jobRequest;
   const [{ places, facts }, cronVersion] = await Promise.all([
     readForPlan(session, { at, commands: {} }),
-    cronVersionOf(client),
+    readCronJobVersion(client),
   ]);
   const plan = await planFrom(session, { request, at }, { places, facts });
   const running = places.read.flatMap(({ live }) => live?.facts ?? []);
@@ -38,18 +40,13 @@ export async function planJob(
   });
 }
 
-async function cronVersionOf(client: KubeClient): Promise<string> {
-  const known = arrayOrEmpty((await client.get("/apis/batch/v1"))?.["resources"]).map(objectOrEmpty);
-  return known.some(({ name }) => name === "cronjobs") ? "batch/v1" : "batch/v1beta1";
-}
-
 /** Creates or patches the objects in the given order. Existing Secrets, ServiceAccounts and Jobs are left unchanged. */
 export async function applyObjects(client: KubeClient, objects: readonly Json[]): Promise<void> {
   for (const object of objects) {
     const collection = collectionFor(object);
     const path = `${collection}/${metadataName(object)}`;
     if ((await client.get(path)) === null) await client.create(collection, object);
-    else if (!["Secret", "ServiceAccount", "Job"].includes(stringOrEmpty(object["kind"])))
+    else if (!["Secret", "ServiceAccount", "Job"].includes(parseAnyObject(object).kind))
       await client.patch(path, object);
   }
 }
@@ -58,13 +55,12 @@ export async function applyObjects(client: KubeClient, objects: readonly Json[])
  * Returns the API path of the collection that contains an object.
  * The resource name is assumed to be the regular plural of the kind, which is true for every kind that Perennial generates.
  */
-export function collectionFor({ apiVersion, kind, metadata }: Json): string {
-  const version = stringOrEmpty(apiVersion);
-  const root = version.includes("/") ? "/apis" : "/api";
-  const namespace = stringOrEmpty(objectOrEmpty(metadata)["namespace"]);
-  return `${root}/${version}/namespaces/${namespace}/${stringOrEmpty(kind).toLowerCase()}s`;
+export function collectionFor(object: Json): string {
+  const { apiVersion, kind, metadata } = parseAnyObject(object);
+  const root = apiVersion.includes("/") ? "/apis" : "/api";
+  return `${root}/${apiVersion}/namespaces/${metadata.namespace}/${kind.toLowerCase()}s`;
 }
 
-export function metadataName({ metadata }: Json): string {
-  return stringOrEmpty(objectOrEmpty(metadata)["name"]);
+export function metadataName(object: Json): string {
+  return parseAnyObject(object).metadata.name;
 }

@@ -4,7 +4,6 @@ import { readValidityPeriod } from "../../core/kubeconfig/kubeadm-config.ts";
 import type { ConfiguredValidity, RenewRequest } from "../../core/model/plan.ts";
 import type { Facts } from "../../core/policy/facts.ts";
 import { isAtLeast } from "../../core/policy/reloads.ts";
-import { fetchClusterConfiguration } from "../../drivers/health/api-kubeadm-config.ts";
 import type { Store } from "../../engine/ports/store.ts";
 import type { RunningPlace } from "../read/read-running.ts";
 import type { Session } from "../session/session.ts";
@@ -47,6 +46,7 @@ async function readConfigMap({ facts, places, store }: Nodes): Promise<string | 
     live && place && (await openAdminAccess({ facts, live: live.facts }, { store, dial: place.dial }));
   if (!api) return null;
   try {
+    const { fetchClusterConfiguration } = await import("../../drivers/kubernetes/probes/kubeadm-config.ts");
     return await fetchClusterConfiguration({ ...api.proof, dial: api.dial });
   } finally {
     api.forget();

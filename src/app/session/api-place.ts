@@ -3,9 +3,8 @@
 import { hostname } from "node:os";
 import { splitObjectPath } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
-import { objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import { type Profile, resolveParams, substitute } from "../../core/profile/profile.ts";
-import { openApiServer } from "../../drivers/health/api-server.ts";
+import { openApiServer } from "../../drivers/kubernetes/probes/api-server.ts";
 import { openEtcdMember } from "../../drivers/health/etcd-member.ts";
 import { openProbes } from "../../drivers/health/probes.ts";
 import { openWorkloads } from "../../drivers/kubernetes/restart/workloads.ts";
@@ -21,6 +20,10 @@ import type { Processes } from "../../engine/ports/state.ts";
 import { systemTimer } from "./live.ts";
 import type { Place, PlaceOptions } from "./place.ts";
 import { openPlace, type Session, type SessionOptions } from "./session.ts";
+import { collectionPath } from "../../drivers/kubernetes/objects.ts";
+import { parseDataObject } from "../../drivers/kubernetes/resources/data-objects.ts";
+import { readPod } from "../../drivers/kubernetes/resources/pods.ts";
+import { readAll } from "../../drivers/kubernetes/resources/read-all.ts";
 
 /** The shorter probe timeout for processes that are restarted regardless of their response. */
 const shortProbeTimeoutMs = 1500;
@@ -100,9 +103,8 @@ function processesOf(client: KubeClient, namespace: string): Processes {
       if (pod === undefined) return system.isAlive(actor);
       // The holder may be an earlier container of this same pod.
       if (isInPod && pod === hostname()) return system.isAlive({ ...actor, host: hostname() });
-      const found = await client.get(`/api/v1/namespaces/${namespace}/pods/${pod}`);
-      const phase = stringOrEmpty(objectOrEmpty(found?.["status"])["phase"]);
-      return found === null || phase === "Succeeded" || phase === "Failed" ? "dead" : "alive";
+      const found = await readPod(client, { namespace, name: pod });
+      return found === null || found.phase === "Succeeded" || found.phase === "Failed" ? "dead" : "alive";
     },
   };
 }
@@ -164,16 +166,14 @@ async function choosePlace(
   const pattern = splitObjectPath(substitute(place.found, paramsWith("*"), profile.id));
   const { resource = "", name: object = "", field: key } = pattern ?? {};
   const [before = "", after = ""] = object.split("*");
-  const path = `/api/v1/namespaces/${namespace}/${resource}`;
+  const path = collectionPath({ group: "", version: "v1", namespace, resource });
   const exists = async (name: string): Promise<boolean> =>
     (await client.get(`${path}/${before}${name}${after}`)) !== null;
   if (requestedName !== null && (await exists(requestedName)))
     return { namespace, name: requestedName, params: givenParams };
-  const { items } = await client.list(path);
-  const known = items.flatMap((item) => {
-    const name = stringOrEmpty(objectOrEmpty(item["metadata"])["name"]);
+  const known = (await readAll(client, path, parseDataObject)).flatMap(({ metadata: { name }, data }) => {
     const own = name.slice(before.length, name.length - after.length);
-    const hasKey = key === undefined || key in objectOrEmpty(item["data"]);
+    const hasKey = key === undefined || key in data;
     return hasKey && own !== "" && name === `${before}${own}${after}` ? [own] : [];
   });
   const [only] = known;

@@ -1,19 +1,11 @@
 // Connects the stages that update API objects to the cluster's API server, through a node, and to that of its management cluster.
-import {
-  type ClusterAccess,
-  readClusterAccess,
-  kubeconfigUnusable,
-} from "../../core/kubeconfig/cluster-access.ts";
-import { parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
 import { parseAddress } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import { formatEndpointUrl } from "../../core/model/live.ts";
 import type { ApiAccess } from "../../core/model/live-step.ts";
 import type { ApiPlace } from "../../core/model/stage.ts";
 import type { ClusterApiOptions } from "../../drivers/kubernetes/cluster-api.ts";
 import type { KubeRequestOptions, KubeClient } from "../../drivers/kubernetes/client/client.ts";
-import { connectKubeClient, openKubeClient } from "../../drivers/kubernetes/client/open-kube-client.ts";
-import { bareHost } from "../../drivers/kubernetes/client/transport.ts";
+import { openKubeClient } from "../../drivers/kubernetes/client/open-kube-client.ts";
 import { failpointsFromEnvironment, systemClock } from "../../drivers/shared/system-ports.ts";
 import type { ClusterApi, ClusterApis } from "../../engine/ports/cluster-api.ts";
 import type { Store } from "../../engine/ports/store.ts";
@@ -125,38 +117,15 @@ async function whenServed(
   return client;
 }
 
-/**
- * Opens a Kubernetes API client with a kubeconfig that is stored on a node. Only credentials embedded in the kubeconfig are used,
- * because its file paths and credential plugins refer to the node and not to this machine.
- */
+/** Opens a Kubernetes API client with a kubeconfig that is stored on a node. */
 export async function openThroughNode(
   session: Session,
   store: Reader,
-  { node, kubeconfig, user: name, endpoint }: ApiAccess,
+  { node, kubeconfig, user, endpoint }: ApiAccess,
 ): Promise<KubeClient> {
   const address = parseAddress(kubeconfig);
   const observation = await store.read(address);
   if (observation.state === "absent") throw new AppError("kubeconfig-missing", { tried: [address.path] });
-  const context = parseKubeconfig(observation.bytes).contexts.find((one) => one.user === name)?.name ?? null;
-  const { cluster, user } = readClusterAccess([{ path: address.path, bytes: observation.bytes }], context);
-  const { authority } = cluster;
-  const { certificate, key, place } = user;
-  if ([authority, certificate, key].some((source) => source?.form !== "embedded"))
-    throw kubeconfigUnusable(place, "malformed", "its credentials are not embedded");
-  const access: ClusterAccess = {
-    context,
-    namespace: "default",
-    // The serving certificate need not name the loopback address. That of a hosted API server need not name `kubernetes` either.
-    cluster: {
-      place: cluster.place,
-      server: formatEndpointUrl(endpoint),
-      authority,
-      serverName: "kubernetes",
-      alternativeServerName:
-        cluster.serverName ?? (URL.canParse(cluster.server) ? bareHost(new URL(cluster.server)) : undefined),
-    },
-    user: { place, certificate, key },
-  };
   const { dial } = placeOfNode(session, node);
-  return connectKubeClient({ access, environment: {}, dial }, ["--kubeconfig", address.path]);
+  return openKubeClient({ kubeconfig: observation.bytes, path: address.path, user, endpoint, dial });
 }

@@ -14,7 +14,7 @@ import type {
   ServedFacts,
 } from "../../core/model/live.ts";
 import { makeReason } from "../../core/model/reason.ts";
-import { openApiServer } from "../../drivers/health/api-server.ts";
+import { openApiServer } from "../../drivers/kubernetes/probes/api-server.ts";
 import { openEtcdMember } from "../../drivers/health/etcd-member.ts";
 import { type ClientPairs, openProbes } from "../../drivers/health/probes.ts";
 import { openLocalHost } from "../../drivers/exec/local-host.ts";

@@ -1,7 +1,7 @@
 // Probes the listeners and restarts the processes of a remote node through its SSH connection.
 import { posix } from "node:path";
 import type { CommandsByProcess, LiveInventory } from "../../core/model/live.ts";
-import { openApiServer } from "../../drivers/health/api-server.ts";
+import { openApiServer } from "../../drivers/kubernetes/probes/api-server.ts";
 import { openEtcdMember } from "../../drivers/health/etcd-member.ts";
 import { type ClientPairs, openProbes } from "../../drivers/health/probes.ts";
 import { remoteColdCopy, remoteCopyReader, remoteSize } from "../../drivers/health/remote-cold-copy.ts";

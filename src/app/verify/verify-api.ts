@@ -3,7 +3,6 @@ import { type LiveFacts, formatEndpointUrl } from "../../core/model/live.ts";
 import type { ObservationResult, RunningState, ClusterScan } from "../../core/model/verification.ts";
 import { findAdminKubeconfig } from "../../core/plan/live-steps.ts";
 import type { Facts } from "../../core/policy/facts.ts";
-import { sweepApi } from "../../drivers/health/api-sweep.ts";
 import type { Dial } from "../../drivers/shared/network/dial.ts";
 import { systemRandomness } from "../../drivers/shared/system-ports.ts";
 import type { ApiServer, WriteCheckRequest } from "../../engine/ports/live.ts";
@@ -58,7 +57,7 @@ const logSpanMs = 10 * 60_000;
  * null if unknown.
  * @throws the signal's reason
  */
-export function sweepCluster(
+export async function sweepCluster(
   { proof, dial }: AdminApiAccess,
   {
     at,
@@ -67,5 +66,6 @@ export function sweepCluster(
   }: { readonly at: number; readonly startedAt: number | null; readonly signal: AbortSignal },
 ): Promise<ObservationResult<ClusterScan>> {
   const logsSince = Math.max(startedAt ?? 0, at - logSpanMs);
+  const { sweepApi } = await import("../../drivers/kubernetes/probes/api-sweep.ts");
   return sweepApi({ ...proof, dial }, { signal, now: at, logsSince });
 }

@@ -36,6 +36,8 @@ export interface ClusterSettings {
   readonly serverName?: string | undefined;
   /** A name that the server's certificate may have instead of `serverName`. No kubeconfig field sets it. */
   readonly alternativeServerName?: string | undefined;
+  /** Verifies the chain and validity of the server's certificate, but not its names. No kubeconfig field sets it. */
+  readonly acceptsAnyName?: true;
   readonly isUnverified?: boolean | undefined;
   readonly proxyUrl?: string | undefined;
 }

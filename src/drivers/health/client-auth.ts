@@ -11,7 +11,8 @@ import type { CertificateTest } from "../../core/policy/key-rotation/probe-targe
 import { type Dial, tlsOver } from "../shared/network/dial.ts";
 import { anyCertificate } from "../shared/network/presented-chain.ts";
 import { timeoutSignal } from "../shared/timeout-signal.ts";
-import { buildConnectionOptions, describeRequestError, sendHttpRequest } from "./probes.ts";
+import { buildConnectionOptions, sendHttpRequest } from "./probes.ts";
+import { describeRequestError } from "../shared/network/request-error.ts";
 
 /** The timeout of one request, including the connection through SSH. */
 const deadlineMs = 15_000;

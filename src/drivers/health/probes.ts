@@ -17,15 +17,15 @@ import {
 import type { Duplex } from "node:stream";
 import type { Endpoint, ServedFacts } from "../../core/model/live.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import { ReasonError, type ReasonOrText, makeReason } from "../../core/model/reason.ts";
+import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import { type Certificate, parseCertificate } from "../../core/pki/certificate.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { formatName, parseName } from "../../core/pki/names.ts";
 import type { Probes } from "../../engine/ports/live.ts";
 import { anyCertificate, readPresentedChain } from "../shared/network/presented-chain.ts";
-import { type Dial, dialFailure, tlsOver } from "../shared/network/dial.ts";
-import { errnoOf } from "../shared/files/directory-handles.ts";
+import { type Dial, tlsOver } from "../shared/network/dial.ts";
 import { timeoutSignal } from "../shared/timeout-signal.ts";
+import { describeRequestError } from "../shared/network/request-error.ts";
 
 const defaultDeadlineMs = 3000;
 /** The timeout for connecting through another host. The probe's own timeout starts afterwards. */
@@ -321,13 +321,4 @@ export function sendHttpRequest(
     });
     request.end(body);
   });
-}
-
-/** Describes why a request failed: a timeout, the system's error code or the TLS library's message. */
-export function describeRequestError(error: unknown, deadline?: AbortSignal): ReasonOrText {
-  if (deadline?.aborted === true) return "no answer in time";
-  if (error instanceof ReasonError) return error.reason;
-  const dialError = dialFailure(error);
-  if (dialError !== null) return dialError;
-  return errnoOf(error) ?? (error instanceof Error ? error.message : "unknown");
 }

@@ -2,7 +2,7 @@
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { isObject, type Json } from "../../core/model/untrusted-json.ts";
 import type { KubeClient, KubeWriteOptions } from "./client/client.ts";
-import { readResourceVersion } from "./values.ts";
+import { readResourceVersion } from "./resources/any-object.ts";
 
 interface ObjectVersion {
   readonly path: string;

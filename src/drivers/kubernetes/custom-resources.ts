@@ -1,31 +1,24 @@
 // Reads a CustomResourceDefinition to determine which version to list, and whether its objects can hold a certificate.
 import type { CustomResource } from "../../core/model/api-object.ts";
-import {
-  arrayOrEmpty,
-  isObject,
-  type Json,
-  objectOrEmpty,
-  stringOrEmpty,
-} from "../../core/model/untrusted-json.ts";
+import { isObject, type Json, objectOrEmpty } from "../../core/model/untrusted-json.ts";
+import { parseDefinition } from "./resources/custom-resource-definitions.ts";
 
 /**
  * Describes the resource that a CustomResourceDefinition defines. Returns null if no version is served. Prefers the storage
  * version, which usually needs no conversion webhook.
  */
 export function readDefinition(definition: Json): CustomResource | null {
-  const spec = objectOrEmpty(definition["spec"]);
-  const served = arrayOrEmpty(spec["versions"])
-    .map(objectOrEmpty)
-    .filter((one) => one["served"] === true);
-  const version = served.find((one) => one["storage"] === true) ?? served[0];
+  const { spec } = parseDefinition(definition);
+  const served = spec.versions.filter((one) => one.served);
+  const version = served.find((one) => one.storage) ?? served[0];
   if (version === undefined) return null;
-  const schema = objectOrEmpty(version["schema"])["openAPIV3Schema"];
+  const schema = version.schema.openAPIV3Schema;
   return {
-    group: stringOrEmpty(spec["group"]),
-    resource: stringOrEmpty(objectOrEmpty(spec["names"])["plural"]),
-    version: stringOrEmpty(version["name"]),
+    group: spec.group,
+    resource: spec.names.plural,
+    version: version.name,
     mayHoldCertificates:
-      spec["preserveUnknownFields"] === true || !isObject(schema) || mayHoldPem(withoutStatus(schema), ""),
+      spec.preserveUnknownFields || schema === null || mayHoldPem(withoutStatus(schema), ""),
   };
 }
 

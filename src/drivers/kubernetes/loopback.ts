@@ -1,13 +1,16 @@
 // Reads when the in-memory certificates of aggregated API servers expire. k8s.io/apiserver creates one at start-up for calls to
 // itself.
 import { attempt, isAppError } from "../../core/model/errors.ts";
-import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import { parseCertificate } from "../../core/pki/certificate.ts";
 import { anyCertificate, readPresentedChain } from "../shared/network/presented-chain.ts";
 import { tlsOver } from "../shared/network/dial.ts";
 import type { KubeRequestOptions, KubeClient } from "./client/client.ts";
-import { readContainerStatuses, podName, podUid, formatLabelSelector, resolveTargetPort } from "./pods.ts";
 import { timeoutSignal } from "../shared/timeout-signal.ts";
+import { listApiServices } from "./resources/api-services.ts";
+import { listPods, mainStart } from "./resources/pods.ts";
+import { formatLabelSelector } from "./resources/schema.ts";
+import { readService } from "./resources/services.ts";
+import { resolveTargetPort } from "../../core/model/cluster/pod.ts";
 
 const serverName = "apiserver-loopback-client";
 const handshakeMs = 5000;
@@ -23,43 +26,25 @@ export async function readLoopbacks(
   namespace: string,
   requestOptions: KubeRequestOptions,
 ): Promise<ReadonlyMap<string, number>> {
-  const { items } = await client.list("/apis/apiregistration.k8s.io/v1/apiservices", requestOptions);
-  const services = items
-    .map(({ spec }) => objectOrEmpty(objectOrEmpty(spec)["service"]))
-    .filter((one) => one["namespace"] === namespace);
-  const ports = new Map(services.map(({ name, port = 443 }) => [stringOrEmpty(name), port]));
+  const services = (await listApiServices(client, requestOptions)).flatMap(({ spec }) =>
+    spec.service?.namespace === namespace ? [spec.service] : [],
+  );
   const dates = new Map<string, number>();
-  for (const [name, port] of ports) {
-    const spec = objectOrEmpty(
-      (await client.get(`/api/v1/namespaces/${namespace}/services/${name}`, requestOptions))?.["spec"],
-    );
-    const labelSelector = formatLabelSelector({ matchLabels: spec["selector"] });
+  for (const [name, port] of new Map(services.map((one) => [one.name, one.port]))) {
+    const service = await readService(client, { namespace, name }, requestOptions);
+    const labelSelector = formatLabelSelector({ matchLabels: service?.spec.selector ?? {} });
     if (labelSelector === "") continue;
-    const target =
-      arrayOrEmpty(spec["ports"])
-        .map(objectOrEmpty)
-        .find((one) => one["port"] === port)?.["targetPort"] ?? port;
-    for (const pod of (
-      await client.list(`/api/v1/namespaces/${namespace}/pods`, { ...requestOptions, labelSelector })
-    ).items) {
-      const startedAt = readStart(pod);
+    const target = service?.spec.ports.find((one) => one.port === port)?.targetPort ?? port;
+    for (const pod of await listPods(client, namespace, { ...requestOptions, labelSelector })) {
+      const startedAt = mainStart(pod);
       if (startedAt === null) continue;
       const podPort = resolveTargetPort(pod, target);
       const served =
-        podPort === null ? null : await readServed(client, { namespace, name: podName(pod), port: podPort });
-      dates.set(podUid(pod), served ?? startedAt + lifetimeMs);
+        podPort === null ? null : await readServed(client, { namespace, name: pod.name, port: podPort });
+      dates.set(pod.uid, served ?? startedAt + lifetimeMs);
     }
   }
   return dates;
-}
-
-function readStart({ status }: Json): number | null {
-  const starts = readContainerStatuses(status)
-    .map(({ state }) =>
-      Date.parse(stringOrEmpty(objectOrEmpty(objectOrEmpty(state)["running"])["startedAt"])),
-    )
-    .filter((at) => !Number.isNaN(at));
-  return starts.length === 0 ? null : Math.min(...starts);
 }
 
 async function readServed(

@@ -97,3 +97,12 @@ export function findOwner(metadata: Json): ObjectOwner | null {
   const found = candidates.find(([, name]) => stringOrEmpty(name) !== "");
   return found === undefined ? null : { tool: found[0], name: stringOrEmpty(found[1]) };
 }
+
+const ownLabel = "app.kubernetes.io/managed-by";
+/** The labels of every object that this tool creates in a cluster. */
+export const ownLabels = { [ownLabel]: "perennial" };
+
+/** Returns true if a Kubernetes object has the label that Perennial sets on the objects it creates. */
+export function isOwn({ metadata }: Json): boolean {
+  return objectOrEmpty(objectOrEmpty(metadata)["labels"])[ownLabel] === ownLabels[ownLabel];
+}

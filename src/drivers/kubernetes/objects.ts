@@ -7,14 +7,14 @@ import {
 } from "../../core/model/api-object.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
-import { type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
+import type { Json } from "../../core/model/untrusted-json.ts";
 import type { UncheckedItem } from "../../core/model/stage.ts";
 import type { ObjectApi, ObjectQuery } from "../../engine/ports/cluster-api.ts";
 import type { KubeRequestOptions, KubeClient } from "./client/client.ts";
 import { patchIfUnchanged } from "./conditional-write.ts";
-import { toApiObject } from "./object-fields.ts";
-import { isOwn } from "./write-values.ts";
+import { toApiObject, isOwn } from "./object-fields.ts";
 import { timeoutSignal } from "../shared/timeout-signal.ts";
+import { parseApiGroup } from "./resources/discovery.ts";
 
 /** Large pages save round trips, but each page is held in memory twice: as text and as parsed objects. */
 const pageSize = 500;
@@ -89,7 +89,7 @@ export async function preferredVersion(
 ): Promise<string | null> {
   if (group === "") return "v1";
   const found = await client.get(`/apis/${group}`, requestOptions);
-  return stringOrEmpty(objectOrEmpty(found?.["preferredVersion"])["version"]) || null;
+  return parseApiGroup(found).preferredVersion.version || null;
 }
 
 async function* readPages(

@@ -1,29 +1,33 @@
 // Reads cluster objects with few requests. Reads in the same turn of the event loop are shared, and lists are cached.
-import { type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
+import type { Json } from "../../core/model/untrusted-json.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { KubeClient } from "./client/client.ts";
 import { collectionApiPath, type ObjectPath, objectApiPath } from "./paths.ts";
+import { type DataObject, parseDataObject } from "./resources/data-objects.ts";
 
 export type ObjectKind = Pick<ObjectPath, "namespace" | "kind">;
 export type ObjectName = ObjectKind & Pick<ObjectPath, "name">;
 
+/** A Secret, ConfigMap or workload. A workload has no data, and its spec is parsed from `json`. */
+export type HostedObject = DataObject & { readonly json: Json };
+
 export interface ObjectReader {
   /** Returns an object, or null if it does not exist. If its kind was listed, the result comes from that cached list. */
-  get(object: ObjectName): Promise<Json | null>;
+  get(object: ObjectName): Promise<HostedObject | null>;
   /** Returns the objects of a kind by name; null if listing them is forbidden. */
-  list(kind: ObjectKind): Promise<ReadonlyMap<string, Json> | null>;
+  list(kind: ObjectKind): Promise<ReadonlyMap<string, HostedObject> | null>;
 }
 
 export function openObjectReader(client: KubeClient): ObjectReader {
-  const pendingReads = new Map<string, Promise<Json | null>>();
-  const lists = new Map<string, Promise<ReadonlyMap<string, Json> | null>>();
-  const known = new Map<string, ReadonlyMap<string, Json>>();
+  const pendingReads = new Map<string, Promise<HostedObject | null>>();
+  const lists = new Map<string, Promise<ReadonlyMap<string, HostedObject> | null>>();
+  const known = new Map<string, ReadonlyMap<string, HostedObject>>();
   return {
     get: (object) => {
       const listed = known.get(collectionApiPath(object));
       if (listed) return Promise.resolve(listed.get(object.name) ?? null);
       const path = objectApiPath(object);
-      const response = pendingReads.get(path) ?? client.get(path);
+      const response = pendingReads.get(path) ?? client.get(path).then((item) => item && parse(item));
       if (!pendingReads.has(path)) {
         pendingReads.set(path, response);
         setImmediate(() => pendingReads.delete(path));
@@ -43,12 +47,16 @@ export function openObjectReader(client: KubeClient): ObjectReader {
   };
 }
 
-async function listAll(client: KubeClient, path: string): Promise<ReadonlyMap<string, Json> | null> {
+async function listAll(client: KubeClient, path: string): Promise<ReadonlyMap<string, HostedObject> | null> {
   try {
     const { items } = await client.list(path);
-    return new Map(items.map((item) => [stringOrEmpty(objectOrEmpty(item["metadata"])["name"]), item]));
+    return new Map(items.map(parse).map((item) => [item.metadata.name, item]));
   } catch (error) {
     if (isAppError(error, "api-refused") && error.params.status === 403) return null;
     throw error;
   }
+}
+
+function parse(json: Json): HostedObject {
+  return { ...parseDataObject(json), json };
 }

@@ -6,10 +6,10 @@
 import { gunzipSync, gzipSync } from "node:zlib";
 import type { StateDirectory } from "../../engine/ports/state.ts";
 import type { KubeClient } from "./client/client.ts";
-import { formatHostedPath, objectApiPath } from "./paths.ts";
-import { listDataKeys, decodeDataValue } from "./values.ts";
+import { formatHostedPath } from "./paths.ts";
 import { type DataObjectName, updateValues, type Values } from "./write-values.ts";
 import { batchCalls } from "../shared/batch-calls.ts";
+import { type DataObject, decodeDataValue, listDataKeys, readDataObject } from "./resources/data-objects.ts";
 
 export interface KubeStateOptions {
   readonly client: KubeClient;
@@ -38,7 +38,7 @@ export function openKubeStateDirectory(options: KubeStateOptions): StateDirector
     return own(runs < 0 ? "" : parts[runs + 2] === "before" ? "-before" : "-runs");
   };
   /** The last known version of each Secret, so that an append needs no read first. */
-  const known = new Map<string, Awaited<ReturnType<KubeClient["get"]>>>();
+  const known = new Map<string, DataObject | null>();
   const isPacked = (holder: DataObjectName): boolean => holder.name === own("-runs").name;
   const update = async <T>(
     holder: DataObjectName,
@@ -52,15 +52,15 @@ export function openKubeStateDirectory(options: KubeStateOptions): StateDirector
     known.set(holder.name, object);
     return result;
   };
-  const bytesAt = (found: Parameters<typeof listDataKeys>[0] | null, file: string): Uint8Array | null => {
+  const bytesAt = (found: DataObject | null, file: string): Uint8Array | null => {
     const bytes = (found === null ? undefined : decodeDataValue("secrets", found, encodeKey(file))) ?? null;
     return bytes !== null && isPacked(holderOf(file)) ? unpacked(bytes) : bytes;
   };
   /** Reads Secrets, with one request for all calls in the same turn. A run's files share a Secret. */
   const readSecret = batchCalls(async (holders: readonly DataObjectName[]) => {
-    const responses = new Map<string, ReturnType<KubeClient["get"]>>();
+    const responses = new Map<string, Promise<DataObject | null>>();
     for (const holder of holders)
-      if (!responses.has(holder.name)) responses.set(holder.name, client.get(objectApiPath(holder)));
+      if (!responses.has(holder.name)) responses.set(holder.name, readDataObject(client, holder));
     const found = await Promise.all(
       holders.map(async (holder) => (await responses.get(holder.name)) ?? null),
     );

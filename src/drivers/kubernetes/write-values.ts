@@ -1,11 +1,16 @@
 // Atomically writes keys of a Secret or ConfigMap, provided that it has not changed since it was read.
 import { isAppError } from "../../core/model/errors.ts";
-import { type Json, objectOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { KubeClient, KubeWriteOptions } from "./client/client.ts";
 import { patchIfUnchanged } from "./conditional-write.ts";
 import { collectionApiPath, type DataObjectKind, objectApiPath } from "./paths.ts";
 import type { ObjectName } from "./read-objects.ts";
-import { buildDataPatch, readResourceVersion } from "./values.ts";
+import { ownLabels } from "./object-fields.ts";
+import {
+  buildDataPatch,
+  type DataObject,
+  parseDataObject,
+  readDataObject,
+} from "./resources/data-objects.ts";
 
 export type DataObjectName = ObjectName & { readonly kind: DataObjectKind };
 
@@ -13,17 +18,9 @@ export type DataObjectName = ObjectName & { readonly kind: DataObjectKind };
 export type Values = ReadonlyMap<string, Uint8Array | null>;
 
 const kindNames = { secrets: "Secret", configmaps: "ConfigMap" } as const;
-const ownLabel = "app.kubernetes.io/managed-by";
-/** The labels of every object that this tool creates in a cluster. */
-export const ownLabels = { [ownLabel]: "perennial" };
-
-/** Returns true if a Kubernetes object has the label that Perennial sets on the objects it creates. */
-export function isOwn({ metadata }: Json): boolean {
-  return objectOrEmpty(objectOrEmpty(metadata)["labels"])[ownLabel] === ownLabels[ownLabel];
-}
 
 interface Change {
-  readonly found: Json | null;
+  readonly found: DataObject | null;
   readonly values: Values;
   /** The labels to set if the object is created. */
   readonly labels?: Readonly<Record<string, string>>;
@@ -38,11 +35,12 @@ export async function writeValues(
   holder: DataObjectName,
   { found, values, labels = {} }: Change,
   options: KubeWriteOptions = {},
-): Promise<Json | null> {
+): Promise<DataObject | null> {
   const change = buildDataPatch(holder.kind, values);
   if (found !== null) {
-    const version = { path: objectApiPath(holder), resourceVersion: readResourceVersion(found) };
-    return patchIfUnchanged(client, version, change, options);
+    const version = { path: objectApiPath(holder), resourceVersion: found.metadata.resourceVersion };
+    const written = await patchIfUnchanged(client, version, change, options);
+    return written && parseDataObject(written);
   }
   try {
     const { name, namespace, kind } = holder;
@@ -52,7 +50,7 @@ export async function writeValues(
       metadata: { name, namespace, labels },
       ...change,
     };
-    return await client.create(collectionApiPath(holder), object, options);
+    return parseDataObject(await client.create(collectionApiPath(holder), object, options));
   } catch (error) {
     if (isAppError(error, "api-refused") && error.params.status === 409) return null;
     throw error;
@@ -69,16 +67,16 @@ const maxAttempts = 20;
 export async function updateValues<T>(
   client: KubeClient,
   holder: DataObjectName,
-  decide: (found: Json | null) => { readonly values: Values | null; readonly result: T },
-  known?: Json | null,
-): Promise<{ readonly result: T; readonly object: Json | null }> {
-  let found = known === undefined ? await client.get(objectApiPath(holder)) : known;
+  decide: (found: DataObject | null) => { readonly values: Values | null; readonly result: T },
+  known?: DataObject | null,
+): Promise<{ readonly result: T; readonly object: DataObject | null }> {
+  let found = known === undefined ? await readDataObject(client, holder) : known;
   for (let tries = 1; ; tries++) {
     const { values, result } = decide(found);
     if (values === null) return { result, object: found };
     const object = await writeValues(client, holder, { found, values, labels: ownLabels });
     if (object !== null) return { result, object };
-    found = await client.get(objectApiPath(holder));
+    found = await readDataObject(client, holder);
     if (tries === maxAttempts) throw new Error(`${objectApiPath(holder)} changes all the time`);
   }
 }

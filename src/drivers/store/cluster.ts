@@ -12,7 +12,7 @@ import {
   workloadResources,
 } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
+import { isObject } from "../../core/model/untrusted-json.ts";
 import type { StagedFile } from "../../core/model/run.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
@@ -39,16 +39,16 @@ import {
   objectApiPath,
 } from "../kubernetes/paths.ts";
 import { buildWorkloadPod } from "../kubernetes/pod-of-workload.ts";
-import { type ObjectReader, openObjectReader } from "../kubernetes/read-objects.ts";
-import { listDataKeys, decodeDataValue } from "../kubernetes/values.ts";
-import {
-  type DataObjectName,
-  isOwn,
-  updateValues,
-  type Values,
-  writeValues,
-} from "../kubernetes/write-values.ts";
+import { type ObjectReader, openObjectReader, type HostedObject } from "../kubernetes/read-objects.ts";
+import { type DataObjectName, updateValues, type Values, writeValues } from "../kubernetes/write-values.ts";
 import { batchCalls } from "../shared/batch-calls.ts";
+import { isOwn } from "../kubernetes/object-fields.ts";
+import {
+  type DataObject,
+  decodeDataValue,
+  listDataKeys,
+  readDataObject,
+} from "../kubernetes/resources/data-objects.ts";
 
 export interface ClusterStoreOptions {
   readonly client: KubeClient;
@@ -132,33 +132,30 @@ async function read(
   };
 }
 
-async function bytesOf(reader: ObjectReader, object: Json, at: ObjectPath): Promise<Uint8Array | undefined> {
+async function bytesOf(
+  reader: ObjectReader,
+  object: HostedObject,
+  at: ObjectPath,
+): Promise<Uint8Array | undefined> {
   if (isDataObjectKind(at.kind)) return decodeDataValue(at.kind, object, at.key ?? "");
   const keys = async (holder: Pick<DataObjectName, "kind" | "name">): Promise<readonly string[]> => {
     const name = { namespace: at.namespace, ...holder };
     const found = (await reader.list(name))?.get(holder.name) ?? (await reader.get(name));
     return found ? listDataKeys(found) : [];
   };
-  return Buffer.from(`${JSON.stringify(await buildWorkloadPod(object, at, keys), null, 2)}\n`);
+  return Buffer.from(`${JSON.stringify(await buildWorkloadPod(object.json, at, keys), null, 2)}\n`);
 }
 
 /**
  * Returns when the value under `key` was last written, ignoring field managers that do not own it. Without a key, any write
  * counts.
  */
-function changedAt({ metadata }: Json, key: string | null): number {
-  const { managedFields, creationTimestamp } = objectOrEmpty(metadata);
-  const isWriter = ({ fieldsV1 }: Json): boolean => {
-    const fields = objectOrEmpty(fieldsV1);
-    return (
-      key === null || ["f:data", "f:binaryData"].some((part) => `f:${key}` in objectOrEmpty(fields[part]))
-    );
-  };
-  const writers = arrayOrEmpty(managedFields).map(objectOrEmpty).filter(isWriter);
-  const times = [stringOrEmpty(creationTimestamp), ...writers.map(({ time }) => stringOrEmpty(time))].map(
-    (time) => Date.parse(time),
+function changedAt({ metadata }: DataObject, key: string | null): number {
+  const hasKey = (fields: unknown): boolean => key === null || (isObject(fields) && `f:${key}` in fields);
+  const writers = metadata.managedFields.filter(
+    ({ fieldsV1 }) => hasKey(fieldsV1?.["f:data"]) || hasKey(fieldsV1?.["f:binaryData"]),
   );
-  return Math.max(0, ...times.filter((time) => !Number.isNaN(time)));
+  return Math.max(metadata.creationTimestamp ?? 0, ...writers.map(({ time }) => Date.parse(time) || 0));
 }
 
 /** Lists a directory of the store: the kinds in a namespace, the objects of a kind, or the keys of an object. */
@@ -241,7 +238,7 @@ async function tryWrites(
   requests: readonly Staging[],
 ): Promise<ReadonlyMap<Staging, StagingOutcome>> {
   const holder = holderOf(requests[0]?.address.path ?? "");
-  const found = await client.get(objectApiPath(holder));
+  const found = await readDataObject(client, holder);
   const outcomes = requests.map((one): readonly [Staging, StagingOutcome] => {
     const { address, bytes, options } = one;
     const { expect } = options;
@@ -290,7 +287,7 @@ async function commit(
   };
   try {
     signal?.throwIfAborted();
-    const waiting = await store.client.get(objectApiPath(store.staging));
+    const waiting = await readDataObject(store.client, store.staging);
     const open = all.filter((one) => !committed.has(one));
     for (const [, own] of byObject(open, ({ object }) => parseAddress(object).path)) {
       written.push(...(await makeLive(store, own, { waiting, guard })));
@@ -308,7 +305,7 @@ async function commit(
 
 interface CommitContext {
   /** The staging Secret. */
-  readonly waiting: Json | null;
+  readonly waiting: DataObject | null;
   /** The final check before a write. */
   readonly guard: () => Promise<void>;
 }
@@ -323,7 +320,7 @@ async function makeLive(
 ): Promise<readonly StagedFile[]> {
   const holder = holderOf(parseAddress(own[0]?.object ?? "").path);
   for (;;) {
-    const found = await client.get(objectApiPath(holder));
+    const found = await readDataObject(client, holder);
     const open = own.filter(({ object, expect, sha256 }) => {
       const live = revisionIn(found, holder, parseAddress(object));
       if (live === sha256) return false;
@@ -339,7 +336,7 @@ async function makeLive(
   }
 }
 
-function waitingBytes(waiting: Json | null, staged: StagedFile): Uint8Array {
+function waitingBytes(waiting: DataObject | null, staged: StagedFile): Uint8Array {
   const bytes = waiting === null ? undefined : decodeDataValue("secrets", waiting, keyIn(staged));
   if (bytes !== undefined && sha256Hex(bytes) === staged.sha256) return bytes;
   const cause = bytes === undefined ? "ENOENT" : "other bytes";
@@ -393,7 +390,7 @@ async function remove(
   const holder = holderOf(address.path);
   for (;;) {
     signal?.throwIfAborted();
-    const found = await client.get(objectApiPath(holder));
+    const found = await readDataObject(client, holder);
     const live = revisionIn(found, holder, address);
     if (live === "absent") return;
     if (live !== expect)
@@ -446,7 +443,7 @@ async function findWriteProblem(
   const holder = holderOf(own[0]?.address.path ?? "");
   const bytes = own.reduce((sum, one) => sum + one.bytes, 0);
   const [found, isAllowed] = await Promise.all([
-    client.get(objectApiPath(holder)),
+    readDataObject(client, holder),
     client.isAllowed({
       verb: "patch",
       group: "",
@@ -456,13 +453,13 @@ async function findWriteProblem(
     }),
   ]);
   if (!isAllowed) return `the API forbids to patch ${holder.kind}/${holder.name}`;
-  if (found?.["immutable"] === true) return makeReason("{} is immutable", `${holder.kind}/${holder.name}`);
+  if (found?.immutable === true) return makeReason("{} is immutable", `${holder.kind}/${holder.name}`);
   const size =
     found === null ? 0 : listDataKeys(found).reduce((sum, key) => sum + sizeOf(found, holder, key), 0);
   return size + bytes > maxObjectBytes ? `${holder.kind}/${holder.name} would be larger than 1 MiB` : null;
 }
 
-function sizeOf(found: Json, { kind }: DataObjectName, key: string): number {
+function sizeOf(found: DataObject, { kind }: DataObjectName, key: string): number {
   return decodeDataValue(kind, found, key)?.length ?? 0;
 }
 
@@ -477,7 +474,7 @@ function keyOf(path: string): string {
 }
 
 /** Returns the revision of a value, as `revisionOf` would: its SHA-256, or `absent`. */
-function revisionIn(found: Json | null, { kind }: DataObjectName, { path }: StoredAddress): string {
+function revisionIn(found: DataObject | null, { kind }: DataObjectName, { path }: StoredAddress): string {
   const bytes = found === null ? undefined : decodeDataValue(kind, found, keyOf(path));
   return bytes === undefined ? "absent" : sha256Hex(bytes);
 }

@@ -4,11 +4,12 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Json } from "../../../src/core/model/untrusted-json.ts";
 import { parseCallers } from "../../../src/drivers/kubernetes/in-cluster/parse-callers.ts";
-import { parseStoredObject } from "../../../src/drivers/kubernetes/in-cluster/parse-stored.ts";
-import { parseGateway } from "../../../src/drivers/kubernetes/in-cluster/read-users.ts";
+import { toStoredObject } from "../../../src/drivers/kubernetes/in-cluster/parse-stored.ts";
+import { parseGatewayReferences } from "../../../src/drivers/kubernetes/in-cluster/read-users.ts";
 import { certificatePem, keyPem, makeAuthority, makeLeaf } from "../../../src/lab/lab-issuer.ts";
 import { kubeconfigText } from "../../support/kubeconfig-text.ts";
 import { valid, years } from "../../support/machine-time.ts";
+import { parseDataObject } from "../../../src/drivers/kubernetes/resources/data-objects.ts";
 
 const ca = await makeAuthority("ca", "ECDSA-P256", years);
 const leaf = await makeLeaf(ca, "RSA-2048", { ...valid, commonName: "leaf", usages: ["clientAuth"] });
@@ -19,7 +20,7 @@ const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
 function parseSecret(value: string, more: Json = {}, isDetailed = true) {
   const item = { metadata: { namespace: "shop", name: "web" }, data: { value: base64(value) }, ...more };
-  return parseStoredObject(item, { resource: "secrets", isDetailed, isInScope: true });
+  return toStoredObject(parseDataObject(item), { resource: "secrets", isDetailed, isInScope: true });
 }
 
 const yamlKubeconfig = `apiVersion: v1
@@ -71,7 +72,10 @@ describe("a value of a Secret", () => {
 
   it("is not confused with a cached bundle that has the same end", () => {
     const options = { resource: "configmaps", isDetailed: false, isInScope: true, cache: new Map() } as const;
-    const { fields } = parseStoredObject({ data: { a: caPem, b: caPem, c: leafPem + caPem } }, options)!;
+    const { fields } = toStoredObject(
+      parseDataObject({ data: { a: caPem, b: caPem, c: leafPem + caPem } }),
+      options,
+    )!;
     expect(fields[1]?.certificates).toBe(fields[0]?.certificates);
     expect(fields[2]?.certificates).toHaveLength(2);
   });
@@ -156,7 +160,7 @@ describe("a Gateway", () => {
       metadata: { namespace: "edge", name: "public" },
       spec: { listeners: [{}, { tls: { certificateRefs } }] },
     };
-    expect(parseGateway(gateway)).toEqual({
+    expect(parseGatewayReferences(gateway)).toEqual({
       user: "gateway/edge/public",
       objects: ["secrets/edge/a", "secrets/b/b"],
     });

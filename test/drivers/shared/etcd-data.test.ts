@@ -5,22 +5,20 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { openLocalHost } from "../../../src/drivers/exec/local-host.ts";
-import {
-  createApiClient,
-  type SendApiRequest,
-  openApiServer,
-} from "../../../src/drivers/health/api-server.ts";
+import { openApiServer } from "../../../src/drivers/kubernetes/probes/api-server.ts";
 import type { ReadRange } from "../../../src/drivers/shared/etcd/bolt-reader.ts";
 import { readStoredMembers } from "../../../src/drivers/shared/etcd/stored-members.ts";
 import { readStoredNodes } from "../../../src/drivers/shared/etcd/stored-nodes.ts";
 import { localFileRanges, remoteFileRanges } from "../../../src/drivers/shared/files/file-range.ts";
-import { listRegisteredNodes } from "../../../src/drivers/health/api-nodes.ts";
+import { listRegisteredNodes } from "../../../src/drivers/kubernetes/probes/node-reports.ts";
 import { parseKubeconfig } from "../../../src/core/kubeconfig/kubeconfig.ts";
 import type { WriteCheckRequest } from "../../../src/engine/ports/live.ts";
 import { type RealApiServer, startApiServer } from "../../support/api-server.ts";
 import { etcdctl, type EtcdProcess, startEtcd } from "../../support/etcd-server.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { needs } from "../../support/prerequisites.ts";
+import type { KubeClient } from "../../../src/drivers/kubernetes/client/client.ts";
+import { openKubeClient } from "../../../src/drivers/kubernetes/client/open-kube-client.ts";
 
 const databaseIn = (dataDir: string): string => join(dataDir, "member/snap/db");
 const fileAt =
@@ -98,10 +96,10 @@ describe("the members in etcd's database", needs("etcd", "etcdctl"), () => {
 describe("a real API server", needs("api-server"), () => {
   let server: RealApiServer;
   let login: Omit<WriteCheckRequest, "name">;
-  let query: SendApiRequest;
+  let client: KubeClient;
 
   async function create(path: string, object: object): Promise<void> {
-    expect((await query("POST", path, object)).status).toBe(201);
+    await client.create(path, { ...object });
   }
 
   beforeAll(async () => {
@@ -109,7 +107,8 @@ describe("a real API server", needs("api-server"), () => {
     const kubeconfig = readFileSync(server.kubeconfig);
     const endpoint = { scheme: "https", host: "127.0.0.1", port: server.port, serverName: null } as const;
     login = { kubeconfig, user: parseKubeconfig(kubeconfig).users[0]!.name, endpoint };
-    query = createApiClient(login);
+    client = await openKubeClient({ ...login, isProbe: true });
+    return () => client.close();
   });
   afterAll(() => server.stop());
 
@@ -127,8 +126,8 @@ describe("a real API server", needs("api-server"), () => {
     await create("/api/v1/nodes", node("w1", "192.0.2.21"));
     await create("/api/v1/nodes", node("w2", "192.0.2.22"));
     await create("/api/v1/nodes", node("win", "192.0.2.23", { "kubernetes.io/os": "windows" }));
-    await query("PUT", "/api/v1/nodes/w1/status", node("w1", "192.0.2.31"));
-    await query("DELETE", "/api/v1/nodes/w2");
+    await client.replace("/api/v1/nodes/w1/status", { ...node("w1", "192.0.2.31") });
+    await client.remove("/api/v1/nodes/w2");
     // Its key looks like a node's, and its value spans several pages.
     await create("/api/v1/namespaces", { metadata: { name: "minions" } });
     await create("/api/v1/namespaces/minions/configmaps", {
@@ -157,8 +156,7 @@ describe("a real API server", needs("api-server"), () => {
     };
     await create(leases, { metadata: { name: "kube-scheduler" }, spec });
     const holder = async (): Promise<unknown> =>
-      JSON.parse((await query("GET", `${leases}/kube-scheduler`, undefined, 2 ** 20)).body).spec
-        .holderIdentity;
+      JSON.parse(await client.text(`${leases}/kube-scheduler`)).spec.holderIdentity;
     const release = (node: string, successorStartedAt: string): Promise<boolean> =>
       openApiServer().releaseLease!({
         ...login,

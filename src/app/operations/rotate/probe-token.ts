@@ -6,10 +6,10 @@ import type { PrivateKey } from "../../../core/pki/keys.ts";
 import type { Facts } from "../../../core/policy/facts.ts";
 import type { ProbeOutcome } from "../../../core/policy/key-rotation/probe-results.ts";
 import type { TokenTest } from "../../../core/policy/key-rotation/probe-targets.ts";
-import { createApiClient } from "../../../drivers/health/api-server.ts";
-import { reviewProbeToken } from "../../../drivers/health/api-token-review.ts";
+import { reviewProbeToken } from "../../../drivers/kubernetes/probes/review-token.ts";
 import type { ListenerAccess } from "../../../drivers/health/client-auth.ts";
 import type { Store } from "../../../engine/ports/store.ts";
+import { withProbe } from "../../../drivers/kubernetes/probes/probe.ts";
 
 export interface TokenProbe {
   readonly facts: Facts;
@@ -34,13 +34,10 @@ export async function probeToken(
   try {
     const stored = await store.read(holder.file);
     if (stored.state !== "present") return withoutAdmin;
-    const send = createApiClient(
-      { kubeconfig: stored.bytes, user: holder.user, endpoint: test.endpoint, dial },
-      signal,
-    );
-    return await reviewProbeToken(send, privateKey, test.issuer);
+    const login = { kubeconfig: stored.bytes, user: holder.user, endpoint: test.endpoint, dial };
+    return await withProbe(login, [signal], (probe) => reviewProbeToken(probe, privateKey, test.issuer));
   } catch (error) {
-    // `createApiClient` throws a plain error for a kubeconfig that does not embed its credentials.
+    // `withProbe` throws a plain error for a kubeconfig that does not embed its credentials.
     return isAppError(error) ? { found: "unreachable", reason: toFailureReason(error) } : withoutAdmin;
   }
 }

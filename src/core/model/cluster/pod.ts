@@ -59,6 +59,9 @@ export interface PodContainer {
   readonly lastStartedAt: number | null;
   /** Empty if it is not waiting. */
   readonly waitingReason: string;
+  readonly waitingMessage: string;
+  /** null if it has not terminated. */
+  readonly exitCode: number | null;
   readonly isCrashLooping: boolean;
 }
 

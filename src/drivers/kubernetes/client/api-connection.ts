@@ -102,7 +102,7 @@ async function readDecodedBody(response: IncomingMessage, limitBytes: number): P
 interface Attempt {
   readonly tlsAndCredentials: TlsAndCredentials;
   readonly signal: AbortSignal;
-  /** The deadline, on the clock of `performance.now()`. */
+  /** The time after which no retry starts, on the clock of `performance.now()`. */
   readonly endsAt: number;
 }
 
@@ -112,7 +112,7 @@ interface Attempt {
  */
 async function withTimeout<T>(
   transport: ApiTransport,
-  { signal, deadlineMs = defaultDeadlineMs }: KubeRequestOptions,
+  { signal, deadlineMs = defaultDeadlineMs, ignoresRetryAfter }: KubeRequestOptions,
   work: (attempt: Attempt) => Promise<T>,
 ): Promise<T> {
   const credentials = await untilAborted(transport.loadTlsAndCredentials(), signal);
@@ -123,7 +123,7 @@ async function withTimeout<T>(
     const attempt = {
       tlsAndCredentials: credentials,
       signal: either,
-      endsAt: performance.now() + deadlineMs,
+      endsAt: ignoresRetryAfter ? 0 : performance.now() + deadlineMs,
     };
     return await untilAborted(work(attempt), either);
   } catch (error) {

@@ -1,11 +1,14 @@
-// The Kubernetes API client interface that drivers use. Objects are unvalidated JSON, so check each field before using it.
+// The Kubernetes API client interface that drivers use. It returns unvalidated JSON, which the modules in `resources` parse.
 import type { Duplex } from "node:stream";
 import type { Json } from "../../../core/model/untrusted-json.ts";
+import { isAppError } from "../../../core/model/errors.ts";
 
 export interface KubeRequestOptions {
   readonly signal?: AbortSignal;
   /** Timeout for the whole response, or for one page of a list. Default 10 s. */
   readonly deadlineMs?: number;
+  /** Reports a 429 or 503 response immediately, instead of waiting and retrying. */
+  readonly ignoresRetryAfter?: true;
 }
 
 export interface KubeListOptions extends KubeRequestOptions {
@@ -86,4 +89,9 @@ export interface KubeClient {
   ): Promise<Duplex>;
   /** Closes the connections. The next request reconnects. */
   close(): void;
+}
+
+/** Returns the HTTP status with which the API server rejected a request; null for any other error. */
+export function refusalStatus(error: unknown): number | null {
+  return isAppError(error, "api-refused") ? error.params.status : null;
 }

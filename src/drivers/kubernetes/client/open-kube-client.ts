@@ -1,6 +1,6 @@
-// Opens a Kubernetes API client from a kubeconfig or a pod's service account.
+// Opens a Kubernetes API client from a kubeconfig or a pod's service account, or through a node.
 import type { Duplex } from "node:stream";
-import { type Json, tryParseJsonBytes, isObject, objectOrEmpty } from "../../../core/model/untrusted-json.ts";
+import { type Json, tryParseJsonBytes, isObject } from "../../../core/model/untrusted-json.ts";
 import type { Dial } from "../../shared/network/dial.ts";
 import { type ApiResponse, type ApiConnection, connectApi } from "./api-connection.ts";
 import { listObjects, listPages } from "./api-list.ts";
@@ -19,6 +19,7 @@ import type {
   KubeWriteOptions,
 } from "./client.ts";
 import { kubeSource, type KubeSourceOptions, openKubeSource } from "./kube-source.ts";
+import { type NodeLogin, readNodeAccess, readProbeAccess } from "./node-access.ts";
 
 export interface KubeClientOptions extends KubeSourceOptions {
   /** The kubeconfig context; null for the current one. */
@@ -27,12 +28,22 @@ export interface KubeClientOptions extends KubeSourceOptions {
   readonly dial?: Dial;
 }
 
+/** A connection through a node: either with the path of the kubeconfig there, for messages, or for a health probe. */
+export type NodeClientOptions = NodeLogin & ({ readonly path: string } | { readonly isProbe: true });
+
 /**
  * Reads the configuration and creates a client, without connecting yet.
  * @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable`
  */
-export async function openKubeClient(options: KubeClientOptions): Promise<KubeClient> {
-  const { environment, dial } = options;
+export async function openKubeClient(options: KubeClientOptions | NodeClientOptions): Promise<KubeClient> {
+  const { dial } = options;
+  if ("isProbe" in options)
+    return connectKubeClient({ access: readProbeAccess(options), environment: {}, dial }, []);
+  if ("endpoint" in options) {
+    const access = readNodeAccess(options, options.path);
+    return connectKubeClient({ access, environment: {}, dial }, ["--kubeconfig", options.path]);
+  }
+  const { environment } = options;
   const access = await openKubeSource(kubeSource(options), options);
   return connectKubeClient({ access, environment, dial }, kubectlFlags(options));
 }
@@ -150,5 +161,5 @@ async function isAllowed(api: ApiConnection, access: Access, options?: KubeReque
   };
   const path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
   const review = await json(api, { verb: "create", method: "POST", path, body }, options);
-  return objectOrEmpty(review["status"])["allowed"] === true;
+  return (await import("../resources/reviews.ts")).parseAccessReview(review).status.allowed;
 }

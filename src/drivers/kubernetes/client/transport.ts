@@ -2,6 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import { Agent, type RequestOptions } from "node:https";
 import { isIP } from "node:net";
+import type { Duplex } from "node:stream";
 import { checkServerIdentity, type ConnectionOptions, TLSSocket } from "node:tls";
 import {
   type ClusterAccess,
@@ -139,13 +140,16 @@ async function tlsOf({ cluster }: ClusterAccess): Promise<ConnectionOptions> {
 function buildNameOptions({
   serverName,
   alternativeServerName,
+  acceptsAnyName,
 }: ClusterAccess["cluster"]): ConnectionOptions {
   if (serverName === undefined) return {};
   return {
     ...(isIP(serverName) === 0 && { servername: serverName }),
     checkServerIdentity: (_, certificate) =>
-      checkServerIdentity(serverName, certificate) &&
-      checkServerIdentity(alternativeServerName ?? serverName, certificate),
+      acceptsAnyName
+        ? undefined
+        : checkServerIdentity(serverName, certificate) &&
+          checkServerIdentity(alternativeServerName ?? serverName, certificate),
   };
 }
 
@@ -154,19 +158,36 @@ const dialDeadlineMs = 15_000;
 /** Proxies and firewalls drop idle connections. Closing them first keeps a write from using a dead one. */
 const idleMs = 30_000;
 
-/** Creates a keep-alive agent that connects with `dial`, if given. */
+/** Creates a keep-alive agent that connects with `dial`, if given. Destroying it also cancels the pending dials. */
 export function agentOver(dial: Dial | undefined): Agent {
   const agent = new Agent({ keepAlive: true, timeout: idleMs });
   if (!dial) return agent;
   type Done = (error: unknown, socket?: unknown) => void;
+  const dials = new Set<AbortController>();
   const createConnection = (options: RequestOptions, done: Done): void => {
     const place = { kind: "tcp", host: options.host ?? "", port: Number(options.port) } as const;
-    dial(place, timeoutSignal(dialDeadlineMs)).then(
-      (stream) => done(null, tlsOver(stream, options as ConnectionOptions)),
-      done,
-    );
+    const pending = new AbortController();
+    dials.add(pending);
+    dial(place, AbortSignal.any([pending.signal, timeoutSignal(dialDeadlineMs)]))
+      .finally(() => dials.delete(pending))
+      .then((stream) => startTls(stream, options as ConnectionOptions))
+      .then((socket) => done(null, socket), done);
   };
-  return Object.assign(agent, { createConnection });
+  const destroy = (): void => {
+    for (const pending of dials) pending.abort();
+    Agent.prototype.destroy.call(agent);
+  };
+  return Object.assign(agent, { createConnection, destroy });
+}
+
+/** Starts TLS on a stream. Closes the stream if OpenSSL rejects the credentials, such as a key of another certificate. */
+function startTls(stream: Duplex, options: ConnectionOptions): TLSSocket {
+  try {
+    return tlsOver(stream, options);
+  } catch (error) {
+    stream.destroy();
+    throw error;
+  }
 }
 
 function withQuery({ path, query }: ApiRequest): string {

@@ -5,9 +5,10 @@ import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import type { UncheckedItem } from "../../../core/model/stage.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
-import type { KubeClient, KubeListOptions } from "../client/client.ts";
+import { type KubeClient, type KubeListOptions, refusalStatus } from "../client/client.ts";
 import { collectionPath, objectPath } from "../objects.ts";
 import { createLimit } from "./limit.ts";
+import { identify } from "../resources/read-all.ts";
 
 export type ResourceVersion = Pick<ObjectRef, "group" | "version" | "resource">;
 
@@ -71,11 +72,6 @@ export async function withApiReader<T>(
   }
 }
 
-/** Returns the HTTP status with which the API server rejected a request; null for any other error. */
-export function refusalStatus(error: unknown): number | null {
-  return isAppError(error, "api-refused") ? error.params.status : null;
-}
-
 function createApiReader(client: KubeClient, signal: AbortSignal): ApiReader {
   const limit = createLimit(concurrency);
   const unchecked = new Map<string, UncheckedItem>();
@@ -129,10 +125,6 @@ function createApiReader(client: KubeClient, signal: AbortSignal): ApiReader {
           .catch((error: unknown) => void fail({ ...ref, ...options }, error)),
       ),
   };
-}
-
-function identify(item: Json): unknown {
-  return (item["metadata"] as Json | null | undefined)?.["uid"] ?? item;
 }
 
 function invalidSelector(value: string, cause: unknown): AppError<"value-invalid"> {

@@ -1,19 +1,17 @@
 // Converts webhook configurations, CustomResourceDefinitions and APIServices to the callers that they define.
 import type { BackendAddress, CallerRef } from "../../../core/model/in-cluster.ts";
-import {
-  arrayOrEmpty,
-  isObject,
-  type Json,
-  objectOrEmpty,
-  stringOrEmpty,
-} from "../../../core/model/untrusted-json.ts";
+import type { Json } from "../../../core/model/untrusted-json.ts";
 import { withoutReconnectMark } from "../../../core/plan/repair/caller-bundle.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
-import type { AdmissionSettings, Caller, LabelSelector } from "../../../core/policy/in-cluster/facts.ts";
+import type { AdmissionSettings, Caller } from "../../../core/policy/in-cluster/facts.ts";
 import { collectionPath } from "../objects.ts";
 import type { ResourceVersion } from "./api-reader.ts";
-import { objectsOf, parseLabels, parseMetadata, stringsOf, valueAt } from "./parse-metadata.ts";
+import { toObjectMetadata } from "./parse-metadata.ts";
 import { parseBundle } from "./parse-pem-value.ts";
+import { type Webhook, parseWebhookConfiguration } from "../resources/webhook-configurations.ts";
+import { type ApiService, parseApiService } from "../resources/api-services.ts";
+import type { ClientConfig } from "../resources/client-config.ts";
+import { type Definition, parseDefinition } from "../resources/custom-resource-definitions.ts";
 
 export const callerResources = {
   validating: {
@@ -39,7 +37,7 @@ export interface ParsedCaller {
 
 /** One client configuration in an object. */
 interface Entry extends Partial<Pick<Caller, "skipsVerification" | "admission" | "versions">> {
-  readonly config: Json;
+  readonly config: ClientConfig;
   readonly pointer: string;
   readonly webhook?: string;
   readonly callPath?: string | null;
@@ -47,17 +45,11 @@ interface Entry extends Partial<Pick<Caller, "skipsVerification" | "admission" |
 
 /** Returns no callers for a local APIService, or for a CustomResourceDefinition without a conversion webhook. */
 export function parseCallers(kind: CallerRef["kind"], item: Json): readonly ParsedCaller[] {
-  const spec = objectOrEmpty(item["spec"]);
-  const entries =
-    kind === "apiservice"
-      ? [parseApiService(spec)]
-      : kind === "conversion"
-        ? parseConversion(spec, stringsOf(valueAt(item, "status", "storedVersions")))
-        : objectsOf(item["webhooks"]).map(parseWebhook);
+  const [objectMetadata, entries] = parseEntries(kind, item);
   return entries.flatMap(({ config, pointer, webhook = null, callPath = null, ...settings }) => {
     const address = parseAddress(config);
     if (address === null) return [];
-    const metadata = parseMetadata(callerResources[kind], item);
+    const metadata = toObjectMetadata(callerResources[kind], objectMetadata);
     const { caBundle } = config;
     const caller: Caller = {
       ref: { kind, object: metadata.ref, webhook },
@@ -66,7 +58,7 @@ export function parseCallers(kind: CallerRef["kind"], item: Json): readonly Pars
       bundle: {
         pointer: `${pointer}/caBundle`,
         sha256: typeof caBundle === "string" ? sha256Hex(Buffer.from(withoutReconnectMark(caBundle))) : null,
-        certificates: parseBundle(Buffer.from(stringOrEmpty(caBundle), "base64")),
+        certificates: parseBundle(Buffer.from(caBundle ?? "", "base64")),
       },
       skipsVerification: false,
       admission: null,
@@ -79,87 +71,74 @@ export function parseCallers(kind: CallerRef["kind"], item: Json): readonly Pars
   });
 }
 
-function parseAddress({ service, url }: Json): BackendAddress | null {
-  if (isObject(service)) {
-    const { namespace, name, port } = service;
-    return {
-      kind: "service",
-      namespace: stringOrEmpty(namespace),
-      name: stringOrEmpty(name),
-      port: typeof port === "number" ? port : 443,
-    };
+function parseEntries(
+  kind: CallerRef["kind"],
+  item: Json,
+): readonly [ApiService["metadata"], readonly Entry[]] {
+  if (kind === "apiservice") {
+    const apiService = parseApiService(item);
+    return [apiService.metadata, [toApiServiceEntry(apiService)]];
   }
-  if (typeof url !== "string" || !URL.canParse(url)) return null;
+  if (kind === "conversion") {
+    const definition = parseDefinition(item);
+    return [definition.metadata, toConversionEntries(definition)];
+  }
+  const { metadata, webhooks } = parseWebhookConfiguration(item);
+  return [metadata, webhooks.map(toWebhookEntry)];
+}
+
+function parseAddress({ service, url }: ClientConfig): BackendAddress | null {
+  if (service !== null) return { kind: "service", ...service };
+  if (!URL.canParse(url)) return null;
   const { hostname, port } = new URL(url);
   return { kind: "url", host: hostname.replaceAll(/^\[|\]$/g, ""), port: Number(port || 443) };
 }
 
-function parseApiService(spec: Json): Entry {
+function toApiServiceEntry({ spec }: ApiService): Entry {
   return {
-    config: spec,
+    config: { ...spec, url: "" },
     pointer: "/spec",
-    skipsVerification: spec["insecureSkipTLSVerify"] === true,
-    callPath: `/apis/${encodeSegment(spec["group"])}/${encodeSegment(spec["version"])}`,
+    skipsVerification: spec.insecureSkipTLSVerify,
+    callPath: `/apis/${encodeURIComponent(spec.group)}/${encodeURIComponent(spec.version)}`,
   };
 }
 
-function parseConversion(spec: Json, storedVersions: readonly string[]): readonly Entry[] {
-  if (valueAt(spec, "conversion", "strategy") !== "Webhook") return [];
-  const versions = objectsOf(spec["versions"]).filter(
-    ({ served, storage }) => served === true || storage === true,
-  );
-  const converted = versions.find(({ storage }) => storage !== true);
-  const resource = {
-    group: encodeSegment(spec["group"]),
-    resource: encodeSegment(valueAt(spec, "names", "plural")),
-  };
+function toConversionEntries({ spec, status }: Definition): readonly Entry[] {
+  if (spec.conversion.strategy !== "Webhook") return [];
+  const versions = spec.versions.filter(({ served, storage }) => served || storage);
+  const converted = versions.find(({ storage }) => !storage);
+  const resource = { group: encodeURIComponent(spec.group), resource: encodeURIComponent(spec.names.plural) };
   return [
     {
-      config: objectOrEmpty(valueAt(spec, "conversion", "webhook", "clientConfig")),
+      config: spec.conversion.webhook.clientConfig,
       pointer: "/spec/conversion/webhook/clientConfig",
-      versions: new Set([...versions.map(({ name }) => name), ...storedVersions]).size,
+      versions: new Set([...versions.map(({ name }) => name), ...status.storedVersions]).size,
       callPath:
         converted === undefined
           ? null
-          : `${collectionPath({ ...resource, version: encodeSegment(converted["name"]), namespace: null })}?limit=1`,
+          : `${collectionPath({ ...resource, version: encodeURIComponent(converted.name), namespace: null })}?limit=1`,
     },
   ];
 }
 
-function encodeSegment(value: unknown): string {
-  return encodeURIComponent(stringOrEmpty(value));
-}
-
-function parseWebhook(webhook: Json, index: number): Entry {
+function toWebhookEntry(webhook: Webhook, index: number): Entry {
   const admission: AdmissionSettings = {
     index,
-    failurePolicy: webhook["failurePolicy"] === "Ignore" ? "Ignore" : "Fail",
-    rules: objectsOf(webhook["rules"]).map((rule) => ({
-      operations: stringsOf(rule["operations"]),
-      apiGroups: stringsOf(rule["apiGroups"]),
-      resources: stringsOf(rule["resources"]),
-      scope: stringOrEmpty(rule["scope"]) || "*",
+    failurePolicy: webhook.failurePolicy === "Ignore" ? "Ignore" : "Fail",
+    rules: webhook.rules.map(({ operations, apiGroups, resources, scope }) => ({
+      operations,
+      apiGroups,
+      resources,
+      scope: scope || "*",
     })),
-    namespaceSelector: parseSelector(webhook["namespaceSelector"]),
-    objectSelector: parseSelector(webhook["objectSelector"]),
-    hasMatchConditions: arrayOrEmpty(webhook["matchConditions"]).length > 0,
+    namespaceSelector: webhook.namespaceSelector,
+    objectSelector: webhook.objectSelector,
+    hasMatchConditions: webhook.matchConditions.length > 0,
   };
   return {
-    config: objectOrEmpty(webhook["clientConfig"]),
+    config: webhook.clientConfig,
     pointer: `/webhooks/${index}/clientConfig`,
-    webhook: stringOrEmpty(webhook["name"]),
+    webhook: webhook.name,
     admission,
-  };
-}
-
-function parseSelector(value: unknown): LabelSelector {
-  const { matchLabels, matchExpressions } = objectOrEmpty(value);
-  return {
-    matchLabels: parseLabels(matchLabels),
-    matchExpressions: objectsOf(matchExpressions).map(({ key, operator, values }) => ({
-      key: stringOrEmpty(key),
-      operator: stringOrEmpty(operator),
-      values: stringsOf(values),
-    })),
   };
 }

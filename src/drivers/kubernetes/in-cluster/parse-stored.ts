@@ -1,14 +1,13 @@
-// Converts the JSON of a Secret or ConfigMap to facts, which never include a private key.
+// Converts a Secret or ConfigMap to facts, which never include a private key.
 import { pemMarks } from "../../../core/codec/object-field.ts";
-import { type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 import { isAuthority } from "../../../core/pki/extensions.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import type { StoredField, StoredObject } from "../../../core/policy/in-cluster/facts.ts";
-import { isPublished } from "../object-fields.ts";
-import { parseTime } from "../pod-inputs.ts";
-import { isOwn } from "../write-values.ts";
-import { objectsOf, parseMetadata, valueAt } from "./parse-metadata.ts";
+import { isPublished, isOwn } from "../object-fields.ts";
+import { toObjectMetadata } from "./parse-metadata.ts";
 import { decodeText, type PemValue, parsePemValue } from "./parse-pem-value.ts";
+import type { DataObject } from "../resources/data-objects.ts";
+import { parseTime } from "../resources/schema.ts";
 
 export const helmReleaseType = "helm.sh/release.v1";
 
@@ -33,24 +32,24 @@ export interface StoredOptions {
  * Returns null if the object has no certificate, no private key and no empty certificate field, if it is a Helm release or one of Perennial's backups, or if
  * Kubernetes keeps it up to date.
  */
-export function parseStoredObject(item: Json, options: StoredOptions): StoredObject | null {
+export function toStoredObject(item: DataObject, options: StoredOptions): StoredObject | null {
   const { resource, isInScope } = options;
-  const type = stringOrEmpty(item["type"]);
+  const { type } = item;
   if (type === helmReleaseType || isOwn(item)) return null;
   const fields = [
-    ...parseFields(item["data"], resource === "secrets", options),
-    ...parseFields(item["binaryData"], true, options),
+    ...parseFields(item.data, resource === "secrets", options),
+    ...parseFields(item.binaryData, true, options),
   ];
   const isServing = options.isDetailed && resource === "secrets";
-  const emptyFields = isServing ? listEmptyFields(item["data"]) : [];
+  const emptyFields = isServing ? listEmptyFields(item.data) : [];
   if (fields.length === 0 && !emptyFields.some(({ key }) => certificateName.test(key))) return null;
-  const metadata = parseMetadata({ group: "", version: "v1", resource }, item);
+  const metadata = toObjectMetadata({ group: "", version: "v1", resource }, item.metadata);
   if (isPublished(metadata.ref, item)) return null;
   const writtenAt = isServing ? findLastWrite(item) : null;
   return {
     metadata,
     type,
-    isImmutable: item["immutable"] === true,
+    isImmutable: item.immutable,
     fields,
     isInScope,
     ...(emptyFields.length > 0 && { emptyFields }),
@@ -59,28 +58,31 @@ export function parseStoredObject(item: Json, options: StoredOptions): StoredObj
 }
 
 /** A value with nothing but a line break is empty too. */
-function listEmptyFields(data: unknown): readonly StoredField[] {
-  return Object.entries(objectOrEmpty(data)).flatMap(([key, value]): readonly StoredField[] => {
+function listEmptyFields(data: DataObject["data"]): readonly StoredField[] {
+  return Object.entries(data).flatMap(([key, value]): readonly StoredField[] => {
     const isNamed = certificateName.test(key) || /key/i.test(key);
-    if (!isNamed || typeof value !== "string" || decodeText(value).trim() !== "") return [];
+    if (!isNamed || decodeText(value).trim() !== "") return [];
     const sha256 = sha256Hex(Buffer.from(value));
     return [{ key, form: "pem", sha256, certificates: [], hasPrivateKey: false, publicKeys: [] }];
   });
 }
 
 /** Returns the last write by a manager of the data. That write may have changed only another field of the same manager. */
-function findLastWrite(item: Json): number | null {
-  const times = objectsOf(valueAt(item, "metadata", "managedFields")).flatMap(({ fieldsV1, time }) => {
-    const owned = objectOrEmpty(fieldsV1);
+function findLastWrite(item: DataObject): number | null {
+  const times = item.metadata.managedFields.flatMap(({ fieldsV1, time }) => {
+    const owned = fieldsV1 ?? {};
     return "f:data" in owned || "f:stringData" in owned ? (parseTime(time) ?? []) : [];
   });
   return times.length === 0 ? null : Math.max(...times);
 }
 
-function parseFields(data: unknown, isBase64: boolean, options: StoredOptions): readonly StoredField[] {
+function parseFields(
+  data: DataObject["data"],
+  isBase64: boolean,
+  options: StoredOptions,
+): readonly StoredField[] {
   const fields: StoredField[] = [];
-  for (const [key, value] of Object.entries(objectOrEmpty(data))) {
-    if (typeof value !== "string") continue;
+  for (const [key, value] of Object.entries(data)) {
     const parsed = parseValue(value, isBase64, options);
     if (parsed === null) continue;
     const { form, certificates, hasPrivateKey, publicKeys } = parsed;

@@ -2,8 +2,7 @@
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import type { Served } from "../../../core/policy/in-cluster/facts.ts";
-import type { KubeClient } from "../client/client.ts";
-import { refusalStatus } from "./api-reader.ts";
+import { type KubeClient, refusalStatus } from "../client/client.ts";
 import { handshake, toHandshakeError } from "./handshake.ts";
 
 export interface ProbeTarget {

@@ -1,22 +1,14 @@
 // Reads the Service, pods and workloads of each backend, and probes its pods.
 import { type BackendAddress, backendServerName } from "../../../core/model/in-cluster.ts";
-import { type Json, objectOrEmpty } from "../../../core/model/untrusted-json.ts";
 import type { Backend, BackendPod, Labels, Served } from "../../../core/policy/in-cluster/facts.ts";
-import { findWorkload, parseTime } from "../pod-inputs.ts";
-import {
-  formatLabelSelector,
-  isActive,
-  isReady,
-  podName,
-  podUid,
-  readContainerStatuses,
-  resolveTargetPort,
-} from "../pods.ts";
 import type { ApiReader } from "./api-reader.ts";
 import { createLimit } from "./limit.ts";
-import { objectsOf, parseLabels, valueAt } from "./parse-metadata.ts";
 import { probePod, type ProbeTarget } from "./probe-pod.ts";
-import { type ParsedWorkload, parseSecrets } from "./read-users.ts";
+import { findSecrets, type ParsedWorkload } from "./read-users.ts";
+import { parsePod, mainStart } from "../resources/pods.ts";
+import { formatLabelSelector } from "../resources/schema.ts";
+import { parseService } from "../resources/services.ts";
+import { resolveTargetPort, type Pod } from "../../../core/model/cluster/pod.ts";
 
 /** A probe of a pod on an unreachable node takes until the timeout, and a DaemonSet can have thousands of pods. */
 const limits = { concurrency: 8, totalMs: 30_000 };
@@ -71,27 +63,27 @@ async function readBackend(
   const core = { group: "", version: "v1", namespace };
   const service = await reader.get({ ...core, resource: "services", name });
   if (!service) return { ...empty, state: service === null ? "missing" : "unknown" };
-  const spec = objectOrEmpty(service["spec"]);
-  const matchLabels = parseLabels(spec["selector"]);
+  const { spec } = parseService(service);
+  const matchLabels = spec.selector;
   const labelSelector = formatLabelSelector({ matchLabels });
-  if (spec["type"] === "ExternalName") return { ...empty, state: "external" };
-  const ports = objectsOf(spec["ports"]).filter(({ port }) => port === address.port);
+  if (spec.type === "ExternalName") return { ...empty, state: "external" };
+  const ports = spec.ports.filter(({ port }) => port === address.port);
   const portState = ports.length === 0 && ({ lacksPort: true } as const);
   if (labelSelector === "") return { ...empty, ...portState, state: "external" };
-  const listed = await reader.list({ ...core, resource: "pods", labelSelector, isRequired: true }, (pod) =>
-    isActive(pod) ? pod : null,
-  );
-  const servicePort = ports.find(({ protocol = "TCP" }) => protocol === "TCP");
+  const listed = await reader.list({ ...core, resource: "pods", labelSelector, isRequired: true }, parsePod);
+  const servicePort = ports.find(({ protocol }) => protocol === "TCP");
   const target = { namespace, serverName: backendServerName(address) };
   const pods = await Promise.all(
-    listed.items.map(async (item): Promise<BackendPod> => {
-      const pod = parseBackendPod(item, servicePort);
-      if (pod.port === null)
-        return { ...pod, served: { state: "not-checked", reason: "the pod has no such port" } };
-      if (!hasRunningContainer(item))
-        return { ...pod, served: { state: "not-checked", reason: "the pod is not running" } };
-      return { ...pod, served: await probe({ ...target, name: pod.name, port: pod.port }) };
-    }),
+    listed.items
+      .filter(({ isActive }) => isActive)
+      .map(async (item): Promise<BackendPod> => {
+        const pod = toBackendPod(item, servicePort?.targetPort ?? servicePort?.port);
+        if (pod.port === null)
+          return { ...pod, served: { state: "not-checked", reason: "the pod has no such port" } };
+        if (!item.containers.some(({ role, isRunning }) => role === "main" && isRunning))
+          return { ...pod, served: { state: "not-checked", reason: "the pod is not running" } };
+        return { ...pod, served: await probe({ ...target, name: pod.name, port: pod.port }) };
+      }),
   );
   return {
     address,
@@ -106,27 +98,19 @@ async function readBackend(
   };
 }
 
-function parseBackendPod(pod: Json, servicePort: Json | undefined): Omit<BackendPod, "served"> {
-  const starts = readContainerStatuses(pod["status"]).flatMap(
-    (status) => parseTime(valueAt(status, "state", "running", "startedAt")) ?? [],
-  );
+function toBackendPod(pod: Pod, targetPort: number | string | undefined): Omit<BackendPod, "served"> {
+  const { name, uid, labels, workload, isReady } = pod;
+  const startedAt = mainStart(pod);
   return {
-    name: podName(pod),
-    uid: podUid(pod),
-    labels: parseLabels(valueAt(pod, "metadata", "labels")),
-    workload: findWorkload(pod),
-    isReady: isReady(pod),
-    ...(starts.length > 0 && { startedAt: Math.min(...starts) }),
-    port:
-      servicePort === undefined
-        ? null
-        : resolveTargetPort(pod, servicePort["targetPort"] ?? servicePort["port"]),
-    ...parseSecrets(pod),
+    name,
+    uid,
+    labels,
+    workload,
+    isReady,
+    ...(startedAt !== null && { startedAt }),
+    port: targetPort === undefined ? null : resolveTargetPort(pod, targetPort),
+    ...findSecrets(pod),
   };
-}
-
-function hasRunningContainer({ status }: Json): boolean {
-  return readContainerStatuses(status).some(({ state }) => "running" in objectOrEmpty(state));
 }
 
 function hasLabels(labels: Labels, wanted: Labels): boolean {

@@ -3,7 +3,7 @@ import type { CallerRef } from "../../../core/model/in-cluster.ts";
 import { metadataOnly } from "../pod-inputs.ts";
 import type { ScopedReader } from "./list-in-scope.ts";
 import { callerResources, parseCallers, type ParsedCaller } from "./parse-callers.ts";
-import { parseName } from "./parse-metadata.ts";
+import { parseAnyObject } from "../resources/any-object.ts";
 
 const kinds = ["validating", "mutating", "conversion", "apiservice"] as const;
 
@@ -26,7 +26,7 @@ async function readKind(reader: ScopedReader, kind: CallerRef["kind"]): Promise<
       ? null
       : reader.list(
           { ...query, labelSelector: selector, accept: metadataOnly },
-          (item) => parseName(item).name,
+          (item) => parseAnyObject(item).metadata.name,
         ),
   ]);
   const names = selected === null ? null : new Set(selected.items);

@@ -10,10 +10,10 @@ import { connectKubeClient, type KubeClientOptions, kubectlFlags } from "../clie
 import { dialThroughProxy, proxyFor } from "../client/proxy.ts";
 import { bareHost } from "../client/transport.ts";
 import { timeoutSignal } from "../../shared/timeout-signal.ts";
-import { refusalStatus } from "./api-reader.ts";
 import { handshake, handshakeMs, toHandshakeError } from "./handshake.ts";
 import { parseBundle } from "./parse-pem-value.ts";
 import { emptyFacts, type ReadOptions, tryReadInCluster } from "./read-in-cluster.ts";
+import { refusalStatus } from "../client/client.ts";
 
 /**
  * Reads all facts, including `connection`. An unreachable API server or rejected credentials are reported in

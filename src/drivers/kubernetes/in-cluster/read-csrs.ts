@@ -1,14 +1,18 @@
 // Reads the pending CertificateSigningRequests of kubelets, and the names and addresses that they are compared with.
 import { readControlPlaneEndpoint } from "../../../core/kubeconfig/kubeadm-config.ts";
-import { type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
+import type { Json } from "../../../core/model/untrusted-json.ts";
 import { parseCertificate } from "../../../core/pki/certificate.ts";
 import { subjectAltNames } from "../../../core/pki/extensions.ts";
 import type { CsrFacts, NodeAddresses, PendingCsr } from "../../../core/policy/in-cluster/facts.ts";
 import type { KubeClient } from "../client/client.ts";
-import { parseTime } from "../pod-inputs.ts";
 import { bareHost } from "../client/transport.ts";
 import { type ApiReader, withApiReader } from "./api-reader.ts";
-import { objectsOf, parseName, stringsOf, valueAt } from "./parse-metadata.ts";
+import { parseCsr } from "../resources/csrs.ts";
+import { parseDataObject } from "../resources/data-objects.ts";
+import { allAddresses, parseEndpoints } from "../resources/endpoints.ts";
+import { parseLease } from "../resources/leases.ts";
+import { parseNode } from "../resources/nodes.ts";
+import { listServiceAddresses, parseService } from "../resources/services.ts";
 
 export const noCsrs: CsrFacts = {
   pending: [],
@@ -54,21 +58,21 @@ export async function readCsrs(reader: ApiReader): Promise<CsrFacts> {
 async function addAddresses(reader: ApiReader, pending: readonly PendingCsr[]): Promise<CsrFacts> {
   if (pending.length === 0) return noCsrs;
   const [nodes, services, endpoints, clusterInfo, kubeadm, hostnames] = await Promise.all([
-    reader.list({ ...core, resource: "nodes" }, parseNode),
-    reader.list({ ...core, resource: "services" }, parseService),
+    reader.list({ ...core, resource: "nodes" }, parseNodeAddresses),
+    reader.list({ ...core, resource: "services" }, parseServiceAddresses),
     reader.get({ ...core, resource: "endpoints", namespace: "default", name: "kubernetes" }),
     reader.get({ ...core, resource: "configmaps", namespace: "kube-public", name: "cluster-info" }),
     reader.get({ ...core, resource: "configmaps", namespace: "kube-system", name: "kubeadm-config" }),
     reader.list(
       apiServerLeases,
-      (lease) => stringOrEmpty(valueAt(lease, "metadata", "labels", "kubernetes.io/hostname")) || null,
+      (lease) => parseLease(lease).metadata.labels["kubernetes.io/hostname"] || null,
     ),
   ]);
   const presented = reader.client.presented();
   const servers = [
     reader.client.server,
-    ...parseServers(stringOrEmpty(valueAt(clusterInfo, "data", "kubeconfig"))),
-    readControlPlaneEndpoint(stringOrEmpty(valueAt(kubeadm, "data", "ClusterConfiguration"))),
+    ...parseServers(parseDataObject(clusterInfo).data["kubeconfig"] ?? ""),
+    readControlPlaneEndpoint(parseDataObject(kubeadm).data["ClusterConfiguration"] ?? ""),
     // A virtual IP behind a DNS name appears only here.
     ...(presented === null ? [] : subjectAltNames(parseCertificate(presented)).map(({ value }) => value)),
   ];
@@ -80,57 +84,32 @@ async function addAddresses(reader: ApiReader, pending: readonly PendingCsr[]): 
     services: services.state === "listed" && isApiKnown ? services.items : null,
     endpointHosts: [...new Set(servers.map(parseHost))].filter((host) => host !== ""),
     apiServerHostnames: hostnames.items,
-    apiServerAddresses: objectsOf(endpoints?.["subsets"])
-      .flatMap(({ addresses, notReadyAddresses }) => [
-        ...objectsOf(addresses),
-        ...objectsOf(notReadyAddresses),
-      ])
-      .map(({ ip }) => stringOrEmpty(ip)),
+    apiServerAddresses: allAddresses(parseEndpoints(endpoints)).map(({ ip }) => ip),
   };
 }
 
 /** Returns null for another signer, and for a CSR that is approved, denied or failed. */
 export function parsePendingCsr(item: Json): PendingCsr | null {
-  const spec = objectOrEmpty(item["spec"]);
-  const signerName = stringOrEmpty(spec["signerName"]);
-  const isDecided = objectsOf(valueAt(item, "status", "conditions")).some(
-    ({ type }) => type === "Approved" || type === "Denied" || type === "Failed",
-  );
-  if (isDecided || !signers.has(signerName)) return null;
+  const { metadata, spec, status } = parseCsr(item);
+  const isDecided = status.conditions.some(({ type }) => ["Approved", "Denied", "Failed"].includes(type));
+  if (isDecided || !signers.has(spec.signerName)) return null;
   return {
-    name: parseName(item).name,
-    uid: stringOrEmpty(valueAt(item, "metadata", "uid")),
-    createdAt: parseTime(valueAt(item, "metadata", "creationTimestamp")) ?? 0,
-    signerName,
-    username: stringOrEmpty(spec["username"]),
-    groups: stringsOf(spec["groups"]),
-    usages: stringsOf(spec["usages"]),
-    request: Uint8Array.from(Buffer.from(stringOrEmpty(spec["request"]), "base64")),
+    name: metadata.name,
+    uid: metadata.uid,
+    createdAt: metadata.creationTimestamp ?? 0,
+    ...spec,
+    request: Uint8Array.from(Buffer.from(spec.request, "base64")),
   };
 }
 
-function parseNode(node: Json): NodeAddresses {
-  return {
-    name: parseName(node).name,
-    addresses: objectsOf(valueAt(node, "status", "addresses")).map(({ type, address }) => ({
-      type: stringOrEmpty(type),
-      address: stringOrEmpty(address),
-    })),
-  };
+function parseNodeAddresses(item: Json): NodeAddresses {
+  const { name, addresses } = parseNode(item);
+  return { name, addresses };
 }
 
-function parseService(service: Json): NonNullable<CsrFacts["services"]>[number] {
-  const { clusterIP, clusterIPs, externalIPs, externalName, loadBalancerIP } = objectOrEmpty(service["spec"]);
-  const balancers = objectsOf(valueAt(service, "status", "loadBalancer", "ingress")).flatMap(
-    ({ ip, hostname }) => [ip, hostname],
-  );
-  const addresses = stringsOf(
-    [clusterIP, clusterIPs, externalIPs, externalName, loadBalancerIP, balancers].flat(),
-  );
-  return {
-    ...parseName(service),
-    addresses: [...new Set(addresses)].filter((one) => one !== "" && one !== "None"),
-  };
+function parseServiceAddresses(item: Json): NonNullable<CsrFacts["services"]>[number] {
+  const service = parseService(item);
+  return { ...service.metadata, addresses: listServiceAddresses(service) };
 }
 
 /** Returns the servers in a kubeconfig. kubeadm's `cluster-info` has a cluster without a name, which `parseKubeconfig` rejects. */

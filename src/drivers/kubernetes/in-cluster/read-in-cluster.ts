@@ -2,12 +2,10 @@
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { formatBackend, type InClusterScope } from "../../../core/model/in-cluster.ts";
-import { stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 import type { InClusterFacts, Labels } from "../../../core/policy/in-cluster/facts.ts";
 import type { KubeClient } from "../client/client.ts";
 import { withApiReader } from "./api-reader.ts";
 import type { ScopedReader } from "./list-in-scope.ts";
-import { objectsOf, parseLabels, valueAt } from "./parse-metadata.ts";
 import { readBackends } from "./read-backends.ts";
 import { readCallers } from "./read-callers.ts";
 import { noCsrs, readCsrs } from "./read-csrs.ts";
@@ -15,6 +13,8 @@ import { withMissingSecrets } from "./read-missing-secrets.ts";
 import { readClusterCa, readRenewalTimes, readStored } from "./read-stored.ts";
 import { indexUsers, type ParsedWorkload, readReferences, readWorkloads } from "./read-users.ts";
 import { sendCalls } from "./send-calls.ts";
+import { parseApiGroups } from "../resources/discovery.ts";
+import { parseNamespace } from "../resources/namespaces.ts";
 
 export interface ReadOptions {
   /** ms since the epoch. */
@@ -93,10 +93,7 @@ async function readGroups(
       credentials: null,
     });
   return new Map(
-    objectsOf(valueAt(list, "groups")).map(({ name, versions }) => [
-      stringOrEmpty(name),
-      objectsOf(versions).map(({ version }) => stringOrEmpty(version)),
-    ]),
+    parseApiGroups(list).groups.map(({ name, versions }) => [name, versions.map(({ version }) => version)]),
   );
 }
 
@@ -162,9 +159,7 @@ async function readNamespaces(
           isRequired: true,
           isMissing: true,
         });
-      return found && ofBackends.has(name)
-        ? [[name, parseLabels(valueAt(found, "metadata", "labels"))] as const]
-        : [];
+      return found && ofBackends.has(name) ? [[name, parseNamespace(found).metadata.labels] as const] : [];
     }),
   );
   return new Map(entries.flat());

@@ -1,13 +1,14 @@
 // Reads the certificates in Secrets and ConfigMaps.
 import { formatObjectName } from "../../../core/model/api-object.ts";
-import { type Json, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
+import type { Json } from "../../../core/model/untrusted-json.ts";
 import type { Certificate } from "../../../core/pki/certificate.ts";
 import type { StoredObject } from "../../../core/policy/in-cluster/facts.ts";
-import { parseTime, rootCa } from "../pod-inputs.ts";
 import { listInScope, type ScopedReader } from "./list-in-scope.ts";
-import { parseName, valueAt } from "./parse-metadata.ts";
 import { parseBundle } from "./parse-pem-value.ts";
-import { type BundleCache, helmReleaseType, parseStoredObject, type StoredOptions } from "./parse-stored.ts";
+import { type BundleCache, helmReleaseType, type StoredOptions, toStoredObject } from "./parse-stored.ts";
+import { parseCertManagerCertificate } from "../resources/cert-manager-certificates.ts";
+import { parseDataObject } from "../resources/data-objects.ts";
+import { rootCa } from "../resources/pods.ts";
 
 /** The API server leaves these objects out. Helm releases are often most of the bytes in a cluster's Secrets. */
 const fieldSelectors = {
@@ -22,13 +23,11 @@ export async function readStored(
 ): Promise<readonly StoredObject[]> {
   const { selector, namespaces } = reader.scope;
   const cache: BundleCache = new Map();
-  const parse = (resource: StoredOptions["resource"], isInScope: boolean) => (item: Json) =>
-    parseStoredObject(item, {
-      resource,
-      isInScope,
-      cache,
-      isDetailed: backendNamespaces.has(parseName(item).namespace),
-    });
+  const parse = (resource: StoredOptions["resource"], isInScope: boolean) => (item: Json) => {
+    const object = parseDataObject(item);
+    const isDetailed = backendNamespaces.has(object.metadata.namespace);
+    return toStoredObject(object, { resource, isInScope, cache, isDetailed });
+  };
   const query = (resource: StoredOptions["resource"]) =>
     ({
       group: "",
@@ -70,7 +69,7 @@ export async function readClusterCa(reader: ScopedReader): Promise<readonly Cert
   for (const [index, namespace] of namespaces.entries()) {
     const ref = { group: "", version: "v1", resource: "configmaps", namespace, name: rootCa };
     const found = await reader.get(ref, { isQuiet: index > 0 });
-    if (found) return parseBundle(Buffer.from(stringOrEmpty(valueAt(found, "data", "ca.crt"))));
+    if (found) return parseBundle(Buffer.from(parseDataObject(found).data["ca.crt"] ?? ""));
   }
   return [];
 }
@@ -83,8 +82,7 @@ export async function readRenewalTimes(reader: ScopedReader): Promise<ReadonlyMa
 
 /** Returns the formatted name of a Certificate's Secret and its renewal time; null if it has none yet. */
 export function parseRenewalTime(certificate: Json): readonly [string, number] | null {
-  const time = parseTime(valueAt(certificate, "status", "renewalTime"));
-  const name = stringOrEmpty(valueAt(certificate, "spec", "secretName"));
-  const { namespace } = parseName(certificate);
-  return time === null ? null : [formatObjectName({ group: "", resource: "secrets", namespace, name }), time];
+  const { metadata, spec, status } = parseCertManagerCertificate(certificate);
+  const secret = { group: "", resource: "secrets", namespace: metadata.namespace, name: spec.secretName };
+  return status.renewalTime === null ? null : [formatObjectName(secret), status.renewalTime];
 }

@@ -1,13 +1,17 @@
 // Finds the workloads, Ingresses and Gateways that refer to each Secret and ConfigMap.
-import type { Workload } from "../../../core/model/ca-copies.ts";
-import { type Json, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
+import type { Json } from "../../../core/model/untrusted-json.ts";
 import type { Backend } from "../../../core/policy/in-cluster/facts.ts";
-import { findWorkload, objectsIn, rootCa } from "../pod-inputs.ts";
-import { isActive } from "../pods.ts";
-import { hasRestartGap } from "../restart-gap.ts";
 import { listInScope, type ScopedList, type ScopedReader } from "./list-in-scope.ts";
-import { findIstioSecrets, parseIstioGateway } from "./parse-istio-gateway.ts";
-import { objectsOf, parseLabels, parseName, stringsOf, valueAt } from "./parse-metadata.ts";
+import { findIstioSecrets } from "./istio-secrets.ts";
+import { type ControllerKind, controllerKinds, type Workload } from "../../../core/model/cluster/workload.ts";
+import { hasRestartGap } from "../../../core/policy/restart/restart-gap.ts";
+import { parseGateway, parseIstioGateway } from "../resources/gateways.ts";
+import { parseIngress } from "../resources/ingresses.ts";
+import { parseCronJob } from "../resources/jobs.ts";
+import { parsePod, rootCa } from "../resources/pods.ts";
+import { toPodTemplate } from "../resources/pod-template.ts";
+import { parseController } from "../resources/workloads.ts";
+import type { PodTemplate } from "../../../core/model/cluster/pod.ts";
 
 /** An object, as `KIND/NAMESPACE/NAME`, and the formatted names of the Secrets and ConfigMaps that it refers to. */
 export interface References {
@@ -21,13 +25,12 @@ export interface ParsedWorkload extends References {
   readonly template: WorkloadTemplate;
 }
 
-const workloadKinds = ["deployment", "daemonset", "statefulset"] as const;
 /** Without these lists, a Secret that is in use would raise no alarm. */
 const isRequired = true;
 
 export async function readWorkloads(reader: ScopedReader): Promise<ScopedList<ParsedWorkload>> {
   const lists = await Promise.all(
-    workloadKinds.map((kind) =>
+    controllerKinds.map((kind) =>
       listInScope(reader, { group: "apps", versions: ["v1"], resource: `${kind}s`, isRequired }, (item) =>
         parseWorkload(kind, item),
       ),
@@ -48,25 +51,28 @@ export async function readReferences(
       parseIstioGateway,
     ),
     workloads,
-    listInScope(reader, { group: "", versions: ["v1"], resource: "pods", isRequired }, parsePod),
+    listInScope(reader, { group: "", versions: ["v1"], resource: "pods", isRequired }, parsePodReferences),
     // Kubernetes 1.20 serves CronJobs only as v1beta1.
     listInScope(
       reader,
       { group: "batch", versions: ["v1", "v1beta1"], resource: "cronjobs", isRequired },
-      parseCronJob,
+      parseCronJobReferences,
     ),
     listInScope(
       reader,
       { group: "networking.k8s.io", versions: ["v1"], resource: "ingresses", isRequired },
-      parseIngress,
+      parseIngressReferences,
     ),
-    readGateways(reader, { group: "gateway.networking.k8s.io", versions: ["v1", "v1beta1"] }, parseGateway),
+    readGateways(
+      reader,
+      { group: "gateway.networking.k8s.io", versions: ["v1", "v1beta1"] },
+      parseGatewayReferences,
+    ),
   ]);
   const proxies = templates.items.map(({ template }) => template);
-  const ofIstio = istio.items.map((gateway) => ({
-    user: `gateway.networking.istio.io/${gateway.namespace}/${gateway.name}`,
-    objects: findIstioSecrets(gateway, proxies),
-  }));
+  const ofIstio = istio.items.map((gateway) =>
+    describe("gateway.networking.istio.io", gateway.metadata, findIstioSecrets(gateway, proxies)),
+  );
   return mergeLists<References>([...others, templates, { ...istio, items: ofIstio }]);
 }
 
@@ -99,83 +105,69 @@ export function indexUsers(references: readonly References[]): ReadonlyMap<strin
   return new Map(Array.from(users, ([object, names]) => [object, [...names].toSorted()]));
 }
 
-export function parseWorkload(kind: Exclude<Workload["kind"], "pod">, item: Json): ParsedWorkload {
-  const pod = podFromTemplate(item, valueAt(item, "spec", "template"));
+export function parseWorkload(kind: ControllerKind, item: Json): ParsedWorkload {
+  const controller = parseController(kind, item);
+  const { workload, labels, template, isScaledDown } = controller;
   return {
-    ...describe(kind, item, objectsUsedBy(pod)),
+    ...describe(kind, workload, [...template.objects, ...template.watchedObjects]),
     template: {
-      workload: { ...findWorkload(pod), kind },
-      labels: parseLabels(valueAt(item, "metadata", "labels")),
-      podLabels: parseLabels(valueAt(item, "spec", "template", "metadata", "labels")),
-      hasRestartGap: hasRestartGap(`${kind}s`, item),
-      ...parseSecrets(pod),
-      ...(valueAt(item, "spec", "replicas") === 0 && { isScaledDown: true }),
+      workload,
+      labels,
+      podLabels: template.labels,
+      hasRestartGap: hasRestartGap(controller),
+      ...findSecrets(template),
+      ...(isScaledDown && { isScaledDown }),
     },
   };
 }
 
 /** Returns the names of the Secrets in the volumes and environment of a pod. */
-export function parseSecrets(pod: Json): Pick<WorkloadTemplate, "secrets" | "optionalSecrets"> {
-  const names = (isRequiredOnly: boolean): readonly string[] =>
-    objectsIn(pod, { isRequiredOnly }).flatMap((object) => /^secrets\/[^/]*\/(.+)$/.exec(object)?.[1] ?? []);
-  const [secrets, required] = [names(false), names(true)];
-  const optionalSecrets = secrets.filter((name) => !required.includes(name));
-  return { secrets, ...(optionalSecrets.length > 0 && { optionalSecrets }) };
+export function findSecrets(pod: PodTemplate): Pick<WorkloadTemplate, "secrets" | "optionalSecrets"> {
+  const toName = (object: string) => /^secrets\/[^/]*\/(.+)$/.exec(object)?.[1] ?? [];
+  const optionalSecrets = pod.optionalObjects.flatMap(toName);
+  return { secrets: pod.objects.flatMap(toName), ...(optionalSecrets.length > 0 && { optionalSecrets }) };
 }
 
-/** Includes the default certificate of ingress-nginx, which the controller reads through the API. */
-function objectsUsedBy(pod: Json): readonly string[] {
-  const defaults = objectsOf(valueAt(pod, "spec", "containers")).flatMap(({ command, args }) => {
-    const line = [...stringsOf(command), ...stringsOf(args)].join(" ");
-    const [, namespace, name] = /--default-ssl-certificate[= ]([^\s/]+)\/(\S+)/.exec(line) ?? [];
-    if (namespace === undefined) return [];
-    return `secrets/${namespace === "$(POD_NAMESPACE)" ? parseName(pod).namespace : namespace}/${name}`;
-  });
-  return [...objectsIn(pod), ...defaults];
-}
-
-function podFromTemplate(owner: Json, template: unknown): Json {
-  return { metadata: parseName(owner), spec: valueAt(template, "spec") };
-}
-
-function describe(kind: string, item: Json, objects: readonly string[]): References {
-  const { namespace, name } = parseName(item);
+function describe(
+  kind: string,
+  { namespace, name }: Pick<Workload, "namespace" | "name">,
+  objects: readonly string[],
+): References {
   return {
     user: `${kind}/${namespace}/${name}`,
     objects: objects.filter((one) => !one.endsWith(`/${rootCa}`)),
   };
 }
 
-export function parsePod(pod: Json): References | null {
-  if (!isActive(pod)) return null;
-  const { kind, namespace, name } = findWorkload(pod);
-  return describe(kind, { metadata: { namespace, name } }, objectsUsedBy(pod));
+function parsePodReferences(item: Json): References | null {
+  const pod = parsePod(item);
+  return pod.isActive
+    ? describe(pod.workload.kind, pod.workload, [...pod.objects, ...pod.watchedObjects])
+    : null;
 }
 
-export function parseCronJob(item: Json): References {
-  const template = valueAt(item, "spec", "jobTemplate", "spec", "template");
-  return describe("cronjob", item, objectsIn(podFromTemplate(item, template)));
-}
-
-export function parseIngress(item: Json): References {
-  const { namespace } = parseName(item);
-  const names = objectsOf(valueAt(item, "spec", "tls")).flatMap(
-    ({ secretName }) => stringOrEmpty(secretName) || [],
-  );
+function parseCronJobReferences(item: Json): References {
+  const { metadata, spec } = parseCronJob(item);
   return describe(
-    "ingress",
-    item,
-    names.map((name) => `secrets/${namespace}/${name}`),
+    "cronjob",
+    metadata,
+    toPodTemplate(spec.jobTemplate.spec.template, metadata.namespace).objects,
   );
 }
 
-export function parseGateway(item: Json): References {
-  const secrets = objectsOf(valueAt(item, "spec", "listeners"))
-    .flatMap((listener) => objectsOf(valueAt(listener, "tls", "certificateRefs")))
-    .filter(({ group = "", kind = "Secret" }) => group === "" && kind === "Secret")
-    .map(
-      ({ namespace, name }) =>
-        `secrets/${stringOrEmpty(namespace) || parseName(item).namespace}/${stringOrEmpty(name)}`,
-    );
-  return describe("gateway", item, secrets);
+function parseIngressReferences(item: Json): References {
+  const { metadata, spec } = parseIngress(item);
+  const secrets = spec.tls.flatMap(({ secretName }) =>
+    secretName === "" ? [] : `secrets/${metadata.namespace}/${secretName}`,
+  );
+  return describe("ingress", metadata, secrets);
+}
+
+export function parseGatewayReferences(item: Json): References {
+  const { metadata, spec } = parseGateway(item);
+  const secrets = spec.listeners
+    .flatMap(({ tls }) => tls.certificateRefs)
+    .filter(({ group, kind }) => group === "" && kind === "Secret")
+    .map(({ namespace, name }) => `secrets/${namespace || metadata.namespace}/${name}`);
+  return describe("gateway", metadata, secrets);
 }

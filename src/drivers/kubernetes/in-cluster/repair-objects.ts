@@ -3,7 +3,6 @@ import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { formatBackend } from "../../../core/model/in-cluster.ts";
 import { makeReason } from "../../../core/model/reason.ts";
 import { retiringLabel } from "../../../core/model/repair.ts";
-import { objectOrEmpty } from "../../../core/model/untrusted-json.ts";
 import type { RequiredAccess } from "../../../core/plan/repair/required-access.ts";
 import type { Backend } from "../../../core/policy/in-cluster/facts.ts";
 import type { Clock } from "../../../engine/ports/environment.ts";
@@ -11,11 +10,10 @@ import type { ServiceAddress, ClusterApi } from "../../../engine/ports/cluster-a
 import type { KubeClient } from "../client/client.ts";
 import { unlessChanged } from "../conditional-write.ts";
 import { collectionPath } from "../objects.ts";
-import { readResourceVersion } from "../values.ts";
 import { withApiReader } from "./api-reader.ts";
-import { objectsOf, parseName } from "./parse-metadata.ts";
 import { readBackends } from "./read-backends.ts";
 import { readCsrFacts } from "./read-csrs.ts";
+import { parseCsr, withCondition } from "../resources/csrs.ts";
 
 export interface RepairObjectsOptions {
   readonly client: KubeClient;
@@ -50,19 +48,16 @@ export function openRepairObjects(
     },
     readCsrs: () => readCsrFacts(client),
     async approveCsr(csr) {
-      const status = objectOrEmpty(csr["status"]);
+      const { name, resourceVersion } = parseCsr(csr).metadata;
       const approval = {
         type: "Approved",
         status: "True",
         reason: "PerennialApprove",
         message: "An operator approved this CSR with Perennial.",
       };
-      const path = `/apis/certificates.k8s.io/v1/certificatesigningrequests/${encodeURIComponent(parseName(csr).name)}`;
-      const approved = {
-        ...csr,
-        status: { ...status, conditions: [...objectsOf(status["conditions"]), approval] },
-      };
-      const version = { path, resourceVersion: readResourceVersion(csr) };
+      const path = `/apis/certificates.k8s.io/v1/certificatesigningrequests/${encodeURIComponent(name)}`;
+      const approved = withCondition(csr, approval);
+      const version = { path, resourceVersion };
       return (await unlessChanged(client, version, client.replace(`${path}/approval`, approved))) !== null;
     },
   };

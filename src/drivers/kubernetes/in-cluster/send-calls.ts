@@ -6,9 +6,10 @@ import { mapReasonText } from "../../../core/model/reason.ts";
 import { arrayOrEmpty } from "../../../core/model/untrusted-json.ts";
 import type { Caller, CallResult } from "../../../core/policy/in-cluster/facts.ts";
 import { withoutValues } from "../conditional-write.ts";
-import { type ApiReader, refusalStatus } from "./api-reader.ts";
+import type { ApiReader } from "./api-reader.ts";
 import { createLimit } from "./limit.ts";
 import type { ParsedCaller } from "./parse-callers.ts";
+import { refusalStatus } from "../client/client.ts";
 
 /** A backend that is down makes a call hang, and hundreds of custom resources can share one conversion webhook. */
 const limits = { concurrency: 8, callMs: 8000, totalMs: 20_000 };

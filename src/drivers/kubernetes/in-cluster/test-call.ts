@@ -1,15 +1,14 @@
 // Makes the API server call the backend of one caller, with a request that changes nothing.
 import { isAppError } from "../../../core/model/errors.ts";
 import type { CallerRef } from "../../../core/model/in-cluster.ts";
-import { arrayOrEmpty, type Json } from "../../../core/model/untrusted-json.ts";
 import type { CallResult } from "../../../core/policy/in-cluster/facts.ts";
 import type { KubeClient } from "../client/client.ts";
 import { objectPath } from "../objects.ts";
 import { withApiReader } from "./api-reader.ts";
 import { parseCallers } from "./parse-callers.ts";
-import { objectsOf } from "./parse-metadata.ts";
 import { sendCalls } from "./send-calls.ts";
 import { listTestWrites, type TestWrite } from "./test-writes.ts";
+import { type Webhook, parseWebhookConfiguration } from "../resources/webhook-configurations.ts";
 
 const notSent = { state: "not-sent" } as const;
 const maxWrites = 6;
@@ -24,13 +23,12 @@ export async function sendTestCall(client: KubeClient, caller: CallerRef): Promi
     );
     return called?.call ?? notSent;
   }
-  const webhook = objectsOf(object["webhooks"]).find(({ name }) => name === caller.webhook);
+  const webhook = parseWebhookConfiguration(object).webhooks.find(({ name }) => name === caller.webhook);
   // The API server rejects a dry run instead of calling a webhook that may have side effects.
-  if (webhook === undefined || !["None", "NoneOnDryRun"].includes(String(webhook["sideEffects"])))
-    return notSent;
+  if (webhook === undefined || !["None", "NoneOnDryRun"].includes(webhook.sideEffects)) return notSent;
   let sent = 0;
   for await (const write of listTestWrites(client, webhook)) {
-    const result = await sendWrite(client, write, { webhook, name: caller.webhook });
+    const result = await sendWrite(client, write, webhook);
     if (result.state !== "not-sent" || ++sent === maxWrites) return result;
   }
   return notSent;
@@ -43,13 +41,12 @@ const connectionFailure =
 async function sendWrite(
   client: KubeClient,
   { verb, path, body }: TestWrite,
-  { webhook, name }: { readonly webhook: Json; readonly name: string },
+  { name, failurePolicy, matchConditions }: Webhook,
 ): Promise<CallResult> {
   try {
     await client[verb](path, body, { dryRun: true, deadlineMs: 35_000 });
     // An accepted write proves nothing if the API server may have skipped the webhook or ignored its failure.
-    const isCertain =
-      webhook["failurePolicy"] !== "Ignore" && arrayOrEmpty(webhook["matchConditions"]).length === 0;
+    const isCertain = failurePolicy !== "Ignore" && matchConditions.length === 0;
     return isCertain ? { state: "succeeded" } : notSent;
   } catch (error) {
     if (!isAppError(error, "api-refused")) throw error;

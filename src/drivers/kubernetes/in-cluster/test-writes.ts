@@ -1,11 +1,15 @@
 // Builds dry-run writes that match the rules and selectors of an admission webhook.
 import { isAppError } from "../../../core/model/errors.ts";
-import { type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
+import { type Json, arrayOrEmpty, isObject } from "../../../core/model/untrusted-json.ts";
 import type { KubeClient } from "../client/client.ts";
 import { collectionPath, objectPath, preferredVersion } from "../objects.ts";
-import { formatLabelSelector } from "../pods.ts";
 import type { ResourceVersion } from "./api-reader.ts";
-import { objectsOf, parseName, stringsOf, valueAt } from "./parse-metadata.ts";
+import type { LabelSelector } from "../../../core/policy/in-cluster/facts.ts";
+import type { Webhook } from "../resources/webhook-configurations.ts";
+import { parseAnyObject } from "../resources/any-object.ts";
+import { parseApiResources } from "../resources/discovery.ts";
+import { parseNamespace } from "../resources/namespaces.ts";
+import { formatLabelSelector } from "../resources/schema.ts";
 
 /** A request that is sent with `dryRun`. `patch` changes nothing, but is admitted like any update. */
 export interface TestWrite {
@@ -29,11 +33,11 @@ const samples: Readonly<Record<string, Json>> = {
 const generateName = "perennial-verify-";
 
 /** Yields requests for each rule. Anything that the user may not read is skipped. */
-export async function* listTestWrites(client: KubeClient, webhook: Json): AsyncIterable<TestWrite> {
+export async function* listTestWrites(client: KubeClient, webhook: Webhook): AsyncIterable<TestWrite> {
   const get = (path: string): Promise<Json | null> => client.get(path).catch(ignoreRefusal);
   const namespaces = await findNamespaces(get, webhook);
-  for (const rule of objectsOf(webhook["rules"])) {
-    const operations = stringsOf(rule["operations"]);
+  for (const rule of webhook.rules) {
+    const { operations } = rule;
     const has = (operation: string): boolean => operations.includes(operation) || operations.includes("*");
     for (const target of await findTargets(client, rule)) {
       const apiVersion = target.group === "" ? target.version : `${target.group}/${target.version}`;
@@ -45,25 +49,26 @@ export async function* listTestWrites(client: KubeClient, webhook: Json): AsyncI
       });
       if (sample !== undefined && has("CREATE"))
         for (const namespace of namespaces.slice(0, 2))
-          yield create(namespace, sample, toLabels(webhook["objectSelector"]));
+          yield create(namespace, sample, toLabels(webhook.objectSelector));
       // A namespace selector also applies to Namespace objects, by their own labels.
-      const selectors =
-        target.resource === "namespaces" ? ["objectSelector", "namespaceSelector"] : ["objectSelector"];
-      const query = selectorQuery(selectors.map((name) => webhook[name]));
+      const query = selectorQuery([
+        webhook.objectSelector,
+        ...(target.resource === "namespaces" ? [webhook.namespaceSelector] : []),
+      ]);
       // Existing Secrets are never sent to a webhook for a test.
       const list =
         target.resource === "secrets"
           ? null
           : await get(`${collectionPath({ ...target, namespace: null })}${query}`);
-      const existing = objectsOf(list?.["items"]).find(
-        (item) => !target.isNamespaced || namespaces.includes(parseName(item).namespace),
-      );
+      const existing = arrayOrEmpty(list?.["items"])
+        .filter(isObject)
+        .map((item) => ({ ...parseAnyObject(item).metadata, spec: item["spec"] }))
+        .find(({ namespace }) => !target.isNamespaced || namespaces.includes(namespace));
       if (existing === undefined) continue;
-      const { name, namespace: own } = parseName(existing);
+      const { name, namespace: own, labels, spec } = existing;
       const namespace = target.isNamespaced ? own : null;
       if (has("UPDATE")) yield { verb: "patch", path: objectPath({ ...target, namespace, name }), body: {} };
-      if (has("CREATE"))
-        yield create(namespace, { spec: existing["spec"] }, valueAt(existing, "metadata", "labels"));
+      if (has("CREATE")) yield create(namespace, { spec }, labels);
     }
   }
 }
@@ -73,38 +78,29 @@ function ignoreRefusal(error: unknown): null {
   throw error;
 }
 
-function selectorQuery(selectors: readonly unknown[], limit = 50): string {
-  const parts = selectors
-    .map((selector) => formatLabelSelector(objectOrEmpty(selector)))
-    .filter((text) => text !== "");
+function selectorQuery(selectors: readonly LabelSelector[], limit = 50): string {
+  const parts = selectors.map(formatLabelSelector).filter((text) => text !== "");
   return `?limit=${limit}&labelSelector=${encodeURIComponent(parts.join(","))}`;
 }
 
 /** Returns the active namespaces that a webhook selects. */
 async function findNamespaces(
   get: (path: string) => Promise<Json | null>,
-  webhook: Json,
+  webhook: Webhook,
 ): Promise<readonly string[]> {
-  const selector = objectOrEmpty(webhook["namespaceSelector"]);
+  const selector = webhook.namespaceSelector;
   const list = await get(`/api/v1/namespaces${selectorQuery([selector], 500)}`);
   if (list === null)
-    return formatLabelSelector(selector) === ""
-      ? [stringOrEmpty(valueAt(webhook, "clientConfig", "service", "namespace")) || "default"]
-      : [];
-  return objectsOf(list["items"]).flatMap((item) =>
-    valueAt(item, "status", "phase") === "Terminating" ? [] : [parseName(item).name],
-  );
+    return formatLabelSelector(selector) === "" ? [webhook.clientConfig.service?.namespace || "default"] : [];
+  return arrayOrEmpty(list["items"])
+    .map(parseNamespace)
+    .flatMap(({ metadata, status }) => (status.phase === "Terminating" ? [] : [metadata.name]));
 }
 
 /** Returns up to three resources that a rule matches. Subresources and reviews, which cannot be listed, are excluded. */
-async function findTargets(client: KubeClient, rule: Json): Promise<readonly Target[]> {
-  const [groups, versions, resources] = [
-    stringsOf(rule["apiGroups"]),
-    stringsOf(rule["apiVersions"]),
-    stringsOf(rule["resources"]),
-  ];
+async function findTargets(client: KubeClient, rule: Webhook["rules"][number]): Promise<readonly Target[]> {
+  const { apiGroups: groups, apiVersions: versions, resources, scope } = rule;
   const matchesAll = resources.includes("*") || resources.includes("*/*");
-  const scope = stringOrEmpty(rule["scope"]);
   const targets: Target[] = [];
   for (const group of groups.map((name) => (name === "*" ? "" : encodeURIComponent(name)))) {
     const preferred = await preferredVersion(client, { group }, {}).catch(ignoreRefusal);
@@ -116,9 +112,9 @@ async function findTargets(client: KubeClient, rule: Json): Promise<readonly Tar
     const discovery = await client
       .get(group === "" ? `/api/${version}` : `/apis/${group}/${version}`)
       .catch(ignoreRefusal);
-    for (const { name, kind, namespaced, verbs } of objectsOf(discovery?.["resources"])) {
-      const [resource, isNamespaced] = [stringOrEmpty(name), namespaced === true];
-      const isWritable = ["list", "patch"].every((verb) => stringsOf(verbs).includes(verb));
+    for (const { name: resource, kind, namespaced: isNamespaced, verbs } of parseApiResources(discovery)
+      .resources) {
+      const isWritable = ["list", "patch"].every((verb) => verbs.includes(verb));
       // Admission webhooks are not called for their own configurations.
       const isAdmitted = isWritable && group !== "admissionregistration.k8s.io" && !resource.includes("/");
       if (
@@ -126,7 +122,7 @@ async function findTargets(client: KubeClient, rule: Json): Promise<readonly Tar
         (matchesAll || resources.includes(resource)) &&
         scope !== (isNamespaced ? "Cluster" : "Namespaced")
       )
-        targets.push({ group, version, resource, kind: stringOrEmpty(kind), isNamespaced });
+        targets.push({ group, version, resource, kind, isNamespaced });
     }
   }
   const hasSample = ({ group, resource }: Target): number => Number(group === "" && resource in samples);
@@ -134,10 +130,9 @@ async function findTargets(client: KubeClient, rule: Json): Promise<readonly Tar
 }
 
 /** Returns labels that satisfy a selector. */
-function toLabels(selector: unknown): Json {
-  const { matchLabels, matchExpressions } = objectOrEmpty(selector);
-  const required = objectsOf(matchExpressions)
+function toLabels({ matchLabels, matchExpressions }: LabelSelector): Json {
+  const required = matchExpressions
     .filter(({ operator }) => operator === "In" || operator === "Exists")
-    .map(({ key, values }) => [stringOrEmpty(key), stringsOf(values)[0] ?? "perennial"] as const);
-  return { ...Object.fromEntries(required), ...objectOrEmpty(matchLabels) };
+    .map(({ key, values }) => [key, values[0] ?? "perennial"] as const);
+  return { ...Object.fromEntries(required), ...matchLabels };
 }

@@ -2,7 +2,12 @@
 import type { IPod } from "kubernetes-models/v1/Pod";
 import type { Pod, PodContainer } from "../../../core/model/cluster/pod.ts";
 import type { Workload } from "../../../core/model/cluster/workload.ts";
-import type { KubeClient, KubeListOptions } from "../client/client.ts";
+import {
+  type KubeClient,
+  type KubeListOptions,
+  type KubeRequestOptions,
+  refusalStatus,
+} from "../client/client.ts";
 import { allContainers, listVolumeObjects, podSpec } from "./pod-spec.ts";
 import { findMarks, toPodTemplate } from "./pod-template.ts";
 import { findRestartRisks } from "./restart-risks.ts";
@@ -19,14 +24,14 @@ const statuses = s.list(
     restartCount: s.count,
     state: s.object({
       running: s.objectOrNull({ startedAt: s.time }),
-      waiting: s.object({ reason: s.text }),
-      terminated: s.object({ exitCode: s.count }),
+      waiting: s.object({ reason: s.text, message: s.text }),
+      terminated: s.object({ exitCode: s.numberOr(null) }),
     }),
     lastState: s.object({ terminated: s.object({ startedAt: s.time }) }),
   }),
 );
 
-const parseFields = s.parser<IPod>()(
+export const parsePodFields = s.parser<IPod>()(
   s.object({
     metadata: s.metadata,
     spec: podSpec,
@@ -38,7 +43,7 @@ const parseFields = s.parser<IPod>()(
     }),
   }),
 );
-type PodFields = ReturnType<typeof parseFields>;
+type PodFields = ReturnType<typeof parsePodFields>;
 
 /** Parses a pod. `mountsCa` ignores service account token Secrets; see {@link parsePodWithTokens}. */
 export function parsePod(item: unknown): Pod {
@@ -47,7 +52,7 @@ export function parsePod(item: unknown): Pod {
 
 /** `tokens` lists the service account token Secrets as `NAMESPACE/NAME`. They also contain the cluster CA. */
 export function parsePodWithTokens(item: unknown, tokens: ReadonlySet<string>): Pod {
-  const fields = parseFields(item);
+  const fields = parsePodFields(item);
   const { metadata, spec, status } = fields;
   const { namespace, name, uid, deletionTimestamp: deletedAt } = metadata;
   const template = toPodTemplate(fields, namespace);
@@ -87,7 +92,8 @@ function toContainers({ spec, status }: PodFields, isInit: boolean): readonly Po
       const initRole = specs[index]?.restartPolicy === "Always" ? "sidecar" : "init";
       // During the back-off, the 1.34 kubelet mostly reports a container as terminated, not waiting.
       const keepsFailing =
-        state.waiting.reason === "CrashLoopBackOff" || (state.terminated.exitCode !== 0 && restartCount >= 2);
+        state.waiting.reason === "CrashLoopBackOff" ||
+        ((state.terminated.exitCode ?? 0) !== 0 && restartCount >= 2);
       return {
         name,
         role: isInit ? initRole : "main",
@@ -100,10 +106,17 @@ function toContainers({ spec, status }: PodFields, isInit: boolean): readonly Po
         startedAt: state.running?.startedAt ?? null,
         lastStartedAt: lastState.terminated.startedAt,
         waitingReason: state.waiting.reason,
+        waitingMessage: state.waiting.message,
+        exitCode: state.terminated.exitCode,
         isCrashLooping: keepsFailing && status.phase !== "Failed",
       };
     },
   );
+}
+
+/** Returns when the oldest running main container of a pod started; null if none runs. */
+export function mainStart({ containers }: Pod): number | null {
+  return oldestStart(containers.filter(({ role }) => role === "main"));
 }
 
 export function oldestStart(containers: readonly PodContainer[]): number | null {
@@ -170,4 +183,18 @@ export async function listPods(
     for (const pod of page.map((item) => parsePodWithTokens(item, tokens)))
       pods.set(`${pod.namespace}/${pod.name}`, pod);
   return [...pods.values()];
+}
+
+/** Returns the log at `path`, or the empty string if the container has not started (400) or the pod is gone (404). */
+export async function readPodLog(
+  client: KubeClient,
+  path: string,
+  options: KubeRequestOptions = {},
+): Promise<string> {
+  try {
+    return await client.text(path, options);
+  } catch (error) {
+    if (refusalStatus(error) === 400 || refusalStatus(error) === 404) return "";
+    throw error;
+  }
 }

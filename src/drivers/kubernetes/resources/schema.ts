@@ -1,6 +1,7 @@
 // Building blocks for the schemas of API resources. They are lenient: a field that is absent or has another type reads as its
 // default, and unknown fields are dropped. Import this module as a namespace.
 import * as v from "valibot";
+import { isObject, type Json } from "../../../core/model/untrusted-json.ts";
 
 export type Schema<T> = v.GenericSchema<unknown, T>;
 export type Parsed<S extends v.GenericSchema> = v.InferOutput<S>;
@@ -15,6 +16,7 @@ export const numberOr = <T extends number | null>(value: T): Schema<number | T> 
 export const flagOr = (value: boolean): Schema<boolean> => withDefault<boolean>(v.boolean(), value);
 
 export const text = textOr("");
+export const textOrNull = withDefault<string | null>(v.string(), null);
 export const count: Schema<number> = numberOr(0);
 export const flag = flagOr(false);
 export const intOrString = withDefault<number | string | null>(v.union([v.number(), v.string()]), null);
@@ -41,6 +43,9 @@ export const textMap = withDefault<Readonly<Record<string, string>>>(
   ),
   {},
 );
+
+/** An object without a fixed structure, which is neither checked nor copied. */
+export const json = withDefault<Json | null>(v.custom<Json>(isObject), null);
 
 export function list<T>(item: Schema<T>): Schema<readonly T[]> {
   return withDefault<readonly T[]>(v.array(item), []);
@@ -75,6 +80,15 @@ export const metadataFields = {
   ownerReferences: list(object({ apiVersion: text, kind: text, name: text, controller: flag })),
 };
 export const metadata = object(metadataFields);
+
+/** Metadata that also shows who wrote which fields, and when. */
+export const managedMetadata = object({
+  ...metadataFields,
+  managedFields: list(object({ manager: text, time: text, fieldsV1: json })),
+});
+
+/** Metadata of which only the name is needed. */
+export const objectName = object({ namespace: text, name: text });
 
 export const conditions = list(object({ type: text, status: text, reason: text, message: text }));
 
@@ -131,4 +145,9 @@ export function parser<Model>() {
   return <S extends v.GenericSchema>(schema: S & NoInfer<Checked<UnknownFields<Parsed<S>, Model>>>) =>
     (item: unknown): Parsed<S> =>
       v.parse<S>(schema, item);
+}
+
+/** Creates the parser of a custom resource, for which `kubernetes-models` has no type. */
+export function customParser<T>(schema: Schema<T>): (item: unknown) => T {
+  return (item) => v.parse(schema, item);
 }

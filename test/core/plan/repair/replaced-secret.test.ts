@@ -6,7 +6,7 @@ import { checkInCluster } from "../../../../src/core/plan/repair/check-in-cluste
 import { planRepair } from "../../../../src/core/plan/repair/plan-repair.ts";
 import { toPem } from "../../../../src/core/plan/repair/values.ts";
 import type { InClusterFacts, StoredObject } from "../../../../src/core/policy/in-cluster/facts.ts";
-import { parseStoredObject } from "../../../../src/drivers/kubernetes/in-cluster/parse-stored.ts";
+import { toStoredObject } from "../../../../src/drivers/kubernetes/in-cluster/parse-stored.ts";
 import { adviseRepairRefusal } from "../../../../src/report/advice/repair-refusals.ts";
 import { renderFinding } from "../../../../src/report/finding-text.ts";
 import { renderRepairPlan } from "../../../../src/report/repair-plan-text.ts";
@@ -25,6 +25,7 @@ import {
   type Pair,
   policyAddress,
 } from "../../../support/in-cluster-facts.ts";
+import { parseDataObject } from "../../../../src/drivers/kubernetes/resources/data-objects.ts";
 
 const [ca, otherCa] = [makeCa(), makeCa({ name: "other-ca" })];
 const leaf = makeLeaf(ca, { names: ["policy.shop.svc", "policy.shop"] });
@@ -48,7 +49,11 @@ function replacedBy(secret: StoredObject, ...others: readonly StoredObject[]): I
 
 function emptied(...keys: readonly string[]): StoredObject {
   const item = { metadata: { namespace: "shop" }, data: { "tls.crt": "", "tls.key": "Cg==" } };
-  const parsed = parseStoredObject(item, { resource: "secrets", isDetailed: true, isInScope: true });
+  const parsed = toStoredObject(parseDataObject(item), {
+    resource: "secrets",
+    isDetailed: true,
+    isInScope: true,
+  });
   const secret = makeTlsSecret(leaf);
   return {
     ...secret,

@@ -1,9 +1,10 @@
 // The API write check against a fake API server, including connection failures.
 import type { RequestListener } from "node:http";
+import { PassThrough } from "node:stream";
 import type { TLSSocket } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Endpoint } from "../../../src/core/model/live.ts";
-import { openApiServer } from "../../../src/drivers/health/api-server.ts";
+import { openApiServer } from "../../../src/drivers/kubernetes/probes/api-server.ts";
 import {
   certificatePem,
   keyPem,
@@ -148,6 +149,52 @@ describe("a write to the API", () => {
     expect(await write(endpoint, new TextEncoder().encode(byPath))).toBe(
       "the kubeconfig embeds no key for kubernetes-admin",
     );
+  });
+
+  it("reports an overloaded server without waiting for its Retry-After", async () => {
+    let requests = 0;
+    const endpoint = await https(made.server, (_, response) => {
+      requests += 1;
+      response.writeHead(503, { "retry-after": "1" }).end();
+    });
+    expect(await write(endpoint)).toMatchObject({ args: ["creating an object", expect.anything()] });
+    expect(requests).toBe(1);
+  });
+
+  it("accepts a certificate of the cluster's CA for any name", async () => {
+    const pair = await makeLeaf(made.ca, "ECDSA-P256", {
+      ...valid,
+      commonName: "other",
+      usages: ["serverAuth"],
+    });
+    expect(await write((await serve({ POST: 201, DELETE: 200 }, pair)).endpoint)).toBeNull();
+  });
+
+  it("reports a key of another certificate, and closes the tunnel", async () => {
+    const { endpoint } = await serve({});
+    const text = Buffer.from(kubeconfig())
+      .toString()
+      .replace(base64(keyPem(made.admin)), base64(keyPem(made.other)));
+    const request = { kubeconfig: Buffer.from(text), user: "kubernetes-admin", endpoint, name: "x" };
+    const tunnel = new PassThrough();
+    expect(await openApiServer(async () => tunnel).writeFailure(request)).toMatch(/mismatch/);
+    expect(tunnel.destroyed).toBe(true);
+  });
+
+  it("cancels a tunnel that is still opening when aborted", async () => {
+    const { endpoint } = await serve({});
+    const controller = new AbortController();
+    const dials: AbortSignal[] = [];
+    const api = openApiServer((_, signal) => {
+      dials.push(signal);
+      setImmediate(() => controller.abort());
+      return new Promise((_resolve, reject) => signal.addEventListener("abort", reject));
+    });
+    await api.writeFailure(
+      { kubeconfig: kubeconfig(), user: "kubernetes-admin", endpoint, name: "x" },
+      controller.signal,
+    );
+    expect(dials.map(({ aborted }) => aborted)).toEqual([true]);
   });
 
   it("stops when aborted", async () => {

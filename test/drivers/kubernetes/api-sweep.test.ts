@@ -1,7 +1,7 @@
 // How the sweep of `verify` reads pod logs: whose failure a line shows, and which errors it retries.
 import type { ServerResponse } from "node:http";
 import { afterEach, describe, expect, it } from "vitest";
-import { sweepApi } from "../../../src/drivers/health/api-sweep.ts";
+import { sweepApi } from "../../../src/drivers/kubernetes/probes/api-sweep.ts";
 import { makeAuthority, makeLeaf } from "../../../src/lab/lab-issuer.ts";
 import { kubeconfigText } from "../../support/kubeconfig-text.ts";
 import { now, valid, years } from "../../support/machine-time.ts";

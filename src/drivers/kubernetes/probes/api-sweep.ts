@@ -1,0 +1,191 @@
+// Scans the cluster through the API for nodes that are not Ready, crash-looping containers and authentication errors in recent
+// logs.
+import { setTimeout as sleep } from "node:timers/promises";
+import { serverLinePattern } from "../../../core/policy/diagnose/connection-parties.ts";
+import type {
+  ObservationResult,
+  ClusterScan,
+  ScannedContainer,
+  ScannedLog,
+  ScannedNode,
+} from "../../../core/model/verification.ts";
+import { findApiBackends } from "./api-backends.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import { type Node, listNodes } from "../resources/nodes.ts";
+import { readPodLog, listPods, podPath } from "../resources/pods.ts";
+import { refusalStatus } from "../client/client.ts";
+import type { NodeLogin } from "../client/node-access.ts";
+import type { Pod } from "../../../core/model/cluster/pod.ts";
+import { describeProbeError, withProbe, type Probe } from "./probe.ts";
+
+/** The maximum number of containers whose logs are read, newest first. */
+const maxLogs = 30;
+const tailLines = 200;
+const logLimit = 128 * 1024;
+const lineLimit = 200;
+/** The delays between attempts to read a log. */
+const retryDelaysMs = [250, 750, 1500, 2500];
+
+export interface SweepOptions {
+  readonly signal?: AbortSignal;
+  /** The time before which log lines are ignored, in milliseconds since the epoch. */
+  readonly logsSince: number;
+  readonly now: number;
+}
+
+/**
+ * Reads the cluster's nodes, containers, recent logs and API extensions. API errors are part of the result.
+ * @throws the signal's reason
+ */
+export function sweepApi(access: NodeLogin, options: SweepOptions): Promise<ObservationResult<ClusterScan>> {
+  const { signal } = options;
+  return attempted(() => withProbe(access, [signal], (probe) => scanCluster(probe, options)), signal);
+}
+
+async function scanCluster(probe: Probe, { signal, logsSince, now }: SweepOptions): Promise<ClusterScan> {
+  const { client, options } = probe;
+  const [nodes, pods] = await Promise.all([
+    attempted(async () => (await listNodes(client, options)).map(toScannedNode), signal),
+    attempted(() => listPods(client, null, options), signal),
+  ]);
+  const newest = pods.state === "seen" ? newestOf(pods.value) : [];
+  const sinceSeconds = Math.max(1, Math.ceil((now - logsSince) / 1000));
+  const apiBackends =
+    pods.state === "seen"
+      ? await attempted(() => findApiBackends(probe, pods.value), signal)
+      : ({ state: "skipped" } as const);
+  const logs = await readLogs(probe, newest, { sinceSeconds, signal });
+  return {
+    nodes,
+    containers:
+      pods.state === "seen" ? { state: "seen", value: pods.value.flatMap(toScannedContainers) } : pods,
+    logs: pods.state === "seen" ? logs : { state: "skipped" },
+    logsRead: newest.length,
+    apiBackends,
+  };
+}
+
+async function attempted<T>(action: () => Promise<T>, signal?: AbortSignal): Promise<ObservationResult<T>> {
+  try {
+    return { state: "seen", value: await action() };
+  } catch (error) {
+    signal?.throwIfAborted();
+    return { state: "failed", reason: describeProbeError(error) };
+  }
+}
+
+function toScannedNode({ name, isReady, reason, since }: Node): ScannedNode {
+  return { name, isReady, reason, since };
+}
+
+function toScannedContainers({ namespace, name: pod, node, containers }: Pod): readonly ScannedContainer[] {
+  return containers.map(({ name, restarts, isCrashLooping }) => ({
+    pod: `${namespace}/${pod}`,
+    container: name,
+    node,
+    restarts,
+    isCrashLooping,
+  }));
+}
+
+/** Returns when a container of the pod last started, even if it has terminated since. */
+function latestStart({ containers }: Pod): number {
+  return containers.reduce((latest, one) => Math.max(latest, one.startedAt ?? 0, one.lastStartedAt ?? 0), 0);
+}
+
+interface Target extends ScannedContainer {
+  readonly path: string;
+}
+
+/**
+ * Selects the containers whose logs are read, newest pods first. Pods in kube-system have priority because they depend on the
+ * API.
+ */
+function newestOf(pods: readonly Pod[]): readonly Target[] {
+  const rank = ({ namespace }: Pod): number => (namespace === "kube-system" ? 0 : 1);
+  return pods
+    .toSorted((a, b) => rank(a) - rank(b) || latestStart(b) - latestStart(a))
+    .flatMap((pod) => toScannedContainers(pod).map((each) => ({ ...each, path: `${podPath(pod)}/log` })))
+    .slice(0, maxLogs);
+}
+
+/**
+ * Reads the logs sequentially to limit the load. Skips containers that have not started (400) or are gone (404). Any other error
+ * makes the whole result a failure.
+ */
+async function readLogs(
+  probe: Probe,
+  targets: readonly Target[],
+  options: LogOptions,
+): Promise<ClusterScan["logs"]> {
+  const found: ScannedLog[] = [];
+  for (const target of targets) {
+    const log = await attempted(() => readLog(probe, target, options), options.signal);
+    if (log.state !== "seen") return { ...log, pod: target.pod };
+    if (log.value !== null) found.push(log.value);
+  }
+  return { state: "seen", value: found };
+}
+
+interface LogOptions {
+  readonly sinceSeconds: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Returns the last log line in which the container reports an authentication or certificate error of its own request, or null. */
+async function readLog(
+  { client, options }: Probe,
+  { path, pod, container, node }: Target,
+  { sinceSeconds, signal }: LogOptions,
+): Promise<ScannedLog | null> {
+  const query = `?container=${encodeURIComponent(container)}&timestamps=true&tailLines=${tailLines}&sinceSeconds=${sinceSeconds}&limitBytes=${logLimit}`;
+  const log = await withRetries(() => readPodLog(client, path + query, options), signal);
+  const lines = log.slice(0, logLimit).split("\n").filter(isOwnFailure);
+  const line = lines.at(-1);
+  return line === undefined ? null : { pod, container, node, count: lines.length, ...parseLogLine(line) };
+}
+
+/** Separates the timestamp that the kubelet puts in front of a line. */
+function parseLogLine(text: string): Pick<ScannedLog, "line" | "loggedAt"> {
+  const [prefix = ""] = /^\d{4}-\d\d-\d\dT\S+ /.exec(text) ?? [];
+  const loggedAt = Date.parse(prefix.trim());
+  return {
+    line: text.slice(prefix.length, prefix.length + lineLimit),
+    loggedAt: Number.isNaN(loggedAt) ? null : loggedAt,
+  };
+}
+
+/**
+ * Repeats a request after a server error or a closed connection. Right after a renewal the API server drops its connections to
+ * the kubelets, and a kubelet may be restarting. A timeout is not repeated.
+ */
+async function withRetries(request: () => Promise<string>, signal: AbortSignal | undefined): Promise<string> {
+  for (const delayMs of retryDelaysMs) {
+    try {
+      return await request();
+    } catch (error) {
+      const isTimeout = isAppError(error, "endpoint-unreachable") && error.params.reason === "timeout";
+      if (isTimeout || (refusalStatus(error) ?? 500) < 500) throw error;
+    }
+    await sleep(delayMs, undefined, { signal });
+  }
+  return request();
+}
+
+/**
+ * A failed call to a webhook or an aggregated API in the cluster. Those are probed directly, and the line would remain after a
+ * repair.
+ */
+const backendCallPattern = /webhook.*https:\/\/[\w.-]+\.svc[:/]|failed to retrieve openAPI spec/;
+
+/**
+ * Returns true if a log line shows that the logging process failed as a client: it got a 401 (client-go) or did not trust a server
+ * (crypto/x509). A healthy server logs the same x509 errors when it rejects a client's certificate. A URL in the line shows that
+ * the process's own request failed, such as the TokenReview of an aggregated API server.
+ */
+function isOwnFailure(line: string): boolean {
+  if (/\bUnauthorized\b/.test(line)) return true;
+  if (backendCallPattern.test(line)) return false;
+  if (serverLinePattern.test(line) && !line.includes("https://")) return false;
+  return /x509: certificate (?:has expired|signed by unknown authority)/.test(line);
+}

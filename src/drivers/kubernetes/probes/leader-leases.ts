@@ -1,0 +1,104 @@
+// Reads and releases the leader election locks of the scheduler and controller manager. The leader renews its lock every two
+// seconds. The lock is a Lease (1.14 and later) or an annotation on an Endpoints object (client-go
+// tools/leaderelection/resourcelock).
+import type { ReasonOrText } from "../../../core/model/reason.ts";
+import type { LeaderLease, LeaseRelease, LeasesRequest } from "../../../engine/ports/live.ts";
+import { timeoutSignal } from "../../shared/timeout-signal.ts";
+import type { NodeLogin } from "../client/node-access.ts";
+import { readEndpoints } from "../resources/endpoints.ts";
+import { leasesPath, parseLease, withoutHolder } from "../resources/leases.ts";
+import { parsePodFields } from "../resources/pods.ts";
+import { ignoreNotFound, readAll } from "../resources/read-all.ts";
+import { describeProbeError, withProbe, type Probe } from "./probe.ts";
+
+const namespace = "kube-system";
+const annotation = "control-plane.alpha.kubernetes.io/leader";
+/** Releasing a lease saves at most 15 s, so it must not take long. */
+const releaseMs = 3000;
+const releaseAttempts = 3;
+
+/**
+ * Returns the leader election Leases of the given components, or the reason why they could not be read. Implements
+ * `ApiServer.leases`.
+ */
+export async function readLeaderLeases(
+  { consumers, ...access }: LeasesRequest & NodeLogin,
+  signal?: AbortSignal,
+): Promise<{ readonly leases: readonly LeaderLease[] } | { readonly failure: ReasonOrText }> {
+  try {
+    const found = await withProbe(access, [signal], (probe) =>
+      Promise.all(consumers.map((consumer) => readLeader(probe, consumer))),
+    );
+    return { leases: found.flatMap((lease) => lease ?? []) };
+  } catch (error) {
+    signal?.throwIfAborted();
+    return { failure: describeProbeError(error) };
+  }
+}
+
+/**
+ * Releases the leader lease of a stopped process. Implements `ApiServer.releaseLease`. Failed requests are retried, because the
+ * API server may have just restarted.
+ */
+export async function releaseLease(
+  release: LeaseRelease & NodeLogin,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  const deadline = AbortSignal.any([timeoutSignal(releaseMs), ...(signal ? [signal] : [])]);
+  for (let attempt = 0; attempt < releaseAttempts && !deadline.aborted; attempt += 1) {
+    try {
+      return await withProbe(release, [deadline], (probe) => clearHolder(probe, release));
+    } catch {
+      signal?.throwIfAborted();
+    }
+  }
+  return false;
+}
+
+/** Clears the holder of a lease. The update includes the resource version, so it fails if the lease was renewed in the meantime. */
+async function clearHolder(
+  { client, options }: Probe,
+  { consumer, node, successorStartedAt }: LeaseRelease,
+): Promise<boolean> {
+  const path = `${leasesPath(namespace)}/${consumer}`;
+  const lease = await client.get(path, options);
+  if (lease === null) return false;
+  const { holderIdentity, renewTime } = parseLease(lease).spec;
+  // The identity is HOSTNAME_UUID, and the holder writes `renewTime` by its own clock.
+  const host = holderIdentity.replace(/_[^_]*$/, "");
+  if (host.toLowerCase() !== node || !(Date.parse(renewTime) < successorStartedAt)) return false;
+  await client.replace(path, withoutHolder(lease), options);
+  return true;
+}
+
+async function readLeader(probe: Probe, consumer: string): Promise<LeaderLease | null> {
+  const { client, options } = probe;
+  let { spec } = parseLease(await client.get(`${leasesPath(namespace)}/${consumer}`, options));
+  if (spec.renewTime === "") {
+    const { metadata } = await readEndpoints(client, { namespace, name: consumer }, options);
+    const record: unknown = JSON.parse(metadata.annotations[annotation] || "{}");
+    spec = parseLease({ spec: record }).spec;
+  }
+  if (spec.renewTime === "" || !(await usesLeaderElection(probe, consumer))) return null;
+  return {
+    consumer,
+    holder: spec.holderIdentity,
+    renewed: spec.renewTime,
+    durationSeconds: spec.leaseDurationSeconds,
+  };
+}
+
+/**
+ * Returns false if all pods of the component have `--leader-elect=false`. A lease left by an earlier election is then
+ * meaningless.
+ */
+async function usesLeaderElection({ client, options }: Probe, consumer: string): Promise<boolean> {
+  const query = { ...options, labelSelector: `component=${consumer}` };
+  const pods = await readAll(client, `/api/v1/namespaces/${namespace}/pods`, parsePodFields, query).catch(
+    ignoreNotFound,
+  );
+  const commands = (pods ?? []).map(({ spec }) =>
+    spec.containers.flatMap(({ command, args }) => [...command, ...args]),
+  );
+  return commands.length === 0 || commands.some((args) => !args.includes("--leader-elect=false"));
+}

@@ -1,0 +1,107 @@
+// Reads the status of nodes from the API server: the Ready condition and each kubelet's last heartbeat. Since 1.14, a kubelet
+// renews a lease in kube-node-lease every 10 s and writes its status on changes, or at least every 5 minutes. Older kubelets
+// write their status every 10 s (KEP-589). The heartbeat combines both timestamps as text; callers compare two readings to see
+// whether the kubelet is alive.
+import type { NodeReport } from "../../../core/model/readiness.ts";
+import { type RegisteredNode, registeredNode } from "../../../core/model/registered-node.ts";
+import type { NodeReportsRequest } from "../../../engine/ports/live.ts";
+import type { Json } from "../../../core/model/untrusted-json.ts";
+import type { ReasonOrText } from "../../../core/model/reason.ts";
+import { timeoutSignal } from "../../shared/timeout-signal.ts";
+import { refusalStatus } from "../client/client.ts";
+import type { NodeLogin } from "../client/node-access.ts";
+import { leasesPath, parseLease } from "../resources/leases.ts";
+import { listNodes, nodesPath, parseNode } from "../resources/nodes.ts";
+import { ignoreNotFound, readAll } from "../resources/read-all.ts";
+import { describeProbeError, describeRefusal, failAs, withProbe, type Probe } from "./probe.ts";
+
+const proxyMs = 3000;
+
+type NodeReportsResult = { readonly nodes: readonly NodeReport[] } | { readonly failure: ReasonOrText };
+
+/** Returns the readiness and heartbeat of one node, or of all nodes if `name` is null. Implements `ApiServer.nodeReports`. */
+export async function readNodeReports(
+  { name, ...access }: NodeReportsRequest & NodeLogin,
+  signal?: AbortSignal,
+): Promise<NodeReportsResult> {
+  try {
+    const [nodes, leases] = await withProbe(access, [signal], (probe) =>
+      Promise.all([
+        readObjects(probe, nodesPath, name, parseNode),
+        readObjects(probe, leasesPath("kube-node-lease"), name, parseLease),
+      ]),
+    );
+    if (nodes === null)
+      return name === null
+        ? { failure: describeRefusal(`GET ${nodesPath}`, { status: 404 }) }
+        : { nodes: [] };
+    const renewed = new Map(leases?.map(({ metadata, spec }) => [metadata.name, spec.renewTime]));
+    return {
+      nodes: nodes.map((node) => ({
+        name: node.name,
+        isReady: node.isReady,
+        reason: node.reason,
+        heartbeat: `${renewed.get(node.name) ?? ""} ${node.heartbeat}`,
+      })),
+    };
+  } catch (error) {
+    signal?.throwIfAborted();
+    return { failure: describeProbeError(error) };
+  }
+}
+
+/**
+ * Checks whether a kubelet rejects the API server's credentials with 401. Returns false if the kubelet is unreachable. Implements
+ * `ApiServer.isRejectedByKubelet`.
+ */
+export async function isRejectedByKubelet(
+  { node, ...access }: NodeLogin & { readonly node: string },
+  signal?: AbortSignal,
+): Promise<boolean> {
+  try {
+    await withProbe(access, [timeoutSignal(proxyMs), signal], ({ client, options }) =>
+      client.text(`${nodesPath}/${encodeURIComponent(node)}/proxy/healthz`, options),
+    );
+    return false;
+  } catch (error) {
+    signal?.throwIfAborted();
+    return refusalStatus(error) === 401;
+  }
+}
+
+/** Lists the nodes of the cluster. Returns null if the API server does not respond or denies the request. */
+export async function listRegisteredNodes(
+  access: NodeLogin,
+  signal: AbortSignal,
+): Promise<readonly RegisteredNode[] | null> {
+  try {
+    const nodes = await withProbe(access, [signal], ({ client, options }) => listNodes(client, options));
+    return nodes.map(({ name, labels, addresses }) =>
+      registeredNode({
+        name,
+        labels: new Map(Object.entries(labels)),
+        addresses: addresses.map(({ type, address }) => [type, address]),
+      }),
+    );
+  } catch {
+    signal.throwIfAborted();
+    return null;
+  }
+}
+
+/**
+ * Fetches one object, or all if `name` is null. Returns null on 404, as for node leases before 1.14.
+ * @throws Error if the API server rejects the request
+ */
+async function readObjects<T>(
+  { client, options }: Probe,
+  path: string,
+  name: string | null,
+  parse: (item: Json) => T,
+): Promise<readonly T[] | null> {
+  if (name === null) return readAll(client, path, parse, options).catch(ignoreNotFound);
+  const item = await client
+    .get(`${path}/${encodeURIComponent(name)}`, options)
+    .catch((error: unknown) => failAs(`GET ${path}`, error));
+  return item && [parse(item)];
+}
