@@ -242,6 +242,10 @@ export const findingMeanings: Descriptions<FindingCode> = {
     en: "The kubelet does not rotate its client certificate, because `rotateCertificates` is not enabled.",
     zh: "未启用 `rotateCertificates`，kubelet 不会轮换其客户端证书。",
   },
+  "rotation-change-missing": {
+    en: "A certificate file or manifest lacks a change that the open key rotation needs, usually because kubeadm wrote it.",
+    zh: "证书文件或清单缺少当前密钥轮换所需的更改，通常是因为它由 kubeadm 写入。",
+  },
   "rotation-open": {
     en: "A rotation of CA keys or of the service account key is not finished.",
     zh: "CA 私钥或服务账号密钥的轮换尚未结束。",

@@ -10,6 +10,7 @@ const noCertificate: ReadonlySet<AnyFinding["code"]> = new Set([
   "api-inaccessible",
   "clock-ahead",
   "in-cluster-not-checked",
+  "rotation-change-missing",
   "rotation-open",
   "run-unfinished",
   "run-locked",

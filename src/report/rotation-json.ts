@@ -33,6 +33,7 @@ export function statusToJson(status: RotationStatus, tool: Tool): object {
     blindSpots: blindSpots.map((spot) =>
       spot.code === "not-read" ? { ...spot, reason: reasonText(spot.reason, "en") } : spot,
     ),
+    notices: status.notices ?? [],
     nextCommand: nextRotationCommand(status, tool),
   };
 }

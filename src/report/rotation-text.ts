@@ -18,6 +18,7 @@ import { prepareForDisplay } from "./display-data.ts";
 import { safeText } from "./escape.ts";
 import type { Language } from "./language.ts";
 import { rotationEn } from "./messages/en/rotation.ts";
+import { rotationNoticeLines } from "./messages/rotation-notices.ts";
 import { rotationZh } from "./messages/zh/rotation.ts";
 import { findJoinHash } from "./rotation-json.ts";
 import { formatTable } from "./table.ts";
@@ -34,6 +35,7 @@ interface Preview {
   readonly notSelected: readonly string[];
   readonly dependants?: readonly Dependant[];
   readonly skippedKeyFiles?: readonly string[];
+  readonly notices?: RotationStatus["notices"];
   readonly isOutage: boolean;
 }
 
@@ -60,8 +62,8 @@ function joinLines(record: RotationRecord, lang: Language): readonly string[] {
 
 function revocationWarnings({ revokesNow, keys }: RotationRecord, lang: Language): readonly string[] {
   if (revokesNow !== true) return [];
-  const { chain, tokens, leakedKey } = rotationMessages(lang).revocation;
-  return [chain, ...(keys.some(({ name }) => name === "sa") ? [] : [tokens]), leakedKey];
+  const { tokens, leakedKey } = rotationMessages(lang).revocation;
+  return [...(keys.some(({ name }) => name === "sa") ? [] : [tokens]), leakedKey];
 }
 
 /** Returns the position of a stage in a whole rotation, such as `2/6`. */
@@ -84,6 +86,7 @@ export function previewLines(preview: Preview, lang: Language): readonly string[
     ...record.keys.flatMap(({ name, isLost }) => (isLost === true ? [words.lostKey(name)] : [])),
     ...skippedKeyFiles.map((file) => words.skippedKey(safeText(file))),
     ...(removesTrust ? [words.distrustWarning] : []),
+    ...rotationNoticeLines(preview.notices, lang, { finishes: stages.includes("close") }),
     ...revocationWarnings(record, lang),
   ];
   return [
@@ -151,7 +154,10 @@ export function statusLines(status: RotationStatus, lang: Language): readonly st
       ? ["", words.noDependants]
       : section(words.dependants, tableLines(dependants))),
     ...section(words.blindSpotsHeading, blindSpots),
-    ...section(words.warnings, revocationWarnings(record, lang)),
+    ...section(words.warnings, [
+      ...rotationNoticeLines(status.notices, lang),
+      ...revocationWarnings(record, lang),
+    ]),
     ...(isSigning ? joinLines(record, lang) : []),
     "",
   ];

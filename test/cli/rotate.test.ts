@@ -92,6 +92,7 @@ function fakeStart(runStage: () => void = () => {}) {
       stages: ["trust"],
       plan: planFor("trust"),
       ...workloads,
+      notices: [{ code: "kubeadm", dropsChain: true, stopsControllerManager: !revokesNow }],
       isOutage: false,
     });
     options.onEvent({ type: "stage-started", stage: "trust" });

@@ -4,7 +4,7 @@ import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto"
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { spawnCli } from "../support/cli.ts";
+import { runCli, spawnCli } from "../support/cli.ts";
 import { needs } from "../support/prerequisites.ts";
 import { isExhaustive } from "../support/release-tier.ts";
 import {
@@ -26,6 +26,7 @@ import {
   target,
   useLab,
 } from "../support/rotation-lab.ts";
+import { typeAdvice } from "../support/type-advice.ts";
 
 const leafIssuers = {
   apiserver: "ca",
@@ -92,8 +93,7 @@ describe.sequential("a key rotation on a running node", needs("lab"), () => {
     expect(await authenticate(readAdminLogin())).toBe(200);
     expect(await isTokenAccepted(original.saKey)).toBe(true);
     expect(await isTokenAccepted(read("pki/sa.key"))).toBe(true);
-    // A client that trusts only the old CA now rejects the server.
-    await expect(send(original.admin, "/readyz")).rejects.toThrow(/self-signed|unable to verify/);
+    expect((await send(original.admin, "/api/v1/nodes")).status).toBe(200);
   });
 
   it("reports the pause in rotate status, without changing a file", async () => {
@@ -116,6 +116,19 @@ describe.sequential("a key rotation on a running node", needs("lab"), () => {
     expect(isSignedBy(renewed.cert, readSigners()["ca"])).toBe(true);
     expect(isSignedBy(renewed.cert, original.signers["ca"])).toBe(false);
     expect(await authenticate(renewed)).toBe(200);
+  });
+
+  it("restores the chain and the signing file with the command that verify recommends", async () => {
+    const manifest = "manifests/kube-controller-manager.yaml";
+    const before = snapshotFiles();
+    writeFileSync(join(root, "etc/kubernetes", manifest), read(manifest).replace("ca-signing.crt", "ca.crt"));
+    writeFileSync(join(root, "etc/kubernetes/pki/apiserver.crt"), `${readBlocks("pki/apiserver.crt")[0]}\n`);
+    await typeAdvice(
+      "finding rotation-change-missing: perennial resume",
+      await runCli(["verify", "-o", "json", ...target]),
+    );
+    expect(snapshotFiles()).toEqual(before);
+    expect(await readStatus()).toMatchObject({ isPaused: true, notices: [{ code: "kubeadm" }] });
   });
 
   it.each([
@@ -150,6 +163,7 @@ describe.sequential("a key rotation on a running node", needs("lab"), () => {
     expect(await isTokenAccepted(read("pki/sa.key"))).toBe(true);
 
     for (const name of cas) expect(readBlocks(`pki/${name}.crt`)).toEqual([signers[name]]);
+    for (const leaf of Object.keys(leafIssuers)) expect(readBlocks(`pki/${leaf}.crt`), leaf).toHaveLength(1);
     const saPublicKey = createPublicKey(read("pki/sa.key"));
     expect(readBlocks("pki/sa.pub").map((pem) => createPublicKey(pem).equals(saPublicKey))).toEqual([true]);
     const files = snapshotFiles();

@@ -30,6 +30,7 @@ const ofNodes = new Set([
   "etcd-cluster-unwell",
   "node-not-ready",
   "renewed-elsewhere",
+  "rotation-change-missing",
   "rotation-open",
   "run-unfinished",
   "run-locked",

@@ -18,6 +18,7 @@ export function rotationRefusalSamples(text: string): readonly RotationRefusal[]
     "key-differs": { why: "key-differs", key: "ca", nodes: [text] },
     layout: { why: "layout", key: "ca", address: text },
     "standby-missing": { why: "standby-missing", address: text },
+    "external-signer": { why: "external-signer", endpoint: text, others: ["ca"] },
     "cannot-cross-sign": { why: "cannot-cross-sign" },
     "supplied-invalid": { why: "supplied-invalid", path: text, fault: "not-ca" },
     outage: { why: "outage", certificates: [text] },
@@ -59,5 +60,13 @@ export function rotationRefusalSamples(text: string): readonly RotationRefusal[]
     "nodes-lag": { why: "nodes-lag" },
     revoked: { why: "revoked", keys: ["ca"] },
   };
-  return [...Object.values(samples), { ...samples["damaged-files"], openRun: text }];
+  return [
+    ...Object.values(samples),
+    { ...samples["damaged-files"], openRun: text },
+    {
+      why: "dependants",
+      stage: "signer",
+      dependants: [{ kind: "verifier", name: text, key: "sa", why: "may-lack-new-key" }],
+    },
+  ];
 }

@@ -89,7 +89,7 @@ describe("workloads that must be named", () => {
 describe("disconnected workloads", () => {
   it("exist only after the servers stage, and without a cross-signed chain", () => {
     expect(markDisconnected(record, "servers", dependants)).toEqual(dependants);
-    expect(markDisconnected({ revokesNow: true }, "close", dependants)).toEqual(dependants);
+    expect(markDisconnected({ keys: [{ ...ca, crossPem: "" }] }, "distrust", dependants)).toEqual(dependants);
     const marked = { ...status, dependants: markDisconnected(record, "distrust", dependants) };
     expect(nextLines(marked, tool, "en").at(-1)).toContain(`now: perennial rotate ca ${options}`);
   });

@@ -140,6 +140,7 @@ export function findingSamples(text: string) {
       heardAt: at,
       life: "silent",
     },
+    "rotation-change-missing": { key: "ca", change: "chain" },
     "rotation-open": { keys: ["ca", "sa"], startedAt: at },
     "runs-unreadable": {
       error: { code: "state-unsafe", params: { path: text, fault: "unsafe", reason: text } },

@@ -21,6 +21,7 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
     "refusal authority-not-renewable: perennial rotate",
   ],
   "It follows a refused key rotation, which needs a running cluster": [
+    "error rotation-refused: kubectl",
     "error rotation-refused: perennial check",
     "error rotation-refused: perennial diagnose",
     "error rotation-refused: perennial init",

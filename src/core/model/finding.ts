@@ -484,6 +484,8 @@ export interface FindingParams extends StoredFindingParams, BackendFindingParams
   "runs-unreadable": { readonly error: CodedError };
   /** A key rotation is not finished. `keys` is empty and `startedAt` is null if its record is damaged. */
   "rotation-open": { readonly keys: readonly RotatedKeyName[]; readonly startedAt: number | null };
+  /** A file lacks a change that the open rotation needs, usually because kubeadm has written it. */
+  "rotation-change-missing": { readonly key: RotatedKeyName; readonly change: "chain" | "signing-file" };
   /** A run's journal is unreadable or damaged. `isEnded`: intact copies of it show that the run has finished. */
   "journal-unreadable": {
     readonly run: string;

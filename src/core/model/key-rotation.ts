@@ -23,7 +23,7 @@ export interface RotatedKey {
   readonly name: RotatedKeyName;
   readonly oldPem: string;
   readonly newPem: string;
-  /** The new CA's name and key, signed by the old CA. Set for `ca` with `--revoke-now`. */
+  /** The new CA's name and key, signed by the old CA. Absent if that CA cannot sign it, and in older records. */
   readonly crossPem?: string;
   /** Set if no node has the old private key. */
   readonly isLost?: true;
@@ -107,7 +107,7 @@ export interface KeyState {
 
 /** Something that stops working when the old key is no longer trusted. */
 export interface Dependant {
-  readonly kind: "node" | "certificate" | "workload" | "token-secret" | "copy";
+  readonly kind: "node" | "certificate" | "workload" | "token-secret" | "copy" | "verifier";
   /** The name for `--ignore`, such as `node/w1`, `deployment/shop/web` or `secret/ci/token`. */
   readonly name: string;
   readonly key: RotatedKeyName;
@@ -117,6 +117,7 @@ export interface Dependant {
     | "signed-by-old-key"
     | "trusts-only-old-ca"
     | "holds-old-token"
+    | "may-lack-new-key"
     | "signed-by-new-key"
     | "trusts-only-new-ca"
     | "holds-new-token";
@@ -125,6 +126,19 @@ export interface Dependant {
   /** Set if this workload already rejects the certificates of the API servers. */
   readonly isDisconnected?: true;
 }
+
+/** Something that can stop working before `rotate finish`, and that the preview and the status therefore name. */
+export type RotationNotice =
+  | { readonly code: "no-chain"; readonly key: Exclude<RotatedKeyName, "sa"> }
+  /** The effects of running kubeadm during the pause. */
+  | { readonly code: "kubeadm"; readonly dropsChain: boolean; readonly stopsControllerManager: boolean }
+  /** `stops` is false if the new key must sign before it can be published. */
+  | {
+      readonly code: "outside-verifier";
+      readonly name: string;
+      readonly url: string;
+      readonly stops: boolean;
+    };
 
 /** What Perennial cannot see. */
 export type BlindSpot =
@@ -162,6 +176,7 @@ export interface RotationStatus {
   readonly isRollingBack?: true;
   readonly dependants: readonly Dependant[];
   readonly blindSpots: readonly BlindSpot[];
+  readonly notices?: readonly RotationNotice[];
 }
 
 /** The progress of a rotation between its runs. */
@@ -194,6 +209,8 @@ export type RotationRefusal =
   | { readonly why: "layout"; readonly key: RotatedKeyName; readonly address: string }
   | { readonly why: "standby-missing"; readonly address: string }
   | { readonly why: "cannot-cross-sign" }
+  /** An external service signs the tokens. `others` are the requested keys that can be rotated. */
+  | { readonly why: "external-signer"; readonly endpoint: string; readonly others: readonly RotatedKeyName[] }
   | {
       readonly why: "supplied-invalid";
       readonly path: string;

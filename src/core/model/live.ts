@@ -103,6 +103,8 @@ export interface DeclaredRules {
 /** The etcd member of the node. */
 export interface EtcdSlot {
   readonly clients: readonly Endpoint[];
+  /** The TLS listeners of `--listen-client-http-urls`. If this is set, `clients` serve only gRPC. */
+  readonly httpClients?: readonly Endpoint[];
   /** Path on the node; null if unknown. */
   readonly dataDirectory: string | null;
   /** The number of voting members. See `Consumer.members`. */

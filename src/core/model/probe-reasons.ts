@@ -4,6 +4,7 @@ export const probeReasons = [
   "the private key is not available",
   "the CA certificate is not valid at this time",
   "the process is not running",
+  "the listener serves only gRPC",
   "the process has no TLS listener",
   "the listener does not check this kind of credential",
   "the listener accepts only certificates for certain host names",

@@ -69,6 +69,13 @@ export interface RunningCommand {
 
 export type RunBy = "static-pod" | "unit" | "arguments-file" | "container" | "process" | "cron";
 
+/** An API server's `--service-account-*` flags that can refer to a system outside the cluster. */
+export interface TokenSettings {
+  readonly issuer: string | undefined;
+  readonly jwksUri: string | undefined;
+  readonly signingEndpoint: string | undefined;
+}
+
 export interface ConfiguredProcess {
   readonly node: NodeName;
   /** The name of its pod, unit, container or program. */
@@ -80,6 +87,7 @@ export interface ConfiguredProcess {
   readonly source: string;
   /** The user of a unit that does not run as root. */
   readonly user?: string;
+  readonly tokens?: TokenSettings;
   readonly files: readonly NamedFile[];
   readonly unread: readonly UnreadableReference[];
 }

@@ -39,12 +39,18 @@ export interface IssuerIdentity {
   readonly serial: Uint8Array;
 }
 
-/** Fills the fields that the old AKI has (keyid, DirName and serial) with the issuer's current values. */
+/**
+ * Fills the fields that the old AKI has (keyid, DirName and serial) with the issuer's current values. A CA with another name gets
+ * only the keyid, because with the other fields OpenSSL would reject its cross-signed certificate.
+ */
 function renewAuthorityKeyId(old: Certificate, extension: Extension, issuer: IssuerIdentity): Uint8Array {
   const oldAki = authorityKeyId(old) ?? {};
+  const issuerDer = encodeTlv(0xa4, issuer.issuerDer);
+  if (oldAki.issuerDer && !equalBytes(oldAki.issuerDer, issuerDer))
+    return withValue(extension, encodeAuthorityKeyIdValue({ keyId: issuer.keyId }));
   const value = encodeAuthorityKeyIdValue({
     ...(oldAki.keyId && { keyId: issuer.keyId }),
-    ...(oldAki.issuerDer && { issuerDer: encodeTlv(0xa4, issuer.issuerDer) }),
+    ...(oldAki.issuerDer && { issuerDer }),
     ...(oldAki.serial && { serial: issuer.serial }),
   });
   return equalBytes(value, extension.valueDer) ? repairCriticalFlag(extension) : withValue(extension, value);

@@ -4,6 +4,7 @@ import type { AnyFinding, TruncationRepair } from "../model/finding.ts";
 import type { FileRepair, NextStep, Peers, Renewal } from "../model/next-step.ts";
 import type { ApiOutage } from "../model/outage.ts";
 import { type Facts, isSlotExpired } from "../policy/facts.ts";
+import { listDamagedFiles } from "../policy/damaged-files.ts";
 import { isEtcdFull } from "../policy/api-outage.ts";
 import { isFixedByRenewal, getObstacleCode } from "../policy/fixed-by-renewal.ts";
 import { isPermissionFinding } from "../policy/unreadable.ts";
@@ -39,7 +40,11 @@ export interface Situation {
 export function nextStep(situation: Situation): NextStep {
   const urgent = situation.findings.filter(({ severity }) => severity !== "info");
   const findings = urgent.filter(({ isInCluster }) => isInCluster !== true);
-  const blocked = blockingStep(findings) ?? catchUpStep(situation.facts, findings) ?? outageStep(situation);
+  const blocked =
+    blockingStep(findings) ??
+    catchUpStep(situation.facts, findings) ??
+    missingChangeStep(situation.facts, findings) ??
+    outageStep(situation);
   if (blocked !== null)
     return (blocked.code === "resume" ? repairBeforeResume(situation.facts, findings) : null) ?? blocked;
   const { facts } = situation;
@@ -103,6 +108,12 @@ function catchUpStep(facts: Facts | null, findings: readonly AnyFinding[]): Next
       open?.params.keys.some((key) => key === name),
   );
   return isLagging && (facts?.inventory.nodes.length ?? 0) > 1 ? resolve(open) : null;
+}
+
+/** Returns the repair of files that lack a change of the open rotation, unless damaged files would make `resume` refuse. */
+function missingChangeStep(facts: Facts | null, findings: readonly AnyFinding[]): NextStep | null {
+  const finding = findings.find(({ code }) => code === "rotation-change-missing");
+  return finding && facts && listDamagedFiles(facts).length === 0 ? resolve(finding) : null;
 }
 
 /**

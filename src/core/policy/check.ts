@@ -15,7 +15,7 @@ import { oldAuthorityFindings } from "./missed-rotation.ts";
 import { nodeDifferences } from "./node-differences.ts";
 import { fileFindings, objectFindings } from "./object-checks.ts";
 import { isForbidden, isPermissionFinding } from "./unreadable.ts";
-import { adaptToOpenRotations, openRotationFindings } from "./open-rotation.ts";
+import { adaptToOpenRotations, missingChangeFindings, openRotationFindings } from "./open-rotation.ts";
 import { platformFindings, managerFindings } from "./platform-checks.ts";
 import { withSigningKeyFindings } from "./signing-key.ts";
 
@@ -37,6 +37,7 @@ export function check(facts: Facts, options: CheckOptions): readonly AnyFinding[
     ...externallyManaged(facts),
     ...managerFindings(facts),
     ...openRotationFindings(facts),
+    ...missingChangeFindings(facts),
     ...facts.inventory.nodes.flatMap((node) => [
       ...notesWithoutTokenKubeconfigs(node).flatMap(noteFinding),
       ...platformFindings(node),

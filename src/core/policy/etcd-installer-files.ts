@@ -79,7 +79,9 @@ function canSignFor(facts: Facts, { slot, certificate }: SlotFacts): boolean {
   const authority = slot.authorityNode === undefined ? namedAuthority(facts, slot) : null;
   if (authority?.signing == null || certificate.state !== "present") return false;
   const { signing, key } = authority;
-  return hasMatchingKey(signing, key) && chainsToAnchor(certificate.value.leaf, [], [signing]);
+  // During a key rotation, the old CA in the same file may have signed the certificate.
+  const bundle = authority.certificate.state === "present" ? authority.certificate.value.certificates : [];
+  return hasMatchingKey(signing, key) && chainsToAnchor(certificate.value.leaf, [], [signing, ...bundle]);
 }
 
 function certificatePath({ holder }: CertificateSlot): string {

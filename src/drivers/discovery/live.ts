@@ -326,6 +326,7 @@ export function etcdSlot(
   const authority = authorities.find(({ name }) => name === server?.authority);
   if (!pod || !server || !authority) return null;
   const directory = flagValue(pod, "data-dir");
+  const httpUrls = flagValue(pod, "listen-client-http-urls");
   const client =
     certificates.find((slot) => slot.name === "etcd-healthcheck-client") ??
     certificates.find((slot) => slot.name === "apiserver-etcd-client") ??
@@ -333,6 +334,7 @@ export function etcdSlot(
     (unit === undefined ? undefined : server);
   return {
     clients: loopbackFirst(urls(flagValue(pod, "listen-client-urls"), "https://127.0.0.1:2379")),
+    ...(httpUrls ? { httpClients: loopbackFirst(urls(httpUrls, "")) } : {}),
     dataDirectory: directory === undefined ? null : resolveHostPath(pod, directory),
     members: consumers.find(({ name }) => name === "etcd")?.members ?? 1,
     authority: authority.id,

@@ -9,6 +9,7 @@ import {
   isSigningFile,
   type NamedFile,
   type ConfiguredProcess,
+  type TokenSettings,
   type UnreadableReference,
 } from "../../core/model/processes.ts";
 import { etcdConfiguration } from "../../core/kubeconfig/etcd-settings.ts";
@@ -79,6 +80,7 @@ async function followed(view: NodeView, command: FoundCommand): Promise<Configur
     runBy: command.runBy,
     source: command.source,
     ...(command.user === undefined ? {} : { user: command.user }),
+    ...(command.component === "kube-apiserver" && { tokens: readTokenSettings(command) }),
     files: [
       ...files,
       ...(await findGeneratedCertificates(view, command, [...commandSettings, ...inFiles])),
@@ -87,6 +89,16 @@ async function followed(view: NodeView, command: FoundCommand): Promise<Configur
     unread: [...more, ...last]
       .flatMap(({ unread }) => unread)
       .concat(located.flatMap((one) => ("reason" in one ? [one] : []))),
+  };
+}
+
+function readTokenSettings({ words }: FoundCommand): TokenSettings {
+  const flags = readFlags(words);
+  return {
+    // New tokens name the first issuer. Further ones are only accepted.
+    issuer: flags.get("service-account-issuer")?.[0],
+    jwksUri: flags.get("service-account-jwks-uri")?.at(-1),
+    signingEndpoint: flags.get("service-account-signing-endpoint")?.at(-1),
   };
 }
 

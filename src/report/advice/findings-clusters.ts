@@ -92,6 +92,7 @@ export const clusterAdvisers = {
       ]),
     ];
   },
+  "rotation-change-missing": ({ tool }) => [run("restore-rotation-changes", tool("resume"))],
   "rotation-open": ({ tool }) => [run("show-open-rotation", tool("rotate status"))],
   "runs-unreadable": ({ params, tool }) => [...adviseCodedError(params.error, tool), checkAgain(tool)],
   "journal-unreadable": ({ params: { run: id, own, error, isEnded }, node, path, tool }) => [

@@ -11,6 +11,7 @@ import { shellQuote } from "../shell.ts";
 import { plainTool, type Tool } from "../tool-command.ts";
 import { type Action, note, run, when } from "./action.ts";
 import type { ErrorAdvisers } from "./errors.ts";
+import { adviseVerifiers } from "./rotation-verifiers.ts";
 
 /** Returns the command that continues an open rotation or its rollback. Disconnected workloads are restarted without finishing. */
 export function nextRotationCommand(status: RotationStatus, tool: Tool): string {
@@ -135,6 +136,11 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
       return [run("rotation-check", tool("check"))];
     case "standby-missing":
       return [run("rotation-roll-back", tool("rollback")), run("rotation-restore-standby", retry())];
+    case "external-signer":
+      return [
+        note("rotation-use-signer"),
+        ...adviseRefusal({ why: "key-unknown", key: "sa", known: refusal.others }, tool),
+      ];
     case "cannot-cross-sign":
       return [
         run("rotation-without-chain", tool(`rotate ca ${flags.lostKey} --finish ${flags.restartWorkloads}`)),
@@ -152,7 +158,10 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
         ),
       ];
     case "dependants":
-      return adviseDependants(refusal.dependants, retry("rotate finish"));
+      return (
+        adviseVerifiers(refusal.dependants, tool("resume")) ??
+        adviseDependants(refusal.dependants, retry("rotate finish"))
+      );
     case "renew-first":
       return [run("rotation-renew-first", tool("renew"))];
     case "lost-first":

@@ -41,6 +41,7 @@ export interface RotationPreview {
   readonly dependants?: readonly Dependant[];
   /** The key files, as `NODE:PATH`, that get no new key because they do not hold the old one. */
   readonly skippedKeyFiles?: readonly string[];
+  readonly notices?: RotationStatus["notices"];
   readonly isOutage: boolean;
 }
 

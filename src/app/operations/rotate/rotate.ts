@@ -86,11 +86,20 @@ async function askApproval(snapshot: Snapshot, rotation: Rotation, approve: Appr
   if (isDown && !options.acceptOutage) throw refuse({ why: "outage", certificates });
   const status = await surveyRotation(snapshot, record, options);
   const stages = listStages(record, status.next, options.finishes);
-  const { restarted, notSelected, dependants } = status;
+  const { restarted, notSelected, dependants, notices } = status;
   const skippedKeyFiles = record.keys.flatMap((key) =>
     listSkippedKeyFiles(snapshot.facts, snapshot.files, key),
   );
-  const preview = { record, stages, restarted, notSelected, dependants, skippedKeyFiles, isOutage: isDown };
+  const preview = {
+    record,
+    stages,
+    restarted,
+    notSelected,
+    dependants,
+    notices,
+    skippedKeyFiles,
+    isOutage: isDown,
+  };
   if (stages.length === 0) return restarted.length > 0 ? approve(preview) : undefined;
   // Other dependants may still be resolved by the restarts that the operator is about to approve.
   const nodes = dependants.filter(({ kind }) => kind === "node");

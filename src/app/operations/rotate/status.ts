@@ -7,6 +7,8 @@ import type {
   WorkloadSelection,
 } from "../../../core/model/key-rotation.ts";
 import { doNodesDisagree } from "../../../core/plan/rotation/agreement.ts";
+import { listRotationNotices } from "../../../core/plan/rotation/notices.ts";
+import { listVerifierDependants } from "../../../core/plan/rotation/outside-tokens.ts";
 import { findNextStage, listOldLeaves } from "../../../core/plan/rotation/progress.ts";
 import { findRotationRecord } from "../../../core/plan/rotation/record.ts";
 import { markDisconnected, needsFinish } from "../../../core/plan/rotation/sequence.ts";
@@ -58,9 +60,11 @@ export async function surveyRotation(
     record,
     next,
     isPaused: needsFinish(record, next),
+    notices: listRotationNotices(snapshot.facts, record),
     dependants: [
       ...listAbsentNodes(snapshot, record, nodes),
       ...listOldCertificates(snapshot, record),
+      ...listVerifierDependants(snapshot.facts, snapshot.files, record),
       ...(isCatchingUp ? [] : markDisconnected(record, next, dependants)),
     ],
     ...survey,

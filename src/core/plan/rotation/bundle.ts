@@ -65,15 +65,19 @@ export function removeOldKey(pem: Uint8Array, key: RotatedKey): Uint8Array {
   return removeBlocks(both, findKeyBlocks(both, key, "old"));
 }
 
-/** Adds the cross-signed certificate after the last certificate, unless it is already there. */
+/**
+ * Adds the cross-signed certificate directly after the leaf, unless the text already has it. OpenSSL follows the first issuer that
+ * it finds, so the new root must not precede it.
+ */
 export function addCrossCertificate(pem: Uint8Array, crossPem: string): Uint8Array {
-  const last = parsePem(pem).blocks.findLast(({ label }) => label === "CERTIFICATE");
-  if (last === undefined || findCrossBlocks(pem, crossPem).length > 0) return pem;
-  return replaceBlocks(pem, [[last, concatBytes([encodeBlock(last), Buffer.from(crossPem)])]]);
+  const leaf = parsePem(pem).blocks.find(({ label }) => label === "CERTIFICATE");
+  if (leaf === undefined || findCrossBlocks(pem, crossPem).length > 0) return pem;
+  return replaceBlocks(pem, [[leaf, concatBytes([encodeBlock(leaf), Buffer.from(crossPem)])]]);
 }
 
+/** Removes the cross-signed certificate from a chain. A file that has nothing else is not a chain, and is kept. */
 export function removeCrossCertificate(pem: Uint8Array, crossPem: string): Uint8Array {
-  return removeBlocks(pem, findCrossBlocks(pem, crossPem));
+  return parsePem(pem).blocks.length > 1 ? removeBlocks(pem, findCrossBlocks(pem, crossPem)) : pem;
 }
 
 function findCrossBlocks(pem: Uint8Array, crossPem: string): readonly PemBlock[] {

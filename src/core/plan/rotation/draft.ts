@@ -9,13 +9,15 @@ export interface DraftWrite {
   readonly object: ObjectFacts;
   /** The bytes, or the key whose new private half is written. That half is looked up only if the stage runs. */
   readonly content: Uint8Array | RotatedKey;
-  /** The keys that cause this write. */
+  /** The keys whose trust or signer this write changes. */
   readonly keys: readonly RotatedKey[];
 }
 
 export class Draft {
   readonly #writes = new Map<string, DraftWrite>();
   readonly removals: ObjectFacts[] = [];
+  /** The real paths of the files that gain or lose a cross-signed certificate. */
+  readonly chains = new Set<string>();
 
   /** The writes in the order of their first edit. */
   get writes(): readonly DraftWrite[] {
@@ -28,9 +30,9 @@ export class Draft {
     return content instanceof Uint8Array ? content : bytes;
   }
 
-  write(key: RotatedKey, object: ObjectFacts, content: DraftWrite["content"]): void {
+  write(key: RotatedKey | null, object: ObjectFacts, content: DraftWrite["content"]): void {
     const known = this.#writes.get(realPath(object));
-    const keys = [...(known?.keys ?? []), key];
+    const keys = [...(known?.keys ?? []), ...(key ? [key] : [])];
     this.#writes.set(realPath(object), { object: known?.object ?? object, content, keys });
   }
 
@@ -39,6 +41,14 @@ export class Draft {
     const before = this.read(file);
     const after = change(before);
     if (!equalBytes(before, after)) this.write(key, file.object, after);
+  }
+
+  /** Edits the chain in a certificate file, which affects only the processes that present it. */
+  editChain(file: RotationFile, change: (bytes: Uint8Array) => Uint8Array): void {
+    const after = change(this.read(file));
+    if (equalBytes(this.read(file), after)) return;
+    this.write(null, file.object, after);
+    this.chains.add(realPath(file.object));
   }
 
   listWritten(key: RotatedKey, node: NodeName): readonly ObjectFacts[] {

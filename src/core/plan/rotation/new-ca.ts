@@ -89,16 +89,14 @@ export function acceptSuppliedCa(
 
 /**
  * Signs the new CA's name and key with the old CA. The result expires with the old CA.
- * @returns DER
- * @throws AppError `rotation-refused` (`cannot-cross-sign`)
+ * @returns DER, or null if the old CA has expired or may not sign other CAs
  */
 export function crossSign(
   ca: Certificate,
   { old, at, newSerial }: NewCaRequest,
-  oldKey: PrivateKey | null,
-): Uint8Array {
-  if (oldKey === null || old.notAfter <= at || basicConstraints(old)?.pathLength === 0)
-    throw new AppError("rotation-refused", { why: "cannot-cross-sign" });
+  oldKey: PrivateKey,
+): Uint8Array | null {
+  if (old.notAfter <= at || basicConstraints(old)?.pathLength === 0) return null;
   const kept = ca.extensions.filter(({ oid }) => oid !== extensionOids.authorityKeyId);
   return issueCertificate({
     serial: newSerial(),

@@ -2,6 +2,7 @@
 import {
   type BlindSpot,
   type Dependant,
+  type RotatedKeyName,
   type RotationRecord,
   type RotationStage,
   rotationStages,
@@ -26,30 +27,43 @@ export function listStages(
   return pause === -1 ? remaining : remaining.slice(0, pause);
 }
 
+type Rotation = Pick<RotationRecord, "keys" | "revokesNow">;
+
+/** Checks whether the servers present a cross-signed certificate for a CA until the `close` stage. */
+export function hasChain({ keys }: Pick<RotationRecord, "keys">, key: RotatedKeyName): boolean {
+  return keys.some(({ name, crossPem }) => name === key && crossPem !== undefined);
+}
+
+/** Checks whether a stage must wait for a peer that trusts only the old CA. With a chain, the peer works throughout the pause. */
+function needsNewTrust(record: Rotation, key: RotatedKeyName, stage: RotationStage): boolean {
+  if (needsFinish(record, stage)) return true;
+  return hasChain(record, key) ? stage === "close" : stage === "servers" || stage === "distrust";
+}
+
 /** Returns the dependants that a stage would break. */
 export function selectBlocking(
-  { revokesNow }: Pick<RotationRecord, "revokesNow">,
+  record: Rotation,
   stage: RotationStage,
   dependants: readonly Dependant[],
 ): readonly Dependant[] {
-  return dependants.filter(({ kind, why }) => {
+  return dependants.filter(({ kind, key, why }) => {
     if (kind === "node") return true;
-    // A client that knows only the old CA works until the servers present nothing that this CA has signed.
-    if (why === "trusts-only-old-ca")
-      return revokesNow ? stage === "close" : stage === "servers" || stage === "distrust";
-    return stage === "distrust";
+    if (why === "trusts-only-old-ca") return needsNewTrust(record, key, stage);
+    return stage === (kind === "verifier" ? "signer" : "distrust");
   });
 }
 
-/** Marks the workloads that already reject the API servers. An outage rotation or `--ignore` lets `servers` run despite them. */
+/** Marks the workloads that already reject their servers. An outage rotation or `--ignore` lets `servers` run despite them. */
 export function markDisconnected(
-  { revokesNow }: Pick<RotationRecord, "revokesNow">,
+  record: Rotation,
   next: RotationStage,
   dependants: readonly Dependant[],
 ): readonly Dependant[] {
-  if (revokesNow === true || (next !== "distrust" && next !== "close")) return dependants;
+  if (next !== "distrust" && next !== "close") return dependants;
   return dependants.map((one) =>
-    one.kind === "workload" && one.why === "trusts-only-old-ca" ? { ...one, isDisconnected: true } : one,
+    one.kind === "workload" && one.why === "trusts-only-old-ca" && !hasChain(record, one.key)
+      ? { ...one, isDisconnected: true }
+      : one,
   );
 }
 
@@ -58,13 +72,16 @@ export const unreadApiName = "unread/kubernetes-api";
 
 /** Returns the names for `--ignore` of the unread parts of the API that may hide a dependant which blocks the stage. */
 export function listBlockingBlindSpots(
-  { keys, revokesNow }: Pick<RotationRecord, "keys" | "revokesNow">,
+  record: Rotation,
   stage: RotationStage,
   blindSpots: readonly BlindSpot[],
 ): readonly string[] {
-  const breaksPods =
-    stage === "servers" || stage === "distrust" || (stage === "close" && revokesNow === true);
-  if (!breaksPods || !keys.some(({ name }) => name === "ca" || name === "sa")) return [];
+  const breaksPods = record.keys.some(
+    ({ name }) =>
+      name !== "front-proxy-ca" &&
+      (stage === "distrust" || (name !== "sa" && needsNewTrust(record, name, stage))),
+  );
+  if (!breaksPods) return [];
   return blindSpots.flatMap((spot) =>
     spot.code === "not-read" ? [`unread/${spot.what.toLowerCase().replaceAll(/\W+/g, "-")}`] : [],
   );

@@ -2,6 +2,7 @@
 import { assertNever } from "../../model/errors.ts";
 import type { RotatedKey, RotationRecord } from "../../model/key-rotation.ts";
 import type { Facts } from "../../policy/facts.ts";
+import { isOpenRevocation, listMissingChains } from "../../policy/key-rotation/chain.ts";
 import { absentObject } from "../planned-write.ts";
 import {
   addCrossCertificate,
@@ -11,7 +12,7 @@ import {
   removeOldKey,
 } from "./bundle.ts";
 import { Draft, type DraftWrite } from "./draft.ts";
-import { fileAt, type RotationFile, type RotationFiles } from "./files.ts";
+import { fileAt, type RotationFiles } from "./files.ts";
 import { type KeyPlace, listKeyPlaces, listTrustHolders, mapBundles } from "./holders.ts";
 import { listRecordAddresses } from "./locations.ts";
 import { encodeRotationRecord, parseRotationRecord } from "./record.ts";
@@ -27,13 +28,16 @@ export function draftStage(
   stage: ComposedStage,
 ): Draft {
   const draft = new Draft();
-  for (const key of record.keys) draftKey({ facts, files, draft, key }, stage);
+  for (const key of record.keys) draftKey({ facts, files, draft, key }, record, stage);
   if (stage === "close")
     draft.removals.push(...listRecordAddresses(facts).flatMap((at) => fileAt(files, at)?.object ?? []));
   return draft;
 }
 
-/** Returns the writes of the record. A node that trusts no old key needs none, so that an interrupted `close` is not undone. */
+/**
+ * Returns the writes of the record. A node that trusts no old key needs none, so that an interrupted `close` is not undone. With
+ * `--revoke-now`, however, such a node may have joined during the pause.
+ */
 export function draftRecords(
   facts: Facts,
   files: RotationFiles,
@@ -42,7 +46,8 @@ export function draftRecords(
   const holders = record.keys.flatMap((key) => listTrustHolders(facts, files, key));
   return listRecordAddresses(facts).flatMap((address) => {
     const neighbor = holders.find(
-      ({ object, trustsOld }) => trustsOld && object.address.node === address.node,
+      ({ object, trustsOld }) =>
+        (trustsOld || isOpenRevocation(facts, record)) && object.address.node === address.node,
     );
     const existing = fileAt(files, address);
     if (!neighbor || (existing && parseRotationRecord(address.path, existing.bytes).id === record.id))
@@ -52,10 +57,11 @@ export function draftRecords(
   });
 }
 
-function draftKey(edit: KeyEdit, stage: ComposedStage): void {
+function draftKey(edit: KeyEdit, record: RotationRecord, stage: ComposedStage): void {
   switch (stage) {
     case "trust":
-      return draftTrust(edit);
+      draftTrust(edit);
+      return draftChains(edit, record);
     case "signer":
       return draftSigner(edit);
     case "distrust":
@@ -78,13 +84,17 @@ function draftTrust(edit: KeyEdit): void {
   const holders = listTrustHolders(facts, files, key).filter(({ trustsOld }) => trustsOld);
   for (const holder of holders)
     draft.edit(key, holder, (bytes) => mapBundles(bytes, holder.codec, (pem) => addNewKey(pem, key)));
-  const { crossPem } = key;
-  for (const file of listServingFiles(edit))
-    if (crossPem && holders.some(({ object }) => object.address.node === file.object.address.node))
-      draft.edit(key, file, (pem) => addCrossCertificate(pem, crossPem));
   for (const signer of listSignersOfKey(edit)) {
     const place = places.find(({ object }) => object.address.node === signer.node);
     useSigningFile(edit, signer, place && needsKeyAtOnce(key, place) ? "new" : (place?.holds ?? null));
+  }
+}
+
+function draftChains({ facts, files, draft, key }: KeyEdit, record: RotationRecord): void {
+  const { crossPem } = key;
+  for (const missing of listMissingChains(facts, record, key)) {
+    const file = fileAt(files, missing.file);
+    if (file && crossPem) draft.editChain(file, (pem) => addCrossCertificate(pem, crossPem));
   }
 }
 
@@ -116,19 +126,14 @@ function draftDistrust(edit: KeyEdit): void {
 function draftClose(edit: KeyEdit): void {
   const { facts, files, draft, key } = edit;
   const { crossPem } = key;
-  for (const file of listServingFiles(edit))
-    if (crossPem) draft.edit(key, file, (pem) => removeCrossCertificate(pem, crossPem));
+  for (const { holder } of [...facts.slots.values()].map(({ slot }) => slot)) {
+    const file = holder.form === "pem" && fileAt(files, holder.certificate);
+    if (file && crossPem) draft.editChain(file, (pem) => removeCrossCertificate(pem, crossPem));
+  }
   for (const { standby } of listKeyPlaces(facts, files, key))
     if (standby.holds !== null) draft.removals.push(standby.object);
   for (const { file, usesFile } of listSignersOfKey(edit)) {
     const unused = usesFile ? undefined : fileAt(files, file);
     if (unused) draft.removals.push(unused.object);
   }
-}
-
-/** Returns the serving certificate file of each API server. */
-function listServingFiles({ facts, files }: KeyEdit): readonly RotationFile[] {
-  return [...facts.slots.values()].flatMap(({ slot: { name, holder } }) =>
-    name === "apiserver" && holder.form === "pem" ? (fileAt(files, holder.certificate) ?? []) : [],
-  );
 }

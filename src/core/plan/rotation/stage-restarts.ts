@@ -3,7 +3,11 @@ import { distinct } from "../../model/distinct.ts";
 import type { Consumer, NodeInventory, SlotId } from "../../model/inventory.ts";
 import type { RotatedKey, RotatedKeyName, RotationRecord } from "../../model/key-rotation.ts";
 import { holdsAuthority } from "../../policy/authority-holders.ts";
-import { controllerManagerConsumer as controllerManager, findConsumerKind } from "../../policy/consumers.ts";
+import {
+  controllerManagerConsumer as controllerManager,
+  findConsumerKind,
+  isKubeletSlot,
+} from "../../policy/consumers.ts";
 import type { Facts, ObjectFacts, SlotFacts } from "../../policy/facts.ts";
 import { isAtLeast } from "../../policy/reloads.ts";
 import type { StageChanges } from "./changes.ts";
@@ -50,6 +54,7 @@ export function listStageRestarts(
       const written = draft.listWritten(key, node.node);
       return written.length === 0 ? [] : listAffected(facts, { node, key, written }, stage);
     });
+    names.push(...listChainRestarts(facts, draft, node));
     // A leader that uses the local API server loses its lease and exits. Only a restart of its own clears the kubelet's back-off.
     const leaders = names.includes(apiServer) ? [controllerManager, "kube-scheduler"] : [];
     return distinct([...names, ...leaders])
@@ -58,15 +63,42 @@ export function listStageRestarts(
   });
 }
 
-/** Returns the certificates of a rotated CA, and the copies of the CA's own, on the nodes whose trust changes. */
+/** Returns the processes that would keep presenting the previous chain. */
+function listChainRestarts(facts: Facts, draft: Draft, node: NodeInventory): readonly string[] {
+  const kubelet = {
+    name: "kubelet",
+    version: null,
+    slots: node.certificates.filter(isKubeletSlot).map(({ id }) => id),
+  };
+  return [...node.consumers, kubelet].flatMap(({ name, version, slots }) => {
+    const changed = slots
+      .flatMap((id) => facts.slots.get(id) ?? [])
+      .filter((one) => changesChain(draft, one));
+    // Early releases of etcd 3.2 and 3.3 reload only for clients that send a server name.
+    const reloads =
+      name === "etcd" ? isAtLeast(version, 3, 4) : name === apiServer && hasReloadingApiServer(node);
+    return changed.some(({ slot }) => !reloads || slot.isAdopted) ? name : [];
+  });
+}
+
+function changesChain({ chains }: Draft, { objects }: SlotFacts): boolean {
+  return objects.some((object) => chains.has(realPath(object)));
+}
+
+/**
+ * Returns the certificates whose chain changes. On the nodes whose trust changes, adds the certificates of a rotated CA and the
+ * copies of the CA's own.
+ */
 export function listReaderSlots(
   facts: Facts,
   draft: Draft,
   { record, stage }: StageOfRecord,
 ): readonly SlotId[] {
-  if (stage !== "trust" && stage !== "distrust") return [];
-  const slots = [...facts.slots.values()].filter((found) =>
-    record.keys.some((key) => impliesTrust(found, key, draft.listWritten(key, found.slot.node))),
+  if (stage === "signer") return [];
+  const slots = [...facts.slots.values()].filter(
+    (found) =>
+      changesChain(draft, found) ||
+      record.keys.some((key) => impliesTrust(found, key, draft.listWritten(key, found.slot.node))),
   );
   return slots.map(({ slot }) => slot.id);
 }
@@ -93,7 +125,6 @@ export function listOutageRestarts(facts: Facts, { keys }: RotationRecord): Stag
 function listAffected(facts: Facts, change: NodeChange, stage: ComposedStage): readonly string[] {
   const { node, key } = change;
   if (stage === "signer") return signers[key.name];
-  if (stage === "close") return hasReloadingApiServer(node) ? [] : [apiServer];
   const found = node.consumers.filter((consumer) => holdsTrust(facts, consumer, change));
   const holders = [...verifiers[key.name], ...found.map(({ name }) => name)];
   // Even an API server that reloads is restarted, which closes the connections that the old key authenticated.

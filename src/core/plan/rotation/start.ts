@@ -12,6 +12,7 @@ import type { Facts } from "../../policy/facts.ts";
 import type { RotationFiles } from "./files.ts";
 import { acceptSuppliedCa, crossSign, issueNewCa, type SuppliedCa } from "./new-ca.ts";
 import { checkLayout, findOldKey, listStoredKeys } from "./old-key.ts";
+import { findExternalSigner } from "./outside-tokens.ts";
 import { findPrivateKey } from "./progress.ts";
 
 export { listRotatableKeys } from "./old-key.ts";
@@ -35,11 +36,16 @@ export function oldKeySpec(facts: Facts, name: RotatedKeyName): KeySpec {
 /** Returns the record of a new rotation, with the new CA certificates. @throws AppError `rotation-refused` */
 export function beginRotation(facts: Facts, files: RotationFiles, request: BeginRequest): RotationRecord {
   const { id, revokesNow } = request;
-  if (revokesNow && !request.keys.includes("ca"))
-    throw new AppError("rotation-refused", { why: "cannot-cross-sign" });
+  const endpoint = request.keys.includes("sa") ? findExternalSigner(facts) : undefined;
+  if (endpoint !== undefined) {
+    const others = request.keys.filter((name) => name !== "sa");
+    throw new AppError("rotation-refused", { why: "external-signer", endpoint, others });
+  }
   const keys = rotatedKeyNames
     .filter((name) => request.keys.includes(name))
     .map((name) => beginKey(facts, files, request, name));
+  if (revokesNow && keys.find(({ name }) => name === "ca")?.crossPem === undefined)
+    throw new AppError("rotation-refused", { why: "cannot-cross-sign" });
   return {
     format: "perennial/rotation/v1",
     id,
@@ -72,9 +78,9 @@ function beginKey(
   const oldKey = findPrivateKey(facts, files, rotated, "old");
   if (oldKey === null && !request.acceptsLostKey)
     throw new AppError("rotation-refused", { why: "key-missing", key: name });
-  if (request.revokesNow && name === "ca" && ca)
-    return { ...rotated, crossPem: formatPem("CERTIFICATE", crossSign(ca, issue, oldKey)) };
-  return oldKey === null ? { ...rotated, isLost: true } : rotated;
+  if (oldKey === null) return { ...rotated, isLost: true };
+  const cross = ca && crossSign(ca, issue, oldKey);
+  return cross ? { ...rotated, crossPem: formatPem("CERTIFICATE", cross) } : rotated;
 }
 
 function formatPem(label: string, der: Uint8Array): string {

@@ -78,7 +78,7 @@ export function listListenerTests(key: RotatedKeyName, probed: ProbedProcess): r
       return { form: "none", endpoint, reason: "the listener does not check this kind of credential" };
     if (key === "sa")
       return { form: "token", endpoint, issuer: flags?.get("service-account-issuer")?.[0] ?? null };
-    if (key === "etcd-ca") return etcdTest(endpoint, slot === `${component.node}/etcd-peer`, flags);
+    if (key === "etcd-ca") return etcdTest(endpoint, slot === `${component.node}/etcd-peer`, probed);
     return key === "ca" ? clientTest(endpoint, component.consumer) : frontProxyTest(endpoint, probed);
   });
 }
@@ -102,7 +102,12 @@ function frontProxyTest(endpoint: Endpoint, { facts, component, flagsOf }: Probe
   };
 }
 
-function etcdTest(endpoint: Endpoint, isPeer: boolean, flags: ProcessFlags | null): ListenerTest {
+function etcdTest(listener: Endpoint, isPeer: boolean, { live, flagsOf }: ProbedProcess): ListenerTest {
+  const flags = flagsOf("etcd");
+  // A separate HTTP listener has the same TLS settings as the gRPC listeners.
+  const [endpoint] = (isPeer ? undefined : live.inventory.etcd?.httpClients) ?? [listener];
+  if (endpoint === undefined)
+    return { form: "none", endpoint: listener, reason: "the listener serves only gRPC" };
   if (firstItem(flags, `${isPeer ? "peer" : "client"}-cert-allowed-hostname`) !== undefined)
     return {
       form: "none",

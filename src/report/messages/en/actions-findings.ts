@@ -56,6 +56,7 @@ export const findingActions = {
     "if the application supports Secrets, move the key to a Secret. While the key is in a ConfigMap, restrict who can read ConfigMaps in this namespace",
   "restrict-table":
     "restrict who can read the database table that holds the private key, and the backups of the database",
+  "restore-rotation-changes": "apply the rotation's changes to the node again",
   "show-open-rotation": "show the rotation's stage and what still depends on the old keys",
   "rotate-lost-key":
     "only if no other control-plane node or backup has the key, and no external CA holds it, replace the CA with a new one",

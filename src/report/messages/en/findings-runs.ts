@@ -5,7 +5,13 @@ import { saidError } from "../said-error.ts";
 import type { FindingMessages } from "../types.ts";
 import { errors } from "./errors.ts";
 
-type Codes = "run-unfinished" | "run-locked" | "runs-unreadable" | "journal-unreadable" | "rotation-open";
+type Codes =
+  | "run-unfinished"
+  | "run-locked"
+  | "runs-unreadable"
+  | "journal-unreadable"
+  | "rotation-change-missing"
+  | "rotation-open";
 
 /** Names a run as `run R`, and adds its owner if it does not belong to this cluster. */
 function named({ run, own, cluster }: FindingParams["run-unfinished"], node: string): string {
@@ -42,6 +48,10 @@ export const findingsRuns = {
   "journal-unreadable": ({ params, node }) =>
     `failed to determine the changes made by ${named(params, node).replace(/,$/, "")}: ${saidError(params.error, errors)}` +
     (params.isEnded ? "; the run's records on other nodes show that the run has finished" : ""),
+  "rotation-change-missing": ({ params: { key, change }, path }) =>
+    change === "chain"
+      ? `${path} lacks the cross-signed certificate of the open ${key} rotation, so peers that trust only the old CA reject it; kubeadm omits that certificate`
+      : `${path} makes kube-controller-manager sign with the CA bundle of the open ${key} rotation, so it exits when it becomes the leader; kubeadm writes such a manifest`,
   "rotation-open": ({ params: { keys, startedAt } }) =>
     startedAt === null
       ? "a key rotation is not finished, and its record is damaged"

@@ -14,6 +14,7 @@ export const dependence = {
   "signed-by-new-key": "is signed by the new key",
   "trusts-only-new-ca": "trusts only the new CA",
   "holds-new-token": "may have a token that the new key signed",
+  "may-lack-new-key": "may not have the new public key, and would then reject new tokens",
   "holds-old-token": "has a token that the old key signed",
 };
 
@@ -75,6 +76,8 @@ function describe(p: Worded<RotationRefusal>): string {
       return `${p.key} cannot be rotated, because ${p.address} has an unsupported layout, such as an intermediate CA or a key with two roles`;
     case "standby-missing":
       return `the rotation cannot continue, because the private key ${p.address} is missing or is not the recorded key`;
+    case "external-signer":
+      return `sa cannot be rotated, because an external signer holds the key (--service-account-signing-endpoint=${p.endpoint}); nothing was changed`;
     case "cannot-cross-sign":
       return "--revoke-now needs a valid old CA and its private key to cross-sign the new CA; nothing was changed";
     case "supplied-invalid":
@@ -127,6 +130,10 @@ function describe(p: Worded<RotationRefusal>): string {
 export const rotationErrors = { "rotation-refused": describe } satisfies Partial<ErrorMessages>;
 
 export const rotationErrorActions = {
+  "rotation-use-signer": "rotate the service account key in the external signer",
+  "rotation-get-jwks": "get the JWKS, which now has both keys, and publish it where the verifiers read it",
+  "rotation-jwks-published":
+    "when the verifiers have loaded both keys, or if they read them from the API server, continue",
   "rotation-status": "show the state of the rotation",
   "rotation-use-distribution":
     "follow the distribution's procedure for replacing its CAs. Renewing certificates does not revoke the old ones",

@@ -45,8 +45,6 @@ export const rotationEn = {
     notYet:
       "The leaked kubeconfig keeps working until the distrust stage has finished, which takes several minutes.",
     done: "Client certificates of the old CA are now refused, including those in leaked kubeconfigs.",
-    chain:
-      "Do not run kubeadm certs renew or kubeadm upgrade before rotate finish. They drop the cross-signed chain that old pods need.",
     tokens:
       "Anyone who had the leaked kubeconfig may have created service account tokens. To revoke them, run rotate sa after this rotation.",
     leakedKey:

@@ -48,6 +48,7 @@ export const findingActions: typeof english = {
   "restrict-config-maps":
     "如果应用支持，请把私钥移到 Secret 中；在此之前请限制该命名空间中 ConfigMap 的读取权限",
   "restrict-table": "请限制存放私钥的数据库表及数据库备份的读取权限",
+  "restore-rotation-changes": "在该节点上重新应用轮换所需的更改",
   "show-open-rotation": "查看轮换所处的阶段，以及仍依赖旧密钥的对象",
   "rotate-lost-key": "仅当其他控制平面节点和备份中都没有该私钥，且它不由外部 CA 保管时，才更换为新的 CA",
   "rotate-service-account-key": "若要更换该密钥对，请执行轮换",

@@ -38,6 +38,10 @@ export const findingsRuns: typeof english = {
       heard: `${named(params, node)}仍持有锁，应该还在进行：${holderOf(params)}，最近一次活动于 ${date(params.heardAt)}`,
       silent: `${named(params, node)}尚未结束，可能已中断：它的锁仍被持有（${holderOf(params)}），而 ${date(params.heardAt)} 之后没有任何活动`,
     })[params.life],
+  "rotation-change-missing": ({ params: { key, change }, path }) =>
+    change === "chain"
+      ? `${path} 缺少当前 ${key} 轮换的交叉签名证书，只信任旧 CA 的对端会拒绝它；kubeadm 不会写入该证书`
+      : `${path} 让 kube-controller-manager 使用当前 ${key} 轮换的 CA 证书包签名，它会在成为领导者时退出；kubeadm 会生成这样的清单`,
   "rotation-open": ({ params: { keys, startedAt } }) =>
     startedAt === null
       ? "密钥轮换尚未结束，且其记录文件已损坏"

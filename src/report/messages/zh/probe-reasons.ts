@@ -5,6 +5,7 @@ export const probeReasons: Readonly<Record<(typeof templates)[number], string>> 
   "the private key is not available": "没有可用的私钥",
   "the CA certificate is not valid at this time": "CA 证书当前不在有效期内",
   "the process is not running": "进程未运行",
+  "the listener serves only gRPC": "该监听端口只提供 gRPC",
   "the process has no TLS listener": "进程没有 TLS 监听端口",
   "the listener does not check this kind of credential": "该监听端口不校验此类凭据",
   "the listener accepts only certificates for certain host names": "该监听端口只接受特定主机名的证书",

@@ -15,6 +15,7 @@ export const dependence = {
   "signed-by-new-key": "由新密钥签发",
   "trusts-only-new-ca": "只信任新 CA",
   "holds-new-token": "可能持有新密钥签发的令牌",
+  "may-lack-new-key": "可能还没有新公钥，因而会拒绝新令牌",
   "holds-old-token": "持有旧密钥签发的令牌",
 };
 
@@ -76,6 +77,8 @@ function describe(p: Worded<RotationRefusal>): string {
       return `无法轮换 ${p.key}：不支持 ${p.address} 的结构，例如中间 CA 或一个密钥兼作两种用途`;
     case "standby-missing":
       return `轮换无法继续：私钥 ${p.address} 不存在，或不是记录中的密钥`;
+    case "external-signer":
+      return `无法轮换 sa：密钥由外部签名服务保管（--service-account-signing-endpoint=${p.endpoint}）；未做任何更改`;
     case "cannot-cross-sign":
       return "--revoke-now 需要有效的旧 CA 及其私钥，才能对新 CA 进行交叉签名；未做任何更改";
     case "supplied-invalid":
@@ -125,6 +128,9 @@ function describe(p: Worded<RotationRefusal>): string {
 export const rotationErrors = { "rotation-refused": describe } satisfies Partial<ErrorMessages>;
 
 export const rotationErrorActions: typeof english = {
+  "rotation-use-signer": "请在外部签名服务中轮换服务账号密钥",
+  "rotation-get-jwks": "获取现已包含新旧两个密钥的 JWKS，并发布到验证方读取的位置",
+  "rotation-jwks-published": "验证方加载两个密钥之后（或验证方直接从 API 服务器读取密钥时），继续轮换",
   "rotation-status": "查看轮换状态",
   "rotation-use-distribution": "请按照该发行版的流程更换 CA。续期证书不会吊销旧证书",
   "rotation-needs-processes": "请在控制平面节点上执行，或用 -f 指定集群文件，且不要使用 --no-probe。检查进程",

@@ -41,8 +41,6 @@ export const rotationZh: typeof rotationEn = {
   revocation: {
     notYet: "在 distrust 阶段完成之前，泄露的 kubeconfig 仍然有效，这需要几分钟。",
     done: "旧 CA 签发的客户端证书现已被拒绝，包括泄露的 kubeconfig 中的证书。",
-    chain:
-      "在 rotate finish 之前，请勿执行 kubeadm certs renew 或 kubeadm upgrade：它们会丢弃旧 Pod 所需的交叉签名证书链。",
     tokens:
       "得到泄露的 kubeconfig 的人可能已创建 ServiceAccount 令牌。如需吊销，请在本次轮换之后执行 rotate sa。",
     leakedKey: "如果泄露的是 CA 私钥，--revoke-now 并不足够：在重启旧 Pod 并完成轮换之前，它们仍信任该密钥。",

@@ -95,9 +95,11 @@ describe("an unreadable API", () => {
   ];
 
   it.each([
-    [{ keys: [kept("sa")] }, ["servers", "distrust"]],
+    [{ keys: [kept("sa")] }, ["distrust"]],
     [{ keys: [kept("ca")], revokesNow: true as const }, ["servers", "distrust", "close"]],
-    [{ keys: [kept("etcd-ca")] }, []],
+    [{ keys: [{ ...kept("ca"), crossPem: "" }, kept("sa")] }, ["distrust", "close"]],
+    [{ keys: [kept("etcd-ca")] }, ["servers", "distrust"]],
+    [{ keys: [kept("front-proxy-ca")] }, []],
   ])("blocks the stages that can break pods: %j", (record, stages) => {
     expect(
       rotationStages.filter((stage) => listBlockingBlindSpots(record, stage, spots).includes(unreadApiName)),

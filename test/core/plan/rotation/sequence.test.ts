@@ -1,9 +1,19 @@
 import { describe, expect, it } from "vitest";
-import { type Dependant, rotationStages } from "../../../../src/core/model/key-rotation.ts";
+import {
+  type Dependant,
+  type RotationRecord,
+  rotationStages,
+} from "../../../../src/core/model/key-rotation.ts";
 import { listStages, selectBlocking } from "../../../../src/core/plan/rotation/sequence.ts";
 
-const planned = {};
-const revoking = { revokesNow: true } as const;
+const ca = { name: "ca", oldPem: "", newPem: "" } as const;
+const planned: Pick<RotationRecord, "keys" | "revokesNow"> = {
+  keys: [
+    { ...ca, crossPem: "" },
+    { ...ca, name: "etcd-ca" },
+  ],
+};
+const revoking = { ...planned, revokesNow: true } as const;
 
 describe("the stages of a command", () => {
   it("end before the old keys are distrusted", () => {
@@ -37,8 +47,15 @@ describe("a dependant", () => {
   };
 
   it.each([
-    ["a pod with only the old CA", pod, planned, ["servers", "distrust"]],
-    ["that pod behind a cross-signed chain", pod, revoking, ["close"]],
+    ["a pod with only the old CA", pod, planned, ["distrust", "close"]],
+    ["that pod with --revoke-now", pod, revoking, ["close"]],
+    ["that pod without a chain", pod, { keys: [ca] }, ["servers", "distrust"]],
+    [
+      "a pod whose CA has no chain, although another has",
+      { ...pod, key: "etcd-ca" as const },
+      planned,
+      ["servers", "distrust"],
+    ],
     ["an old token", token, planned, ["distrust"]],
     ["an offline node", node, planned, rotationStages],
   ])("blocks the stages that would break it: %s", (_, dependant, record, stages) => {
