@@ -145,12 +145,11 @@ describe("renewing", needs("openssl"), () => {
     expect(renew(old.certificate, other).signatureAlgorithm).toBe("1.2.840.10045.4.3.3");
   });
 
-  it("updates the AKI for a different CA, keeping the same fields", () => {
+  it("identifies a CA with another name only by its key ID, which also fits a cross-signed certificate", () => {
     const renewed = renew(old.certificate, other);
     const aki = authorityKeyId(renewed)!;
     expect(hex(aki.keyId)).toBe(keyIdOf(other.certificate.spkiDer));
-    expect(hex(aki.serial)).toBe(hex(other.certificate.serial));
-    expect(hex(aki.issuerDer)).toBe(hex(encodeTlv(0xa4, other.certificate.issuerDer)));
+    expect([aki.serial, aki.issuerDer]).toEqual([undefined, undefined]);
     const path = writeCertificate(join(dir, "under-other.crt"), renewed.der);
     expect(opensslVerify(other.path, path, renewed.notBefore + dayMs)).toBe(`${path}: OK`);
   });
