@@ -10,6 +10,7 @@ import { readGuards } from "../../engine/run/guards.ts";
 import { checkLocksFree } from "../../engine/lock/cluster-lock.ts";
 import type { RunOptions } from "../../engine/run/run-context.ts";
 import { runPlan } from "../../engine/run/run-plan.ts";
+import { checkStepGuards } from "../../engine/run/step-hooks.ts";
 import { startKeys } from "../../engine/steps/files/issue.ts";
 import type { RunResult } from "../../engine/run/run-result.ts";
 import { checkNoForeignOpenRun } from "../../engine/journal/foreign-runs.ts";
@@ -77,10 +78,9 @@ export async function dryRunPlan(session: Session, plan: Plan, options: RunOptio
   await refuseWhileOpen(session, plan);
   await checkClockForRun(session, plan, options);
   if (plan.repair) {
-    const { checkRepair } = await import("../../engine/steps/repair/check-repair.ts");
     return withPlan(session, plan, async (ports) => {
       await preflightState(session, plan, ports);
-      await checkRepair(ports, plan);
+      await checkStepGuards(ports, plan);
     });
   }
   const nodes = resolvePlaces(session, listAffectedNodes(plan));

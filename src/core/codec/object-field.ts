@@ -1,7 +1,8 @@
 // Reads and replaces the PEM blocks in a field of an API object, including those that a kubeconfig in it embeds as base64.
-import type { Field } from "../model/api-object.ts";
+import type { Field, ApiObject } from "../model/api-object.ts";
+import type { UpdateObjectStep } from "../model/stage.ts";
 import { type PemBlock, parsePem, replacePemBlocks } from "../pki/pem.ts";
-import { hashValues } from "./json-fields.ts";
+import { hashValues, type FieldValues } from "./json-fields.ts";
 
 /** The beginning of a PEM block, in plain text and as base64. */
 export const pemMarks = ["-----BEGIN ", "LS0tLS1CRUdJTi"] as const;
@@ -54,6 +55,20 @@ export function hashFields(
   pointers: readonly { readonly pointer: string }[],
   fields: readonly Field[],
 ): string {
-  const values = pointers.map(({ pointer }) => fields.find((one) => one.pointer === pointer)?.value ?? null);
-  return hashValues(values);
+  return hashValues(selectValues(pointers, fields));
+}
+
+function selectValues(
+  pointers: readonly { readonly pointer: string }[],
+  fields: readonly Field[],
+): FieldValues {
+  return pointers.map(({ pointer }) => fields.find((one) => one.pointer === pointer)?.value ?? null);
+}
+
+/** Returns the values of the fields that a step updates. An object that was deleted and recreated is not the planned one. */
+export function readPlannedFields(
+  step: Pick<UpdateObjectStep, "uid" | "fields">,
+  object: ApiObject,
+): { readonly isPlanned: boolean; readonly values: FieldValues } {
+  return { isPlanned: object.uid === step.uid, values: selectValues(step.fields, object.fields) };
 }

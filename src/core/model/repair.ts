@@ -181,12 +181,8 @@ const repairKinds: ReadonlySet<string> = new Set<RepairStep["kind"]>([
   "approve-csr",
 ]);
 
-export function isRepairKind(kind: string): kind is RepairStep["kind"] {
-  return repairKinds.has(kind);
-}
-
 export function isRepairStep(step: { readonly kind: string }): step is RepairStep {
-  return isRepairKind(step.kind);
+  return repairKinds.has(step.kind);
 }
 
 /**

@@ -1,5 +1,6 @@
 // Functions that select and group the steps of a plan.
 import { type Address, type NodeName, parseAddress } from "../model/address.ts";
+import { isRenewingStage } from "../model/key-rotation.ts";
 import type { CommandsByProcess } from "../model/live.ts";
 import type { RestartStep, EtcdAccess, SnapshotStep } from "../model/live-step.ts";
 import type { ArchiveStep, Plan, RemoveStep, StageStep, Step, SwapStep } from "../model/plan.ts";
@@ -241,4 +242,9 @@ function placedSwaps(plan: Plan): readonly { readonly node: string; readonly ste
 /** Checks whether a restart step leaves the new process unverified: the step has no health check and expects no served certificate. */
 export function isUnverified({ health, demands }: RestartStep): boolean {
   return health.form === "none" && demands.length === 0;
+}
+
+/** Returns false for a plan that only replaces keys, CA bundles and settings. */
+export function isRenewing({ rotation }: Plan): boolean {
+  return rotation === undefined || isRenewingStage(rotation.stage);
 }

@@ -5,9 +5,9 @@ import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { JournalEntry, RunId } from "../../core/model/run.ts";
 import { isIntact } from "../../core/plan/digest.ts";
+import { findRetainedRuns, type PlannedRun } from "../../core/plan/retained-runs.ts";
 import { deriveRun, isOpen, type RunView } from "./derive-run.ts";
 import { journalFile, runDirectory } from "./journal.ts";
-import { findRunsOfOpenRotations, type RotationRun } from "./open-rotations.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
 import type { StateDirectory } from "../ports/state.ts";
 import { readJournal } from "./read-journal.ts";
@@ -141,17 +141,16 @@ export async function findPrunableRuns(
         (only === undefined || only.has(view.run)),
     );
   if (old.length === 0) return [];
-  const rotationRuns = await Promise.all(listings.map(({ view }) => readRotationRun(state, view)));
-  const needed = findRunsOfOpenRotations(rotationRuns.filter((each) => each !== null));
+  const planned = await Promise.all(listings.map(({ view }) => readPlannedRun(state, view)));
+  const needed = findRetainedRuns(planned.filter((each) => each !== null));
   return old.filter(({ run }) => !needed.has(run));
 }
 
-/** Returns null if the run is not part of a key rotation, or is too damaged to be rolled back. */
-async function readRotationRun(state: ReadableState, view: RunView | null): Promise<RotationRun | null> {
+/** Returns null if the run is too damaged to be rolled back. */
+async function readPlannedRun(state: ReadableState, view: RunView | null): Promise<PlannedRun | null> {
   if (view === null) return null;
   try {
-    const { rotation } = await readPlan(state, view);
-    return rotation ? { run: view.run, state: view.state, mark: rotation } : null;
+    return { run: view.run, state: view.state, plan: await readPlan(state, view) };
   } catch (error) {
     if (isAppError(error, "plan-invalid")) return null;
     throw error;

@@ -6,16 +6,11 @@ import type { Plan, StageStep } from "../../core/model/plan.ts";
 import { isExpired } from "../../core/model/validity.ts";
 import { allSteps, isAuthorityStep, issueSteps, stageSteps, swapSteps } from "../../core/plan/steps.ts";
 import type { RunView } from "../journal/derive-run.ts";
+import { listHooks } from "../run/step-hooks.ts";
 import { plannedEtcdMembers } from "../steps/processes/members.ts";
-import type { EnginePorts } from "../ports/engine-ports.ts";
-import { type RunContext, currentRunView } from "../run/run-context.ts";
+import { type RunContext, currentRunView, type StoredRun } from "../run/run-context.ts";
 import { readBackupFile } from "./undo-swaps.ts";
 import { extractCertificates } from "../../core/codec/content.ts";
-
-/** A run's id and plan, with access to the state directory that holds its backups. Reading them does not require the lock. */
-export interface StoredRun extends Pick<RunContext, "plan" | "run"> {
-  readonly ports: Pick<EnginePorts, "state" | "clock">;
-}
 
 /**
  * Returns the names of the certificates that a rollback would restore in an expired state, on `node` or on all nodes. Names are
@@ -56,8 +51,6 @@ export async function findExpiredBackups(
   view: RunView,
   node?: NodeName,
 ): Promise<readonly ExpiredBackupCertificate[]> {
-  if (storedRun.plan.repair)
-    return (await import("../steps/repair/backups.ts")).findExpiredValues(storedRun, view);
   const names = new Map(
     allSteps(storedRun.plan).flatMap((step) => ("slot" in step ? [[step.slot, step.name] as const] : [])),
   );
@@ -83,7 +76,8 @@ export async function findExpiredBackups(
         ...(authorities.has(slot) ? { isAuthority: true } : {}),
       });
   }
-  return [...found.values()];
+  const inApi = (await listHooks(storedRun.plan, "findExpired")).map((find) => find(storedRun, view));
+  return [...found.values(), ...(await Promise.all(inApi)).flat()];
 }
 
 /**

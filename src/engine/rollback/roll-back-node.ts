@@ -2,8 +2,8 @@
 import type { NodeName } from "../../core/model/address.ts";
 import { type AppError, isAppError } from "../../core/model/errors.ts";
 import type { NodeFailureOutcome } from "../../core/model/faults.ts";
-import { isForwardOnly } from "../../core/model/key-rotation.ts";
 import { allSteps, planOfNode } from "../../core/plan/steps.ts";
+import { isRollbackVetoed } from "../run/step-hooks.ts";
 import { listExpiredBackupNames } from "./expired-before.ts";
 import { isTouched } from "../journal/node-progress.ts";
 import { type RunContext, currentRunView } from "../run/run-context.ts";
@@ -17,13 +17,17 @@ export interface NodeRollbackResult {
 
 /**
  * Rolls back one failed node of a multi-node run and returns the outcome. Leaves the node unchanged if the rollback would restore
- * expired certificates (see {@link wouldRestoreExpired}) or remove the replacement of a lost key.
+ * expired certificates (see {@link wouldRestoreExpired}), or if a step kind vetoes it.
  * @throws AppError `lock-lost`, `interrupted`
  */
-export async function rollBackNode(context: RunContext, node: NodeName): Promise<NodeRollbackResult> {
+export async function rollBackNode(
+  context: RunContext,
+  node: NodeName,
+  cause: AppError,
+): Promise<NodeRollbackResult> {
   if (!isTouched(context, node)) return { outcome: "untouched", failure: null };
   try {
-    if (isForwardOnly(context.plan.rotation)) return { outcome: "kept", failure: null };
+    if (await isRollbackVetoed(context, cause)) return { outcome: "kept", failure: null };
     if (await wouldRestoreExpired(context, node)) return { outcome: "left", failure: null };
     await undoNode(context, node);
     return { outcome: "rolled-back", failure: null };

@@ -14,9 +14,10 @@ import { allSteps, listRestartSteps, nodesOfSteps, stageSteps } from "../../core
 import { quorumSize } from "../../core/policy/quorum.ts";
 import { type Profile, resolveParams, substitute } from "../../core/profile/profile.ts";
 import { formatObjectName, isSameObject } from "../../core/model/api-object.ts";
+import type { StoredRun } from "../run/run-context.ts";
 import { stageOutcomes } from "../stages/outcomes.ts";
 import { canBeUndone, type RunView } from "../journal/derive-run.ts";
-import { findExpiredBackups, isEtcdAuthority, type StoredRun } from "./expired-before.ts";
+import { findExpiredBackups, isEtcdAuthority } from "./expired-before.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
 import { isExpired } from "../../core/model/validity.ts";
 import { certificateAt } from "../../core/codec/pem.ts";
@@ -57,7 +58,7 @@ function expiredCopies(view: RunView, now: number): readonly ExpiredBackupCertif
 
 async function forecastNodeImpact(input: RollbackForecastInput, view: RunView): Promise<RollbackImpact> {
   const expired = canBeUndone(view) ? await findExpiredBackups(input, view) : [];
-  const profile = input.plan.repair ? null : input.ports.findPlanProfile(input.plan);
+  const profile = input.ports.findPlanProfile(input.plan);
   if (expired.length === 0 || profile === null) return { run: input.run, ended: expired, dead: [] };
   const lacksQuorum = isQuorumLost(input.plan, expired);
   const members = lacksQuorum ? (input.plan.nodes?.members ?? []) : [];

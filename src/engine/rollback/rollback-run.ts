@@ -1,6 +1,7 @@
 // Rolls back a run: restores the bytes, mode, owner, time, link and labels of every object that it wrote.
 import { AppError } from "../../core/model/errors.ts";
 import type { RunId } from "../../core/model/run.ts";
+import { callHooks } from "../run/step-hooks.ts";
 import { findDownProcesses } from "./processes-down.ts";
 import { listExpiredBackupNames } from "./expired-before.ts";
 import { canBeUndone, type RunView } from "../journal/derive-run.ts";
@@ -54,8 +55,7 @@ export async function rollbackRun(
       await refuseIfOtherOpen(ports, id);
       await checkNoForeignOpenRun(ports);
       const context = createContext(ports, options, { ...opened, lock });
-      if (opened.plan.repair)
-        await (await import("../steps/repair/stopped-repair.ts")).requireSameCluster(context);
+      await callHooks(context, "checkReopened");
       if (!options.acceptExpired && opened.view.state !== "rolling-back") await refuseExpired(context);
       return undo(context, lock, opened.view);
     },

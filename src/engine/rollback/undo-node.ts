@@ -5,7 +5,7 @@ import { planOfNode, stageSteps, swapSteps } from "../../core/plan/steps.ts";
 import { stepsByKind } from "../run/phases.ts";
 import { revisionOf } from "../steps/files/revision.ts";
 import { currentRunView, type RunContext } from "../run/run-context.ts";
-import { getStepHandler } from "../steps/handlers.ts";
+import { loadStepHandler } from "../steps/handlers.ts";
 import type { PreparedUndo } from "../steps/step-handler.ts";
 import { plannedAttributes } from "../../core/model/file-record.ts";
 
@@ -21,7 +21,7 @@ export async function undoNode(context: RunContext, node: NodeName): Promise<voi
   try {
     for (const { kind, steps } of stepsByKind(part))
       if (kind === "swap" || kind === "bounce")
-        undos.push(await getStepHandler(kind).prepareUndo(context, steps, "failure"));
+        undos.push(await (await loadStepHandler(kind)).prepareUndo(context, steps, "failure"));
     for (const undo of undos.toReversed()) await undo.run();
     // Stage before restarting processes, so that a resume finds its files even if a restart fails.
     await stageAgain(context, renewed);

@@ -11,15 +11,16 @@ import type { NodeName } from "../../core/model/address.ts";
 import { AppError, type ErrorParams, isAppError } from "../../core/model/errors.ts";
 import type { Phase } from "../../core/model/plan.ts";
 import { allSteps, listRestartSteps } from "../../core/plan/steps.ts";
+import { callHooks, worksOnApi } from "../run/step-hooks.ts";
 import { restoresExpiredEtcd } from "./expired-before.ts";
 import { isTouched } from "../journal/node-progress.ts";
-import { groupSteps, isByNode, type StepGroup } from "../run/phases.ts";
+import { groupSteps, isByNode, type StepGroup, stepsOf } from "../run/phases.ts";
 import { guardUndo } from "../steps/processes/quorum-guard.ts";
 import { forecastRollback } from "./rollback-forecast.ts";
 import { checkSignal, nodeOf, currentRunView, type RunContext } from "../run/run-context.ts";
 import { checkStageUndo, type UndoneStages, undoStages } from "./undo-stages.ts";
 import { updateCopies } from "../journal/update-copies.ts";
-import { getStepHandler } from "../steps/handlers.ts";
+import { loadStepHandler } from "../steps/handlers.ts";
 import type { PreparedUndo, UndoCause } from "../steps/step-handler.ts";
 
 export interface UndoReport {
@@ -44,7 +45,6 @@ type RestartFailure = ErrorParams["rebounce-failed"]["failures"][number];
  *   `rebounce-failed`; the errors of the store and the state directory
  */
 export async function undoRun(context: RunContext, cause: UndoCause): Promise<UndoReport> {
-  if (context.plan.repair) return (await import("../steps/repair/undo-repair.ts")).undoRepair(context, cause);
   const { ports, journal, run, emit: tell } = context;
   const undos: GroupUndo[] = [];
   const stages: UndoneStages[] = [];
@@ -68,6 +68,8 @@ export async function undoRun(context: RunContext, cause: UndoCause): Promise<Un
   } catch (error) {
     for (const { undo } of undos) await undo.discard();
     throw error;
+  } finally {
+    await callHooks(context, "cleanUp");
   }
   await ports.failpoints.hit("rollback.before-ended");
   await journal.append({ type: "run-ended", outcome: "rolled-back" });
@@ -77,7 +79,7 @@ export async function undoRun(context: RunContext, cause: UndoCause): Promise<Un
   return {
     restored: all.flatMap(({ restored }) => restored),
     leftAlone: all.flatMap(({ leftAlone }) => leftAlone),
-    restarted: restartedIn(context),
+    restarted: (await worksOnApi(context.plan)) ? [] : restartedIn(context),
   };
 }
 
@@ -96,12 +98,14 @@ function restartedIn(context: RunContext): readonly string[] | null {
  * @throws AppError as `undoRun` does
  */
 export async function checkUndo(context: RunContext, cause: UndoCause): Promise<void> {
-  if (context.plan.repair)
-    return void (await (await import("../steps/repair/undo-repair.ts")).checkRepairUndo(context));
   const undos: GroupUndo[] = [];
   try {
     await prepareAll(context, cause, undos);
     await checkStageUndo(context, cause);
+  } catch (error) {
+    // A crashed run may still be suspending webhooks, and a refusal must not leave them so.
+    await callHooks(context, "cleanUp");
+    throw error;
   } finally {
     for (const { undo } of undos) await undo.discard();
   }
@@ -116,7 +120,7 @@ async function prepareAll(context: RunContext, cause: UndoCause, undos: GroupUnd
       undos.push({
         phase,
         group,
-        undo: await getStepHandler(group.kind).prepareUndo(context, group.steps, cause),
+        undo: await (await loadStepHandler(group.kind)).prepareUndo(context, group.steps, cause),
       });
   }
 }
@@ -131,12 +135,23 @@ async function undoAll(context: RunContext, undos: readonly GroupUndo[]): Promis
     else if (isByNode(phase)) failures.push(...(await undoSideBySide(context, own)));
     else {
       for (const { undo } of own.toReversed()) await undo.run();
+      await undoInOrder(context, phase, own);
       atOnce.push(...own.toReversed());
     }
   }
   // Restart in reverse order, but kubelets last: static pods cannot come back without them.
   for (const { undo } of atOnce) failures.push(...(await restarted(undo)));
   if (failures.length > 0) throw new AppError("rebounce-failed", { failures });
+}
+
+async function undoInOrder(context: RunContext, phase: Phase, undos: readonly GroupUndo[]): Promise<void> {
+  const actions = undos.flatMap(({ undo }) => undo.inOrder ?? []);
+  for (const { id } of stepsOf(phase).toReversed()) {
+    for (const { run } of actions.filter(({ at }) => at === id)) {
+      checkSignal(context);
+      await run();
+    }
+  }
 }
 
 /** Rolls back one node at a time. If a process does not come back, the remaining nodes are left unchanged. */

@@ -5,7 +5,7 @@ import type { Stage } from "../../core/model/stage.ts";
 import type { StageView } from "../journal/derive-run.ts";
 import { groupSteps, stepsOf } from "../run/phases.ts";
 import { type RunContext, currentRunView } from "../run/run-context.ts";
-import { getStepHandler } from "../steps/handlers.ts";
+import { loadStepHandler } from "../steps/handlers.ts";
 import type { PreparedUndo, UndoCause } from "../steps/step-handler.ts";
 import { updateCopies } from "../journal/update-copies.ts";
 import { awaitApi, isApiError } from "../stages/gate.ts";
@@ -98,6 +98,6 @@ async function prepare(
 ): Promise<readonly PreparedUndo[]> {
   const undos: PreparedUndo[] = [];
   for (const { kind, steps } of phases.flatMap(groupSteps))
-    undos.push(await getStepHandler(kind).prepareUndo(own, steps, cause));
+    undos.push(await (await loadStepHandler(kind)).prepareUndo(own, steps, cause));
   return undos;
 }

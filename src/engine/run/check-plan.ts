@@ -5,7 +5,6 @@ import { parseAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { ArchiveStep, Plan } from "../../core/model/plan.ts";
 import type { CertificateStep } from "../../core/model/certificate-step.ts";
-import { isRepairKind } from "../../core/model/repair.ts";
 import { findRepairDefect } from "../../core/plan/repair/validate-repair.ts";
 import { isIntact } from "../../core/plan/digest.ts";
 import {
@@ -72,7 +71,7 @@ function checkDecided(plan: Plan): void {
 }
 
 function checkKinds(plan: Plan): void {
-  const unknown = allSteps(plan).find(({ kind }) => !isKnownKind(kind) && !isRepairKind(kind));
+  const unknown = allSteps(plan).find(({ kind }) => !isKnownKind(kind));
   if (unknown !== undefined) throw invalid(unknown.id, "this version of the tool does not know such a step");
 }
 

@@ -7,14 +7,14 @@ import { stageSteps } from "../../core/plan/steps.ts";
 import { isOpen } from "../journal/derive-run.ts";
 import { openRun } from "./open-run.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
-import { removeIssuedKeys } from "../steps/repair/issued-files.ts";
 import { createContext, type RunOptions, createEventReporter } from "./run-context.ts";
 import { updateCopies } from "../journal/update-copies.ts";
 import { withLock } from "../lock/with-lock.ts";
+import { callHooks, cleanUpStopped } from "./step-hooks.ts";
 
 /**
  * Marks an unfinished run as closed without resuming it or rolling it back. Removes its staged files and keeps its backups.
- * With access to the API, it first ends the suspensions and handovers of a repair. Returns the `nodes` whose staged files were removed.
+ * The step kinds clean up first. Returns the `nodes` whose staged files were removed.
  * @throws AppError `locked`, `run-not-open`, `run-unknown`, `journal-damaged`
  */
 export function closeRun(
@@ -42,9 +42,8 @@ export function closeRun(
         }
       }
       const context = createContext(ports, options, { ...opened, lock });
-      if (opened.plan.repair && ports.api)
-        await (await import("../steps/repair/stopped-repair.ts")).releaseRepair(context);
-      await removeIssuedKeys(context);
+      await cleanUpStopped(context);
+      await callHooks(context, "discardWork");
       await opened.journal.append({ type: "run-ended", outcome: "closed" });
       await updateCopies(context);
       return swept;

@@ -4,12 +4,11 @@
 // - After it (swap, verify, restart), a failure rolls the run back, with the exceptions in `endFailed`.
 // - The run stays open (`interrupted`) after a lost lock, a signal after `all-staged`, a failed journal write or a failed
 //   rollback.
+// - Whatever the outcome, the step kinds clean up while the lock is held.
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import { isForwardOnly } from "../../core/model/key-rotation.ts";
 import { listRestartSteps } from "../../core/plan/steps.ts";
 import { findFailedStep } from "./failed-step.ts";
 import { openJournal } from "../journal/journal.ts";
-import { removeIssuedKeys } from "../steps/repair/issued-files.ts";
 import { checkWorkers } from "./roll.ts";
 import { zeroSecrets, currentRunView, type RunContext } from "./run-context.ts";
 import { runPhases } from "./run-phases.ts";
@@ -22,13 +21,21 @@ import type { DriveMode } from "../steps/step-handler.ts";
 import { wouldRestoreExpired } from "../rollback/roll-back-node.ts";
 import { undoRun } from "../rollback/undo-run.ts";
 import { updateCopies } from "../journal/update-copies.ts";
+import { callHooks, isRollbackVetoed, listHooks, worksOnApi } from "./step-hooks.ts";
 
 /** Executes a run to its end. Failures are reported in the result instead of being thrown. */
 export async function drive(context: RunContext, mode: DriveMode): Promise<RunResult> {
-  if (context.plan.repair) return (await import("../steps/repair/drive-repair.ts")).driveRepair(context);
+  const result = await driveToOutcome(context, mode);
+  const hooks = await listHooks(context.plan, "listChanged");
+  return hooks.length === 0 ? result : { ...result, changed: hooks.flatMap((list) => list(context)) };
+}
+
+async function driveToOutcome(context: RunContext, mode: DriveMode): Promise<RunResult> {
   try {
     if (!currentRunView(context).areNodesDone) await runNodes(context, mode);
     await runStages(context);
+    await callHooks(context, "cleanUp");
+    await callHooks(context, "discardWork");
     await endSucceeded(context);
     await updateCopies(context);
     return buildRunResult(currentRunView(context), "succeeded");
@@ -46,7 +53,7 @@ async function runNodes(context: RunContext, mode: DriveMode): Promise<void> {
   checkWorkers(context);
 }
 
-export async function endSucceeded({ ports, journal, run, emit: tell }: RunContext): Promise<void> {
+async function endSucceeded({ ports, journal, run, emit: tell }: RunContext): Promise<void> {
   await ports.failpoints.hit("run.before-ended");
   await journal.append({ type: "run-ended", outcome: "succeeded" });
   await ports.failpoints.hit("run.after-ended");
@@ -54,13 +61,13 @@ export async function endSucceeded({ ports, journal, run, emit: tell }: RunConte
 }
 
 /** Converts an error to an AppError. An aborted port throws the signal's reason, which can be any value. */
-export function errorOf({ signal }: RunContext, error: unknown): AppError {
+function errorOf({ signal }: RunContext, error: unknown): AppError {
   if (signal?.aborted !== true || error !== signal.reason) return asAppError(error);
   return new AppError("interrupted", { signal: typeof error === "string" ? error : "abort" });
 }
 
 /** A takeover can first appear as another failure, such as a missing temporary file or an expired timeout. */
-export function findLockLoss({ lock }: RunContext): Promise<AppError | null> {
+function findLockLoss({ lock }: RunContext): Promise<AppError | null> {
   return lock.fence(undefined, { allowUnreachable: true }).then(
     () => null,
     (error: unknown) => (isAppError(error, "lock-lost") ? error : null),
@@ -74,9 +81,19 @@ async function settle(context: RunContext, error: AppError): Promise<RunResult> 
   const lost = isAppError(error, "lock-lost") ? error : await findLockLoss(context);
   if (lost !== null) return buildRunResult(view, "interrupted", { error: lost });
   context.emit({ type: "step-failed", step: findFailedStep(context.plan, view, error), code: error.code });
-  if (!view.allStaged) return abandon(context, error);
-  if (isAppError(error, "interrupted")) return buildRunResult(view, "interrupted", { error });
-  return endFailed(context, error);
+  if (await hasNothingToKeep(context)) return abandon(context, error);
+  try {
+    return await endFailed(context, error).finally(() => callHooks(context, "cleanUp"));
+  } catch (second) {
+    return buildRunResult(currentRunView(context), "interrupted", describeFailedRollback(error, second));
+  }
+}
+
+/** Staged files are kept for a resume. Steps that work on the API stage nothing, so only an intent keeps their run open. */
+async function hasNothingToKeep(context: RunContext): Promise<boolean> {
+  const { allStaged, steps } = currentRunView(context);
+  if (!allStaged) return true;
+  return (await worksOnApi(context.plan)) && ![...steps.values()].some(({ intent }) => intent);
 }
 
 /**
@@ -87,7 +104,7 @@ export async function abandon(context: RunContext, error: AppError): Promise<Run
   const { ports, run, lock, emit: tell } = context;
   try {
     await discardStaged(context);
-    await removeIssuedKeys(context);
+    await callHooks(context, "discardWork");
     const journal = await openJournal(ports, run, lock);
     await journal.append(failedEntry(context, error), { type: "run-ended", outcome: "abandoned" });
     tell({ type: "run-ended", run, outcome: "abandoned" });
@@ -99,7 +116,7 @@ export async function abandon(context: RunContext, error: AppError): Promise<Run
 }
 
 /** Reports both the original failure and the reason why the run is still open. */
-export function describeFailedRollback(
+function describeFailedRollback(
   error: AppError,
   second: unknown,
 ): Pick<RunResult, "error" | "rollbackError"> {
@@ -107,21 +124,24 @@ export function describeFailedRollback(
 }
 
 /**
- * Ends a failed run. Rolls back if this process changed live state, unless `staysOpen` applies or that would restore expired
- * certificates. Otherwise the run stays open.
+ * Ends a failed run. Rolls back if this process changed live state, unless `staysOpen` applies, a step kind vetoes it, or it would
+ * restore expired certificates. Otherwise the run stays open.
  */
 async function endFailed(context: RunContext, error: AppError): Promise<RunResult> {
-  try {
-    await context.journal.append(failedEntry(context, error));
-    if (!context.memory.liveTouched || staysOpen(context, error) || (await wouldRestoreExpired(context))) {
-      await updateCopies(context);
-      return buildRunResult(currentRunView(context), "interrupted", { error });
-    }
-    const { leftAlone } = await undoRun(context, "failure");
-    return buildRunResult(currentRunView(context), "rolled-back", { error, leftAlone, changed: [] });
-  } catch (second) {
-    return buildRunResult(currentRunView(context), "interrupted", describeFailedRollback(error, second));
+  if (isAppError(error, "interrupted"))
+    return buildRunResult(currentRunView(context), "interrupted", { error });
+  await context.journal.append(failedEntry(context, error));
+  if (
+    !context.memory.liveTouched ||
+    staysOpen(context, error) ||
+    (await isRollbackVetoed(context, error)) ||
+    (await wouldRestoreExpired(context))
+  ) {
+    await updateCopies(context);
+    return buildRunResult(currentRunView(context), "interrupted", { error });
   }
+  const { leftAlone } = await undoRun(context, "failure");
+  return buildRunResult(currentRunView(context), "rolled-back", { error, leftAlone, changed: [] });
 }
 
 /**
@@ -129,7 +149,7 @@ async function endFailed(context: RunContext, error: AppError): Promise<RunResul
  * renewed. Once a multi-node run has restarted a process, rolling back is as disruptive as resuming, so the operator decides.
  */
 function staysOpen(context: RunContext, error: AppError): boolean {
-  if (currentRunView(context).areNodesDone || isForwardOnly(context.plan.rotation)) return true;
+  if (currentRunView(context).areNodesDone) return true;
   if (context.plan.nodes === undefined) return false;
   if (isAppError(error, "node-failed"))
     return error.params.done.length > 0 || error.params.outcome !== "rolled-back";

@@ -3,6 +3,7 @@ import type { AppError } from "../../core/model/errors.ts";
 import type { Plan, Step } from "../../core/model/plan.ts";
 import { allSteps } from "../../core/plan/steps.ts";
 import type { RunView, StepRecord } from "../journal/derive-run.ts";
+import { isSequence, stepsOf } from "./phases.ts";
 
 type Records = Pick<RunView, "steps">;
 
@@ -19,7 +20,9 @@ export function findFailedStep(plan: Plan, view: Records, { code, params }: AppE
   if (code === "live-proof-failed")
     return findStepInProgress(plan, view, ({ kind }) => kind === "prove-live");
   if ("slot" in params) return params.slot;
-  return "address" in params ? params.address : "";
+  if ("address" in params) return params.address;
+  const sequence = plan.phases.filter(isSequence).flatMap(stepsOf);
+  return sequence.find(({ id }) => !isFinished(view.steps.get(id)))?.id ?? "";
 }
 
 /**

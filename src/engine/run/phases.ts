@@ -36,7 +36,13 @@ export function isByNode({ id }: Pick<Phase, "id">): boolean {
   return id === "roll" || id === "workers";
 }
 
-function runsOfKind<S extends AnyStep>(steps: readonly S[]): readonly Omit<StepGroup<S>, "phase">[] {
+/** Returns true for a phase whose steps depend on each other across kinds, and are therefore executed in plan order. */
+export function isSequence({ id }: Pick<Phase, "id">): boolean {
+  return id === "repair";
+}
+
+/** Groups consecutive steps of the same kind. */
+export function runsOfKind<S extends AnyStep>(steps: readonly S[]): readonly Omit<StepGroup<S>, "phase">[] {
   const runs: { readonly kind: S["kind"]; readonly steps: S[] }[] = [];
   for (const step of steps) {
     const last = runs.at(-1);

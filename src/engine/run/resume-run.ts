@@ -29,6 +29,7 @@ import {
 import { asAppError, buildRunResult, type RunResult } from "./run-result.ts";
 import { readGuards } from "./guards.ts";
 import { unfinishedRun } from "../journal/runs.ts";
+import { callHooks, cleanUpStopped, lacksApi } from "./step-hooks.ts";
 import { sweepOlder } from "./sweep.ts";
 import { undoRun } from "../rollback/undo-run.ts";
 import { withLock } from "../lock/with-lock.ts";
@@ -78,28 +79,29 @@ async function resumeOpenedRun(
   const { view, journal, run } = opened;
   const window = windowOf(opened, options);
   const context = createContext(ports, { ...options, ...(window ? { window } : {}) }, { ...opened, lock });
-  const repair = opened.plan.repair && ports.api ? await import("../steps/repair/stopped-repair.ts") : null;
   // Only finishing a rollback is allowed outside the change window. Resuming a renewal replaces files in use or restarts
   // processes.
   try {
     if (window && view.state !== "rolling-back") checkWindow(window, ports.clock.now(), run);
   } catch (error) {
-    // A crashed repair must not keep a webhook suspended until the next window.
-    await repair?.releaseRepair(context);
+    // A crashed run must not keep a webhook suspended until the next window.
+    await cleanUpStopped(context);
     throw error;
   }
   // A rollback can restore files without access to the processes. A renewal would fail at its first restart, with a misleading
   // error.
-  if (view.state !== "rolling-back" && needsProbe(ports, opened)) throw new AppError("probe-needed", { run });
-  await repair?.requireSameCluster(context);
+  if (view.state !== "rolling-back" && (await needsProbe(context)))
+    throw new AppError("probe-needed", { run });
+  await callHooks(context, "checkReopened");
   await journal.append({ type: "resumed", actor: ports.processes.self(), ...journalledOptions(options) });
   context.emit({ type: "run-resumed", run });
   if (view.state === "rolling-back") return finishRollback(context);
   return view.allStaged ? drive(context, "recover") : startAgain(ports, context, options);
 }
 
-function needsProbe({ live, apis, api }: EnginePorts, { plan }: OpenedRun): boolean {
-  if (plan.repair) return !api;
+async function needsProbe(context: RunContext): Promise<boolean> {
+  const [{ live, apis }, { plan }] = [context.ports, context];
+  if (await lacksApi(context)) return true;
   return (!live && hasLiveSteps(plan)) || (!apis && plan.stages !== undefined);
 }
 

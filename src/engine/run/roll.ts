@@ -5,12 +5,11 @@
 //
 // `workers` processes one batch of nodes in parallel: swap, verify, restart the kubelet, verify it, wait until Ready. A failed
 // worker is rolled back and reported. More failures than the plan tolerates stop the run with `workers-failed`.
-import { isRenewingStage } from "../../core/model/key-rotation.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Phase } from "../../core/model/plan.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
-import { planOfNode } from "../../core/plan/steps.ts";
+import { planOfNode, isRenewing } from "../../core/plan/steps.ts";
 import { leaderNode } from "../../core/policy/quorum.ts";
 import type { DriveMode } from "../steps/step-handler.ts";
 import { findStepInProgress, findFailedStep } from "./failed-step.ts";
@@ -19,7 +18,7 @@ import { isNodeDone, isTouched } from "../journal/node-progress.ts";
 import { groupSteps } from "./phases.ts";
 import { asAppError, withCause } from "./run-result.ts";
 import { checkSignal, type RunContext, currentRunView } from "./run-context.ts";
-import { getStepHandler } from "../steps/handlers.ts";
+import { loadStepHandler } from "../steps/handlers.ts";
 import { isRunStopError, rollBackNode } from "../rollback/roll-back-node.ts";
 import { updateCopies } from "../journal/update-copies.ts";
 
@@ -61,7 +60,7 @@ async function rollOne(context: RunContext, { phase, each, mode }: NodeTask): Pr
   try {
     for (const { kind, steps, phase: id } of groupSteps({ ...phase, nodes: [each] })) {
       context.emit({ type: "phase-started", phase: id, steps: steps.length });
-      await getStepHandler(kind)[mode](context, steps);
+      await (await loadStepHandler(kind))[mode](context, steps);
     }
   } catch (error) {
     throw await failedNode(context, phase, { node: each.node, error: asAppError(error) });
@@ -92,7 +91,7 @@ async function failedNode(context: RunContext, phase: Phase, { node, error }: Fa
   const inRoll = new Set(phase.nodes.flatMap(({ steps }) => steps.map(({ id }) => id)));
   const step =
     findFailedStep(part, view, error) || findStepInProgress(part, view, ({ id }) => inRoll.has(id));
-  const { outcome, failure } = await rollBackNode(context, node);
+  const { outcome, failure } = await rollBackNode(context, node, error);
   return new AppError(
     "node-failed",
     { node, step, outcome, done },
@@ -149,7 +148,7 @@ async function workOne(context: RunContext, { phase, each, mode }: NodeTask): Pr
   context.emit({ type: "node-started", node });
   try {
     for (const { kind, steps } of groupSteps({ ...phase, nodes: [each] }))
-      await getStepHandler(kind)[mode](context, steps);
+      await (await loadStepHandler(kind))[mode](context, steps);
   } catch (error) {
     return failedWorker(context, { node, error: asAppError(error) });
   }
@@ -163,12 +162,12 @@ async function failedWorker(
   if (isRunStopError(error) || context.signal?.aborted === true) throw error;
   const { code } = error;
   await context.journal.append({ type: "failed", step: `${node}/`, code, detail: error.message });
-  const { outcome } = await rollBackNode(context, node);
+  const { outcome } = await rollBackNode(context, node, error);
   context.memory.failedWorkers.push({ node, code, reason: toFailureReason(error), outcome });
   context.emit({ type: "worker-failed", node, code, outcome });
 }
 
-function reportNodeDone({ plan: { rotation }, emit }: RunContext, node: NodeName): void {
-  const renewsNothing = rotation !== undefined && !isRenewingStage(rotation.stage);
+function reportNodeDone({ plan, emit }: RunContext, node: NodeName): void {
+  const renewsNothing = !isRenewing(plan);
   emit({ type: "node-done", node, ...(renewsNothing && { renewsNothing }) });
 }

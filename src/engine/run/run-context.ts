@@ -82,6 +82,11 @@ export interface RunContext {
   readonly stage?: { readonly definition: Stage; readonly api: ClusterApi };
 }
 
+/** A run's id and plan, with access to the state directory that holds its backups. Reading them does not require the lock. */
+export interface StoredRun extends Pick<RunContext, "plan" | "run"> {
+  readonly ports: Pick<EnginePorts, "state" | "clock">;
+}
+
 /** The state of a run that is kept only in memory, because it includes private keys. */
 export interface RunMemory {
   /** New keys, by id of their issue step. Generation starts first, and runs in the thread pool while files are backed up. */
@@ -99,6 +104,8 @@ export interface RunMemory {
   liveTouched: boolean;
   /** The webhooks that this process has suspended and not restored yet, by the formatted name of their configuration. */
   readonly suspended: Map<string, readonly string[]>;
+  /** True if the last step edited a `caBundle` or a failure policy, which the API servers may not have seen yet. */
+  hasEditedCaller: boolean;
   /** The workers that failed in this process. */
   readonly failedWorkers: ErrorParams["workers-failed"]["failures"][number][];
   /**
@@ -153,6 +160,7 @@ export function createContext(
     ),
     liveTouched: false,
     suspended: new Map(),
+    hasEditedCaller: false,
     failedWorkers: [],
     beforeKubelet: new Map(),
     beforeManifest: new Map(),

@@ -1,7 +1,7 @@
 // The step runner: executes the phases of a plan, or of one of its stages.
 import type { AnyStep, Phase } from "../../core/model/plan.ts";
 import { verifySet } from "../../core/plan/verify-set.ts";
-import { groupSteps, isByNode, type StepGroup } from "./phases.ts";
+import { groupSteps, isByNode, type StepGroup, isSequence, runsOfKind, stepsOf } from "./phases.ts";
 import { checkWorkers, roll, runWorkerBatch } from "./roll.ts";
 import {
   checkClock,
@@ -11,10 +11,11 @@ import {
   currentRunView,
   type RunContext,
 } from "./run-context.ts";
-import { getStepHandler } from "../steps/handlers.ts";
+import { loadStepHandler } from "../steps/handlers.ts";
 import { guardedBytes } from "../steps/files/issued-facts.ts";
-import type { DriveMode } from "../steps/step-handler.ts";
+import type { DriveMode, StepHandler } from "../steps/step-handler.ts";
 import { updateCopies } from "../journal/update-copies.ts";
+import { checkStepGuards } from "./step-hooks.ts";
 
 export async function runPhases(context: RunContext, mode: DriveMode): Promise<void> {
   for (const phase of context.plan.phases) await doPhase(context, phase, mode);
@@ -23,6 +24,7 @@ export async function runPhases(context: RunContext, mode: DriveMode): Promise<v
 async function doPhase(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {
   // A worker that failed may still need the files.
   if (phase.id === "remove") checkWorkers(context);
+  if (isSequence(phase)) return runSequence(context, phase, mode);
   if (!isByNode(phase)) return runGroups(context, phase, mode);
   if (!currentRunView(context).allStaged) await seal(context);
   await (phase.id === "roll" ? roll : runWorkerBatch)(context, phase, mode);
@@ -42,10 +44,22 @@ async function doGroup(
   { phase, kind, steps }: StepGroup<AnyStep>,
   mode: DriveMode,
 ): Promise<void> {
-  const handler = getStepHandler(kind);
-  if (handler.changesLive && !currentRunView(context).allStaged) await seal(context);
+  const handler = await enterKind(context, kind);
   context.emit({ type: "phase-started", phase, steps: steps.length });
   await handler[mode](context, steps);
+}
+
+async function runSequence(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {
+  context.emit({ type: "phase-started", phase: phase.id, steps: stepsOf(phase).length });
+  for (const { kind, steps } of runsOfKind(stepsOf(phase)))
+    await (await enterKind(context, kind))[mode](context, steps);
+}
+
+/** Returns the handler of a kind, and seals the run if that kind is the first to change live state. */
+async function enterKind(context: RunContext, kind: AnyStep["kind"]): Promise<StepHandler> {
+  const handler = await loadStepHandler(kind);
+  if (handler.changesLive && !currentRunView(context).allStaged) await seal(context);
+  return handler;
 }
 
 /**
@@ -56,6 +70,7 @@ async function doGroup(
 export async function seal(context: RunContext): Promise<void> {
   const { ports, plan, journal, memory } = context;
   checkSignal(context);
+  await checkStepGuards(ports, plan);
   // The change window is not checked again for the later stages, so a run that started in time can finish.
   if (context.window && context.stage === undefined) checkWindow(context.window, ports.clock.now());
   checkClock(context);

@@ -22,6 +22,7 @@ import type { RunResult } from "./run-result.ts";
 import { listRuns, removeRun, removeUnstartedRuns } from "../journal/runs.ts";
 import { checkNoForeignOpenRun, findUnfinishedRun } from "../journal/foreign-runs.ts";
 import { startKeys } from "../steps/files/issue.ts";
+import { readStepGuards } from "./step-hooks.ts";
 import { sweepOlder } from "./sweep.ts";
 import { withLock } from "../lock/with-lock.ts";
 
@@ -41,10 +42,8 @@ export async function runPlan(ports: EnginePorts, plan: Plan, options: RunOption
     await sweepOlder({ ports, plan, lock, emit: tell });
     const { found, differences } = await readGuards(ports.store, plan.guards, options.signal);
     if (differences.length > 0) throw await staleError(ports, plan, differences);
-    if (plan.repair) {
-      const changed = await (await import("../steps/repair/check-repair.ts")).readRepairGuards(ports, plan);
-      if (changed.length > 0) throw await staleError(ports, plan, changed);
-    }
+    const changed = await readStepGuards(ports, plan);
+    if (changed.length > 0) throw await staleError(ports, plan, changed);
     await ports.failpoints.hit("run.after-guards");
     const run = newRunId(ports);
     const journal = await begin(ports, { plan, run, lock, options });

@@ -3,8 +3,8 @@ import { isAppError } from "../../core/model/errors.ts";
 import type { RestartStep } from "../../core/model/live-step.ts";
 import { listRestartSteps } from "../../core/plan/steps.ts";
 import { isProcessError } from "../steps/processes/process-errors.ts";
+import { restartHandler } from "../steps/processes/restart.ts";
 import { livePortsForStep, type RunContext, currentRunView } from "./run-context.ts";
-import { getStepHandler } from "../steps/handlers.ts";
 
 /**
  * Starts the processes that an interrupted restart left stopped. No preconditions are checked, because starting a stopped process
@@ -12,9 +12,7 @@ import { getStepHandler } from "../steps/handlers.ts";
  */
 export async function startStopped(context: RunContext): Promise<void> {
   const stopped = (await Promise.all(begun(context).map((step) => ifStopped(context, step)))).flat();
-  const outcomes = await Promise.allSettled(
-    stopped.map((step) => getStepHandler("bounce").recover(context, [step])),
-  );
+  const outcomes = await Promise.allSettled(stopped.map((step) => restartHandler.recover(context, [step])));
   for (const end of outcomes) if (end.status === "rejected" && !isProcessError(end.reason)) throw end.reason;
 }
 

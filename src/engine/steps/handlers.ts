@@ -4,7 +4,6 @@
 // A kind that waits or restarts must journal its own intent and effect, so that `recover` can tell what was started (a stopped
 // member is started first). Nodes are part of a step's addresses; a kind that needs one connection per node groups its own steps.
 import type { AnyStep } from "../../core/model/plan.ts";
-import { isRepairKind, type RepairStep } from "../../core/model/repair.ts";
 import { archive } from "./files/archive.ts";
 import { backUp } from "./files/back-up.ts";
 import { restartHandler } from "./processes/restart.ts";
@@ -24,8 +23,9 @@ import { swap } from "./files/swap.ts";
 import { reuseCertificateHandler } from "./files/reuse-certificate.ts";
 import { updateObject } from "./api/update-object.ts";
 
-type HandledKind = Exclude<AnyStep, RepairStep>["kind"];
-type Handlers = { readonly [K in HandledKind]: StepHandler<Extract<AnyStep, { kind: K }>> };
+/** A kind that a renewal does not use is loaded on demand. */
+type Entry<S extends AnyStep> = StepHandler<S> | (() => Promise<StepHandler<S>>);
+type Handlers = { readonly [K in AnyStep["kind"]]: Entry<Extract<AnyStep, { kind: K }>> };
 
 const handlers: Handlers = {
   snapshot,
@@ -43,6 +43,11 @@ const handlers: Handlers = {
   gate,
   ready,
   "prove-live": verifyLiveHandler,
+  "issue-serving": async () => (await import("./repair/issue-serving.ts")).issueServingHandler,
+  "edit-object": async () => (await import("./repair/edit-object.ts")).editObjectHandler,
+  "reload-backend": async () => (await import("./repair/reload-backend.ts")).reloadBackendHandler,
+  "verify-backend": async () => (await import("./repair/verify-backend.ts")).verifyBackendHandler,
+  "approve-csr": async () => (await import("./repair/approve-csr.ts")).approveCsrHandler,
   "update-object": updateObject,
   "restart-workload": restartWorkload,
 };
@@ -56,8 +61,8 @@ export function isKnownKind(kind: string): boolean {
 }
 
 /** Returns the handler for a step kind. The handler must only be given steps of that kind. */
-export function getStepHandler(kind: AnyStep["kind"]): StepHandler {
-  if (isRepairKind(kind)) throw new TypeError(`${kind} is executed by engine/repair`);
+export async function loadStepHandler(kind: AnyStep["kind"]): Promise<StepHandler> {
   // The table pairs each kind with its own step type, which the union of handlers cannot express.
-  return handlers[kind];
+  const entry: Entry<AnyStep> = handlers[kind];
+  return typeof entry === "function" ? entry() : entry;
 }

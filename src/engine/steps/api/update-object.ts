@@ -1,5 +1,6 @@
 // Step kind `update-object`: replaces the outdated certificates and keys in an API object.
 import { hashValues } from "../../../core/codec/json-fields.ts";
+import { readPlannedFields } from "../../../core/codec/object-field.ts";
 import type { ApiObject, Field } from "../../../core/model/api-object.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import type { Reason, ReasonOrText } from "../../../core/model/reason.ts";
@@ -29,10 +30,7 @@ function toTarget(context: RunContext, step: UpdateObjectStep): EditTarget<ApiOb
     pointers,
     async read() {
       const object = await currentApi(context).read(step.object);
-      const values = pointers.map(
-        (pointer) => object?.fields.find((one) => one.pointer === pointer)?.value ?? null,
-      );
-      return object && { ...object, isPlanned: object.uid === step.uid, values };
+      return object && { ...object, ...readPlannedFields(step, object) };
     },
   };
 }

@@ -10,6 +10,7 @@
 // run.
 import { type NodeName, parseAddress } from "../../../core/model/address.ts";
 import { AppError } from "../../../core/model/errors.ts";
+import { isForwardOnly } from "../../../core/model/key-rotation.ts";
 import type { SwapStep } from "../../../core/model/plan.ts";
 import type { StagedFile } from "../../../core/model/run.ts";
 import { swapGroups } from "../../../core/plan/steps.ts";
@@ -26,6 +27,7 @@ export const swap: StepHandler<SwapStep> = {
   apply: swapAll,
   recover: swapAll,
   prepareUndo: prepareUndoSwaps,
+  vetoesRollback: ({ plan }) => isForwardOnly(plan.rotation),
 };
 
 interface OpenSwap {

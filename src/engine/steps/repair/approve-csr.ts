@@ -2,11 +2,24 @@
 import { makeReason, type Reason } from "../../../core/model/reason.ts";
 import type { ApproveCsrStep } from "../../../core/model/repair.ts";
 import { csrRef, passesReview, readCsrState } from "../../../core/plan/repair/csr-state.ts";
+import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
 import type { CsrFacts } from "../../../core/policy/in-cluster/facts.ts";
 import { checkSignal, type RunContext } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
+import { isBegun } from "../api/object-backups.ts";
 import { maxAttempts } from "../api/write-objects.ts";
+import { nothingToUndo, type PreparedUndo } from "../step-handler.ts";
 import { findRecord, isDone, poll, report, stepFailed, readObject } from "./repair-context.ts";
+import { defineRepairStep } from "./repair-step.ts";
+
+export const approveCsrHandler = defineRepairStep<ApproveCsrStep>({
+  changesLive: true,
+  apply: approveCsrs,
+  prepareUndo,
+  // A failed approval is no sign that the edits before it are wrong.
+  vetoesRollback: (context) =>
+    listRepairSteps(context.plan).find((step) => !isDone(context, step))?.kind === "approve-csr",
+});
 
 const signingSeconds = 60;
 /** A review lists all nodes and Services, which is too much to repeat for each of hundreds of CSRs. */
@@ -16,7 +29,7 @@ const maxFactsAgeMs = 10_000;
  * Approves CSRs. One that may no longer be approved does not hold up the others: it is recorded as skipped, and the first such
  * failure is thrown at the end. A resumed run does not try it again.
  */
-export async function approveCsrs(context: RunContext, steps: readonly ApproveCsrStep[]): Promise<void> {
+async function approveCsrs(context: RunContext, steps: readonly ApproveCsrStep[]): Promise<void> {
   const api = currentApi(context);
   let cached: { readonly facts: CsrFacts; readonly at: number } | null = null;
   const readFacts = async (): Promise<CsrFacts> => {
@@ -77,4 +90,15 @@ async function awaitCertificate(context: RunContext, step: ApproveCsrStep): Prom
   return state === "issued"
     ? null
     : makeReason("CSR {} was denied or deleted, or its signer rejected it", step.name);
+}
+
+/** An approval cannot be withdrawn, so a rollback only reports it. */
+async function prepareUndo(context: RunContext, steps: readonly ApproveCsrStep[]): Promise<PreparedUndo> {
+  const inOrder = steps
+    .filter((step) => isBegun(context, step) || isDone(context, step))
+    .map(({ id, name, node }) => ({
+      at: id,
+      run: async () => report(context, { what: "approval-kept", csr: name, node }),
+    }));
+  return { ...(await nothingToUndo()), inOrder };
 }

@@ -8,7 +8,7 @@ import { decodeBase64Value, formatApiAddress } from "../../../core/plan/repair/o
 import { allSteps } from "../../../core/plan/steps.ts";
 import { certificatesIn } from "../../../core/policy/observe.ts";
 import type { RunView } from "../../journal/derive-run.ts";
-import type { StoredRun } from "../../rollback/expired-before.ts";
+import type { StoredRun } from "../../run/run-context.ts";
 import { readOldValues, type WriteIdentity } from "../api/object-backups.ts";
 import { listEdits } from "./repair-context.ts";
 

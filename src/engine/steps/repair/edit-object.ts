@@ -1,125 +1,80 @@
-// Step kind `edit-object`, for certificates and keys: replaces fields of an object, and restores them.
-import { hashValues } from "../../../core/codec/json-fields.ts";
-import { formatObjectName, isSameObject } from "../../../core/model/api-object.ts";
-import { makeReason } from "../../../core/model/reason.ts";
-import type { EditObjectStep, FieldEdit } from "../../../core/model/repair.ts";
-import {
-  compareWithGuard,
-  composeValue,
-  hashValue,
-  readValues,
-  toOrderTests,
-} from "../../../core/plan/repair/object-values.ts";
-import type { RunContext } from "../../run/run-context.ts";
-import { forecastRestores, listAddresses, refuseChanged, restoreFields } from "../api/restore-objects.ts";
-import { editFields, type EditTarget } from "../api/write-objects.ts";
-import { identifyWrite } from "./backups.ts";
-import { readIssued } from "./issued-files.ts";
-import { findRecord, listEdits, report, stepFailed, readObject, readVersion } from "./repair-context.ts";
+// Step kind `edit-object`: changes a certificate, a key or a failure policy in an API object.
+import { isSameObject } from "../../../core/model/api-object.ts";
+import { distinct } from "../../../core/model/distinct.ts";
+import type { AppError } from "../../../core/model/errors.ts";
+import type { EditObjectStep } from "../../../core/model/repair.ts";
+import { formatApiAddress } from "../../../core/plan/repair/object-values.ts";
+import { currentRunView, type RunContext } from "../../run/run-context.ts";
+import { isApiLost } from "../../stages/gate.ts";
+import { isBegun } from "../api/object-backups.ts";
+import { nothingToUndo, type PreparedUndo } from "../step-handler.ts";
+import { findExpiredValues } from "./backups.ts";
+import { checkRestores, editValues, listValueEdits, restoreValues } from "./edit-values.ts";
+import { removeIssuedKeys } from "./issued-files.ts";
+import { listReloadsToUndo } from "./reload-backend.ts";
+import { isDone, listEdits } from "./repair-context.ts";
+import { awaitCallers, defineRepairStep, perform } from "./repair-step.ts";
+import { isEnded, liftSuspension, liftSuspensions, listEndedBy, suspend, unsuspend } from "./suspend.ts";
 
-export function changedByOthers(step: EditObjectStep): Error {
-  return stepFailed(
-    step,
-    makeReason("another client changed {} during the run", formatObjectName(step.object)),
+export const editObjectHandler = defineRepairStep<EditObjectStep>({
+  changesLive: true,
+  apply: editAll,
+  prepareUndo,
+  cleanUp: liftSuspensions,
+  vetoesRollback,
+  findExpired: findExpiredValues,
+  listChanged: (context) =>
+    distinct(
+      listValueEdits(context).flatMap((step) => (isDone(context, step) ? formatApiAddress(step.object) : [])),
+    ),
+});
+
+async function editAll(context: RunContext, steps: readonly EditObjectStep[]): Promise<void> {
+  for (const step of steps) {
+    // A run that stops lifts its suspensions, so a resumed run repeats them.
+    if (step.purpose === "suspend") {
+      if (!isEnded(context, step)) await perform(context, step, suspend);
+    } else if (!isDone(context, step))
+      await perform(context, step, step.purpose === "unsuspend" ? unsuspend : editValues);
+    if (step === listEdits(context.plan, "write-secret").at(-1)) await removeIssuedKeys(context);
+  }
+}
+
+async function prepareUndo(context: RunContext, steps: readonly EditObjectStep[]): Promise<PreparedUndo> {
+  // The webhooks would block the rollback of the steps that they would have blocked in the repair.
+  const needsSuspension =
+    listEdits(context.plan, "add-ca", "write-secret").some((step) => isBegun(context, step)) ||
+    listReloadsToUndo(context).length > 0;
+  const inOrder = steps
+    .filter((step) => (step.purpose === "unsuspend" ? needsSuspension : isBegun(context, step)))
+    .map((step) => ({ at: step.id, run: () => undo(context, step) }));
+  return { ...(await nothingToUndo()), restored: await checkRestores(context), inOrder };
+}
+
+async function undo(context: RunContext, step: EditObjectStep): Promise<void> {
+  await awaitCallers(context, step);
+  if (step.purpose === "unsuspend") {
+    for (const suspension of listEndedBy(context, step))
+      await suspend(context, suspension, { isOptional: true });
+  } else if (step.purpose === "suspend") {
+    await liftSuspension(context, step);
+    await context.journal.append({ type: "undone", step: step.id, sha256: "Fail" });
+  } else await restoreValues(context, step);
+}
+
+async function vetoesRollback(context: RunContext, error: AppError): Promise<boolean> {
+  // A lost connection is no sign that the edits are wrong, and would stop the rollback too.
+  if (isApiLost(error) || hasReplacedUnusable(context)) return true;
+  return (await findExpiredValues(context, currentRunView(context))).length > 0;
+}
+
+/** Returns true if a rollback would restore a Secret that breaks a working backend as soon as its pods load it. */
+function hasReplacedUnusable(context: RunContext): boolean {
+  const written = listEdits(context.plan, "write-secret").filter((step) => isBegun(context, step));
+  return (context.plan.repair?.backends ?? []).some(
+    ({ secret, callers }) =>
+      secret !== null &&
+      callers.some(({ isLatent }) => isLatent === true) &&
+      written.some(({ object }) => isSameObject(object, secret)),
   );
-}
-
-function listValueEdits({ plan }: RunContext): readonly EditObjectStep[] {
-  return listEdits(plan, "add-ca", "write-secret", "remove-ca");
-}
-
-function compose(context: RunContext, edit: FieldEdit): Promise<string> {
-  return composeValue(edit, ({ step, output }) => readIssued(context, step, output));
-}
-
-function toTarget(context: RunContext, step: EditObjectStep): EditTarget {
-  return {
-    ...identifyWrite(context.plan, step),
-    pointers: step.edits.map(({ pointer }) => pointer),
-    tests: toOrderTests(step),
-    async read() {
-      const object = await readObject(context, step.object);
-      const values = readValues(step, object);
-      return (
-        object && { resourceVersion: readVersion(object), isPlanned: values !== null, values: values ?? [] }
-      );
-    },
-  };
-}
-
-export async function editObject(context: RunContext, step: EditObjectStep): Promise<void> {
-  const wanted = await Promise.all(step.edits.map((edit) => compose(context, edit)));
-  const expected = await Promise.all(step.edits.map((edit) => expectedHash(context, step, edit)));
-  const result = await editFields(context, toTarget(context, step), async ({ values }) => {
-    if (hashValues(values) === hashValues(wanted)) return wanted;
-    if (values.some((value, index) => hashValue(value) !== expected[index])) return null;
-    if (step.purpose === "write-secret") await requireWritten(context, "add-ca");
-    if (step.purpose === "remove-ca") await requireSecrets(context, step);
-    return wanted;
-  });
-  if (result.outcome !== "written") throw result.outcome === "denied" ? result.error : changedByOthers(step);
-  report(context, { what: "edited", purpose: step.purpose, object: step.object });
-}
-
-/** Checks that the finished steps with these purposes are still in effect. A tool such as Argo CD may have reverted them. */
-export async function requireWritten(
-  context: RunContext,
-  ...purposes: readonly ("add-ca" | "write-secret")[]
-): Promise<void> {
-  for (const step of listEdits(context.plan, ...purposes)) {
-    const effect = findRecord(context, step)?.effect ?? null;
-    if (effect === null) continue;
-    const values = readValues(step, await readObject(context, step.object));
-    if (values === null || hashValues(values) !== effect) throw changedByOthers(step);
-  }
-}
-
-/** Checks that every Secret has the certificate that the final `caBundle` is planned for, even if the run does not write it. */
-async function requireSecrets(context: RunContext, step: EditObjectStep): Promise<void> {
-  await requireWritten(context, "write-secret");
-  const writes = listEdits(context.plan, "write-secret");
-  for (const guard of context.plan.repair?.guards ?? []) {
-    if (
-      guard.object.resource !== "secrets" ||
-      writes.some(({ object }) => isSameObject(object, guard.object))
-    )
-      continue;
-    if (compareWithGuard(guard, await readObject(context, guard.object)).length > 0)
-      throw changedByOthers({ ...step, object: guard.object });
-  }
-}
-
-/** Returns the hash that a field has before a step: that of the previous step's value, or else that of its guard. */
-async function expectedHash(
-  context: RunContext,
-  step: EditObjectStep,
-  { pointer }: FieldEdit,
-): Promise<string | null> {
-  const all = listValueEdits(context);
-  const previous = all
-    .slice(0, all.indexOf(step))
-    .flatMap(({ object, edits }) => (isSameObject(object, step.object) ? edits : []))
-    .findLast((edit) => edit.pointer === pointer);
-  if (previous !== undefined) return hashValue(await compose(context, previous));
-  const guard = context.plan.repair?.guards.find(({ object }) => isSameObject(object, step.object));
-  return guard?.fields.find((field) => field.pointer === pointer)?.sha256 ?? null;
-}
-
-/**
- * Returns the addresses of the objects that a rollback would restore.
- * @throws AppError `rollback-refused` if another client has changed or deleted one, `store-mismatch` for a damaged backup
- */
-export async function checkRestores(context: RunContext): Promise<readonly string[]> {
-  const targets = listValueEdits(context).map((step) => toTarget(context, step));
-  const forecasts = await forecastRestores(context, targets);
-  await refuseChanged(context, listAddresses(forecasts, "changed", "deleted"));
-  return listAddresses(forecasts, "written");
-}
-
-/** Restores the values from before a step. */
-export async function restoreObject(context: RunContext, step: EditObjectStep): Promise<void> {
-  const outcome = await restoreFields(context, toTarget(context, step));
-  if (outcome === "conflict") throw changedByOthers(step);
-  if (outcome === "restored")
-    report(context, { what: "restored", purpose: step.purpose, object: step.object });
 }

@@ -11,10 +11,19 @@ import { parseTemplate, signServing } from "../../../core/plan/repair/sign-servi
 import { backdateMs, newSerial, wholeSeconds } from "../files/issuing.ts";
 import type { RunContext } from "../../run/run-context.ts";
 import { describeIssued } from "../files/issued-facts.ts";
-import { issuedFile } from "./issued-files.ts";
+import { nothingToUndo } from "../step-handler.ts";
+import { issuedFile, removeIssuedKeys } from "./issued-files.ts";
 import { report, stepFailed, readObject } from "./repair-context.ts";
+import { defineRepairStep, eachPending } from "./repair-step.ts";
 
-export async function issueServing(context: RunContext, step: IssueServingStep): Promise<void> {
+export const issueServingHandler = defineRepairStep<IssueServingStep>({
+  changesLive: false,
+  apply: eachPending(issueServing),
+  prepareUndo: async (context) => ({ ...(await nothingToUndo()), run: () => removeIssuedKeys(context) }),
+  discardWork: removeIssuedKeys,
+});
+
+async function issueServing(context: RunContext, step: IssueServingStep): Promise<void> {
   const { ports, journal } = context;
   const { id, issuer, oldKey, dnsNames } = step;
   const spec = readKeySpec(parseTemplate(step).spkiDer);

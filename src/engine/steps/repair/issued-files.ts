@@ -30,7 +30,7 @@ export async function readIssued(
   });
 }
 
-/** Removes the private keys that a repair has issued. Does nothing for other plans. */
+/** Removes the private keys that a repair has issued. */
 export async function removeIssuedKeys(context: RunContext): Promise<void> {
   for (const { kind, id } of allSteps(context.plan))
     if (kind === "issue-serving") await context.ports.state.remove(issuedFile(context, id, "key"));

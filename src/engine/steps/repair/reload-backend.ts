@@ -9,18 +9,34 @@ import type { Certificate } from "../../../core/pki/certificate.ts";
 import { equalBytes } from "../../../core/pki/der.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import { readSecretKey } from "../../../core/plan/repair/object-values.ts";
+import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
 import { certificatesIn } from "../../../core/policy/observe.ts";
 import { noSuccessor } from "../../journal/derive-run.ts";
 import type { BackendRestart, ProbedPod } from "../../ports/cluster-api.ts";
 import type { RunContext } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
-import { requireWritten } from "./edit-object.ts";
-import { findRecord, poll, report, stepFailed, readObject } from "./repair-context.ts";
+import { isBegun } from "../api/object-backups.ts";
+import { nothingToUndo, type PreparedUndo } from "../step-handler.ts";
+import { requireWritten } from "./edit-values.ts";
+import { findRecord, poll, report, stepFailed, readObject, listSecretWrites } from "./repair-context.ts";
+import { awaitCallers, defineRepairStep, eachPending } from "./repair-step.ts";
+
+export const reloadBackendHandler = defineRepairStep<ReloadBackendStep>({
+  changesLive: true,
+  apply: eachPending(reloadBackend),
+  prepareUndo,
+  cleanUpAfterCrash: reinstatePods,
+  // If the pods' old certificate was only in their memory, the old `caBundle` might reject what they load instead.
+  vetoesRollback: (context) =>
+    listReloads(context).some(
+      (step) => isBegun(context, step) && listSecretWrites(context.plan, step).length === 0,
+    ),
+});
 
 /** controller-runtime polls its certificate files every 10 s, and the kubelet needs a moment to update the volume. */
 const reloadSeconds = 12;
 
-export async function reloadBackend(context: RunContext, step: ReloadBackendStep): Promise<void> {
+async function reloadBackend(context: RunContext, step: ReloadBackendStep): Promise<void> {
   const leaf = await readLeaf(context, step);
   await requireWritten(context, "add-ca", "write-secret");
   const ready = (await currentApi(context).probePods(step.address)).filter(({ isReady }) => isReady);
@@ -35,12 +51,44 @@ export async function reloadBackend(context: RunContext, step: ReloadBackendStep
   await context.journal.append({ type: "effect", step: step.id, sha256: hashLeaf(leaf) });
 }
 
+function listReloads({ plan }: RunContext): readonly ReloadBackendStep[] {
+  return listRepairSteps(plan).filter((step) => step.kind === "reload-backend");
+}
+
+export function listReloadsToUndo(context: RunContext): readonly ReloadBackendStep[] {
+  return listReloads(context).filter((step) => {
+    // Pods can load a written Secret on their own, before the reload step begins.
+    const writes = listSecretWrites(context.plan, step);
+    const mayHaveLoaded = [step, ...writes].some((one) => findRecord(context, one)?.intent === true);
+    return mayHaveLoaded && findRecord(context, step)?.undone !== true;
+  });
+}
+
+/** Reloads the pods right after their Secret is restored, so that every `caBundle` trusts what they serve at each moment. */
+async function prepareUndo(context: RunContext): Promise<PreparedUndo> {
+  const inOrder = listReloadsToUndo(context).map((step) => ({
+    at: (listSecretWrites(context.plan, step)[0] ?? step).id,
+    run: () => reloadRestored(context, step),
+  }));
+  return { ...(await nothingToUndo()), inOrder };
+}
+
+/** Gives retiring pods back to their ReplicaSet. A failing webhook may reject that, so it precedes the end of a suspension. */
+async function reinstatePods(context: RunContext): Promise<void> {
+  for (const step of listReloads(context).filter((one) => findRecord(context, one) !== undefined)) {
+    const { callers } = listRoutes(context, step);
+    await context.lock.fence(undefined, { allowUnreachable: true });
+    for (const workload of step.workloads) await currentApi(context).reinstate({ workload, callers });
+  }
+}
+
 /**
  * Makes the pods serve the restored certificate. If they fail to, the rollback continues only if that is no worse than before the
  * run: the certificate has expired, or no pod was Ready. Otherwise removing the new CA would cause an outage.
  */
-export async function reloadRestored(context: RunContext, step: ReloadBackendStep): Promise<void> {
+async function reloadRestored(context: RunContext, step: ReloadBackendStep): Promise<void> {
   const { journal, ports } = context;
+  await awaitCallers(context, step);
   const leaf = await readLeaf(context, step);
   await journal.append({ type: "undo-intent", step: step.id });
   const failure = await reload(context, step, leaf);
@@ -125,7 +173,7 @@ async function reload(
 }
 
 /** Returns the Services and callers of all backends that share the step's Secret, because the same pods may serve them. */
-export function listRoutes(
+function listRoutes(
   { plan }: RunContext,
   { address, certificate }: ReloadBackendStep,
 ): Pick<BackendRestart, "services" | "callers"> {

@@ -54,9 +54,6 @@ export function listSecretWrites(plan: Plan, { certificate }: ReloadBackendStep)
   return listEdits(plan, "write-secret").filter(({ object }) => isSameObject(object, certificate.secret));
 }
 
-/** API servers learn of a changed configuration through a watch, and do not report when they have applied it. */
-export const propagationMs = 2000;
-
 /** @throws AppError `interrupted` */
 export async function pause(context: RunContext, ms: number): Promise<void> {
   await currentApi(context).timer.sleep(ms, context.signal);

@@ -17,7 +17,7 @@ import { currentApi } from "../api/current-api.ts";
 import { isBegun, recordIntents } from "../api/object-backups.ts";
 import { maxAttempts } from "../api/write-objects.ts";
 import { identifyWrite } from "./backups.ts";
-import { changedByOthers } from "./edit-object.ts";
+import { changedByOthers } from "./edit-values.ts";
 import { isDone, listEdits, report, readObject, readVersion } from "./repair-context.ts";
 
 function hashPolicies({ edits }: EditObjectStep, policy: "Fail" | "Ignore"): string {

@@ -20,8 +20,17 @@ import { certificatesIn } from "../../../core/policy/observe.ts";
 import type { ProbedPod } from "../../ports/cluster-api.ts";
 import type { RunContext } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
-import { requireWritten } from "./edit-object.ts";
+import { nothingToUndo } from "../step-handler.ts";
+import { requireWritten } from "./edit-values.ts";
 import { poll, report, stepFailed, readObject } from "./repair-context.ts";
+import { defineRepairStep, eachPending } from "./repair-step.ts";
+
+export const verifyBackendHandler = defineRepairStep<VerifyBackendStep>({
+  changesLive: false,
+  apply: eachPending(verifyBackend),
+  prepareUndo: nothingToUndo,
+  vetoesRollback: (_, error) => isUnverifiable(error),
+});
 
 /** The API server checks an unavailable APIService only every 30 s. */
 const timeoutSeconds = 75;
@@ -34,7 +43,7 @@ const notReached = "nothing could be verified: no test request reaches {}";
 const unverifiable = [podsForbidden, podNotProbed, notReached] as const;
 
 /** Returns true for the failure of a step that found no fault, but no evidence either. */
-export function isUnverifiable(error: AppError): boolean {
+function isUnverifiable(error: AppError): boolean {
   return isAppError(error, "step-failed") && unverifiable.some((id) => hasReason(error.params.reason, id));
 }
 
@@ -44,7 +53,7 @@ interface Verdict {
   readonly called: readonly CallerRef[];
 }
 
-export async function verifyBackend(context: RunContext, step: VerifyBackendStep): Promise<void> {
+async function verifyBackend(context: RunContext, step: VerifyBackendStep): Promise<void> {
   const { failure, pods, called } = await poll(
     context,
     { seconds: timeoutSeconds, everyMs: 2000 },

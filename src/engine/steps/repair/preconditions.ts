@@ -1,12 +1,18 @@
 // Checks the preconditions of a repair, without changing anything.
+import { formatObjectName } from "../../../core/model/api-object.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { PlanDifference } from "../../../core/model/faults.ts";
 import type { Plan } from "../../../core/model/plan.ts";
 import { csrRef, readCsrState } from "../../../core/plan/repair/csr-state.ts";
-import { compareWithGuard, formatApiAddress } from "../../../core/plan/repair/object-values.ts";
+import {
+  compareWithGuard,
+  formatApiAddress,
+  isPlannedObject,
+} from "../../../core/plan/repair/object-values.ts";
 import { listRequiredAccess } from "../../../core/plan/repair/required-access.ts";
 import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
 import type { EnginePorts } from "../../ports/engine-ports.ts";
+import { currentRunView, type RunContext } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
 import { readObject } from "./repair-context.ts";
 
@@ -29,8 +35,15 @@ export async function readRepairGuards(ports: EnginePorts, plan: Plan): Promise<
   return differences;
 }
 
-/** @throws AppError `plan-stale`; `api-refused` if a permission is missing */
-export async function checkRepair(ports: EnginePorts, plan: Plan): Promise<void> {
-  const differences = await readRepairGuards(ports, plan);
-  if (differences.length > 0) throw new AppError("plan-stale", { differences });
+/**
+ * Checks that the API belongs to the run's cluster, because pods are restarted by name. One object with its planned UID proves
+ * that. Until the run is sealed, it checks all of its guards anyway.
+ * @throws AppError `repair-other-cluster`
+ */
+export async function requireSameCluster(context: RunContext): Promise<void> {
+  const { guards = [], server = "" } = context.plan.repair ?? {};
+  if (guards.length === 0 || !currentRunView(context).allStaged) return;
+  for (const guard of guards) if (isPlannedObject(await readObject(context, guard.object), guard)) return;
+  const objects = guards.map(({ object }) => formatObjectName(object));
+  throw new AppError("repair-other-cluster", { run: context.run, server, objects });
 }

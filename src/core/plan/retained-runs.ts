@@ -1,15 +1,16 @@
 // Finds the runs whose backups an unfinished key rotation needs for its rollback.
-import type { RotationMark } from "../../core/model/key-rotation.ts";
-import type { RunId, RunState } from "../../core/model/run.ts";
+import type { Plan } from "../model/plan.ts";
+import type { RunId, RunState } from "../model/run.ts";
 
-export interface RotationRun {
+export interface PlannedRun {
   readonly run: RunId;
   readonly state: RunState;
-  readonly mark: RotationMark;
+  readonly plan: Plan;
 }
 
 /** Returns the runs of every rotation that has neither completed its `close` stage nor been rolled back entirely. */
-export function findRunsOfOpenRotations(runs: readonly RotationRun[]): ReadonlySet<RunId> {
+export function findRetainedRuns(all: readonly PlannedRun[]): ReadonlySet<RunId> {
+  const runs = all.flatMap(({ plan, ...run }) => (plan.rotation ? [{ ...run, mark: plan.rotation }] : []));
   const isOpenRotation = (id: string): boolean => {
     const own = runs.filter(({ mark }) => mark.id === id);
     const isComplete = own.some(({ mark, state }) => mark.stage === "close" && state === "succeeded");
