@@ -5,6 +5,7 @@ import type { ObjectMetadata } from "../../../core/policy/in-cluster/facts.ts";
 import { findOwner } from "../object-fields.ts";
 import type { ResourceVersion } from "./api-reader.ts";
 import type { managedMetadata, Parsed } from "../resources/schema.ts";
+import { isObject } from "../../../core/model/untrusted-json.ts";
 
 /** Enough for `NAMESPACE/NAME`. Longer annotations can be copies of the whole object, including its keys. */
 const maxAnnotationLength = 320;
@@ -19,9 +20,11 @@ export function toObjectMetadata(
     uid,
     labels,
     annotations: Object.fromEntries(Object.entries(annotations).filter(isSafeAnnotation)),
-    ownerReferences: ownerReferences.map(({ controller, ...owner }) => ({
-      ...owner,
-      isController: controller,
+    ownerReferences: ownerReferences.map((owner) => ({
+      apiVersion: owner.apiVersion,
+      kind: owner.kind,
+      name: owner.name,
+      isController: owner.controller,
     })),
     managers: [...new Set(managedFields.map(({ manager }) => manager))],
     writers: managedFields.filter(({ fieldsV1 }) => ownsCertificates(fieldsV1)).map(({ manager }) => manager),
@@ -30,7 +33,13 @@ export function toObjectMetadata(
 }
 
 function ownsCertificates(fieldsV1: unknown): boolean {
-  return /"f:(?:data|stringData|caBundle)"/.test(JSON.stringify(fieldsV1 ?? {}));
+  if (!isObject(fieldsV1)) return false;
+  return (
+    "f:data" in fieldsV1 ||
+    "f:stringData" in fieldsV1 ||
+    "f:caBundle" in fieldsV1 ||
+    Object.values(fieldsV1).some(ownsCertificates)
+  );
 }
 
 function isSafeAnnotation([key, value]: readonly [string, string]): boolean {

@@ -8,6 +8,7 @@ import { toObjectMetadata } from "./parse-metadata.ts";
 import { decodeText, type PemValue, parsePemValue } from "./parse-pem-value.ts";
 import type { DataObject } from "../resources/data-objects.ts";
 import { parseTime } from "../resources/schema.ts";
+import { isObject, type Json } from "../../../core/model/untrusted-json.ts";
 
 export const helmReleaseType = "helm.sh/release.v1";
 
@@ -57,6 +58,15 @@ export function toStoredObject(item: DataObject, options: StoredOptions): Stored
   };
 }
 
+/** Returns false for an unparsed ConfigMap that cannot hold PEM data. Most cannot, and skipping them is cheaper than parsing them. */
+export function mayHoldPem({ data, binaryData }: Json): boolean {
+  return binaryData !== undefined || (isObject(data) && Object.values(data).some(hasMark));
+}
+
+function hasMark(text: unknown): boolean {
+  return typeof text === "string" && marks.some((mark) => text.includes(mark));
+}
+
 /** A value with nothing but a line break is empty too. */
 function listEmptyFields(data: DataObject["data"]): readonly StoredField[] {
   return Object.entries(data).flatMap(([key, value]): readonly StoredField[] => {
@@ -102,7 +112,7 @@ function parseValue(
   const known = cache?.get(tail);
   if (known?.value === value && known.isBase64 === isBase64) return known.parsed;
   const text = isBase64 ? decodeText(value) : value;
-  if (!marks.some((mark) => text.includes(mark))) return null;
+  if (!hasMark(text)) return null;
   const parsed = parsePemValue(text, isDetailed && resource === "secrets");
   const first = parsed?.certificates[0];
   if (parsed?.hasPrivateKey === false && first !== undefined && isAuthority(first))

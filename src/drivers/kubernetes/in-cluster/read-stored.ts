@@ -5,7 +5,13 @@ import type { Certificate } from "../../../core/pki/certificate.ts";
 import type { StoredObject } from "../../../core/policy/in-cluster/facts.ts";
 import { listInScope, type ScopedReader } from "./list-in-scope.ts";
 import { parseBundle } from "./parse-pem-value.ts";
-import { type BundleCache, helmReleaseType, type StoredOptions, toStoredObject } from "./parse-stored.ts";
+import {
+  type BundleCache,
+  helmReleaseType,
+  type StoredOptions,
+  toStoredObject,
+  mayHoldPem,
+} from "./parse-stored.ts";
 import { parseCertManagerCertificate } from "../resources/cert-manager-certificates.ts";
 import { parseDataObject } from "../resources/data-objects.ts";
 import { rootCa } from "../resources/pods.ts";
@@ -24,6 +30,7 @@ export async function readStored(
   const { selector, namespaces } = reader.scope;
   const cache: BundleCache = new Map();
   const parse = (resource: StoredOptions["resource"], isInScope: boolean) => (item: Json) => {
+    if (resource === "configmaps" && !mayHoldPem(item)) return null;
     const object = parseDataObject(item);
     const isDetailed = backendNamespaces.has(object.metadata.namespace);
     return toStoredObject(object, { resource, isInScope, cache, isDetailed });

@@ -8,7 +8,7 @@ import { hasRestartGap } from "../../../core/policy/restart/restart-gap.ts";
 import { parseGateway, parseIstioGateway } from "../resources/gateways.ts";
 import { parseIngress } from "../resources/ingresses.ts";
 import { parseCronJob } from "../resources/jobs.ts";
-import { parsePod, rootCa } from "../resources/pods.ts";
+import { rootCa, parsePodObjects } from "../resources/pods.ts";
 import { toPodTemplate } from "../resources/pod-template.ts";
 import { parseController } from "../resources/workloads.ts";
 import type { PodTemplate } from "../../../core/model/cluster/pod.ts";
@@ -140,10 +140,8 @@ function describe(
 }
 
 function parsePodReferences(item: Json): References | null {
-  const pod = parsePod(item);
-  return pod.isActive
-    ? describe(pod.workload.kind, pod.workload, [...pod.objects, ...pod.watchedObjects])
-    : null;
+  const pod = parsePodObjects(item);
+  return pod && describe(pod.workload.kind, pod.workload, [...pod.objects, ...pod.watchedObjects]);
 }
 
 function parseCronJobReferences(item: Json): References {

@@ -122,7 +122,9 @@ export function listVolumeObjects({ secret, configMap, projected }: Volume) {
 export function listEnvironmentObjects({ env, envFrom }: ContainerSpec) {
   return [
     ...envFrom.flatMap(({ secretRef, configMapRef }) => withKinds(secretRef, configMapRef)),
-    ...env.flatMap(({ valueFrom }) => withKinds(valueFrom.secretKeyRef, valueFrom.configMapKeyRef)),
+    ...env
+      .filter(({ valueFrom }) => valueFrom.secretKeyRef !== null || valueFrom.configMapKeyRef !== null)
+      .flatMap(({ valueFrom }) => withKinds(valueFrom.secretKeyRef, valueFrom.configMapKeyRef)),
   ];
 }
 
@@ -131,7 +133,7 @@ function withKinds<T extends { readonly name: string }>(
   configMap: T | null,
 ): readonly (T & { readonly kind: "secrets" | "configmaps" })[] {
   return [
-    ...(secret?.name ? [{ ...secret, kind: "secrets" as const }] : []),
-    ...(configMap?.name ? [{ ...configMap, kind: "configmaps" as const }] : []),
+    ...(secret?.name ? [{ kind: "secrets" as const, ...secret }] : []),
+    ...(configMap?.name ? [{ kind: "configmaps" as const, ...configMap }] : []),
   ];
 }

@@ -21,14 +21,6 @@ export function toPodTemplate(
   claims: readonly string[] = [],
 ): PodTemplate {
   const containers = allContainers(spec);
-  const references = [
-    ...spec.volumes.flatMap(listVolumeObjects),
-    ...containers.flatMap(listEnvironmentObjects),
-  ]
-    .toSorted((a, b) => Number(b.kind === "secrets") - Number(a.kind === "secrets"))
-    .map(({ kind, name, optional }) => ({ object: `${kind}/${namespace}/${name}`, optional }));
-  const objects = [...new Set(references.map(({ object }) => object))];
-  const required = new Set(references.filter(({ optional }) => !optional).map(({ object }) => object));
   const lifetimes = spec.volumes
     .filter(({ name }) =>
       containers.some(({ volumeMounts }) => volumeMounts.some((one) => one.name === name)),
@@ -38,9 +30,7 @@ export function toPodTemplate(
   return {
     labels: metadata.labels,
     node: spec.nodeName,
-    objects,
-    optionalObjects: objects.filter((one) => !required.has(one)),
-    watchedObjects: findDefaultCertificates(spec, namespace),
+    ...findObjects(spec, namespace),
     hostPaths: spec.volumes.flatMap(({ hostPath }) => hostPath?.path ?? []),
     projectedSeconds: lifetimes.length === 0 ? null : Math.max(...lifetimes),
     hasReadinessProbe: containers.some((one) => one.readinessProbe !== null || one.startupProbe !== null),
@@ -48,6 +38,26 @@ export function toPodTemplate(
     startupSeconds: longRunningContainers(spec).reduce((sum, one) => sum + startupSeconds(one), 0),
     etcd: findEtcdContainers(spec, claims),
     restartedAt: parseTime(metadata.annotations[restartedAtAnnotation] ?? ""),
+  };
+}
+
+/** Returns the Secrets and ConfigMaps that a pod spec refers to. */
+export function findObjects(
+  spec: PodSpec,
+  namespace: string,
+): Pick<PodTemplate, "objects" | "optionalObjects" | "watchedObjects"> {
+  const references = [
+    ...spec.volumes.flatMap(listVolumeObjects),
+    ...allContainers(spec).flatMap(listEnvironmentObjects),
+  ]
+    .toSorted((a, b) => Number(b.kind === "secrets") - Number(a.kind === "secrets"))
+    .map(({ kind, name, optional }) => ({ object: `${kind}/${namespace}/${name}`, optional }));
+  const objects = [...new Set(references.map(({ object }) => object))];
+  const required = new Set(references.filter(({ optional }) => !optional).map(({ object }) => object));
+  return {
+    objects,
+    optionalObjects: objects.filter((one) => !required.has(one)),
+    watchedObjects: findDefaultCertificates(spec, namespace),
   };
 }
 

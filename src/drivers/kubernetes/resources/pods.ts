@@ -1,7 +1,7 @@
 // Parses and reads pods.
 import type { IPod } from "kubernetes-models/v1/Pod";
 import type { Pod, PodContainer } from "../../../core/model/cluster/pod.ts";
-import type { Workload } from "../../../core/model/cluster/workload.ts";
+import type { Workload, WorkloadName } from "../../../core/model/cluster/workload.ts";
 import {
   type KubeClient,
   type KubeListOptions,
@@ -9,7 +9,7 @@ import {
   refusalStatus,
 } from "../client/client.ts";
 import { allContainers, listVolumeObjects, podSpec } from "./pod-spec.ts";
-import { findMarks, toPodTemplate } from "./pod-template.ts";
+import { findMarks, toPodTemplate, findObjects } from "./pod-template.ts";
 import { findRestartRisks } from "./restart-risks.ts";
 import * as s from "./schema.ts";
 
@@ -58,7 +58,7 @@ export function parsePodWithTokens(item: unknown, tokens: ReadonlySet<string>): 
   const template = toPodTemplate(fields, namespace);
   const containers = [...toContainers(fields, true), ...toContainers(fields, false)];
   const caUsers = findCaUsers(fields, tokens);
-  const isActive = deletedAt === null && status.phase !== "Failed" && status.phase !== "Succeeded";
+  const isActive = isActivePod(fields);
   const scheduled = status.conditions.find(({ type }) => type === "PodScheduled");
   return {
     workload: { namespace, ...findRestartRisks(spec, template), ...findController(fields) },
@@ -82,6 +82,28 @@ export function parsePodWithTokens(item: unknown, tokens: ReadonlySet<string>): 
     marks: findMarks(metadata.annotations),
     ...template,
   };
+}
+
+const parseOutline = s.parser<IPod>()(
+  s.object({ metadata: s.metadata, spec: podSpec, status: s.object({ phase: s.text }) }),
+);
+type PodOutline = ReturnType<typeof parseOutline>;
+
+/**
+ * Returns the part of a `Pod` that shows which workload uses which objects; null if the pod is not active. A check needs only
+ * this of all pods in a cluster, and deriving the rest would make it slower.
+ */
+export function parsePodObjects(
+  item: unknown,
+): (Pick<Pod, "objects" | "watchedObjects"> & { readonly workload: WorkloadName }) | null {
+  const fields = parseOutline(item);
+  if (!isActivePod(fields)) return null;
+  const { namespace } = fields.metadata;
+  return { workload: { namespace, ...findController(fields) }, ...findObjects(fields.spec, namespace) };
+}
+
+function isActivePod({ metadata, status }: PodOutline): boolean {
+  return metadata.deletionTimestamp === null && status.phase !== "Failed" && status.phase !== "Succeeded";
 }
 
 function toContainers({ spec, status }: PodFields, isInit: boolean): readonly PodContainer[] {
@@ -139,7 +161,7 @@ function findCaUsers({ metadata, spec }: PodFields, tokens: ReadonlySet<string>)
 function findController({
   metadata,
   spec,
-}: PodFields): Pick<Workload, "kind" | "name" | "owner" | "runsOnce"> {
+}: PodOutline): Pick<Workload, "kind" | "name" | "owner" | "runsOnce"> {
   const owner = metadata.ownerReferences.find(({ controller }) => controller);
   // A Node owns the mirror of a static pod, and does not restart the pod when the mirror is deleted.
   if (owner === undefined || owner.kind === "Node") return { kind: "pod", name: metadata.name };

@@ -33,15 +33,16 @@ export const present = withDefault<boolean>(
   false,
 );
 
-/** Labels, annotations or data. `v.record` is not used because it drops valid keys such as `constructor`. */
-export const textMap = withDefault<Readonly<Record<string, string>>>(
-  v.pipe(
-    v.custom<object>((value) => typeof value === "object" && value !== null && !Array.isArray(value)),
-    v.transform((map) =>
-      Object.fromEntries(Object.entries(map).filter(([, one]) => typeof one === "string")),
-    ),
-  ),
-  {},
+type TextMap = Readonly<Record<string, string>>;
+const isText = (value: unknown): boolean => typeof value === "string";
+
+/** Labels, annotations or data. `v.record` is not used because it copies the map, and drops valid keys such as `constructor`. */
+export const textMap: Schema<TextMap> = v.fallback(
+  v.custom<TextMap>((map) => isObject(map) && Object.values(map).every(isText)),
+  (rejected): TextMap =>
+    isObject(rejected?.value)
+      ? (Object.fromEntries(Object.entries(rejected.value).filter(([, one]) => isText(one))) as TextMap)
+      : {},
 );
 
 /** An object without a fixed structure, which is neither checked nor copied. */
