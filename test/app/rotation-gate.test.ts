@@ -15,13 +15,14 @@ import {
   type RotatedKeyName,
   rotatedKeyNames,
 } from "../../src/core/model/key-rotation.ts";
+import type { EtcdSlot } from "../../src/core/model/live.ts";
 import { encodePem } from "../../src/core/pki/pem.ts";
 import { discoverLive } from "../../src/drivers/discovery/live.ts";
 import type { Dial } from "../../src/drivers/shared/network/dial.ts";
 import type { Timer } from "../../src/engine/ports/live.ts";
 import { certificatePem, type LabPair, makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
-import { choice, controlPlane, nodeAt, today } from "../support/control-plane.ts";
+import { choice, controlPlane, edit, nodeAt, today } from "../support/control-plane.ts";
 import { type EtcdProcess, freePorts, serverPair, startEtcd, writeTls } from "../support/etcd-server.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { expired, valid, years } from "../support/machine-time.ts";
@@ -69,6 +70,7 @@ interface Scenario {
   readonly isLost?: true;
   readonly flags?: readonly string[];
   readonly kubeconfig?: string;
+  readonly etcd?: EtcdSlot | null;
   readonly dial?: Dial | undefined;
   readonly timer?: Timer;
 }
@@ -93,7 +95,7 @@ function toRequest(scenario: Scenario): GateRequest {
     manifest: flags ? writeFile(JSON.stringify(pod)) : null,
   };
   const live = {
-    inventory: { processes: [process] },
+    inventory: { processes: [process], etcd: scenario.etcd },
     processes: new Map([[consumer, { state: "running" }]]),
   };
   const holder = { form: "kubeconfig", file: fileAddress("m1", kubeconfig ?? ""), user: "admin" };
@@ -248,6 +250,19 @@ describe("the gate at a real etcd", needs("etcd"), () => {
     ports = { "etcd-server": port, "etcd-peer": peerPort };
   });
   afterAll(() => etcd.remove());
+
+  it.each([
+    ["https", "passed: old refused, new accepted"],
+    ["http", "passed: old not-tested, new not-tested"],
+  ])("avoids the gRPC port if --listen-client-http-urls has an %s URL", async (scheme, result) => {
+    const root = await controlPlane();
+    const flag = `--listen-client-http-urls=${scheme}://0.0.0.0:${etcd.port}`;
+    edit(root, "etc/kubernetes/manifests/etcd.yaml", "- etcd\n", `- etcd\n    - ${flag}\n`);
+    const { live } = await gatherLive(nodeAt(root), choice, { at: today, discover: discoverLive });
+    const [grpcPort = 0] = await freePorts(1);
+    const scenario = { consumer: "etcd", key: "etcd-ca", old: stranger, new: second, trusts: "new" } as const;
+    expect(await gate({ ...scenario, ports: { "etcd-server": grpcPort }, etcd: live.etcd })).toBe(result);
+  });
 
   it.each(transports)("tests the client and the peer port, $name", async ({ dial }) => {
     const scenario = {

@@ -97,6 +97,37 @@ describe("a key rotation", needs("cluster"), () => {
     },
   );
 
+  it("repairs the nodes whose files kubeadm rewrote during the pause, and then finishes", async () => {
+    const cluster = await getCluster();
+    await cluster.mark();
+    await cluster.exec("m1", "cp /etc/kubernetes/admin.conf old.conf");
+    const request = "kubectl --kubeconfig old.conf --server https://m1:6443 get --raw /api";
+    const isServed = async (): Promise<boolean> => (await cluster.ssh("m1", request)).code === 0;
+    await perennial(cluster, "rotate ca --yes");
+    expect(await isServed()).toBe(true);
+    // `kubeadm upgrade` runs these two steps. m2 also loses the files that a joined node lacks.
+    const input = readFileSync(cluster.path("m1", "/root/kubeadm.yaml"), "utf8");
+    await cluster.exec("m2", "cat >kubeadm.yaml", { input });
+    for (const host of ["m1", "m2"])
+      await cluster.exec(
+        host,
+        "kubeadm certs renew apiserver && kubeadm init phase control-plane controller-manager --config kubeadm.yaml",
+      );
+    await cluster.exec(
+      "m2",
+      "cd /etc/kubernetes/pki && rm perennial-rotation.json ca.key.standby ca-signing.crt",
+    );
+    await expect.poll(isServed, { timeout: 90_000, interval: 2000 }).toBe(false);
+
+    const { out } = await tryPerennial(cluster, "check");
+    expect(out.trimEnd().split("\n").at(-1)).toContain("perennial resume");
+    await perennial(cluster, "resume");
+
+    await expect.poll(isServed, { timeout: 90_000, interval: 2000 }).toBe(true);
+    await perennial(cluster, `rotate finish ${flags}`);
+    await cluster.prove({ rolled: ["ca"] });
+  });
+
   it("continues without an offline node only if it is named, and lets the node catch up", async () => {
     const cluster = await getCluster();
     await cluster.mark();

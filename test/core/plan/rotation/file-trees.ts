@@ -2,20 +2,23 @@
 import { randomBytes } from "node:crypto";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { expect } from "vitest";
 import { toObjectFacts } from "../../../../src/app/read/node-view.ts";
 import { formatAddress } from "../../../../src/core/model/address.ts";
 import type { RotatedKeyName, RotationRecord } from "../../../../src/core/model/key-rotation.ts";
 import type { PrivateKey } from "../../../../src/core/pki/keys.ts";
 import type { StageChanges } from "../../../../src/core/plan/rotation/changes.ts";
 import { listRotationFiles, type RotationFile } from "../../../../src/core/plan/rotation/files.ts";
-import { findNextStage } from "../../../../src/core/plan/rotation/progress.ts";
+import { findNextStage, listOldLeaves } from "../../../../src/core/plan/rotation/progress.ts";
 import { composeStage } from "../../../../src/core/plan/rotation/stage-changes.ts";
 import type { ComposedStage } from "../../../../src/core/plan/rotation/stage-drafts.ts";
 import { type BeginRequest, beginRotation } from "../../../../src/core/plan/rotation/start.ts";
 import type { Facts } from "../../../../src/core/policy/facts.ts";
 import { mergeFacts } from "../../../../src/core/policy/merge-facts.ts";
 import { makeKey } from "../../../../src/lab/lab-issuer.ts";
+import { type CliResult, runCli } from "../../../support/cli.ts";
 import { factsOf, nodeAt } from "../../../support/control-plane.ts";
+import { freshFolder } from "../../../support/fixtures.ts";
 
 export interface TreeState {
   readonly facts: Facts;
@@ -44,6 +47,28 @@ export interface TreeRotation {
   next(): Promise<string>;
   /** Applies a stage to all nodes but `offline`. Only the first stage gets the new keys. */
   run(stage: ComposedStage, offline?: string): Promise<StageChanges>;
+}
+
+/** Runs a command with a cluster file that lists the trees. */
+export async function runOnTrees(roots: readonly string[], ...args: readonly string[]): Promise<CliResult> {
+  const directory = freshFolder();
+  const nodes = [...(await readTrees(roots)).roots].map(([name, root]) => ({ name, root }));
+  const file = join(directory, "cluster.yaml");
+  writeFileSync(file, JSON.stringify({ apiVersion: "perennial/v1", kind: "Cluster", name: "test", nodes }));
+  return runCli([...args, "-f", file, "--state-dir", join(directory, "state")], { now: Date.now() });
+}
+
+/** Runs the stages up to the pause, and renews the client and serving certificates together. */
+export async function runToPause(roots: readonly string[], rotation: TreeRotation): Promise<void> {
+  for (const stage of ["trust", "signer"] as const) await rotation.run(stage);
+  const leaves = listOldLeaves((await readTrees(roots)).facts, rotation.record);
+  // On the command line, the path of a copy would select it as a separate certificate.
+  const names = leaves.flatMap(({ slot: { slot }, isRenewable }) =>
+    isRenewable && slot.management !== "copy" ? slot.id : [],
+  );
+  const { code, out, err } = await runOnTrees(roots, "renew", ...names, "--yes");
+  expect(code, out + err).toBe(0);
+  if (rotation.record.revokesNow) await rotation.run("distrust");
 }
 
 export async function beginOnTrees(

@@ -11,7 +11,7 @@ import {
   copyFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { rotatedKeyNames } from "../../../../src/core/model/key-rotation.ts";
 import { commonName, parseName } from "../../../../src/core/pki/names.ts";
 import {
@@ -283,11 +283,21 @@ describe("a TOS cluster", () => {
       writeFileSync(join(top, name, "etc/hostname"), `${name}\n`);
       return join(top, name);
     });
+    const first = await readTrees(roots);
+    const { notAfter } = first.facts.authorities.get("tos1/etcd-ca")!.signing!;
+    // An expired CA cannot cross-sign.
+    const clock = vi.spyOn(Date, "now").mockReturnValue(notAfter - 30 * day);
+    onTestFinished(() => clock.mockRestore());
     const before = snapshotTree(top);
     const rotation = await beginOnTrees(roots, ["etcd-ca"]);
     const trust = await rotation.run("trust");
     expect(trust.readers).toContain("tos2/etcd-server");
-    for (const stage of ["signer", "distrust", "close"] as const) await rotation.run(stage);
+    const served = new Set(roots.map((root) => read(join(root, "srv/kubernetes/etcd.pem"))));
+    expect([...served]).toEqual([expect.stringContaining(rotation.record.keys[0]!.crossPem!)]);
+    for (const stage of ["signer", "distrust"] as const) await rotation.run(stage);
+    const close = await rotation.run("close");
+    expect(close.restarts).toContainEqual({ node: "tos2", consumer: "etcd" });
+    expect(close.readers).toContain("tos2/etcd-server");
     const after = snapshotTree(top);
     expect(Object.keys(after)).toEqual(Object.keys(before));
     const changed = Object.keys(after).filter((path) => after[path] !== before[path]);

@@ -100,6 +100,15 @@ token_secrets_work() {
   done
 }
 
+# has_no_chain HOST CERTIFICATE [PORT]: the cross-signed certificate does not contain the old key, so lacks_key misses it.
+has_no_chain() {
+  local count
+  [ "$(grep -c 'BEGIN CERTIFICATE' "$(stored "$1" "$2")")" = 1 ] || fail "$1: $2 has a chain" || return 1
+  [ -n "${3:-}" ] || return 0
+  count=$(on "$1" timeout 5 openssl s_client -showcerts -connect "$1:$3" 2>/dev/null | grep -c 'BEGIN CERTIFICATE') || true
+  [ "$count" = 1 ] || fail "$1:$3 presents $count certificates"
+}
+
 prove_rotation() {
   local modulus servers="HOST:6443/api 127.0.0.1:10257/metrics"
   modulus=$(openssl rsa -noout -modulus -in "$(marked m1 "$(key_path "$1").key")" | cut -d= -f2)
@@ -108,6 +117,8 @@ prove_rotation() {
   check "$1: no ConfigMap, Secret or caBundle contains the old key" api_lacks_key "$modulus"
   case $1 in
     ca)
+      # Kubernetes 1.20 reloads its certificate once a minute.
+      check "ca: the cross-signed certificate is gone" retry 70 each "$CONTROL" has_no_chain apiserver.crt 6443
       issue_probes ca /O=system:masters/CN=admin
       check "ca: API servers, controller-managers and schedulers reject an old administrator" \
         each "$CONTROL" rejects_old_probe "$servers 127.0.0.1:10259/metrics"
@@ -116,11 +127,13 @@ prove_rotation() {
       check "ca: running in-cluster clients do not trust the old key" each "client legacy" client_lacks_key "$modulus"
       ;;
     etcd-ca)
+      check "etcd-ca: the cross-signed certificate is gone" each "$CONTROL" has_no_chain etcd/server.crt 2379
       issue_probes etcd-ca /CN=client
       check "etcd-ca: every member rejects an old client and an old peer" \
         each "$CONTROL" rejects_old_probe "HOST:2379/version HOST:2380/version"
       ;;
     front-proxy-ca)
+      check "front-proxy-ca: the cross-signed certificate is gone" each "$CONTROL" has_no_chain front-proxy-client.crt
       issue_probes front-proxy-ca /CN=front-proxy-client
       check "front-proxy-ca: API servers, controller-managers and the aggregated API reject an old proxy" \
         each "$CONTROL" rejects_old_probe "$servers 10.96.0.20:443/apis/rig.example/v1" 'X-Remote-User: admin\r\nX-Remote-Group: system:masters\r\n'
