@@ -73,6 +73,25 @@ export function adoptNamed(facts: Facts, ids: readonly string[]): Facts {
   return adopted.length === 0 ? facts : withSlots(facts, new Map(adopted.map((one) => [one.slot.id, one])));
 }
 
+/**
+ * Makes the serving certificates that kubelets requested from the API renewable, like their client certificates. Only a key
+ * rotation does this, because a kubelet requests the next certificate only when the current one is close to expiry.
+ */
+export function adoptKubeletServing(facts: Facts): Facts {
+  const requested = [...facts.slots.values()].filter(({ slot }) => slot.isRotatedByKubelet);
+  if (requested.length === 0) return facts;
+  // A worker controls its own CA file, which therefore is no evidence of the certificate's names.
+  const workers = new Set(facts.inventory.nodes.flatMap(({ node, isWorker }) => (isWorker ? node : [])));
+  const signers = findSigners(facts).filter(({ authority }) => !workers.has(authority.node));
+  const adopted = requested
+    .flatMap((candidate) => adoptBySigner(candidate, signers) ?? [])
+    .map(({ slot: { keepsValidity: _, ...slot }, ...found }): SlotFacts => ({
+      ...found,
+      slot: { ...slot, management: "kubelet" },
+    }));
+  return withSlots(facts, new Map(adopted.map((one) => [one.slot.id, one])));
+}
+
 function withSlots(facts: Facts, adopted: ReadonlyMap<string, SlotFacts>): Facts {
   const nodes = facts.inventory.nodes.map((node) => ({
     ...node,

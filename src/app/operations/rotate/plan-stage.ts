@@ -14,6 +14,7 @@ import { listOldLeaves } from "../../../core/plan/rotation/progress.ts";
 import { composeStage } from "../../../core/plan/rotation/stage-changes.ts";
 import { planSuppliedStage } from "../../../core/plan/rotation/stage-plan.ts";
 import { listOutageRestarts } from "../../../core/plan/rotation/stage-restarts.ts";
+import { adoptKubeletServing } from "../../../core/policy/adoption.ts";
 import { checkConfiguredLifetime, frameOf, planFrom, type PlanRequest, workersOf } from "../../plan/plan.ts";
 import type { RotateOptions } from "./request.ts";
 import { type Snapshot, stageRequest } from "./snapshot.ts";
@@ -76,7 +77,11 @@ async function draftStage(
     const request = { ...asked.request, names };
     const forced = isDown ? listOutageRestarts(facts, record) : missedRestarts;
     const marked = {
-      ...(await planFrom(session, { ...asked, request, forced, isDown }, snapshot)),
+      ...(await planFrom(
+        session,
+        { ...asked, request, forced, isDown },
+        { ...snapshot, facts: adoptKubeletServing(facts) },
+      )),
       rotation: mark,
     };
     return { plan: { ...marked, digest: digestOfPlan(marked) }, supplied: new Map() };

@@ -28,6 +28,8 @@ export function listExpiredLeaves(facts: Facts, record: RotationRecord): readonl
   return listOldLeaves(facts, record).flatMap(({ slot: { slot, certificate }, key, stage, isRenewable }) =>
     isRenewable &&
     slot.management !== "copy" &&
+    // No component needs this certificate to start, and `renew` cannot replace it.
+    slot.isRotatedByKubelet !== true &&
     certificate.state === "present" &&
     isExpired(certificate.value.leaf, facts.at)
       ? [{ id: slot.id, key, stage, isOfServer: ofServers.has(slot.id) }]

@@ -11,6 +11,7 @@ import type {
 import { extendedKeyUsages } from "../../pki/extensions.ts";
 import { type PrivateKey, readPrivateKey } from "../../pki/keys.ts";
 import { isSignedBy, keyMatches } from "../../pki/verify.ts";
+import { adoptKubeletServing } from "../../policy/adoption.ts";
 import type { Facts, SlotFacts } from "../../policy/facts.ts";
 import { findOriginalSlot } from "../../policy/originals.ts";
 import { type KeyAge, parseCa } from "./bundle.ts";
@@ -66,7 +67,8 @@ export function findPrivateKey(
   return null;
 }
 
-export function listOldLeaves(facts: Facts, record: RotationRecord): OldLeaf[] {
+export function listOldLeaves(stored: Facts, record: RotationRecord): OldLeaf[] {
+  const facts = adoptKubeletServing(stored);
   return record.keys
     .filter(({ name }) => name !== "sa")
     .flatMap((key) => {
@@ -77,7 +79,9 @@ export function listOldLeaves(facts: Facts, record: RotationRecord): OldLeaf[] {
         const isCa = keyMatches(leaf, old.spkiDer) || keyMatches(leaf, added.spkiDer);
         if (isCa || !isSignedBy(leaf, old)) return [];
         const usages = extendedKeyUsages(leaf)?.usages ?? slot.slot.expected.usages;
-        const stage = usages.includes("serverAuth") ? "servers" : "clients";
+        // `clients` restarts the kubelet anyway. Without a cross-signed chain, its clients must trust the new CA first.
+        const isEarly = slot.slot.isRotatedByKubelet === true && key.crossPem !== undefined;
+        const stage = usages.includes("serverAuth") && !isEarly ? "servers" : "clients";
         return [{ slot, key: key.name, stage, isRenewable: canRenew(facts, slot) }];
       });
     });
