@@ -3,6 +3,7 @@ import { assertNever } from "../core/model/errors.ts";
 import type { RunEvent } from "../core/model/event.ts";
 import type { PhaseId } from "../core/model/plan.ts";
 import type { RepairEvent } from "../core/model/repair-event.ts";
+import { availabilityLine } from "./availability-text.ts";
 import { safeData, safeText } from "./escape.ts";
 import { withoutStore } from "./file-address.ts";
 import type { Language } from "./language.ts";
@@ -142,6 +143,9 @@ function linesOf(
       return [...finished(), ...labelled("gate", live.gate(event.demand, event.members))];
     case "nodes-ready":
       return [...finished(), ...labelled("ready", live.ready(event.count))];
+    case "pods-awaited":
+    case "availability-warning":
+      return labelled("restart", availabilityLine(event, lang));
     case "worker-failed":
       return labelled("workers", live.workerFailed(event.node, event.code, event.outcome));
     case "leader-moved":
@@ -231,6 +235,8 @@ function after(state: State, event: RunEvent): State {
     case "leading":
     case "live-proved":
     case "gate-passed":
+    case "pods-awaited":
+    case "availability-warning":
     case "worker-failed":
     case "leader-moved":
     case "run-adopted":

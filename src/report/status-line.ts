@@ -52,6 +52,8 @@ export function reduceStatusLine(state: StatusLineState, event: RunEvent): Statu
     case "node-done":
     case "gate-passed":
     case "nodes-ready":
+    case "pods-awaited":
+    case "availability-warning":
     case "worker-failed":
     case "leader-moved":
     case "copies-missed":

@@ -69,7 +69,11 @@ function toyPlace(toy: Toy): Place {
       },
       probes: { served: async () => toy.loaded, checkHealth: async () => null },
       etcd: { checkHealth: none, snapshot: none, readStatus: none, moveLeader: none, coldCopy: none },
-      api: { writeFailure: async () => null, nodeReports: async () => ({ nodes: [] }) },
+      api: {
+        writeFailure: async () => null,
+        nodeReports: async () => ({ nodes: [] }),
+        availability: async () => ({ nodes: [], groups: [] }),
+      },
       timer: { elapsedMs: () => performance.now(), sleep: async () => {} },
     }),
   };

@@ -131,7 +131,11 @@ function liveOver(root: string, apiserver: () => ServedFacts): LiveNodePorts {
       readStatus: async () => ({ unreachable: "not asked" }),
       moveLeader: async () => {},
     },
-    api: { writeFailure: async () => null, nodeReports: async () => ({ nodes: [] }) },
+    api: {
+      writeFailure: async () => null,
+      nodeReports: async () => ({ nodes: [] }),
+      availability: async () => ({ nodes: [], groups: [] }),
+    },
     timer: {
       elapsedMs: () => elapsed,
       sleep: async (ms) => {

@@ -126,7 +126,8 @@ describe("a kubelet serving certificate from a CSR", () => {
     const { root, worker, record, readFacts } = await startRotation();
     await addServing(worker, authorityIn(root, "ca"), expired.notAfter);
     const facts = await readFacts();
-    const unchained = { ...record, keys: record.keys.map(({ crossPem: _, ...key }) => key) };
+    const { crossPem: _, ...key } = record.keys[0]!;
+    const unchained = { ...record, keys: [key] };
     const found = listOldLeaves(facts, unchained).find(({ slot }) => slot.slot.id === "w1/kubelet-server");
     expect(found).toMatchObject({ stage: "servers", isRenewable: true });
     expect(listExpiredLeaves(facts, record)).toEqual([]);

@@ -32,6 +32,22 @@ export function testProductionCluster({ layout, leaves, cas }: ProductionLayout)
     await cluster.prove();
   });
 
+  it("loses no request while a renewal and its rollback restart all kubelets", onAllPlatforms, async () => {
+    const cluster = await getCluster();
+    const enter = await initOnM1(cluster);
+
+    for (const command of ["renew kubelet-client", "rollback"]) {
+      const events = await cluster.exec(
+        "m1",
+        `${enter} && perennial ${command} -f cluster.yaml --yes -o json 2>&1`,
+      );
+      expect(events).toContain("pods-awaited");
+      expect(events).not.toContain("pods-not-ready");
+    }
+
+    await cluster.prove();
+  });
+
   it("gets its expiring CAs renewed by the advised commands", onAllPlatforms, async () => {
     const cluster = await getCluster();
     await cluster.expire("-soon", "-ca");

@@ -259,6 +259,7 @@ export class MemoryLive {
         },
         // A single node has no other nodes to wait for.
         nodeReports: async () => ({ nodes: [] }),
+        availability: async () => ({ nodes: [], groups: [] }),
         ...(this.leadsAfterMs === null
           ? {}
           : {

@@ -9,7 +9,7 @@ import type { NodeReport } from "../../src/core/model/readiness.ts";
 import type { RunEvent } from "../../src/engine/run/events.ts";
 import type { Failpoint } from "../../src/engine/failpoints.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
-import type { LiveNodePorts } from "../../src/engine/ports/live.ts";
+import type { ApiServer, AvailabilityRequest, LiveNodePorts } from "../../src/engine/ports/live.ts";
 import type { StateDirectory } from "../../src/engine/ports/state.ts";
 import type { WritableStore } from "../../src/engine/ports/store.ts";
 import type { MemoryLive } from "./memory-live.ts";
@@ -36,6 +36,10 @@ export class ManyWorld {
   quorumLosses = 0;
   /** Modifies the status that a member reports. */
   twist: (status: MemberStatus, node: string) => MemberStatus = (status) => status;
+  availability: (request: AvailabilityRequest) => Awaited<ReturnType<ApiServer["availability"]>> = () => ({
+    nodes: [],
+    groups: [],
+  });
   private readonly alive = new Set<number>();
   private readonly beats = new Map<string, string>();
   private nextPid = 500;
@@ -235,6 +239,10 @@ export class ManyWorld {
       },
       api: {
         ...base.api,
+        availability: async (request) => {
+          guard();
+          return this.availability(request);
+        },
         nodeReports: async ({ name }) => {
           guard();
           if (!this.live(node).isWell("kube-apiserver")) return { failure: "ECONNREFUSED" };

@@ -1,6 +1,7 @@
 // Progress events of a run. They are shown to the user, or printed as JSON with `-o json`.
 import type { NodeName } from "./address.ts";
 import type { ObjectRef } from "./api-object.ts";
+import type { AvailabilityWarning } from "./availability.ts";
 import type { Workload } from "./ca-copies.ts";
 import type { ReasonOrText } from "./reason.ts";
 import type { Stage } from "./stage.ts";
@@ -44,6 +45,9 @@ export type RunEvent =
       readonly members: number;
     }
   | { readonly type: "nodes-ready"; readonly step: string; readonly count: ReadyCount }
+  /** The run waits until the pods of restarted kubelets are ready endpoints again. */
+  | { readonly type: "pods-awaited"; readonly nodes: readonly NodeName[]; readonly pods: number }
+  | { readonly type: "availability-warning"; readonly warning: AvailabilityWarning }
   /** A worker failed. The other workers of its batch continue. */
   | {
       readonly type: "worker-failed";

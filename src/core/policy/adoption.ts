@@ -85,10 +85,10 @@ export function adoptKubeletServing(facts: Facts): Facts {
   const signers = findSigners(facts).filter(({ authority }) => !workers.has(authority.node));
   const adopted = requested
     .flatMap((candidate) => adoptBySigner(candidate, signers) ?? [])
-    .map(({ slot: { keepsValidity: _, ...slot }, ...found }): SlotFacts => ({
-      ...found,
-      slot: { ...slot, management: "kubelet" },
-    }));
+    .map((found): SlotFacts => {
+      const { keepsValidity: _, ...slot } = found.slot;
+      return { ...found, slot: { ...slot, management: "kubelet" } };
+    });
   return withSlots(facts, new Map(adopted.map((one) => [one.slot.id, one])));
 }
 

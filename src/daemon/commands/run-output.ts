@@ -46,6 +46,8 @@ const eventTypes: Readonly<Record<RunEvent["type"], true>> = {
   "node-done": true,
   "gate-passed": true,
   "nodes-ready": true,
+  "pods-awaited": true,
+  "availability-warning": true,
   "worker-failed": true,
   "leader-moved": true,
   "run-adopted": true,

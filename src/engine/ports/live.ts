@@ -1,5 +1,6 @@
 // The engine's interfaces to a running node: its processes, served certificates, etcd member and API server. Runs that only change
 // files do not use them.
+import type { Availability } from "../../core/model/availability.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import type { Endpoint, ServedFacts } from "../../core/model/live.ts";
 import type { MemberReading } from "../../core/model/quorum.ts";
@@ -121,6 +122,11 @@ export interface ApiServer {
     request: NodeReportsRequest,
     signal?: AbortSignal,
   ): Promise<{ readonly nodes: readonly NodeReport[] } | { readonly failure: ReasonOrText }>;
+  /** Returns the pods of some nodes, and the Services and disruption budgets of those pods. */
+  availability(
+    request: AvailabilityRequest,
+    signal?: AbortSignal,
+  ): Promise<Availability | { readonly failure: ReasonOrText }>;
   /** Returns the leader leases of the given components, omitting those without one. Absent if no API server can be queried. */
   leases?(
     request: LeasesRequest,
@@ -133,6 +139,12 @@ export interface ApiServer {
     request: Omit<WriteCheckRequest, "name"> & { readonly node: NodeName },
     signal?: AbortSignal,
   ): Promise<boolean>;
+}
+
+export interface AvailabilityRequest extends Omit<WriteCheckRequest, "name"> {
+  readonly nodes: readonly NodeName[];
+  /** With `pods`, the result has no groups. */
+  readonly scope: "pods" | "groups";
 }
 
 export interface LeaseRelease extends Omit<WriteCheckRequest, "name"> {

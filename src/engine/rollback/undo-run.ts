@@ -22,6 +22,8 @@ import { checkStageUndo, type UndoneStages, undoStages } from "./undo-stages.ts"
 import { updateCopies } from "../journal/update-copies.ts";
 import { loadStepHandler } from "../steps/handlers.ts";
 import type { PreparedUndo, UndoCause } from "../steps/step-handler.ts";
+import { mapInParallel } from "../run/batches.ts";
+import { inKubeletBatches } from "../run/kubelets/in-batches.ts";
 
 export interface UndoReport {
   /** Addresses (`formatAddress`) of the restored objects. */
@@ -159,13 +161,15 @@ async function undoRoll(context: RunContext, undos: readonly GroupUndo[]): Promi
   for (const node of lastBegunFirst(context, undos)) {
     checkSignal(context);
     const own = undos.filter(({ group }) => nodeOfGroup(context, group) === node);
-    if (isTouched(context, node) && context.ports.live) {
-      await context.ports.failpoints.hit("rollback.before-node");
-      await guardUndo(context, node);
-    }
-    for (const { undo } of own.toReversed()) await undo.run();
-    for (const { undo } of own) await undo.afterRestore?.();
-    await updateCopies(context);
+    await undoInBatches(context, [node], async () => {
+      if (isTouched(context, node) && context.ports.live) {
+        await context.ports.failpoints.hit("rollback.before-node");
+        await guardUndo(context, node);
+      }
+      for (const { undo } of own.toReversed()) await undo.run();
+      for (const { undo } of own) await undo.afterRestore?.();
+      await updateCopies(context);
+    });
   }
 }
 
@@ -174,19 +178,28 @@ async function undoSideBySide(
   undos: readonly GroupUndo[],
 ): Promise<readonly RestartFailure[]> {
   const nodes = [...new Set(undos.map(({ group }) => nodeOfGroup(context, group)))];
-  const outcomes = await Promise.allSettled(
-    nodes.map(async (node) => {
-      const own = undos.filter(({ group }) => nodeOfGroup(context, group) === node);
-      for (const { undo } of own.toReversed()) await undo.run();
-      const failures: RestartFailure[] = [];
-      for (const { undo } of own) failures.push(...(await restarted(undo)));
-      return failures;
-    }),
-  );
-  return outcomes.flatMap((end) => {
-    if (end.status === "rejected") throw end.reason;
-    return end.value;
+  const failures: RestartFailure[] = [];
+  const undoOne = async (node: NodeName): Promise<readonly RestartFailure[]> => {
+    const own = undos.filter(({ group }) => nodeOfGroup(context, group) === node);
+    for (const { undo } of own.toReversed()) await undo.run();
+    const failed: RestartFailure[] = [];
+    for (const { undo } of own) failed.push(...(await restarted(undo)));
+    return failed;
+  };
+  await undoInBatches(context, nodes, async (batch) => {
+    failures.push(...(await mapInParallel(batch, undoOne)).flat());
   });
+  return failures;
+}
+
+/** Paces the nodes that the run has changed. An adopted journal may not record all of them. */
+function undoInBatches(
+  context: RunContext,
+  nodes: readonly NodeName[],
+  undo: (batch: readonly NodeName[]) => Promise<void>,
+): Promise<void> {
+  const { adopted } = currentRunView(context);
+  return inKubeletBatches(context, nodes, undo, (node) => adopted || isTouched(context, node));
 }
 
 async function restarted(undo: PreparedUndo): Promise<readonly RestartFailure[]> {

@@ -15,6 +15,8 @@ import type { DriveMode } from "../steps/step-handler.ts";
 import { findStepInProgress, findFailedStep } from "./failed-step.ts";
 import { plannedEtcdMembers, readMembers } from "../steps/processes/members.ts";
 import { isNodeDone, isTouched } from "../journal/node-progress.ts";
+import { mapInParallel } from "./batches.ts";
+import { inKubeletBatches, preparePacing } from "./kubelets/in-batches.ts";
 import { groupSteps } from "./phases.ts";
 import { asAppError, withCause } from "./run-result.ts";
 import { checkSignal, type RunContext, currentRunView } from "./run-context.ts";
@@ -30,12 +32,15 @@ type RollNode = Phase["nodes"][number];
  *   node; `interrupted`, `lock-lost`
  */
 export async function roll(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {
+  await preparePacing(context);
   for (const each of await inOrder(context, phase.nodes)) {
     checkSignal(context);
-    context.emit({ type: "node-started", node: each.node });
-    await rollOne(context, { phase, each, mode });
-    await updateCopies(context);
-    reportNodeDone(context, each.node);
+    await inKubeletBatches(context, [each.node], async () => {
+      context.emit({ type: "node-started", node: each.node });
+      await rollOne(context, { phase, each, mode });
+      await updateCopies(context);
+      reportNodeDone(context, each.node);
+    });
   }
 }
 
@@ -109,18 +114,20 @@ function isCausedByOtherNodes(context: RunContext, { node, error }: Failure): bo
 }
 
 /**
- * Processes one batch of workers in parallel.
+ * Processes one planned batch of workers, as many in parallel as their Services and disruption budgets allow.
  * @throws AppError `workers-failed` if more fail than the plan tolerates; `interrupted`, `lock-lost`
  */
 export async function runWorkerBatch(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {
   checkSignal(context);
   const busy = phase.nodes.filter((each) => !isNodeDone(context, each));
-  const outcomes = await Promise.allSettled(busy.map((each) => workOne(context, { phase, each, mode })));
-  // Throw only after all workers have settled: no work may continue after the run has ended.
-  for (const end of outcomes) if (end.status === "rejected") throw end.reason;
-  await updateCopies(context);
-  const { tolerated = 0 } = context.plan.nodes?.workers ?? {};
-  if (context.memory.failedWorkers.length > tolerated) throw workersFailed(context);
+  const names = busy.map(({ node }) => node);
+  await inKubeletBatches(context, names, async (batch) => {
+    const own = busy.filter(({ node }) => batch.includes(node));
+    await mapInParallel(own, (each) => workOne(context, { phase, each, mode }));
+    await updateCopies(context);
+    const { tolerated = 0 } = context.plan.nodes?.workers ?? {};
+    if (context.memory.failedWorkers.length > tolerated) throw workersFailed(context);
+  });
 }
 
 /**

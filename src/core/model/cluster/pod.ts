@@ -78,6 +78,9 @@ export interface Pod extends PodTemplate {
   readonly isActive: boolean;
   readonly isStatic: boolean;
   readonly isReady: boolean;
+  readonly readinessChangedAt: number | null;
+  /** The longest time that a new kubelet needs to pass the startup and readiness probes of a healthy container. */
+  readonly probeSeconds: number;
   /** The scheduler's message if the pod is unschedulable; otherwise empty. */
   readonly schedulingFailure: string;
   /** Init containers come first. */

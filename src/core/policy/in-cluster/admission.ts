@@ -77,7 +77,10 @@ function matchesRule(rule: AdmissionSettings["rules"][number], request: Admissio
   );
 }
 
-function matchesSelector({ matchLabels, matchExpressions }: LabelSelector, labels: Labels | null): boolean {
+export function matchesSelector(
+  { matchLabels, matchExpressions }: LabelSelector,
+  labels: Labels | null,
+): boolean {
   if (labels === null) return true;
   const values = new Map(Object.entries(labels));
   return (

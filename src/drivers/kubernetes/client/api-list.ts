@@ -68,6 +68,7 @@ function fetchPage(
     ...selectorQuery(options),
     ...(pageSize > 0 && { limit: String(pageSize) }),
     ...(next !== "" && { continue: next }),
+    ...(next === "" && options.isCached === true && { resourceVersion: "0" }),
   };
   const { accept, isCompressed = false } = options;
   const headers = {

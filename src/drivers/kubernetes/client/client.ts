@@ -20,6 +20,8 @@ export interface KubeListOptions extends KubeRequestOptions {
   readonly accept?: string;
   /** Lets the server compress the pages with gzip. */
   readonly isCompressed?: boolean;
+  /** Lets the server respond from its watch cache, which can lag slightly, instead of scanning etcd. */
+  readonly isCached?: boolean;
 }
 
 export interface KubeWriteOptions extends KubeRequestOptions {

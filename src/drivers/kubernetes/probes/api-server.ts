@@ -11,6 +11,8 @@ export function openApiServer(dial?: Dial): ApiServer {
       (await import("./write-check.ts")).checkWrite({ ...request, dial }, signal),
     nodeReports: async (request, signal) =>
       (await import("./node-reports.ts")).readNodeReports({ ...request, dial }, signal),
+    availability: async (request, signal) =>
+      (await import("./availability.ts")).readAvailability({ ...request, dial }, signal),
     leases: async (request, signal) =>
       (await import("./leader-leases.ts")).readLeaderLeases({ ...request, dial }, signal),
     releaseLease: async (release, signal) =>

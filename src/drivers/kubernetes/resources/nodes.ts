@@ -11,6 +11,7 @@ const parseFields = s.parser<INode>()(
     metadata: s.object({ name: s.text, labels: s.textMap }),
     status: s.object({
       addresses: s.list(s.object({ type: s.text, address: s.text })),
+      nodeInfo: s.object({ kubeletVersion: s.text }),
       conditions: s.list(
         s.object({
           type: s.text,
@@ -28,6 +29,8 @@ export interface Node {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly addresses: readonly { readonly type: string; readonly address: string }[];
+  /** Without the leading `v`. */
+  readonly kubeletVersion: string;
   readonly isReady: boolean;
   /** The reason of the Ready condition. */
   readonly reason: string;
@@ -43,6 +46,7 @@ export function parseNode(item: unknown): Node {
   return {
     ...metadata,
     addresses: status.addresses,
+    kubeletVersion: status.nodeInfo.kubeletVersion.replace(/^v/, ""),
     isReady: ready?.status === "True",
     reason: ready?.reason ?? "",
     since: ready?.lastTransitionTime ?? null,

@@ -7,6 +7,7 @@ const projection = s.objectOrNull({ name: s.text, optional: s.flag, items });
 const probe = s.objectOrNull({
   initialDelaySeconds: s.count,
   periodSeconds: s.numberOr(10),
+  successThreshold: s.numberOr(1),
   failureThreshold: s.numberOr(3),
 });
 
@@ -101,6 +102,16 @@ export function allContainers({ initContainers, containers }: PodSpec): readonly
 /** Returns the main containers and the sidecars. */
 export function longRunningContainers({ initContainers, containers }: PodSpec): readonly ContainerSpec[] {
   return [...containers, ...initContainers.filter(({ restartPolicy }) => restartPolicy === "Always")];
+}
+
+/** A probe first runs within one period, and that run is skipped if the container does not count as started yet. */
+export function longestProbeSeconds(spec: PodSpec): number {
+  const seconds = (one: s.Parsed<typeof probe>): number =>
+    one === null ? 0 : one.periodSeconds * (one.successThreshold + 1);
+  return Math.max(
+    0,
+    ...longRunningContainers(spec).map((one) => seconds(one.startupProbe) + seconds(one.readinessProbe)),
+  );
 }
 
 export function isPersistent(one: Volume): boolean {

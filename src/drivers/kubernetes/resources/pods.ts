@@ -8,8 +8,8 @@ import {
   type KubeRequestOptions,
   refusalStatus,
 } from "../client/client.ts";
-import { allContainers, listVolumeObjects, podSpec } from "./pod-spec.ts";
 import { findMarks, toPodTemplate, findObjects } from "./pod-template.ts";
+import { allContainers, listVolumeObjects, longestProbeSeconds, podSpec } from "./pod-spec.ts";
 import { findRestartRisks } from "./restart-risks.ts";
 import * as s from "./schema.ts";
 
@@ -37,7 +37,7 @@ export const parsePodFields = s.parser<IPod>()(
     spec: podSpec,
     status: s.object({
       phase: s.text,
-      conditions: s.conditions,
+      conditions: s.list(s.object({ ...s.conditionFields, lastTransitionTime: s.time })),
       initContainerStatuses: statuses,
       containerStatuses: statuses,
     }),
@@ -71,6 +71,8 @@ export function parsePodWithTokens(item: unknown, tokens: ReadonlySet<string>): 
     isActive,
     isStatic: "kubernetes.io/config.mirror" in metadata.annotations,
     isReady: status.conditions.some((one) => one.type === "Ready" && one.status === "True"),
+    readinessChangedAt: status.conditions.find(({ type }) => type === "Ready")?.lastTransitionTime ?? null,
+    probeSeconds: longestProbeSeconds(spec),
     schedulingFailure: isActive && scheduled?.reason === "Unschedulable" ? scheduled.message : "",
     containers,
     namedPorts: [...spec.containers, ...spec.initContainers]

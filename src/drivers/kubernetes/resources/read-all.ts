@@ -16,6 +16,23 @@ export async function readAll<T>(
   return [...found.values()];
 }
 
+/** Lists a collection in version `v1`, or in `v1beta1` if the server is too old for that. */
+export async function readStableOrBeta<T>(
+  client: KubeClient,
+  { group, namespace, resource }: Readonly<Record<"group" | "namespace" | "resource", string>>,
+  parse: (item: Json) => T,
+  options: KubeListOptions,
+): Promise<readonly T[]> {
+  const read = (version: string): Promise<readonly T[]> =>
+    readAll(
+      client,
+      `/apis/${group}/${version}/namespaces/${encodeURIComponent(namespace)}/${resource}`,
+      parse,
+      options,
+    );
+  return (await read("v1").catch(ignoreNotFound)) ?? read("v1beta1");
+}
+
 /** Returns the UID of an unparsed object, or the object itself if it has none. */
 export function identify(item: Json): unknown {
   return (item["metadata"] as Json | null | undefined)?.["uid"] ?? item;

@@ -91,7 +91,8 @@ export const managedMetadata = object({
 /** Metadata of which only the name is needed. */
 export const objectName = object({ namespace: text, name: text });
 
-export const conditions = list(object({ type: text, status: text, reason: text, message: text }));
+export const conditionFields = { type: text, status: text, reason: text, message: text };
+export const conditions = list(object(conditionFields));
 
 export const labelSelectorFields = {
   matchLabels: textMap,

@@ -1,9 +1,11 @@
 // Calls a node's API server as its administrator, with the kubeconfig as it is stored at that moment.
 import { parseAddress } from "../../../core/model/address.ts";
-import type { VerifyLiveStep } from "../../../core/model/live-step.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import type { ApiAccess, VerifyLiveStep } from "../../../core/model/live-step.ts";
+import { makeReason, type ReasonOrText } from "../../../core/model/reason.ts";
 import { allSteps } from "../../../core/plan/steps.ts";
-import type { WriteCheckRequest } from "../../ports/live.ts";
-import { nodeOf, type RunContext } from "../../run/run-context.ts";
+import type { ApiServer, WriteCheckRequest } from "../../ports/live.ts";
+import { livePortsForNode, nodeOf, type RunContext } from "../../run/run-context.ts";
 
 export type AdminAccess = NonNullable<VerifyLiveStep["api"]>;
 export type AdminLogin = Omit<WriteCheckRequest, "name">;
@@ -34,5 +36,23 @@ export async function asAdmin<T>(
     return await call({ kubeconfig, user, endpoint });
   } finally {
     kubeconfig.fill(0);
+  }
+}
+
+/** Queries one API server as its administrator. An unreachable node is returned as a failure, because another may respond. */
+export async function queryAsAdmin<T>(
+  context: RunContext,
+  access: ApiAccess,
+  query: (api: ApiServer, login: AdminLogin) => Promise<T>,
+): Promise<T | { readonly failure: ReasonOrText }> {
+  try {
+    const response = await asAdmin(context, access, (login) =>
+      query(livePortsForNode(context, access.node).api, login),
+    );
+    return response ?? { failure: makeReason("{} is not there", access.kubeconfig) };
+  } catch (error) {
+    if (isAppError(error) && error.code !== "interrupted" && error.code !== "lock-lost")
+      return { failure: error.code };
+    throw error;
   }
 }

@@ -2,21 +2,20 @@
 //
 // A node counts if it is Ready and has sent a heartbeat since the first poll, so the step never passes on old status. It passes
 // when all nodes count, or when enough do after the settle time. Otherwise it fails at the timeout.
-import { AppError, isAppError } from "../../../core/model/errors.ts";
-import type { ApiAccess, ReadyStep } from "../../../core/model/live-step.ts";
-import type { NodeReport, Readiness, ReadyCount } from "../../../core/model/readiness.ts";
+import { AppError } from "../../../core/model/errors.ts";
+import type { ReadyStep } from "../../../core/model/live-step.ts";
+import type { Readiness, ReadyCount } from "../../../core/model/readiness.ts";
 import { type ReasonOrText, joinReasons, makeReason } from "../../../core/model/reason.ts";
 import { countRequiredNodes, evaluateNodeReadiness } from "../../../core/policy/readiness.ts";
 import { allSteps } from "../../../core/plan/steps.ts";
 import {
   checkSignal,
   livePortsForStep,
-  livePortsForNode,
   nodeOf,
   type RunContext,
   currentRunView,
 } from "../../run/run-context.ts";
-import { asAdmin } from "./admin-api.ts";
+import { queryAsAdmin } from "./admin-api.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";
 
 /** Each poll lists all nodes, so large clusters are polled less often. */
@@ -131,8 +130,11 @@ async function pollReadiness(
   first: Map<string, string>,
 ): Promise<ReadinessPoll> {
   const problems: ReasonOrText[] = [];
+  const node = step.of === "node" ? nodeOf(context, step.id) : null;
   for (const api of step.apis) {
-    const response = await queryNodes(context, step, api);
+    const response = await queryAsAdmin(context, api, (server, login) =>
+      server.nodeReports({ ...login, name: node }, context.signal),
+    );
     if ("failure" in response) {
       problems.push(makeReason("{}: {}", api.node, response.failure));
       continue;
@@ -154,21 +156,4 @@ function withMissing(
 ): Readiness {
   if (step.of === "cluster" || reported.length + silent.length > 0) return { ready: reported, silent };
   return { ready: reported, silent: [{ node: nodeOf(context, step.id), why: "no-such-node", reason: "" }] };
-}
-
-type QueryResult = { readonly nodes: readonly NodeReport[] } | { readonly failure: ReasonOrText };
-
-async function queryNodes(context: RunContext, step: ReadyStep, api: ApiAccess): Promise<QueryResult> {
-  const name = step.of === "node" ? nodeOf(context, step.id) : null;
-  try {
-    const response = await asAdmin(context, api, (login) =>
-      livePortsForNode(context, api.node).api.nodeReports({ ...login, name }, context.signal),
-    );
-    return response ?? { failure: makeReason("{} is not there", api.kubeconfig) };
-  } catch (error) {
-    // If this node is unreachable, the next API server may still respond.
-    if (isAppError(error) && error.code !== "interrupted" && error.code !== "lock-lost")
-      return { failure: error.code };
-    throw error;
-  }
 }

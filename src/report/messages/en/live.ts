@@ -5,6 +5,7 @@ import type { ReadyCount } from "../../../core/model/readiness.ts";
 import { formatDate } from "../../time.ts";
 import { silentEn } from "../readiness.ts";
 import type { MessagesOf } from "../types.ts";
+import { availability } from "./availability.ts";
 
 const restartReasons: MessagesOf<RestartReason> = {
   dead: (r) => (r.state === "exited" ? "it has exited" : "it is not running"),
@@ -84,6 +85,7 @@ export const live = {
       `${ready} of ${of} nodes are Ready${least === null ? "" : `, ${least} required`}${silent.length === 0 ? "" : `; not Ready: ${silentEn(silent)}`}`,
     stillSilent: (nodes: readonly string[]) =>
       `${nodes.join(", ")} did not report Ready: if a kubelet's certificate has also expired, add its node to the cluster file with roles: [worker], and renew again with that file`,
+    availability,
     workerFailed: (node: string, code: string, outcome: NodeFailureOutcome) =>
       `${node} failed (${code}); ${taken[outcome]}`,
     leaderMoved: (from: string, to: string) => `etcd's leadership moved from ${from} to ${to}`,

@@ -3,6 +3,7 @@ import { formatDateIso as date } from "../../time.ts";
 import type { NodeFailureOutcome } from "../../../core/model/faults.ts";
 import type { live as english } from "../en/live.ts";
 import { silentZh } from "../readiness.ts";
+import { availability } from "./availability.ts";
 
 const taken: Readonly<Record<NodeFailureOutcome, string>> = {
   untouched: "该节点尚未改动",
@@ -72,6 +73,7 @@ export const live: typeof english = {
       `节点 Ready：${ready}/${of}${least === null ? "" : `（至少需要 ${least} 个）`}${silent.length === 0 ? "" : `；未就绪：${silentZh(silent)}`}`,
     stillSilent: (nodes) =>
       `${nodes.join("、")} 未上报 Ready 状态：若其 kubelet 证书也已过期，把该节点加入集群文件（roles: [worker]），再用该文件续期一次`,
+    availability,
     workerFailed: (node, code, outcome) => `${node} 失败（${code}）；${taken[outcome]}`,
     leaderMoved: (from, to) => `etcd leader 已从 ${from} 移交给 ${to}`,
     adopted: (run, from, host) =>

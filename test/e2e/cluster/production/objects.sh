@@ -93,7 +93,7 @@ policy_webhook() {
       clientConfig: {service: {name: policy, namespace: prod, path: /validate}, caBundle: $(base64 -w0 "$1")}}]"
 }
 
-# The names, the strategy and the delay at shutdown are those of kubeadm's add-on, whose Corefile needs a newer CoreDNS.
+# The names, the strategy, the anti-affinity and the delay at shutdown are those of kubeadm's add-on, whose Corefile needs a newer CoreDNS.
 coredns_objects() {
   object rbac.authorization.k8s.io/v1 ClusterRole system:coredns \
     "rules: [{apiGroups: ['', discovery.k8s.io], resources: [endpoints, endpointslices, services, pods, namespaces], verbs: [list, watch]}]"
@@ -101,6 +101,8 @@ coredns_objects() {
   object v1 ConfigMap kube-system/coredns \
     'data: {Corefile: ".:53 {\n errors\n health {\n lameduck 5s\n }\n ready\n kubernetes cluster.local\n}\n"}'
   workload Deployment kube-system/coredns "serviceAccountName: coredns, dnsPolicy: Default, priorityClassName: system-cluster-critical,
+    affinity: {podAntiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100,
+      podAffinityTerm: {labelSelector: {matchLabels: {app: coredns}}, topologyKey: kubernetes.io/hostname}}]}},
     tolerations: [{operator: Exists, effect: NoSchedule}], volumes: [{name: config, configMap: {name: coredns}}],
     containers: [{name: coredns, image: '$REGISTRY/coredns:1', command: [/coredns, -conf, /etc/coredns/Corefile],
       volumeMounts: [{name: config, mountPath: /etc/coredns}], resources: {requests: {cpu: 100m}},
