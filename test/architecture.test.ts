@@ -165,6 +165,7 @@ describe("the layering of imports", () => {
       // The findings in the output of a scan.
       "daemon/commands/scan-document.ts",
       "engine/stages/outcomes.ts",
+      "engine/steps/rotation/follow-keys.ts",
       // The skipped steps and the failure in a journal.
       "report/run-report.ts",
       "report/runs-text.ts",

@@ -2,7 +2,8 @@
 import { type Command, Option } from "commander";
 import { addStageOptions } from "./add-rotate.ts";
 import { type CommandContext, alwaysVerbose, liveCommand, output } from "./command-parts.ts";
-import type { PruneOptions, ResumeOptions, RunsOptions, RunsReportOptions } from "./commands/runs.ts";
+import type { StoredRunOptions } from "./commands/operations.ts";
+import type { PruneOptions, RunsOptions, RunsReportOptions } from "./commands/runs.ts";
 import { addOptionAliases } from "./option-aliases.ts";
 import { addClusterOption, addNodeOptions, addRunOptions } from "./options.ts";
 
@@ -22,7 +23,7 @@ export function addRuns(program: Command, { io, messages: words, done }: Command
     .addOption(new Option("-y, --yes", words.options.yes).hideHelp())
     .addOption(output(words, "table", "json"))
     .action(async (run: string | undefined, _: unknown, command: Command) => {
-      await done((await load()).runResume(run, command.optsWithGlobals<ResumeOptions>(), io));
+      await done((await load()).runResume(run, command.optsWithGlobals<StoredRunOptions>(), io));
     });
   addStageOptions(
     addRunOptions(addClusterOption(liveCommand(program, "rollback", words), words), words),
@@ -33,7 +34,7 @@ export function addRuns(program: Command, { io, messages: words, done }: Command
     .option("--break-lock-of <host:pid>", words.options.breakLockOf)
     .addOption(output(words, "table", "json"))
     .action(async (run: string, _: unknown, command: Command) => {
-      await done((await load()).runRollback(run, command.optsWithGlobals<ResumeOptions>(), io));
+      await done((await load()).runRollback(run, command.optsWithGlobals<StoredRunOptions>(), io));
     });
   const runs = program.command("runs").description(words.commands.runs);
   addClusterOption(
@@ -68,7 +69,7 @@ export function addRuns(program: Command, { io, messages: words, done }: Command
     .option("-y, --yes", words.options.yes)
     .option("--break-lock", words.options.breakLock)
     .action(async (run: string, _: unknown, command: Command) => {
-      await done((await load()).runRunsClose(run, command.optsWithGlobals<ResumeOptions>(), io));
+      await done((await load()).runRunsClose(run, command.optsWithGlobals<StoredRunOptions>(), io));
     });
   addClusterOption(addNodeOptions(runs.command("prune").description(words.sub["runs prune"]), words), words)
     .option("--keep <count>", words.options.keep, "5")

@@ -1,23 +1,20 @@
 // Prints and saves plans, and runs the sequence of showing, confirming and applying one.
+import { applySinglePlan } from "../app/operations/single-plan.ts";
 import { encodePlan } from "../core/model/encode-records.ts";
-import { applyPlan } from "../app/run/apply.ts";
 import type { Session } from "../app/session/session.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { Notice } from "../core/model/notice.ts";
 import type { Plan } from "../core/model/plan.ts";
-import { hasWork } from "../core/plan/copies/stage-plan.ts";
+import { hasWork, hasDueCertificates } from "../core/plan/copies/stage-plan.ts";
 import { findSkippedCertificates } from "../core/plan/skipped-certificates.ts";
-import { hasDueCertificates } from "../core/plan/copies/stage-plan.ts";
 import { hasChanges } from "../core/plan/steps.ts";
-import { repairVerb } from "../report/advice/commands/repair-targets.ts";
 import { type CliMessages, cliMessages } from "../report/cli-messages.ts";
 import { renderJson, renderYaml } from "../report/data-text.ts";
 import { flags } from "../report/flags.ts";
+import { operationText } from "../report/operation-text.ts";
 import { coversOneOfSeveralMembers } from "../report/plan-summary.ts";
 import { renderRunbook } from "../report/plan-runbook.ts";
-import { type PlanTextOptions, renderPlan } from "../report/plan-text.ts";
-import { renderRepairPlan } from "../report/repair-plan-text.ts";
-import { renderShortPlan } from "../report/short-plan.ts";
+import type { PlanTextOptions } from "../report/plan-text.ts";
 import { shellQuote } from "../report/shell.ts";
 import { commandLine } from "./command-line.ts";
 import { confirm, confirmClock, confirmReconstructed } from "./confirm.ts";
@@ -93,14 +90,16 @@ function planAs(plan: Plan, context: PlanOutputContext<ShownOptions>): string {
     plan,
     context,
     options.out === undefined
-      ? { next: toRunCommand(io.args, plan), ...(context.step && { step: context.step }) }
+      ? {
+          next: toRunCommand(io.args, operationText(plan, io.lang).verb),
+          ...(context.step && { step: context.step }),
+        }
       : {},
   );
 }
 
 /** Converts the arguments of a `plan` or dry run into the command that performs it. */
-function toRunCommand(args: readonly string[], { repair }: Plan): string {
-  const verb = repair === undefined ? "renew" : repairVerb(repair.targets);
+function toRunCommand(args: readonly string[], verb: string): string {
   const isOfPlan = /^--(?:dry-run|runbook|detailed-exitcode)(?:=|$)/;
   const kept = translateKubeadmArgs(args)
     .filter((word) => !isOfPlan.test(word))
@@ -120,9 +119,12 @@ export function planText(
     lang: io.lang,
     color: io.hasColor,
   };
-  if (plan.repair !== undefined) return renderRepairPlan(plan, plan.repair, { ...layout, isVerbose });
-  const render = isVerbose ? renderPlan : renderShortPlan;
-  return render(plan, { ...layout, ...runDirectories(session), targetArgs: nodeArguments(options) });
+  return operationText(plan, io.lang).plan({
+    ...layout,
+    isVerbose,
+    ...runDirectories(session),
+    targetArgs: nodeArguments(options),
+  });
 }
 
 /** Throws a plan's refusals before any text output. JSON and YAML output is printed in full before the error. */
@@ -139,8 +141,7 @@ function savePlan(
   const messages = cliMessages(io.lang);
   writeOut(path, `${JSON.stringify(encodePlan(plan), null, 2)}\n`);
   io.err(`${messages.planSaved(path, plan.digest)}\n`);
-  const suspends = plan.repair?.backends.some(({ suspended }) => suspended.length > 0) === true;
-  const args = ["apply", path, flags.approved, plan.digest, ...(suspends ? [flags.suspendWebhooks] : [])];
+  const args = ["apply", path, flags.approved, plan.digest, ...operationText(plan, io.lang).applyOptions];
   io.err(`${messages.applySaved(commandLine(args, nodeArguments(options)))}\n`);
 }
 
@@ -175,11 +176,16 @@ export async function showAndApply(
     ...previewOption,
     isOneOfSeveral: coversOneOfSeveralMembers(plan),
   };
-  await confirmClock(plan, confirmOptions);
-  await confirmReconstructed(plan, confirmOptions);
-  await confirm(messages.ask.apply, confirmOptions);
-  const result = await runWithProgress({ options, io, session }, (runOptions) =>
-    applyPlan(session, plan, { ...runOptions, keyGenerator: pregenerator }),
+  const approve = async (): Promise<void> => {
+    await confirmClock(plan, confirmOptions);
+    await confirmReconstructed(plan, confirmOptions);
+    await confirm(messages.ask.apply, confirmOptions);
+  };
+  const result = await runWithProgress({ options, io, session }, (own, pause) =>
+    applySinglePlan(session, plan, {
+      run: { ...own, keyGenerator: pregenerator },
+      approve: () => pause(approve),
+    }),
   );
   return reportRun(result, { plan, options: withAbsoluteRoot(options, session), io, printNext });
 }

@@ -8,6 +8,7 @@ import {
   repairTargetFor,
 } from "../core/model/in-cluster.ts";
 import type { Plan } from "../core/model/plan.ts";
+import type { Repair } from "../core/model/repair.ts";
 import { listRepairSteps } from "../core/plan/repair/to-plan.ts";
 import { safeText } from "../report/escape.ts";
 import { flags } from "../report/flags.ts";
@@ -84,7 +85,7 @@ export function refuseYesForCsrs(targets: readonly RepairTarget[], options: Repa
  */
 export function skipsPrompt(
   plan: Plan,
-  { isSaved, ...options }: RepairOptions & { readonly isSaved: boolean },
+  { isSaved, targets, ...options }: RepairOptions & Pick<Repair, "targets"> & { readonly isSaved: boolean },
   io: Io,
 ): boolean {
   const isYes = options.yes === true;
@@ -96,7 +97,7 @@ export function skipsPrompt(
     throw new AppError("approval-needed", { isYes, typed: typedWithoutYes(io) });
   throw isSaved
     ? new AppError("approval-needed", { isYes, typed: typedWithoutYes(io), digest: plan.digest })
-    : needsApproval(plan.repair?.targets ?? [], options, io);
+    : needsApproval(targets, options, io);
 }
 
 /** Rejects a saved plan that suspends webhooks, unless this command allows that too. @throws AppError `repair-refused` */

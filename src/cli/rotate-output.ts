@@ -5,8 +5,10 @@ import { hasOpenRotation } from "../app/operations/rotate/rotation-runs.ts";
 import type { Session } from "../app/session/session.ts";
 import { encodeError } from "../core/model/encode-records.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
-import type { RotationEvent } from "../core/model/key-rotation.ts";
-import { formatError } from "../report/error-text.ts";
+import type { RotationEvent, RotationMark } from "../core/model/key-rotation.ts";
+import { rotateKeysCommand } from "../report/advice/rotation.ts";
+import { cliMessages } from "../report/cli-messages.ts";
+import { formatError, renderError } from "../report/error-text.ts";
 import { safeText } from "../report/escape.ts";
 import { recordToJson, statusToJson } from "../report/rotation-json.ts";
 import {
@@ -16,6 +18,7 @@ import {
   previewLines,
   rotationMessages,
   statusLines,
+  backupLines,
 } from "../report/rotation-text.ts";
 import { type Tool, toolCommand } from "../report/tool-command.ts";
 import { exitCodeOfError, exitCodes } from "./exit-codes.ts";
@@ -24,7 +27,8 @@ import { parseMinReadyOption } from "./min-ready.ts";
 import { nodeArguments } from "./options.ts";
 import { planText } from "./plan-output.ts";
 import { parseStageOptions, type RotateCommandOptions } from "./rotate-options.ts";
-import { openRunDisplay, reportRun } from "./run-output.ts";
+import { formatRunError } from "./run-failure.ts";
+import { openRunDisplay, reportRun, type PauseDisplay, runResultToJson } from "./run-output.ts";
 import { writeNewFile } from "./write-out.ts";
 
 export interface RotationContext {
@@ -42,7 +46,11 @@ export function toolFor({ options }: Pick<RotationContext, "options">): Tool {
 }
 
 /** Prints `lines`, or with `-o json` prints `data` as one line. */
-export function print({ options, io }: RotationContext, lines: readonly string[], data?: object): void {
+export function print(
+  { options, io }: Pick<RotationContext, "options" | "io">,
+  lines: readonly string[],
+  data?: object,
+): void {
   if (options.output !== "json") io.out(lines.map((line) => `${line}\n`).join(""));
   else if (data !== undefined) io.out(`${JSON.stringify(data)}\n`);
 }
@@ -56,9 +64,6 @@ export function printPreview(preview: RotationPreview, context: RotationContext)
   if (options.output === "json" && options.yes !== true && io.isInteractive) io.err(`${lines.join("\n")}\n`);
 }
 
-/** Runs `prompt` while the status line is hidden, because that would overwrite the question. */
-export type PauseDisplay = (prompt: () => Promise<void>) => Promise<void>;
-
 /**
  * Runs `action` with a progress display, and returns the exit code that `report` chooses for its result. An error after the first
  * stage has started is printed here, because the advice of most errors assumes that nothing has changed.
@@ -71,27 +76,20 @@ export async function runStages<T>(
   const { options, io, retry, forward } = context;
   const stageOptions = parseStageOptions(options);
   const overrides = parseMinReadyOption(options);
-  const progress = { display: openRunDisplay(context, "rotate"), hasStarted: false };
+  const display = openRunDisplay(context, "rotate");
+  const progress = { hasStarted: false };
   const onEvent = (event: RotationEvent): void => {
     progress.hasStarted = true;
-    // A display counts the steps of one run, and its status line must not be overwritten.
-    progress.display.close();
-    const line = eventLine(event, io.lang);
-    print(context, line === null ? [] : [line], { ...event, type: `rotation-${event.type}`, at: io.now() });
-    progress.display = openRunDisplay(context, "rotate");
+    // With --verbose, the run itself prints each object and workload.
+    const line = options.verbose === true && "name" in event ? null : eventLine(event, io.lang);
+    display.print(() =>
+      print(context, line === null ? [] : [line], { ...event, type: `rotation-${event.type}`, at: io.now() }),
+    );
   };
-  const pauseDisplay: PauseDisplay = async (prompt) => {
-    progress.display.close();
-    await prompt();
-    progress.display = openRunDisplay(context, "rotate");
-  };
-  const run = { ...progress.display.runOptions, ...overrides };
-  run.onEvent = (event) => progress.display.runOptions.onEvent?.(event);
+  const run = { ...display.runOptions, ...overrides };
   let result: T;
   try {
-    result = await action({ ...stageOptions, run, onEvent }, pauseDisplay).finally(() =>
-      progress.display.close(),
-    );
+    result = await action({ ...stageOptions, run, onEvent }, display.pause).finally(() => display.close());
   } catch (error) {
     if (isAppError(error, "rotation-refused"))
       throw new AppError(
@@ -162,4 +160,46 @@ export async function writeKubeconfig(context: RotationContext): Promise<void> {
     bytes.fill(0);
   }
   print(context, [rotationMessages(io.lang).kubeconfigSaved(safeText(path))]);
+}
+
+/** Prints the result of `resume`. `resumed` marks the run that it has ended, if any. */
+export async function reportResumedRotation(
+  end: RotationResult | null,
+  resumed: RotationMark | undefined,
+  context: RotationContext,
+): Promise<number> {
+  const { lang } = context.io;
+  const words = rotationMessages(lang);
+  if (end !== null) {
+    if (end.outcome !== "stopped" || !end.result.rolledBack || end.result.error !== null)
+      return reportRotation(end, context);
+    // The run had failed. The operator decides whether to repeat its stage.
+    print(context, [words.runRolledBack(end.result.run)], { type: "result", ...runResultToJson(end.result) });
+  }
+  if (end !== null && (await hasOpenRotation(context.session)))
+    print(context, [words.next.resume(safeText(context.retry))]);
+  else if (resumed === undefined) print(context, [cliMessages(lang).nothingToResume]);
+  else if (resumed.stage === "close")
+    print(context, [words.finished(resumed.keys.join(", ")), ...backupLines(resumed.record, lang)]);
+  else print(context, [words.notStarted(rotateKeysCommand(resumed.keys, toolFor(context)))]);
+  return exitCodes.ok;
+}
+
+export async function reportRotationRollback(
+  end: RotationResult | AppError<"rollback-expired">,
+  context: RotationContext,
+): Promise<number> {
+  const { options, io, retry } = context;
+  if (!("outcome" in end)) {
+    print(context, [], { type: "error", ...encodeError(end) });
+    io.err(
+      `error: ${renderError(end, io.lang).error}\nhint: ${rotationMessages(io.lang).next.rollBack(safeText(retry))}\n`,
+    );
+    return exitCodeOfError(end.code);
+  }
+  if (end.outcome !== "stopped") return reportRotation(end, context);
+  print(context, [], { type: "result", ...runResultToJson(end.result) });
+  if (end.result.error) io.err(formatRunError(end.result.error, nodeArguments(options), io));
+  io.err(`hint: ${cliMessages(io.lang).resumeWith(toolFor(context)("resume"))}\n`);
+  return exitCodes.interrupted;
 }

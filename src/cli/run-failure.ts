@@ -6,8 +6,7 @@ import { hintLines } from "../report/action-text.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { formatError, renderEndedError, renderError } from "../report/error-text.ts";
 import { safeText } from "../report/escape.ts";
-import { messagesFor } from "../report/messages.ts";
-import { checkAfterRepairLine } from "../report/repair-run-text.ts";
+import { operationText } from "../report/operation-text.ts";
 import { toolCommand } from "../report/tool-command.ts";
 import { exitCodeOfError, exitCodeOfSignal, exitCodes } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
@@ -53,13 +52,11 @@ function describeIncompleteRollback(
 
 function adviseEndedRun(
   { error, outcome }: RunResult,
-  { plan: { repair }, io: { lang }, targetArgs }: FailureContext,
+  { plan, io: { lang }, targetArgs }: FailureContext,
 ): readonly string[] {
-  const messages = repair === undefined ? cliMessages(lang) : messagesFor(lang).repair.result;
   return [
     ...(!error || error.code === "interrupted" ? [] : renderEndedError(error, lang, targetArgs).hint),
-    outcome === "rolled-back" ? messages.failedRolledBack : messages.failedAbandoned,
-    ...(repair === undefined ? [] : [checkAfterRepairLine(repair, { lang, tool: toolCommand(targetArgs) })]),
+    ...operationText(plan, lang, targetArgs).failed(outcome === "rolled-back"),
   ];
 }
 

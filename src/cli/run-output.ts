@@ -13,11 +13,10 @@ import { formatProgressLine, type ProgressLine } from "../report/events-text.ts"
 import { leftBehindLines } from "../report/left-behind-text.ts";
 import { manualObject } from "../report/manual-steps.ts";
 import { messagesFor } from "../report/messages.ts";
+import { operationText } from "../report/operation-text.ts";
 import { replacesExpired } from "../report/plan-summary.ts";
-import { repairResultLines } from "../report/repair-run-text.ts";
 import { createShortProgress } from "../report/short-progress.ts";
 import { safeText } from "../report/escape.ts";
-import { toolCommand } from "../report/tool-command.ts";
 import { reportOldCaCopies } from "./after-ca-renewal.ts";
 import { commandLine } from "./command-line.ts";
 import { parseWindow } from "./durations.ts";
@@ -93,32 +92,38 @@ export async function withJsonErrors<T>(
  */
 export async function runWithProgress<T>(
   context: RunOutputContext,
-  action: (options: RunOptions) => Promise<T>,
+  action: (options: RunOptions, pause: PauseDisplay) => Promise<T>,
 ): Promise<T> {
   return withJsonErrors(context, async () => {
     const display = openRunDisplay(context);
     try {
-      return await action(display.runOptions);
+      return await action(display.runOptions, display.pause);
     } finally {
       display.close();
     }
   });
 }
 
+/** Runs `prompt` while the status line is hidden, because that would overwrite the question. */
+export type PauseDisplay = (prompt: () => Promise<void>) => Promise<void>;
+
 export interface RunDisplay {
   /** The options of the run, including the callbacks that print its progress. */
   readonly runOptions: RunOptions;
+  readonly pause: PauseDisplay;
+  /** Calls `write` to print above the status line. */
+  readonly print: (write: () => void) => void;
   close(): void;
 }
 
-/** Opens the progress display of one run; see {@link runWithProgress}. `label` marks the lines about the run as a whole. */
+/** Opens the progress display of an operation; see {@link runWithProgress}. `label` marks the lines about the run as a whole. */
 export function openRunDisplay({ options, io, session }: RunOutputContext, label = "renew"): RunDisplay {
   const limits = {
     ...(options.breakLockOf === undefined ? {} : { breakLockOf: parseLockHolder(options.breakLockOf) }),
     ...(options.window === undefined ? {} : { window: parseWindow(options.window) }),
   };
   const isData = options.output === "json";
-  const line = isData ? null : openStatusLine(io);
+  let line = isData ? null : openStatusLine(io);
   const print = (write: () => void): void => (line ? line.print(write) : write());
   const show = (lines: readonly ProgressLine[]): void => {
     const labeled = lines.map((one) => (one.phase === "renew" ? { ...one, phase: label } : one));
@@ -126,7 +131,8 @@ export function openRunDisplay({ options, io, session }: RunOutputContext, label
   };
   const layout = { lang: io.lang, ...runDirectories(session) };
   const isVerbose = options.verbose === true;
-  const progress = createShortProgress({ ...layout, isVerbose, now: () => io.now() });
+  const createProgress = () => createShortProgress({ ...layout, isVerbose, now: () => io.now() });
+  let progress = createProgress();
   let isPrompting = false;
   // Without a status line, a long wait would look like a hang.
   const waitTimer = setInterval(() => {
@@ -139,6 +145,11 @@ export function openRunDisplay({ options, io, session }: RunOutputContext, label
     if (isData) return io.out(`${JSON.stringify({ ...event, at: io.now() })}\n`);
     show(progress.linesFor(event));
     line?.emit(event);
+    if (event.type !== "run-ended") return;
+    // Both count the steps of one run.
+    progress = createProgress();
+    line?.close();
+    line = openStatusLine(io);
   };
   return {
     runOptions: {
@@ -159,6 +170,14 @@ export function openRunDisplay({ options, io, session }: RunOutputContext, label
         }
       },
       isYes: options.yes === true,
+    },
+    print,
+    pause: async (prompt) => {
+      line?.close();
+      io.signal.removeEventListener("abort", stopping);
+      await prompt();
+      io.signal.addEventListener("abort", stopping, { once: true });
+      line = isData ? null : openStatusLine(io);
     },
     close() {
       io.signal.removeEventListener("abort", stopping);
@@ -182,10 +201,10 @@ export function reportRun(result: RunResult, { plan, options, io, printNext }: R
   if (options.output === "json")
     io.out(`${JSON.stringify({ type: "result", ...runResultToJson(result) })}\n`);
   const targetArgs = nodeArguments(options);
-  if (result.outcome === "succeeded" && plan.repair !== undefined) {
-    repairResultLines(plan, { run: result.run, lang: io.lang, tool: toolCommand(targetArgs) }).forEach(
-      printLine,
-    );
+  const own =
+    result.outcome === "succeeded" && operationText(plan, io.lang, targetArgs).succeeded?.(result.run);
+  if (own) {
+    own.forEach(printLine);
     return exitCodes.ok;
   }
   if (result.outcome === "succeeded") {

@@ -1,4 +1,5 @@
 // Renders the preview, the progress, the status and the result of a key rotation.
+import { formatObjectName } from "../core/model/api-object.ts";
 import { distinct } from "../core/model/distinct.ts";
 import {
   type Dependant,
@@ -7,12 +8,15 @@ import {
   type RotationStage,
   type RotationStatus,
   rotationStages,
+  type WorkloadSelection,
 } from "../core/model/key-rotation.ts";
+import { selectBlocking } from "../core/plan/rotation/sequence.ts";
 import {
   listRestartEffects,
   nextRotationCommand,
   restartOption,
   rotateKeysCommand,
+  listNextBlockers,
 } from "./advice/rotation.ts";
 import { prepareForDisplay } from "./display-data.ts";
 import { safeText } from "./escape.ts";
@@ -34,6 +38,7 @@ interface Preview {
   readonly restarted: readonly string[];
   readonly notSelected: readonly string[];
   readonly dependants?: readonly Dependant[];
+  readonly ignored?: readonly string[];
   readonly skippedKeyFiles?: readonly string[];
   readonly notices?: RotationStatus["notices"];
   readonly isOutage: boolean;
@@ -72,13 +77,9 @@ function formatPosition(stage: RotationStage): string {
 }
 
 export function previewLines(preview: Preview, lang: Language): readonly string[] {
-  const { record, stages, restarted, notSelected, dependants = [], skippedKeyFiles = [], isOutage } = preview;
+  const { record, stages, skippedKeyFiles = [], isOutage } = preview;
   const words = rotationMessages(lang);
   const removesTrust = stages.includes("distrust");
-  const unnamed = dependants.filter(
-    ({ name, mustBeNamed }) => mustBeNamed !== undefined && notSelected.includes(name),
-  );
-  const names = distinct(unnamed.map(({ name }) => name));
   const warnings = [
     ...(isOutage ? [words.outage] : []),
     ...(isOutage && record.keys.some(({ name }) => name === "ca") ? [words.outagePods] : []),
@@ -96,14 +97,73 @@ export function previewLines(preview: Preview, lang: Language): readonly string[
       tableLines(stages.map((stage) => [formatPosition(stage), stage, words.stages[stage]])),
     ),
     ...(stages.includes("close") ? [] : [words.pausesAfter]),
-    ...section(words.restarted, restarted.map(safeText)),
-    ...section(words.notSelected, notSelected.filter((name) => !names.includes(name)).map(safeText)),
-    ...section(
-      words.notNamed,
-      names.map((name) => safeText(restartOption(name))),
-    ),
-    ...listRestartEffects(unnamed).map((effect) => words.restartEffects[effect]),
+    ...workloadLines(preview, lang),
+    ...objectLines(preview, lang),
     ...section(words.warnings, warnings),
+  ];
+}
+
+/** Lists the workloads that need a restart, each with what it loads. */
+function workloadLines(preview: Preview, lang: Language): readonly string[] {
+  const { record, stages, restarted, notSelected, dependants = [], ignored = [] } = preview;
+  const words = rotationMessages(lang);
+  const byName = new Map<string, Dependant[]>();
+  for (const one of dependants) byName.set(one.name, [...(byName.get(one.name) ?? []), one]);
+  const find = (name: string): readonly Dependant[] => byName.get(name) ?? [];
+  const describe = ({ why, key }: Dependant): string =>
+    key === "sa"
+      ? words.loads.token
+      : words.loads[why === "holds-old-certificate" ? "certificate" : "ca"](key);
+  const rows = (names: readonly string[], format = (name: string) => name): readonly string[] =>
+    tableLines(names.map((name) => [safeText(format(name)), words.loads.list(find(name).map(describe))]));
+  const effects = (names: readonly string[]): readonly string[] =>
+    listRestartEffects(names.flatMap(find)).map((effect) => words.restartEffects[effect]);
+  const left = notSelected.filter((name) => !ignored.includes(name));
+  const isBlocking = (name: string): boolean =>
+    stages.some((stage) => selectBlocking(record, stage, find(name)).length > 0);
+  const needsName = (name: string): boolean =>
+    find(name).some(({ mustBeNamed }) => mustBeNamed !== undefined);
+  const blocking = left.filter(isBlocking);
+  const restartsTwice =
+    stages.includes("distrust") && restarted.flatMap(find).some(({ key }) => key !== "sa");
+  return [
+    ...section(words.restarted, rows(restarted)),
+    ...(restartsTwice ? [words.restartedTwice] : []),
+    ...effects(restarted),
+    ...section(words.notSelected, rows(blocking.filter((name) => !needsName(name)))),
+    ...section(words.notNamed, rows(blocking.filter(needsName), restartOption)),
+    ...effects(blocking),
+    ...section(words.restartedLater, rows(left.filter((name) => !isBlocking(name)))),
+  ];
+}
+
+/** Lists the Secrets that change, and what stops the rotation or stops working. */
+function objectLines(
+  { record, stages, dependants = [], ignored = [] }: Preview,
+  lang: Language,
+): readonly string[] {
+  const words = rotationMessages(lang);
+  const names = (all: readonly Dependant[]): readonly string[] =>
+    distinct(all.map(({ name }) => safeText(name)));
+  const blocking = stages.flatMap((stage) => selectBlocking(record, stage, dependants));
+  const kept = dependants.filter(({ name }) => !ignored.includes(name));
+  const tokens = kept.filter(({ kind, isUsedOutside }) => kind === "token-secret" && !isUsedOutside);
+  const removesTrust = stages.includes("distrust");
+  return [
+    ...section(words.reissued, names(kept.filter(({ isReissuable }) => isReissuable))),
+    ...section(
+      words.manualCopies,
+      names(kept.filter(({ kind, isReissuable }) => kind === "copy" && !isReissuable)),
+    ),
+    ...section(words.replacedTokens, removesTrust ? names(tokens) : []),
+    ...section(
+      words.outsideTokens[removesTrust ? "now" : "later"],
+      names(kept.filter(({ isUsedOutside }) => isUsedOutside)),
+    ),
+    ...section(
+      words.givenUp,
+      names(blocking.filter(({ kind, name }) => kind !== "verifier" && ignored.includes(name))),
+    ),
   ];
 }
 
@@ -134,10 +194,10 @@ export function eventLine(event: RotationEvent, lang: Language): string | null {
 export function statusLines(status: RotationStatus, lang: Language): readonly string[] {
   const { record, next, isPaused } = status;
   const words = rotationMessages(lang);
-  const dependants = status.dependants.map(({ name, key, why, isDisconnected }) => [
-    safeText(name),
-    key,
-    words.dependence[isDisconnected ? "disconnected" : why],
+  const dependants = status.dependants.map((one) => [
+    safeText(one.name),
+    one.key,
+    words.describeDependence(one),
   ]);
   const blindSpots = prepareForDisplay(status.blindSpots, lang).map((spot) =>
     spot.code === "not-read" ? words.notRead(spot.what, spot.reason) : words.blindSpots[spot.code],
@@ -179,7 +239,7 @@ export function nextLines(status: RotationStatus, tool: Tool, lang: Language): r
       ),
       next.rollBack(command),
     ];
-  const effects = listRestartEffects(status.dependants).map((effect) => restartEffects[effect]);
+  const effects = listRestartEffects(listNextBlockers(status)).map((effect) => restartEffects[effect]);
   const isUrgent = status.dependants.some(({ isDisconnected }) => isDisconnected);
   if (!status.isPaused) return [...effects, (isUrgent ? next.restartNow : next.resume)(command)];
   const hasCa = status.record.keys.some(({ name }) => name === "ca");
@@ -206,4 +266,14 @@ export function closingLines(record: RotationRecord, lang: Language): readonly s
     "",
     ...(record.keys.some(({ name }) => name === "ca") ? [words.next.distribute] : []),
   ];
+}
+
+/** Announces the restarts of the selected workloads during a rollback. */
+export function rollbackRestartLines(
+  { restartsWorkloads, namedWorkloads }: WorkloadSelection,
+  lang: Language,
+): readonly string[] {
+  const { all, named } = rotationMessages(lang).rollbackRestarts;
+  const names = safeText(namedWorkloads.map(formatObjectName).join(", "));
+  return [...(restartsWorkloads ? [all] : []), ...(names === "" ? [] : [named(names)])];
 }

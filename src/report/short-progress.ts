@@ -113,7 +113,8 @@ function isOfNodes(label: string): boolean {
 function nextLabel(event: RunEvent, section: Section | null): string | null {
   const current = section?.label;
   if (event.type === "rollback-started") return "rollback";
-  if (event.type === "stage-entered") return "api";
+  if (event.type === "stage-entered")
+    return current === "api" && event.stage.startsWith("key-") ? null : "api";
   // A node is assumed to be a worker until its `roll` phase starts. The workers of a batch share a section.
   if (event.type === "node-started") return current === "workers" ? null : "workers";
   if (event.type !== "phase-started" || event.phase === "roll" || current === "api") return null;

@@ -4,14 +4,15 @@ import { formatWorkload } from "../core/model/ca-copies.ts";
 import type { RunEvent } from "../core/model/event.ts";
 import type { Plan } from "../core/model/plan.ts";
 import type { ReasonOrText } from "../core/model/reason.ts";
-import type {
-  DueLeaf,
-  ObjectSelector,
-  Stage,
-  StageOutcome,
-  StaleCopy,
-  StaleWorkload,
-  Survey,
+import {
+  type DueLeaf,
+  type ObjectSelector,
+  type CopyStage,
+  type StageOutcome,
+  type StaleCopy,
+  type StaleWorkload,
+  type Survey,
+  isCopyStage,
 } from "../core/model/stage.ts";
 import { clusterCaName } from "../core/plan/copies/select.ts";
 import { splitKeyless } from "../core/policy/verify/api-copies.ts";
@@ -43,7 +44,7 @@ export function stagePlanLines(plan: Plan, options: Omit<StageTextOptions, "at">
   const { stages, preview = [] } = plan;
   if (stages === undefined) return remainingLines(preview.map(withoutRun), textOptions);
   const { heading, rule } = messagesFor(textOptions.lang).stages;
-  return stages.flatMap((stage) => {
+  return stages.filter(isCopyStage).flatMap((stage) => {
     const survey = preview.find((one) => one.stage === stage.id);
     const lines =
       survey?.isReached === true
@@ -65,7 +66,7 @@ export function shortStagePlanLines(plan: Plan, options: Omit<StageTextOptions, 
   if (plan.stages === undefined) return stagePlanLines(plan, options);
   const textOptions = { ...options, at: Date.parse(plan.createdAt) };
   const { heading, rule, short } = messagesFor(textOptions.lang).stages;
-  return plan.stages.flatMap((stage) => {
+  return plan.stages.filter(isCopyStage).flatMap((stage) => {
     const survey = plan.preview?.find((one) => one.stage === stage.id);
     if (survey?.isReached !== true) {
       const { others, workloads } = stage.rule;
@@ -97,7 +98,7 @@ export function stageSummary({ stages, preview = [] }: Plan, lang: Language): re
 }
 
 /** Lists the objects that a stage's rule names. */
-function namedObjects({ rule: { named } }: Stage, lang: Language): string {
+function namedObjects({ rule: { named } }: CopyStage, lang: Language): string {
   const { stages, check } = messagesFor(lang);
   const words = stages.rule;
   const describe = ({ name, fields, ...selector }: ObjectSelector): string => {
@@ -109,7 +110,7 @@ function namedObjects({ rule: { named } }: Stage, lang: Language): string {
   return named.map(describe).join(check.comma);
 }
 
-function ruleLines(stage: Stage, lang: Language): readonly string[] {
+function ruleLines(stage: CopyStage, lang: Language): readonly string[] {
   const { others, workloads, authorities } = stage.rule;
   const { stages, check } = messagesFor(lang);
   const words = stages.rule;

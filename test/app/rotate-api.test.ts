@@ -1,18 +1,23 @@
 // The API part of a key rotation, against a real kube-apiserver with simulated controllers. The tests follow one rotation in order.
-import { createPublicKey } from "node:crypto";
+import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { alignObjectsAndPods, surveyObjectsAndPods } from "../../src/app/operations/rotate/api-align.ts";
-import type { ApiContext } from "../../src/app/operations/rotate/api-context.ts";
+import { type ApiSurvey, surveyApi } from "../../src/app/operations/rotate/api.ts";
 import { systemTimer } from "../../src/app/session/live.ts";
+import { statePorts } from "../../src/app/session/session-ports.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { KeyState } from "../../src/core/model/key-rotation.ts";
 import { type Json, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
-import type { WorkloadPolicy } from "../../src/core/policy/key-rotation/api-workloads.ts";
+import type { KeyPolicy } from "../../src/core/policy/key-rotation/pod-credentials.ts";
 import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
-import { readTimelineText } from "../../src/drivers/kubernetes/rotation-objects.ts";
+import { openClusterApi } from "../../src/drivers/kubernetes/cluster-api.ts";
+import { openKeyObjects } from "../../src/drivers/kubernetes/key-objects.ts";
+import type { RotatedKeys } from "../../src/engine/ports/key-objects.ts";
 import { certificatePem, keyPem, type LabPair, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
+import { controlPlane } from "../support/control-plane.ts";
+import { type KeyRun, runKeyStages } from "../support/key-runs.ts";
+import { keyPolicy } from "../support/key-surveys.ts";
 import { valid, years } from "../support/machine-time.ts";
 import { needs } from "../support/prerequisites.ts";
 import {
@@ -23,11 +28,17 @@ import {
   startControllers,
   toBase64,
 } from "../support/rotation-controllers.ts";
+import { nodeSession } from "../support/sessions.ts";
 
 const [oldCa, newCa] = await Promise.all([
   makeAuthority("old", "RSA-2048", years),
   makeAuthority("new", "RSA-2048", years),
 ]);
+const reader = await makeLeaf(oldCa, "ECDSA-P256", {
+  ...valid,
+  commonName: "reader",
+  usages: ["clientAuth"],
+});
 const toPem = (pair: LabPair): string => Buffer.from(certificatePem(pair)).toString();
 const toPublicPem = ({ key }: LabPair): string =>
   String(createPublicKey(key.keyObject).export({ type: "spki", format: "pem" }));
@@ -55,50 +66,57 @@ const create = (path: string, name: string, body: Json, metadata: Json = {}): Pr
   kube.create(`/api/v1/namespaces/${path}`, { metadata: { name, ...metadata }, ...body });
 const readData = async (path: string): Promise<Json> =>
   objectOrEmpty((await kube.get(`/api/v1/namespaces/${path}`))?.["data"]);
-const readTimeline = (): Promise<string> => readTimelineText({ client: kube, options: {} });
+const readTimeline = async (): Promise<string> => (await openKeyObjects(kube, {}).readTimeline()).value ?? "";
+const readToken = async (path: string): Promise<unknown> => (await readData(path))["token"];
+const [oldToken, newToken] = [oldCa, newCa].map(({ key }) => toBase64(signToken(key.keyObject)));
+const root = await controlPlane();
+const generated = "kube-system/secrets/default-token-abcde";
+/** Every object that a run has changed. Each change was audited. */
+const changed = new Set<string>();
 
-function createContext(
-  stage: Stage,
-  policy: Partial<WorkloadPolicy> = {},
-  more: Partial<ApiContext> = {},
-): ApiContext {
-  const states = keys.map((key) => ({ key, ...stages[stage] }));
-  return {
-    id: "r1",
-    connect,
-    timer: systemTimer,
-    timeoutMs: 20_000,
-    signal: undefined,
-    onEvent: () => {},
-    policy: {
-      states,
-      revokesNow: false,
-      restartsWorkloads: false,
-      namedWorkloads: [],
-      ignored: [],
-      ...policy,
-    },
-    ...more,
-  };
+function policyAt(stage: Stage, more: Partial<KeyPolicy> = {}): KeyPolicy {
+  return keyPolicy({ states: keys.map((key) => ({ key, ...stages[stage] })), ...more });
 }
 
-/** Aligns the API and returns the restarted workloads. */
+/** Runs the API stages and returns the restarted workloads. Throws their failure, which must have ended the run. */
 async function align(
   stage: Stage,
-  policy: Partial<WorkloadPolicy> = {},
-  more: Partial<ApiContext> = {},
+  policy: Partial<KeyPolicy> = {},
+  more: Partial<KeyRun> = {},
 ): Promise<string[]> {
-  const restarted: string[] = [];
-  const onEvent: ApiContext["onEvent"] = (event) => {
-    if (event.type === "workload-restarted") restarted.push(event.name);
+  const rotated: RotatedKeys = {
+    policy: policyAt(stage, policy),
+    usesApi: true,
+    privateKey: (_, which) => (which === "old" ? oldCa : newCa).key,
+    testListeners: async () => {},
   };
-  await alignObjectsAndPods(createContext(stage, policy, { onEvent, ...more }));
-  return restarted.toSorted();
+  const run = await runKeyStages({ root, connect, keys: rotated, timeoutSeconds: 20, ...more });
+  expect(run.result.outcome, String(run.result.error?.cause)).toBe("succeeded");
+  for (const name of run.changed) changed.add(name);
+  if (run.result.error) throw run.result.error;
+  return run.changed
+    .filter((name) => name.startsWith("deployments/"))
+    .map((name) => name.replace("s/", "/"))
+    .toSorted();
+}
+
+function survey(stage: Stage, open = connect): Promise<ApiSurvey> {
+  const options = { ...statePorts(nodeSession(root), []), timer: systemTimer, kubectl: [] };
+  return surveyApi(async () => openClusterApi(await open(), options), policyAt(stage), Date.now());
 }
 
 async function listDependants(stage: Stage): Promise<string[]> {
-  const { dependants } = await surveyObjectsAndPods(createContext(stage));
-  return dependants.map(({ name, why }) => `${name} ${why}`).toSorted();
+  return (await survey(stage)).dependants.map(({ name, why }) => `${name} ${why}`).toSorted();
+}
+
+/** Checks that the Secret of the workload `reader` has a matching pair that this CA signed, with its original expiry date. */
+async function expectReaderSignedBy(caPem: string): Promise<void> {
+  const data = await readData("shop/secrets/pair");
+  const decode = (key: string): Buffer => Buffer.from(stringOrEmpty(data[key]), "base64");
+  const leaf = new X509Certificate(decode("crt"));
+  expect(leaf.verify(new X509Certificate(caPem).publicKey)).toBe(true);
+  expect(leaf.checkPrivateKey(createPrivateKey(decode("key")))).toBe(true);
+  expect(leaf.validTo).toBe(new X509Certificate(toPem(reader)).validTo);
 }
 
 function deploy(namespace: string, app: string, volume: Json | null): Promise<Json> {
@@ -109,6 +127,7 @@ function deploy(namespace: string, app: string, volume: Json | null): Promise<Js
   };
   const spec = {
     serviceAccountName: "default",
+    nodeName: "w1",
     containers: [container],
     volumes: volume ? [{ name: "api", ...volume }] : [],
   };
@@ -120,9 +139,9 @@ function deploy(namespace: string, app: string, volume: Json | null): Promise<Js
 
 async function populate(): Promise<void> {
   await kube.create("/api/v1/namespaces", { metadata: { name: "shop" } });
+  const annotations = { "kubernetes.io/service-account.name": "default" };
   for (const namespace of ["kube-system", "shop"]) {
     await create(`${namespace}/configmaps`, "kube-root-ca.crt", {});
-    const annotations = { "kubernetes.io/service-account.name": "default" };
     await create(
       `${namespace}/secrets`,
       "token",
@@ -130,6 +149,16 @@ async function populate(): Promise<void> {
       { annotations },
     );
   }
+  await create(
+    "kube-system/secrets?fieldManager=kube-controller-manager",
+    "default-token-abcde",
+    { type: "kubernetes.io/service-account-token" },
+    { annotations },
+  );
+  await create("shop/secrets", "pair", {
+    data: { ca: toBase64(oldPem), crt: toBase64(toPem(reader)), key: toBase64(keyPem(reader)) },
+  });
+  await deploy("shop", "reader", { secret: { secretName: "pair" } });
   const stringData = { "token-id": bootstrapToken.id, "token-secret": bootstrapToken.secret };
   await create("kube-system/secrets", "bootstrap", { type: "bootstrap.kubernetes.io/token", stringData });
   await create("kube-public/configmaps", "cluster-info", {
@@ -150,7 +179,11 @@ async function populate(): Promise<void> {
 
 describe("the API during a rotation of ca and sa", { ...needs("api-server"), timeout: 60_000 }, () => {
   const copies = ["secret/shop/issuer trusts-only-old-ca", "secret/shop/leaf signed-by-old-key"];
-  const all = ["deployment/kube-system/dns", "deployment/shop/client", "deployment/shop/legacy"];
+  const byDefault = ["deployment/kube-system/dns", "deployment/shop/reader"];
+  const others = ["deployment/shop/client", "deployment/shop/legacy"];
+  const all = [...byDefault, ...others].toSorted();
+  const outside = "secret/kube-system/token signed-by-old-key";
+  const finishing = { finishes: true, restartsWorkloads: true };
 
   beforeAll(async () => {
     server = await startApiServer();
@@ -159,7 +192,7 @@ describe("the API during a rotation of ca and sa", { ...needs("api-server"), tim
     stopControllers = startControllers(kube, settings);
     await vi.waitFor(async () => {
       const { items } = await kube.list("/api/v1/pods", { fieldSelector: "status.phase=Running" });
-      expect(items).toHaveLength(4);
+      expect(items).toHaveLength(5);
     }, 20_000);
   }, 120_000);
 
@@ -170,9 +203,9 @@ describe("the API during a rotation of ca and sa", { ...needs("api-server"), tim
   });
 
   it("previews the restarts, and changes nothing before the rotation", async () => {
-    expect(await surveyObjectsAndPods(createContext("before"))).toMatchObject({
-      restarted: all.slice(0, 1),
-      notSelected: all.slice(1),
+    expect(await survey("before")).toMatchObject({
+      restarted: byDefault,
+      notSelected: others,
     });
     expect(await align("before")).toEqual([]);
     expect(await readTimeline()).toBe("");
@@ -180,7 +213,7 @@ describe("the API during a rotation of ca and sa", { ...needs("api-server"), tim
 
   it("reports an unreachable API as a blind spot", async () => {
     const refuse = (): Promise<never> => Promise.reject(new AppError("kubeconfig-missing", { tried: [] }));
-    const { blindSpots } = await surveyObjectsAndPods(createContext("before", {}, { connect: refuse }));
+    const { blindSpots } = await survey("before", refuse);
     expect(blindSpots.map(({ code }) => code)).toEqual([
       "outside-kubeconfigs",
       "outside-tokens",
@@ -190,8 +223,8 @@ describe("the API during a rotation of ca and sa", { ...needs("api-server"), tim
     ]);
   });
 
-  it("names the object that is not published in time", async () => {
-    await expect(align("trust", {}, { timeoutMs: 2000 })).rejects.toMatchObject({
+  it("names the object that is not published in time, and ends the run", async () => {
+    await expect(align("trust", {}, { timeoutSeconds: 2 })).rejects.toMatchObject({
       code: "rotation-refused",
       params: { why: "api", what: "configmap/kube-system/kube-root-ca.crt" },
     });
@@ -199,7 +232,9 @@ describe("the API during a rotation of ca and sa", { ...needs("api-server"), tim
 
   it("publishes both CAs after a failed connection, and defers the restarts until the tokens change", async () => {
     settings.rootCa = oldPem + newPem;
-    const flaky = vi.fn(connect).mockRejectedValueOnce(new AppError("kubeconfig-missing", { tried: [] }));
+    const flaky = vi
+      .fn(connect)
+      .mockRejectedValueOnce(new AppError("step-failed", { step: "connect", reason: "it does not exist" }));
     expect(await align("trust", {}, { connect: flaky })).toEqual([]);
     const info = await readData("kube-public/configmaps/cluster-info");
     expect(info["kubeconfig"]).toBe(`certificate-authority-data: ${toBase64(oldPem + newPem)}\n`);
@@ -210,31 +245,34 @@ describe("the API during a rotation of ca and sa", { ...needs("api-server"), tim
     expect((await readData("shop/secrets/issuer"))["crt"]).toBe(toBase64(oldPem));
   });
 
-  it("clears only one token while the old key still signs", async () => {
-    const uncleared = await kube.get("/api/v1/namespaces/shop/secrets/token");
-    await expect(align("signer", { restartsWorkloads: true }, { timeoutMs: 2000 })).rejects.toMatchObject({
-      params: { what: "secret/kube-system/token" },
-    });
-    expect(await kube.get("/api/v1/namespaces/shop/secrets/token")).toEqual(uncleared);
-  });
-
-  it("restarts and signs only kube-system by default, once", async () => {
-    Object.assign(settings, { rootCa: newPem + oldPem, tokenKey: newCa.key.keyObject });
-    expect(await align("signer")).toEqual(all.slice(0, 1));
+  it("reissues a certificate, restarts its pod and kube-system once, and invalidates no token before the pause", async () => {
+    settings.rootCa = newPem + oldPem;
+    expect(await align("signer")).toEqual(byDefault);
     expect(await align("signer")).toEqual([]);
-    expect((await readData("kube-system/secrets/token"))["token"]).toBe(
-      toBase64(signToken(newCa.key.keyObject)),
-    );
+    await expectReaderSignedBy(newPem);
+    expect([...changed].filter((name) => name.includes("token"))).toEqual([]);
     expect(await listDependants("signer")).toEqual([
-      ...all.slice(1).flatMap((name) => [`${name} holds-old-token`, `${name} trusts-only-old-ca`]),
+      ...others.flatMap((name) => [`${name} holds-old-token`, `${name} trusts-only-old-ca`]),
+      "secret/kube-system/default-token-abcde signed-by-old-key",
+      outside,
       ...copies,
       "secret/shop/token signed-by-old-key",
     ]);
   });
 
-  it("restarts the other clients on request, but not a pod without credentials", async () => {
-    expect(await align("signer", { restartsWorkloads: true })).toEqual(all.slice(1));
-    expect(await listDependants("signer")).toEqual(copies);
+  it("clears only one token while the old key still signs", async () => {
+    await expect(align("signer", finishing, { timeoutSeconds: 2 })).rejects.toMatchObject({
+      params: { what: "secret/kube-system/default-token-abcde" },
+    });
+    expect(changed).not.toContain("secrets/shop/token");
+  });
+
+  it("restarts the other clients on request, and keeps a token that may be used outside the cluster", async () => {
+    settings.tokenKey = newCa.key.keyObject;
+    expect(await align("signer", finishing)).toEqual(others);
+    expect(await readToken(generated)).toBe(newToken);
+    expect(await readToken("kube-system/secrets/token")).toBe(oldToken);
+    expect(await listDependants("signer")).toEqual([outside, ...copies]);
   });
 
   it("removes the old CA everywhere, restarts again and leaves no timeline", async () => {
@@ -243,7 +281,8 @@ describe("the API during a rotation of ca and sa", { ...needs("api-server"), tim
       data: { "client-ca-file": own + oldPem + newPem },
     });
     settings.rootCa = newPem;
-    expect(await align("distrust", { restartsWorkloads: true })).toEqual(all);
+    expect(await align("distrust", { ...finishing, ignored: ["secret/kube-system/token"] })).toEqual(all);
+    expect(await readToken("kube-system/secrets/token")).toBe(newToken);
     expect((await readData(authentication))["client-ca-file"]).toBe(own + newPem);
     expect(await readData("shop/configmaps/bundle")).toEqual({ ca: `# cluster\n${newPem}` });
     expect(await readTimeline()).toBe("");
@@ -251,10 +290,25 @@ describe("the API during a rotation of ca and sa", { ...needs("api-server"), tim
     expect(await listDependants("distrust")).toEqual(copies);
   });
 
-  it("signs all tokens with the old key again in a rollback", async () => {
+  it("signs tokens and certificates with the old keys again in a rollback", async () => {
     const ignored = ["configmap/kube-system/extension-apiserver-authentication"];
     Object.assign(settings, { rootCa: oldPem + newPem, tokenKey: oldCa.key.keyObject });
-    await align("trust", { ignored });
-    expect((await readData("shop/secrets/token"))["token"]).toBe(toBase64(signToken(oldCa.key.keyObject)));
+    await align("trust", { ignored, restartsWorkloads: true });
+    await expectReaderSignedBy(oldPem);
+    expect((await readData("shop/secrets/token"))["token"]).toBe(oldToken);
+  });
+
+  it("has journalled every kind of write under the lock", () => {
+    expect([...changed].toSorted()).toEqual([
+      "configmaps/kube-public/cluster-info",
+      "configmaps/kube-system/extension-apiserver-authentication",
+      "configmaps/shop/bundle",
+      ...all.map((name) => name.replace("/", "s/")),
+      "namespaces/kube-system",
+      "secrets/kube-system/default-token-abcde",
+      "secrets/kube-system/token",
+      "secrets/shop/pair",
+      "secrets/shop/token",
+    ]);
   });
 });

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import type { TLSSocket } from "node:tls";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { gatherLive } from "../../src/app/read/gather.ts";
-import { awaitListeners, type GateRequest } from "../../src/app/operations/rotate/gate.ts";
+import { awaitListeners, type GateRequest } from "../../src/app/verify/key-listeners.ts";
 import { systemTimer } from "../../src/app/session/live.ts";
 import { fileAddress } from "../../src/core/model/address.ts";
 import { isAppError } from "../../src/core/model/errors.ts";

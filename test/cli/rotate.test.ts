@@ -6,10 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import * as api from "../../src/app/operations/rotate/api.ts";
-import * as rollBack from "../../src/app/operations/rotate/roll-back.ts";
 import * as rotate from "../../src/app/operations/rotate/rotate.ts";
 import * as status from "../../src/app/operations/rotate/status.ts";
 import type { RunResult } from "../../src/app/run/apply.ts";
+import * as applying from "../../src/app/run/apply.ts";
 import * as runs from "../../src/app/run/runs.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type {
@@ -323,6 +323,7 @@ function fakeHistory(history: readonly FakeRun[], marked = record) {
       const { run, plan, view } = listed.at(-1)!;
       const empty = { issued: [], changed: [], leftAlone: [], stages: [], restarted: null, down: null };
       const outcome = view.state as RunResult["outcome"];
+      vi.spyOn(runs, "findRunToResume").mockResolvedValue({ plan, view });
       this.resume.mockResolvedValue({
         plan,
         result: { ...empty, run, outcome, error: null, rolledBack: outcome === "rolled-back" },
@@ -333,7 +334,7 @@ function fakeHistory(history: readonly FakeRun[], marked = record) {
 }
 
 function fakeRollback() {
-  return vi.spyOn(rollBack, "rollBackRotation").mockResolvedValue({ outcome: "rolled-back", record });
+  return vi.spyOn(rotate, "rollBackRotation").mockResolvedValue({ outcome: "rolled-back", record });
 }
 
 describe("resume during a rotation", () => {
@@ -395,7 +396,7 @@ describe("resume during a rotation", () => {
   it("prints the closing lines of rotate after the close run", async () => {
     fakeHistory([{ stage: "close" }])
       .resumeNewest()
-      .forward.mockResolvedValue(null);
+      .forward.mockRestore();
     const { out } = await cli(["resume"]);
     expect(out).toContain("--discovery-token-ca-cert-hash sha256:");
     expect(lastLine(out)).toContain("perennial verify");
@@ -462,9 +463,11 @@ describe("resume during the rollback of a rotation", () => {
 
   it("stops after it has completed an automatic rollback", async () => {
     const { forward } = fakeHistory([{ stage: "trust" }, { stage: "signer", ...failed }]).resumeNewest();
+    forward.mockRestore();
+    const apply = vi.spyOn(applying, "applyPlan");
     const undo = fakeRollback();
     expect(lastLine((await cli(["resume"])).out)).toContain("continue the rotation: perennial resume");
-    expect([forward.mock.calls, undo.mock.calls]).toEqual([[], []]);
+    expect([apply.mock.calls, undo.mock.calls]).toEqual([[], []]);
   });
 
   it.each([
@@ -505,7 +508,7 @@ describe("resume during the rollback of a rotation", () => {
 
 describe("rollback of a rotation", () => {
   it("inherits only the workload selection, and announces it in the confirmation", async () => {
-    vi.spyOn(runs, "readRunRecord").mockResolvedValue({ ...renewal, plan: planFor("trust") });
+    vi.spyOn(runs, "findRunToUndo").mockResolvedValue({ view: {} as RunView, plan: planFor("trust") });
     fakeHistory([{ stage: "trust" }, { stage: "signer", options: approved }]);
     const undo = fakeRollback();
     const { err } = await cli(["rollback", "run0"], { answer: "yes" });
@@ -520,8 +523,8 @@ describe("rollback of a rotation", () => {
   });
 
   it("needs --trust-old-keys in addition to --yes", async () => {
-    vi.spyOn(runs, "readRunRecord").mockResolvedValue({ ...renewal, plan: planFor("distrust") });
-    vi.spyOn(rollBack, "rollBackRotation").mockImplementation((_, { keys }, { trustsOldKeys }) =>
+    vi.spyOn(runs, "findRunToUndo").mockResolvedValue({ view: {} as RunView, plan: planFor("distrust") });
+    vi.spyOn(rotate, "rollBackRotation").mockImplementation((_, { keys }, { trustsOldKeys }) =>
       trustsOldKeys
         ? Promise.resolve({ outcome: "rolled-back", record })
         : Promise.reject(new AppError("rotation-refused", { why: "revoked", keys })),

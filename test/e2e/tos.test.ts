@@ -42,10 +42,7 @@ describe("a TOS cluster of three nodes and a manager", needs("cluster", "cfssl",
     await cluster.exec("manager", `${enter} && cat >cluster.yaml`, { input: clusterFile });
     await cluster.mark();
 
-    await cluster.exec(
-      "manager",
-      `${enter} && perennial rotate etcd-ca --finish --ignore unread/kubernetes-api -f cluster.yaml --yes`,
-    );
+    await cluster.exec("manager", `${enter} && perennial rotate etcd-ca --finish -f cluster.yaml --yes`);
 
     await cluster.prove({ rolled: [] });
   });

@@ -1,7 +1,7 @@
 // A rolling renewal of several nodes that is followed by a stage in the API.
 import { expect, it } from "vitest";
 import { type Workload, workloadObject } from "../../src/core/model/ca-copies.ts";
-import type { Stage } from "../../src/core/model/stage.ts";
+import type { CopyStage } from "../../src/core/model/stage.ts";
 import { withStages } from "../../src/core/plan/copies/stages.ts";
 import { parsePod } from "../../src/drivers/kubernetes/resources/pods.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
@@ -12,7 +12,7 @@ import { partialApi } from "../support/partial-api.ts";
 
 const workload: Workload = { namespace: "apps", kind: "deployment", name: "web", hasEmptyDir: false };
 
-const stage: Stage = {
+const stage: CopyStage = {
   id: "copies",
   node: "m1",
   place: { id: "cluster", servers: [] },

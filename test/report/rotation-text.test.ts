@@ -5,7 +5,7 @@ import type { ErrorParams } from "../../src/core/model/errors.ts";
 import type { Dependant, RotationRecord, RotationStatus } from "../../src/core/model/key-rotation.ts";
 import { markDisconnected } from "../../src/core/plan/rotation/sequence.ts";
 import { listPodDependants } from "../../src/core/policy/key-rotation/api-workloads.ts";
-import { rotationAdvisers } from "../../src/report/advice/rotation.ts";
+import { rotationAdvisers, nextRotationCommand } from "../../src/report/advice/rotation.ts";
 import {
   backupLines,
   eventLine,
@@ -14,6 +14,7 @@ import {
   statusLines,
 } from "../../src/report/rotation-text.ts";
 import { toolCommand } from "../../src/report/tool-command.ts";
+import { credentialPod, keyPolicy, podSurvey } from "../support/key-surveys.ts";
 
 const tool = toolCommand([], "perennial");
 const ca = { name: "ca", oldPem: "", newPem: "" } as const;
@@ -23,21 +24,9 @@ const workloads = [
   { kind: "pod", namespace: "a", name: "bare", hasEmptyDir: false },
   { kind: "deployment", namespace: "a", name: "cache", hasEmptyDir: true },
 ] as const;
-const pod = { name: "p", uid: "1", node: "w1", isReady: true, createdAt: 0, loadedAt: 0, mountsCa: true };
 const dependants = listPodDependants(
-  {
-    pods: workloads.map((workload) => ({ ...pod, workload, tokenSecrets: [], projectedSeconds: null })),
-    signers: new Map(),
-    timeline: null,
-    now: 0,
-  },
-  {
-    states: [{ key: ca, signs: "new", trustsOld: true, trustsNew: true }],
-    revokesNow: false,
-    restartsWorkloads: false,
-    namedWorkloads: [],
-    ignored: [],
-  },
+  podSurvey({ pods: workloads.map((workload) => credentialPod(workload)) }),
+  keyPolicy(),
 );
 const options = "--restart-workloads --restart pod/a/bare --restart deployment/a/cache";
 const status: RotationStatus = { record, next: "distrust", isPaused: true, dependants, blindSpots: [] };
@@ -73,6 +62,7 @@ describe("workloads that must be named", () => {
       key: "sa",
       why: "holds-old-token",
       mustBeNamed: "bare-pod",
+      keepsToken: true,
     };
     expect(advise({ why: "dependants", stage: "distrust", dependants: [bare] })).toContain(
       "rotation-kept-token",
@@ -81,8 +71,38 @@ describe("workloads that must be named", () => {
 
   it("are listed in the plan with their option", () => {
     const lines = previewLines({ ...preview, notSelected: ["pod/a/bare"], dependants }, "en");
-    expect(lines).toContain("  --restart pod/a/bare");
+    expect(lines).toContainEqual(expect.stringMatching(/^ {2}--restart pod\/a\/bare +loads the ca /));
     expect(lines.join("\n")).not.toContain("use --restart-workloads");
+  });
+});
+
+describe("with a cross-signed chain and a token that is used outside the cluster", () => {
+  const token: Dependant = {
+    kind: "token-secret",
+    name: "secret/ci/deployer",
+    key: "sa",
+    why: "signed-by-old-key",
+    isUsedOutside: true,
+  };
+  const chained = {
+    ...status,
+    record: { ...record, keys: [{ ...ca, crossPem: "" }] },
+    dependants: [...dependants, token],
+  };
+
+  it("nothing is restarted or given up to reach the pause", () => {
+    expect(nextRotationCommand({ ...chained, next: "clients", isPaused: false }, tool)).toBe(
+      "perennial resume",
+    );
+  });
+
+  it("the command at the pause and the last hint of a refusal resolve every dependant", () => {
+    const command = `perennial rotate finish ${options} --ignore secret/ci/deployer`;
+    expect(nextRotationCommand(chained, tool)).toBe(command);
+    expect(advise({ ...chained, why: "dependants", stage: "distrust" }).slice(-2)).toEqual([
+      "rotation-outside-token",
+      command,
+    ]);
   });
 });
 

@@ -59,10 +59,13 @@ async function publish(kube: KubeClient, { rootCa, tokenKey }: ControllerSetting
       const current = objectOrEmpty(item["data"]);
       const data = change(current);
       if (Object.entries(data).every(([key, value]) => current[key] === value)) continue;
-      await kube.patch(`/api/v1/namespaces/${stringOrEmpty(namespace)}/${resource}/${stringOrEmpty(name)}`, {
-        metadata: { resourceVersion },
-        data,
-      });
+      await kube.patch(
+        `/api/v1/namespaces/${stringOrEmpty(namespace)}/${resource}/${stringOrEmpty(name)}?fieldManager=kube-controller-manager`,
+        {
+          metadata: { resourceVersion },
+          data,
+        },
+      );
     }
   };
   await update("configmaps", "metadata.name=kube-root-ca.crt", () => ({ "ca.crt": rootCa }));

@@ -4,7 +4,7 @@ import { planFor } from "../../src/app/plan/plan.ts";
 import { previewStages } from "../../src/app/plan/plan-stages.ts";
 import type { Session } from "../../src/app/session/session.ts";
 import type { Plan, RenewRequest } from "../../src/core/model/plan.ts";
-import type { Stage } from "../../src/core/model/stage.ts";
+import type { CopyStage } from "../../src/core/model/stage.ts";
 import { draftStages, replacedSlots, withStages } from "../../src/core/plan/copies/stages.ts";
 import { pki } from "./control-plane.ts";
 import { fakeLiveScan } from "./live-facts.ts";
@@ -28,7 +28,7 @@ export async function planWithApi(
   const plan = await planFor(session, { request: { ...renewRequest, ...forNodes }, at });
   const { facts, live } = await fakeLiveScan(root, at);
   const stages = draftStages({ facts, live: [live], request, replaced: replacedSlots(plan) }).map(
-    (stage): Stage => ({
+    (stage): CopyStage => ({
       ...stage,
       place: { id: "global", kubeconfig, context: null },
       gate: { ...stage.gate, timeoutSeconds: 0 },

@@ -6,7 +6,7 @@ import type { Plan, RenewRequest } from "../../core/model/plan.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import { unreachedSurvey } from "../../core/plan/copies/stage-plan.ts";
 import { describeGate } from "../../engine/stages/gate.ts";
-import type { Stage, Survey } from "../../core/model/stage.ts";
+import type { CopyStage, Survey } from "../../core/model/stage.ts";
 import { draftStages, replacedSlots, withStages } from "../../core/plan/copies/stages.ts";
 import { allSteps } from "../../core/plan/steps.ts";
 import type { Facts } from "../../core/policy/facts.ts";
@@ -73,7 +73,7 @@ export function stagesFor(
   { cluster, places }: Session,
   { facts, live }: ReadNodes,
   selection: Pick<Parameters<typeof draftStages>[0], "request" | "replaced">,
-): readonly Stage[] {
+): readonly CopyStage[] {
   if (places.some(({ keepsRuns }) => keepsRuns)) return [];
   return draftStages({
     facts,
@@ -87,11 +87,11 @@ export function stagesFor(
 export function previewStages(
   session: Session,
   { facts, live, store }: ReadNodes,
-  stages: readonly Stage[],
+  stages: readonly CopyStage[],
   signal?: AbortSignal,
 ): Promise<readonly Survey[]> {
   const apis = openClusterApis(session, store);
-  const preview = (stage: Stage): Promise<Survey> =>
+  const preview = (stage: CopyStage): Promise<Survey> =>
     previewStage({ apis, store }, stage, { at: facts.at, ...(signal && { signal }) });
   return Promise.all(
     stages.map(async (stage) => {

@@ -39,6 +39,8 @@ import { refuseShortLifetimes } from "../../core/plan/short-lifetime.ts";
 export { checkWindow, type ChangeWindow, type RunOptions } from "../../engine/run/run-context.ts";
 export type { RunResult } from "../../engine/run/run-result.ts";
 
+export type ApplyOptions = RunOptions & { readonly keyGenerator?: KeyGenerator | undefined };
+
 /**
  * Applies a plan. Before the first write, checks the clock, the state directory, the files to replace, the processes to restart
  * and the destination of backup archives.
@@ -46,10 +48,7 @@ export type { RunResult } from "../../engine/run/run-result.ts";
 export async function applyPlan(
   session: Session,
   plan: Plan,
-  {
-    keyGenerator: maker = systemPorts().keys,
-    ...options
-  }: RunOptions & { readonly keyGenerator?: KeyGenerator | undefined },
+  { keyGenerator: maker = systemPorts().keys, ...options }: ApplyOptions,
 ): Promise<RunResult> {
   checkPlan(plan);
   refuseShortLifetimes(plan, { policy: session.cluster?.upkeep, existing: null });

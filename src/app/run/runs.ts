@@ -25,6 +25,7 @@ import {
   unfinishedRun,
 } from "../../engine/journal/runs.ts";
 import { endStaleCopies } from "../../engine/journal/foreign-runs.ts";
+import type { OperationRun } from "../operations/stored-runs.ts";
 import { mergePlaceFacts } from "../read/read-places.ts";
 import { readStoredFacts } from "../read/stored-facts.ts";
 import { checkClockForRun, refuseOtherTarget } from "./apply.ts";
@@ -48,6 +49,21 @@ export interface Resumed {
   readonly plan: Plan;
 }
 
+export type ResumeOptions = RunOptions & { readonly ignored?: readonly string[] | undefined };
+
+/** Reads `run`, or the unfinished run if `run` is null. Returns null if there is none. */
+export async function findRunToResume(session: Session, run: string | null): Promise<OperationRun | null> {
+  const id = run === null ? await unfinishedId(session) : await idOf(session, run);
+  if (id !== null) return showRunOf(session, id);
+  await bringCopiesUpToDate(session);
+  return null;
+}
+
+/** Reads the run that {@link undoableRun} selects. */
+export async function findRunToUndo(session: Session, run: string): Promise<OperationRun> {
+  return showRunOf(session, await undoableRun(session, run));
+}
+
 /**
  * Resumes `run`, or the unfinished run if `run` is null. A run that was started on another machine is taken over from its copies
  * on the nodes. Returns null if there is nothing to resume.
@@ -55,14 +71,12 @@ export interface Resumed {
 export async function resume(
   session: Session,
   run: string | null,
-  options: RunOptions & { readonly ignored?: readonly string[] | undefined },
+  options: ResumeOptions,
 ): Promise<Resumed | null> {
-  const id = run === null ? await unfinishedId(session) : await idOf(session, run);
-  if (id === null) {
-    await bringCopiesUpToDate(session);
-    return null;
-  }
-  const { plan, view } = await showRunOf(session, id);
+  const found = await findRunToResume(session, run);
+  if (found === null) return null;
+  const { plan, view } = found;
+  const id = view.run;
   refuseOtherTarget(session, plan);
   await refuseStrandedRun(session, { run: id, plan, view });
   await refuseDamagedStage(session, { plan, view }, options.ignored);

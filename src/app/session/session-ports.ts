@@ -7,7 +7,7 @@ import type { Plan } from "../../core/model/plan.ts";
 import { clusterStateSubdirectory } from "../../core/model/state-paths.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import { withPlannedProcesses } from "../../core/plan/planned-processes.ts";
-import { commandsInPlan, hasLiveSteps, nodesOfStage } from "../../core/plan/steps.ts";
+import { commandsInPlan, hasLiveSteps, nodesOfStage, listLockedNodes } from "../../core/plan/steps.ts";
 import { systemProcesses } from "../../drivers/shared/processes.ts";
 import {
   failpointsFromEnvironment,
@@ -112,7 +112,7 @@ export function listAffectedNodes(plan: Plan): readonly NodeName[] {
       .map(({ address }) => parseAddress(address))
       .flatMap(({ store, node }) => (store === "answer" ? [] : [node])),
     ...plan.phases.flatMap(({ nodes }) => nodes.map(({ node }) => node)),
-    ...(plan.stages ?? []).map(({ node }) => node),
+    ...(plan.stages ?? []).flatMap(listLockedNodes),
   ];
 }
 

@@ -1,7 +1,7 @@
 // Searches the cluster's API for outdated copies, with the rules that `renew` without options would use. It changes nothing.
 import { parseAddress } from "../../core/model/address.ts";
 import type { AnyFinding } from "../../core/model/finding.ts";
-import type { Stage } from "../../core/model/stage.ts";
+import type { CopyStage } from "../../core/model/stage.ts";
 import type { VerificationResult } from "../../core/model/verification.ts";
 import { clusterCaName } from "../../core/plan/copies/select.ts";
 import { draftStages } from "../../core/plan/copies/stages.ts";
@@ -69,6 +69,6 @@ export async function verifyCopies(
   };
 }
 
-function skipped(subject: Stage["id"], because: "no-identity" | "no-global-cluster"): VerificationResult {
+function skipped(subject: CopyStage["id"], because: "no-identity" | "no-global-cluster"): VerificationResult {
   return { kind: "copies", subject, outcome: "skipped", evidence: { code: "not-asked", because } };
 }

@@ -1,7 +1,8 @@
 // `perennial repair` and `csr approve`, and `plan` and `apply` for their objects.
 import { planRepairFor } from "../../app/operations/repair/plan-repair-for.ts";
 import type { SortedNames } from "../../app/operations/repair/repair-targets.ts";
-import { applyPlan, dryRunPlan, refuseUnfinishedRun, refuseWhileOpen } from "../../app/run/apply.ts";
+import { applySinglePlan } from "../../app/operations/single-plan.ts";
+import { dryRunPlan, refuseUnfinishedRun, refuseWhileOpen } from "../../app/run/apply.ts";
 import type { Session } from "../../app/session/session.ts";
 import { AppError } from "../../core/model/errors.ts";
 import {
@@ -12,6 +13,7 @@ import {
 } from "../../core/model/in-cluster.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { Repair } from "../../core/model/repair.ts";
+import type { RepairPlan } from "../../core/plan/repair/to-plan.ts";
 import { hasChanges } from "../../core/plan/steps.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { safeText } from "../../report/escape.ts";
@@ -95,7 +97,7 @@ function runOnTargets(
 function makePlan(
   { targets }: SortedNames,
   { options, io, session }: RepairCall<PlanOptions>,
-): Promise<Plan> {
+): Promise<RepairPlan> {
   return whileReading(io, () =>
     planRepairFor(session, {
       targets,
@@ -137,7 +139,7 @@ export function applyRepair(
   refuseSuspension(plan, given, io);
   const options = { ...given, ...selectionOfPlan(plan, repair, given) };
   return withRunSession(options, io, async (session) => {
-    if (!isDryRun(options)) return confirmAndApply(plan, { options, io, session }, "apply");
+    if (!isDryRun(options)) return confirmAndApply({ ...plan, repair }, { options, io, session }, "apply");
     await dryRunPlan(session, plan, { signal: io.signal });
     return printPlan(plan, { options, io, session });
   });
@@ -150,26 +152,31 @@ function selectionOfPlan({ root }: Plan, { place }: Repair, given: RepairOptions
   return { ...(kubeconfig !== null && { kubeconfig }), ...(context !== null && { context }) };
 }
 
-async function confirmAndApply(plan: Plan, call: RepairCall<RunOptions>, command: string): Promise<number> {
+async function confirmAndApply(
+  plan: RepairPlan,
+  call: RepairCall<RunOptions>,
+  command: string,
+): Promise<number> {
   const { options, io, session } = call;
+  const { repair } = plan;
   const isJson = options.output === "json";
   if (!hasChanges(plan)) {
-    const nothing = { type: "nothing-to-do", digest: plan.digest, skippedCsrs: plan.repair?.skippedCsrs };
+    const nothing = { type: "nothing-to-do", digest: plan.digest, skippedCsrs: repair.skippedCsrs };
     io.out(isJson ? `${JSON.stringify(nothing)}\n` : planText(plan, call, {}));
     return exitCodeOfSkipped(plan);
   }
   await refuseWhileOpen(session, plan);
   if (!isJson) io.out(`${planText(plan, call, {})}\n`);
-  const isYes = skipsPrompt(plan, { ...options, isSaved: command === "apply" }, io);
+  const isYes = skipsPrompt(plan, { ...options, isSaved: command === "apply", targets: repair.targets }, io);
   // Standard output has only JSON, but nobody should confirm a plan without seeing it.
   if (isJson && !isYes && io.isInteractive) io.err(`${planText(plan, call, {})}\n`);
-  const look = [
-    "plan",
-    ...(plan.repair?.targets ?? []).map((target) => shellQuote(formatRepairTarget(target))),
-  ];
+  const look = ["plan", ...repair.targets.map((target) => shellQuote(formatRepairTarget(target)))];
   const preview = isJson && command !== "apply" && { look: look.join(" ") };
-  await confirm(cliMessages(io.lang).ask.apply, { isYes, command, io, ...preview });
-  const result = await runWithProgress(call, (runOptions) => applyPlan(session, plan, runOptions));
+  const approve = (): Promise<void> =>
+    confirm(cliMessages(io.lang).ask.apply, { isYes, command, io, ...preview });
+  const result = await runWithProgress(call, (run, pause) =>
+    applySinglePlan(session, plan, { run, approve: () => pause(approve) }),
+  );
   const code = reportRun(result, { plan, options: withAbsoluteRoot(options, session), io });
   return code === exitCodes.ok ? exitCodeOfSkipped(plan) : code;
 }

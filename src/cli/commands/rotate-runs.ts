@@ -1,220 +1,126 @@
-// The parts of `resume` and `rollback` that handle a key rotation, which consists of several runs.
-import type { RotateOptions, RotationResult } from "../../app/operations/rotate/request.ts";
-import { rollBackRotation } from "../../app/operations/rotate/roll-back.ts";
-import { continueRotation } from "../../app/operations/rotate/rotate.ts";
+// The options, prompts and reports of `resume` and `rollback` for a key rotation.
+import { continueRotation, rollBackRotation } from "../../app/operations/rotate/rotate.ts";
 import {
   hasOpenRotation,
-  readRotationProgress,
-  type RotationRun,
+  readProgressOfRun,
+  readRollbackSelection,
 } from "../../app/operations/rotate/rotation-runs.ts";
-import type { Resumed } from "../../app/run/runs.ts";
-import { formatObjectName } from "../../core/model/api-object.ts";
-import { encodeError } from "../../core/model/encode-records.ts";
-import { type AppError, isAppError } from "../../core/model/errors.ts";
-import type { RotationMark, WorkloadSelection } from "../../core/model/key-rotation.ts";
-import { inheritOptions, inheritWorkloads } from "../../core/plan/rotation/approval.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import { inheritOptions } from "../../core/plan/rotation/approval.ts";
+import type { RunResult } from "../../app/run/apply.ts";
 import { rotateKeysCommand } from "../../report/advice/rotation.ts";
-import { cliMessages } from "../../report/cli-messages.ts";
 import { renderError } from "../../report/error-text.ts";
 import { safeText } from "../../report/escape.ts";
-import { outlookMessages } from "../../report/messages/outlook.ts";
-import { wordForExpired } from "../../report/rollback-preview-text.ts";
-import { backupLines, rotationMessages } from "../../report/rotation-text.ts";
+import { outlookMessages, wordForExpired } from "../../report/messages/outlook.ts";
+import { rotationMessages, rollbackRestartLines } from "../../report/rotation-text.ts";
 import { commandLine } from "../command-line.ts";
 import { confirm } from "../confirm.ts";
-import { exitCodeOfError, exitCodes } from "../exit-codes.ts";
-import type { PrintNext } from "../next-step-last.ts";
 import { nodeArguments } from "../options.ts";
-import { formatStageOptions, parseStageOptions } from "../rotate-options.ts";
+import { formatStageOptions, parseStageOptions, type RotateCommandOptions } from "../rotate-options.ts";
 import {
-  type PauseDisplay,
   print,
-  reportRotation,
+  reportResumedRotation,
+  reportRotationRollback,
   type RotationContext,
   runStages,
   toolFor,
 } from "../rotate-output.ts";
 import { runResultToJson } from "../run-output.ts";
-import { formatRunError } from "../run-failure.ts";
+import type { OperationCommands } from "./operations.ts";
 
-type Call = Omit<RotationContext, "retry">;
-
-/**
- * Continues the open rotation, or its rollback, after `resume` has ended the run of one of its stages or has found no unfinished
- * run.
- */
-export async function resumeRotation(resumed: Resumed | null, call: Call): Promise<number> {
-  const { io, session } = call;
-  const words = rotationMessages(io.lang);
-  const context = { ...call, retry: buildRetry(["resume"], call.options) };
-  const mark = resumed?.plan.rotation;
-  const isUndone = resumed?.result.outcome === "rolled-back" && resumed.result.error === null;
-  if (resumed !== null) {
-    const { result, plan } = resumed;
-    const canContinue =
-      result.outcome === "succeeded" || (result.outcome === "abandoned" && !io.signal.aborted);
-    if (!isUndone && !canContinue) return reportRotation({ outcome: "stopped", plan, result }, context);
-    print(context, isUndone ? [words.runRolledBack(result.run)] : [], {
-      type: "result",
-      ...runResultToJson(result),
-    });
-    if (result.outcome === "succeeded" && mark?.stage === "close" && mark.record !== undefined)
-      return reportRotation({ outcome: "finished", record: mark.record }, context);
-  }
-  const progress = await readRotationProgress(session, mark?.id);
-  if (progress?.isRollingBack === true) return continueRollback(progress.newest, call);
-  // The run had failed. The operator decides whether to repeat its stage.
-  if (isUndone && (await hasOpenRotation(session))) {
-    print(context, [words.next.resume(safeText(context.retry))]);
-    return exitCodes.ok;
-  }
-  const newest = progress?.newest.mark ?? mark;
-  return newest === undefined || isUndone
-    ? reportNoneOpen(mark, context)
-    : continueStages(newest, mark, call);
-}
-
-/** Runs the remaining stages with the options of the `newest` run. `resumed` marks the run that `resume` has ended. */
-function continueStages(
-  newest: RotationMark,
-  resumed: RotationMark | undefined,
-  call: Call,
-): Promise<number> {
-  const approved = inheritOptions(parseStageOptions(call.options), newest);
-  // The advice for a blocking workload depends on whether the command already restarts workloads.
-  const retry = buildRetry(["resume"], { ...call.options, restartWorkloads: approved.restartsWorkloads });
-  const context = { ...call, retry };
-  return runStages(
-    context,
-    (options) => continueRotation(call.session, { ...options, ...approved, approvedFor: newest.id }),
-    async (result) => (result === null ? reportNoneOpen(resumed, context) : reportRotation(result, context)),
-  );
-}
-
-function reportNoneOpen(resumed: RotationMark | undefined, context: RotationContext): number {
-  const { lang } = context.io;
-  const words = rotationMessages(lang);
-  if (resumed === undefined) print(context, [cliMessages(lang).nothingToResume]);
-  else if (resumed.stage === "close")
-    print(context, [words.finished(resumed.keys.join(", ")), ...backupLines(resumed.record, lang)]);
-  else print(context, [words.notStarted(rotateKeysCommand(resumed.keys, toolFor(context)))]);
-  return exitCodes.ok;
-}
-
-/** Continues an interrupted rollback. If that needs consent, it advises `rollback`, because `resume` does not prompt. */
-async function continueRollback({ mark, view }: RotationRun, call: Call): Promise<number> {
-  const { options, io, session } = call;
-  const words = rotationMessages(io.lang);
-  const selection = inheritWorkloads(parseStageOptions(options), mark);
-  // `rollback` has neither --accept-outage nor --no-snapshot.
-  const repeated = {
-    ...options,
-    restartWorkloads: selection.restartsWorkloads,
-    acceptOutage: false,
-    snapshot: true,
-  };
-  const retry = buildRetry(["rollback", view.run], repeated);
-  const context = { ...call, retry, forward: rotateKeysCommand(mark.keys, toolFor(call)) };
-  const withoutConsent = { finishes: false, trustsOldKeys: false, acceptExpired: false };
-  print(context, [words.continuingRollback(safeText(mark.id)), ...describeRestarts(selection, call)]);
-  const undo = (
-    stageOptions: Omit<RotateOptions, "finishes">,
-  ): Promise<RotationResult | AppError<"rollback-expired">> =>
-    rollBackRotation(session, mark, { ...stageOptions, ...selection, ...withoutConsent }).catch(
-      (error: unknown) => {
-        if (isAppError(error, "rollback-expired")) return error;
-        throw error;
-      },
-    );
-  return runStages(context, undo, async (result) => {
-    if ("outcome" in result) return reportRollback(result, context);
-    print(context, [], { type: "error", ...encodeError(result) });
-    io.err(`error: ${renderError(result, io.lang).error}\nhint: ${words.next.rollBack(safeText(retry))}\n`);
-    return exitCodeOfError(result.code);
-  });
-}
-
-/** Reports that a rotation is still open after `renew --resume` has ended the run of one of its stages. */
-export async function reportOpenRotation(
-  { plan, result }: Resumed,
-  call: Call,
-  printNext: PrintNext,
-): Promise<void> {
-  const { options, io, session } = call;
-  // The hints of an unfinished run already name `resume` and `rollback`.
-  if (result.outcome === "interrupted" || !(await hasOpenRotation(session))) return;
-  const { stageOfOpen, next } = rotationMessages(io.lang);
-  const progress = await readRotationProgress(session, plan.rotation?.id);
-  const advise = progress?.isRollingBack === true ? next.rollBack : next.resume;
-  const lines = [stageOfOpen(result.run), advise(safeText(toolFor(call)("resume")))];
-  if (options.output === "json") io.err(lines.map((line) => `hint: ${line}\n`).join(""));
-  else printNext(lines.map((line) => `${line}\n`).join(""));
-}
-
-function buildRetry(command: readonly string[], options: Call["options"]): string {
-  return commandLine([...command, ...formatStageOptions(options)], nodeArguments(options));
-}
-
-/** Returns the lines that announce the restarts of the selected workloads during a rollback. */
-function describeRestarts(
-  { restartsWorkloads, namedWorkloads }: WorkloadSelection,
-  { io }: Call,
-): readonly string[] {
-  const { all, named } = rotationMessages(io.lang).rollbackRestarts;
-  const names = safeText(namedWorkloads.map(formatObjectName).join(", "));
-  return [...(restartsWorkloads ? [all] : []), ...(names === "" ? [] : [named(names)])];
-}
-
-/** Rolls back all runs of a rotation after one confirmation, and a second one if that restores expired certificates. */
-export async function undoRotation(mark: RotationMark, call: Call): Promise<number> {
-  const { options, io, session } = call;
-  const words = rotationMessages(io.lang);
-  const progress = await readRotationProgress(session, mark.id);
-  const selection = inheritWorkloads(parseStageOptions(options), progress?.newest.mark ?? mark);
-  const context = {
-    ...call,
-    retry: commandLine(io.args, []),
-    ...(progress?.isRollingBack === true && { forward: rotateKeysCommand(mark.keys, toolFor(call)) }),
-  };
-  const isYes = options.yes === true;
-  const trustsOldKeys = options.trustOldKeys === true;
-  const confirmOptions = { isYes, command: "rollback", look: "runs list", io };
-  const warning = describeRestarts(selection, call);
-  if (isYes) print(context, warning);
-  const question = [...warning, words.ask.rollBack(safeText(mark.id), mark.keys.join(", "))].join("\n");
-  await confirm(question, { ...confirmOptions, warning });
-  const undo = async (
-    stageOptions: Omit<RotateOptions, "finishes">,
-    pauseDisplay: PauseDisplay,
-  ): Promise<RotationResult> => {
-    const attempt = (acceptExpired: boolean): Promise<RotationResult> =>
-      rollBackRotation(session, mark, {
-        ...stageOptions,
-        ...selection,
-        finishes: false,
-        trustsOldKeys,
-        acceptExpired,
-      });
-    try {
-      return await attempt(isYes);
-    } catch (error) {
-      if (isYes || !isAppError(error, "rollback-expired")) throw error;
-      await pauseDisplay(() => {
-        io.err(`${renderError(error, io.lang).error}\n`);
-        return confirm(outlookMessages[io.lang].ask, { ...confirmOptions, word: wordForExpired });
-      });
-      return attempt(true);
+export const rotationCommands: OperationCommands = {
+  /** Continues with the options of the newest run. A rollback that needs consent advises `rollback`, because `resume` does not prompt. */
+  async resume(stored, call) {
+    const { options, io, session } = call;
+    const { newest, isRollingBack } = await readProgressOfRun(session, stored);
+    const { mark } = newest;
+    const approved = inheritOptions(parseStageOptions(options), mark);
+    const first = {
+      interrupted: stored.isRun ? stored : undefined,
+      onResumed: (result: RunResult) => print(call, [], { type: "result", ...runResultToJson(result) }),
+    };
+    // The advice for a blocking workload depends on whether the command already restarts workloads.
+    const repeated = { ...options, restartWorkloads: approved.restartsWorkloads };
+    if (!isRollingBack) {
+      const context = { ...call, retry: buildRetry(["resume"], repeated) };
+      return runStages(
+        context,
+        (own) => continueRotation(session, { ...own, ...approved, ...first, approvedFor: mark.id }),
+        (result) => reportResumedRotation(result, stored.isRun ? mark : undefined, context),
+      );
     }
-  };
-  return runStages(context, undo, (outcome) => reportRollback(outcome, context));
+    // `rollback` has neither --accept-outage nor --no-snapshot.
+    const retry = buildRetry(["rollback", newest.view.run], {
+      ...repeated,
+      acceptOutage: false,
+      snapshot: true,
+    });
+    const context = { ...call, retry, forward: rotateKeysCommand(mark.keys, toolFor(call)) };
+    const selection = await readRollbackSelection(session, mark, parseStageOptions(options));
+    const withoutConsent = { finishes: false, trustsOldKeys: false, acceptExpired: false };
+    print(call, [
+      rotationMessages(io.lang).continuingRollback(safeText(mark.id)),
+      ...rollbackRestartLines(selection, io.lang),
+    ]);
+    return runStages(
+      context,
+      (own) =>
+        rollBackRotation(session, mark, { ...own, ...selection, ...first, ...withoutConsent }).catch(
+          keepExpired,
+        ),
+      (result) => reportRotationRollback(result, context),
+    );
+  },
+
+  /** Asks for one confirmation, and for a second one if the rollback restores expired certificates. */
+  async rollBack(stored, call) {
+    const { options, io, session } = call;
+    const { newest, isRollingBack } = await readProgressOfRun(session, stored);
+    const { mark } = newest;
+    const selection = await readRollbackSelection(session, mark, parseStageOptions(options));
+    const forward = isRollingBack && { forward: rotateKeysCommand(mark.keys, toolFor(call)) };
+    const context: RotationContext = { ...call, ...forward, retry: commandLine(io.args, []) };
+    const isYes = options.yes === true;
+    const confirmOptions = { isYes, command: "rollback", look: "runs list", io };
+    const warning = rollbackRestartLines(selection, io.lang);
+    if (isYes) print(call, warning);
+    const question = rotationMessages(io.lang).ask.rollBack(safeText(mark.id), mark.keys.join(", "));
+    await confirm([...warning, question].join("\n"), { ...confirmOptions, warning });
+    const consent = { ...selection, finishes: false, trustsOldKeys: context.options.trustOldKeys === true };
+    return runStages(
+      context,
+      async (own, pauseDisplay) => {
+        const result = await rollBackRotation(session, mark, {
+          ...own,
+          ...consent,
+          acceptExpired: isYes,
+        }).catch(keepExpired);
+        if ("outcome" in result) return result;
+        await pauseDisplay(() => {
+          io.err(`${renderError(result, io.lang).error}\n`);
+          return confirm(outlookMessages[io.lang].ask, { ...confirmOptions, word: wordForExpired });
+        });
+        return rollBackRotation(session, mark, { ...own, ...consent, acceptExpired: true });
+      },
+      (result) => reportRotationRollback(result, context),
+    );
+  },
+
+  async adviseRest(stored, call) {
+    if (!(await hasOpenRotation(call.session))) return [];
+    const { stageOfOpen, next } = rotationMessages(call.io.lang);
+    const advise = (await readProgressOfRun(call.session, stored)).isRollingBack
+      ? next.rollBack
+      : next.resume;
+    return [stageOfOpen(stored.view.run), advise(safeText(toolFor(call)("resume")))];
+  },
+};
+
+function keepExpired(error: unknown): AppError<"rollback-expired"> {
+  if (isAppError(error, "rollback-expired")) return error;
+  throw error;
 }
 
-async function reportRollback(outcome: RotationResult, context: RotationContext): Promise<number> {
-  if (outcome.outcome !== "stopped") return reportRotation(outcome, context);
-  const { options, io } = context;
-  const { result } = outcome;
-  print(context, [], { type: "result", ...runResultToJson(result) });
-  if (result.error) io.err(formatRunError(result.error, nodeArguments(options), io));
-  io.err(`hint: ${cliMessages(io.lang).resumeWith(toolFor(context)("resume"))}\n`);
-  return exitCodes.interrupted;
+function buildRetry(command: readonly string[], options: RotateCommandOptions): string {
+  return commandLine([...command, ...formatStageOptions(options)], nodeArguments(options));
 }

@@ -1,16 +1,14 @@
 // `perennial resume`, `rollback`, `runs list|show|report|close|prune`.
-import type { RunResult } from "../../app/run/apply.ts";
+import { resumeSinglePlan } from "../../app/operations/single-plan.ts";
+import type { OperationRun } from "../../app/operations/stored-runs.ts";
 import {
-  type Resumed,
   closeOpenRun,
   prunableRuns,
   prune,
   readRunRecord,
-  resume,
-  rollback,
-  rollbackOutlook,
-  undoableRun,
   readRunSummary,
+  findRunToResume,
+  findRunToUndo,
 } from "../../app/run/runs.ts";
 import { clusterRunsOn } from "../../app/check/run-findings.ts";
 import type { Session } from "../../app/session/session.ts";
@@ -18,209 +16,83 @@ import { renderFinding } from "../../report/finding-text.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { renderJson, renderYaml } from "../../report/data-text.ts";
 import { safeText } from "../../report/escape.ts";
-import { renewCasCommand } from "../../report/advice/commands/ca-renewal.ts";
-import {
-  rollbackRestoresExpired,
-  renderDownProcesses,
-  renderRollbackPreview,
-  wordForExpired,
-} from "../../report/rollback-preview-text.ts";
 import { messagesFor } from "../../report/messages.ts";
-import { outlookMessages } from "../../report/messages/outlook.ts";
-import {
-  checkAfterRepairLine,
-  previewRepairRollback,
-  repairRolledBackLines,
-} from "../../report/repair-run-text.ts";
+import { operationText } from "../../report/operation-text.ts";
 import { renderRunReport } from "../../report/run-report.ts";
 import { renderPrunable, renderRun, renderRuns } from "../../report/runs-text.ts";
 import { toolCommand } from "../../report/tool-command.ts";
-import { commandLine } from "../command-line.ts";
 import { parseDuration, readAsMonths } from "../durations.ts";
 import { AppError } from "../../core/model/errors.ts";
-import type { Plan } from "../../core/model/plan.ts";
-import type { RunRecord } from "../../core/model/run-record.ts";
-import type { RollbackImpact } from "../../core/model/rollback-impact.ts";
+import { type OperationKind, findOperationKind } from "../../core/model/plan.ts";
 import { confirm } from "../confirm.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { reportLeftOut } from "../left-out.ts";
 import { parseMinReadyOption } from "../min-ready.ts";
 import type { PrintNext } from "../next-step-last.ts";
-import { type NodeOptions, type PlanningOptions, nodeArguments } from "../options.ts";
-import {
-  type RunCommandOptions,
-  runResultToJson,
-  withJsonErrors,
-  reportRun,
-  runWithProgress,
-} from "../run-output.ts";
-import { formatRunError } from "../run-failure.ts";
+import { type NodeOptions, nodeArguments } from "../options.ts";
+import { withJsonErrors, runWithProgress } from "../run-output.ts";
 import { findSessionOfRun, listSelectedRuns } from "../../app/run/selected-runs.ts";
 import { withRunSession } from "../sessions.ts";
 import { writeOut } from "../write-out.ts";
+import type { OperationCommands, StoredRunOptions } from "./operations.ts";
+import { reportResume, singlePlanCommands } from "./single-plan.ts";
 
-export type ResumeOptions = NodeOptions & RunCommandOptions & { readonly output: string };
-
-export async function runResume(
-  run: string | undefined,
-  options: ResumeOptions & PlanningOptions & { readonly ignore?: readonly string[] },
-  io: Io,
-): Promise<number> {
-  const overrides = parseMinReadyOption(options);
+export function runResume(run: string | undefined, options: StoredRunOptions, io: Io): Promise<number> {
+  // Reject an invalid value before any node is contacted.
+  parseMinReadyOption(options);
   const action = async (session: Session): Promise<number> => {
-    const resumed = await runWithProgress({ options, io, session }, (runOptions) =>
-      resume(session, run ?? null, { ...runOptions, ...overrides, ignored: options.ignore }),
+    const named = await findRunToResume(session, run ?? null);
+    const stored =
+      named ??
+      (await (await import("../../app/operations/rotate/rotation-runs.ts")).findOpenRotationRun(session));
+    if (stored === null) return reportResume(null, options, io);
+    return (await loadCommands(stored)).resume(
+      { ...stored, run: run ?? null, isRun: named !== null },
+      { options, io, session },
     );
-    const isRotating = resumed === null ? await isRotationOpen(session) : resumed.plan.rotation !== undefined;
-    if (isRotating) return (await loadRotation()).resumeRotation(resumed, { options, io, session });
-    return reportResume(resumed, options, io);
   };
   return withJsonErrors({ options, io }, () => withRunSession(options, io, action));
-}
-
-const loadRotation = () => import("./rotate-runs.ts");
-
-async function isRotationOpen(session: Session): Promise<boolean> {
-  return (await import("../../app/operations/rotate/rotation-runs.ts")).hasOpenRotation(session);
 }
 
 /** Resumes an interrupted run before a new run starts, and returns the exit code. Prints nothing if no run was interrupted. */
 export async function resumeFirst(
   session: Session,
-  options: NodeOptions & RunCommandOptions & { readonly output: string },
+  options: StoredRunOptions,
   io: Io,
   printNext: PrintNext = (text) => io.out(text),
 ): Promise<number> {
-  const resumed = await runWithProgress({ options, io, session }, (runOptions) =>
-    resume(session, null, runOptions),
-  );
-  if (resumed === null) return exitCodes.ok;
-  const code = reportResume(resumed, options, io);
-  if (resumed.plan.rotation !== undefined)
-    await (await loadRotation()).reportOpenRotation(resumed, { options, io, session }, printNext);
+  const call = { options, io, session };
+  const stored = await findRunToResume(session, null);
+  const result =
+    stored &&
+    (await runWithProgress(call, (own) => resumeSinglePlan(session, { ...stored, run: null }, own)));
+  if (stored === null || result === null) return exitCodes.ok;
+  const code = reportResume({ plan: stored.plan, result }, options, io);
+  // The hints of an unfinished run already name `resume` and `rollback`.
+  if (result.outcome === "interrupted") return code;
+  const lines = (await (await loadCommands(stored)).adviseRest?.(stored, call)) ?? [];
+  if (options.output === "json") io.err(lines.map((line) => `hint: ${line}\n`).join(""));
+  else if (lines.length > 0) printNext(lines.map((line) => `${line}\n`).join(""));
   return code;
 }
 
-/** Prints the result of `resume` and returns its exit code. */
-function reportResume(resumed: Resumed | null, options: ResumeOptions, io: Io): number {
-  const messages = cliMessages(io.lang);
-  if (resumed === null) {
-    io.out(`${messages.nothingToResume}\n`);
-    return exitCodes.ok;
-  }
-  const { result, plan } = resumed;
-  // `resume` also completes an interrupted rollback.
-  if (result.outcome === "rolled-back" && result.error === null) {
-    const { authorities = [] } = plan.request;
-    io.out(`${undoneLine(result, { plan, authorities, options, io })}\n`);
-    return exitCodes.ok;
-  }
-  const code = reportRun(result, { plan, options, io });
-  return reportLeftOut(plan, code, { options, io, isPlanSaved: true });
-}
-
-export function runRollback(run: string, options: ResumeOptions, io: Io): Promise<number> {
-  return withJsonErrors({ options, io }, () => undoRun(run, options, io));
-}
-
-async function undoRun(run: string, options: ResumeOptions, io: Io): Promise<number> {
-  return withRunSession(options, io, async (session) => {
-    const id = await undoableRun(session, run);
-    const record = await readRunRecord(session, id);
-    const { plan } = record;
-    if (plan.rotation !== undefined)
-      return (await loadRotation()).undoRotation(plan.rotation, { options, io, session });
-    const impact = await rollbackOutlook(session, id);
-    if (plan.repair === undefined) await confirmRollback(impact, options, io);
-    else await confirmRepairRollback({ record, impact }, options, io);
-    const result = await runWithProgress({ options, io, session }, (runOptions) =>
-      rollback(session, id, { ...runOptions, acceptExpired: true }),
-    );
-    const authorities = impact.ended.flatMap(({ name, isAuthority }) => (isAuthority ? [name] : []));
-    return reportRollback(result, { plan, authorities, options, io });
-  });
-}
-
-/**
- * Prompts before a rollback. If it restores expired certificates, this lists them and requires a different confirmation word.
- * `--yes` skips both prompts.
- */
-async function confirmRollback(impact: RollbackImpact, options: ResumeOptions, io: Io): Promise<void> {
-  const { run } = impact;
-  const isYes = options.yes === true;
-  const confirmOptions = { isYes, command: "rollback", look: `runs show ${run}`, io };
-  if (!rollbackRestoresExpired(impact))
-    return confirm(cliMessages(io.lang).ask.rollback(run), confirmOptions);
-  const { text, question } = renderRollbackPreview(impact, { lang: io.lang });
-  const canConfirm = isYes || io.isInteractive;
-  const warning = text.split("\n").flatMap((line) => (line === "" ? [] : [line.trim()]));
-  if (canConfirm && options.output === "json") io.out(`${JSON.stringify({ type: "outlook", ...impact })}\n`);
-  else if (canConfirm) io.out(text);
-  await confirm(question, { ...confirmOptions, word: wordForExpired, warning });
-}
-
-/** Shows what the rollback of a repair restores, and prompts like {@link confirmRollback}. */
-async function confirmRepairRollback(
-  { record, impact }: { readonly record: RunRecord; readonly impact: RollbackImpact },
-  options: ResumeOptions,
-  io: Io,
-): Promise<void> {
-  const { run } = impact;
-  const isYes = options.yes === true;
-  const lines = previewRepairRollback(record, impact, io.lang);
-  const text = lines.map((line) => `${line}\n`).join("");
-  if (isYes || io.isInteractive) {
-    if (options.output !== "json") io.out(text);
-    else if (!isYes) io.err(text);
-    else if (rollbackRestoresExpired(impact)) io.out(`${JSON.stringify({ type: "outlook", ...impact })}\n`);
-  }
-  const warning = lines.map((line) => line.trim());
-  const confirmOptions = { isYes, command: "rollback", look: `runs show ${run}`, warning, io };
-  await (rollbackRestoresExpired(impact)
-    ? confirm(outlookMessages[io.lang].ask, { ...confirmOptions, word: wordForExpired })
-    : confirm(cliMessages(io.lang).ask.rollback(run), confirmOptions));
-}
-
-interface RollbackOutputContext {
-  readonly plan: Plan;
-  /** The expired CAs that the rollback restored. The advised renewal has to include them. */
-  readonly authorities: readonly string[];
-  readonly options: ResumeOptions;
-  readonly io: Io;
-}
-
-function undoneLine(
-  { run, restarted, down }: RunResult,
-  { plan, authorities, options, io }: RollbackOutputContext,
-): string {
-  const targetArgs = nodeArguments(options);
-  if (plan.repair !== undefined)
-    return repairRolledBackLines(plan, { run, lang: io.lang, tool: toolCommand(targetArgs) }).join("\n");
-  const verify = commandLine(["verify"], targetArgs);
-  const renew = renewCasCommand(authorities, toolCommand(targetArgs));
-  const undone = cliMessages(io.lang).rolledBack(
-    run,
-    restarted?.map(safeText) ?? null,
-    down === null ? verify : null,
+export function runRollback(run: string, options: StoredRunOptions, io: Io): Promise<number> {
+  return withJsonErrors({ options, io }, () =>
+    withRunSession(options, io, async (session) => {
+      const stored = await findRunToUndo(session, run);
+      return (await loadCommands(stored)).rollBack(stored, { options, io, session });
+    }),
   );
-  return [undone, ...renderDownProcesses(down ?? [], { lang: io.lang, verify, renew })].join("\n");
 }
 
-/** Prints the result of a rollback and returns its exit code. */
-function reportRollback(result: RunResult, undone: RollbackOutputContext): number {
-  const { options, io } = undone;
-  const messages = cliMessages(io.lang);
-  if (options.output === "json")
-    io.out(`${JSON.stringify({ type: "result", ...runResultToJson(result) })}\n`);
-  for (const object of result.leftAlone) io.err(`hint: ${messages.leftAlone(safeText(object))}\n`);
-  if (result.outcome === "rolled-back") {
-    if (options.output !== "json") io.out(`${undoneLine(result, undone)}\n`);
-    return exitCodes.ok;
-  }
-  if (result.error) io.err(formatRunError(result.error, nodeArguments(options), io));
-  io.err(`hint: ${messages.resumeWith(commandLine(["resume"], nodeArguments(options)))}\n`);
-  return exitCodes.interrupted;
+const commandsByOperation: Readonly<Record<OperationKind, () => Promise<OperationCommands>>> = {
+  renewal: async () => singlePlanCommands,
+  repair: async () => singlePlanCommands,
+  rotation: async () => (await import("./rotate-runs.ts")).rotationCommands,
+};
+
+function loadCommands({ plan }: OperationRun): Promise<OperationCommands> {
+  return commandsByOperation[findOperationKind(plan)]();
 }
 
 export type RunsOptions = NodeOptions & { readonly output: string };
@@ -281,12 +153,12 @@ export async function runRunsReport(run: string, options: RunsReportOptions, io:
   return exitCodes.ok;
 }
 
-export function runRunsClose(run: string, options: ResumeOptions, io: Io): Promise<number> {
+export function runRunsClose(run: string, options: StoredRunOptions, io: Io): Promise<number> {
   const messages = cliMessages(io.lang);
   const tool = toolCommand(nodeArguments(options));
   return withRunSession(options, io, async (session) => {
     const { summary, plan } = await readRunRecord(session, run);
-    const [id, repair] = [summary.run, plan.repair];
+    const id = summary.run;
     await confirm(messages.ask.close(id), {
       isYes: options.yes === true,
       command: "runs close",
@@ -299,13 +171,7 @@ export function runRunsClose(run: string, options: ResumeOptions, io: Io): Promi
     if (skippedNodes.length > 0)
       io.out(`${messages.closedWithout(skippedNodes.map(safeText), tool("resume"))}\n`);
     if (isUnreleased) io.out(`${messagesFor(io.lang).repair.result.notReleased(tool("verify"))}\n`);
-    const lines =
-      repair === undefined
-        ? [messages.closed(id, tool("renew"))]
-        : [
-            messagesFor(io.lang).repair.result.closed(id),
-            checkAfterRepairLine(repair, { lang: io.lang, tool }),
-          ];
+    const lines = operationText(plan, io.lang, nodeArguments(options)).closed(id);
     io.out(`${lines.join("\n")}\n`);
     return exitCodes.ok;
   });

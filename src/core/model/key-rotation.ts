@@ -1,6 +1,7 @@
 // The replacement of CA keys and of the service account key: its record on the nodes, its stages and its status (ADR 0034).
 import type { NodeName } from "./address.ts";
 import type { ObjectName } from "./api-object.ts";
+import type { NamingReason } from "./cluster/workload.ts";
 import type { ReasonOrText } from "./reason.ts";
 import type { RunId } from "./run.ts";
 
@@ -76,6 +77,8 @@ export interface RotationMark {
   readonly record?: RotationRecord;
   /** The options with which `resume` continues. Absent in the plans of earlier versions. */
   readonly options?: StageOptions;
+  /** Set if the run changes no file, and only makes the API follow the files that `stage` or its rollback has left. */
+  readonly follows?: "stage" | "rollback";
 }
 
 /** Checks whether a stage renews certificates. The other stages only replace keys, CA bundles and settings. */
@@ -117,12 +120,22 @@ export interface Dependant {
     | "signed-by-old-key"
     | "trusts-only-old-ca"
     | "holds-old-token"
+    | "holds-old-certificate"
+    | "holds-new-certificate"
     | "may-lack-new-key"
     | "signed-by-new-key"
     | "trusts-only-new-ca"
     | "holds-new-token";
   /** Why `--restart-workloads` skips this workload, so that only `--restart NAME` restarts it. */
-  readonly mustBeNamed?: "bare-pod" | "empty-dir";
+  readonly mustBeNamed?: NamingReason;
+  /** When the kubelet will have replaced this workload's projected tokens without a restart, in ms since the epoch. */
+  readonly refreshedAt?: number;
+  /** Set if a restart would not give this workload a new token. */
+  readonly keepsToken?: true;
+  /** Set for a token that is in use although no pod loads it. */
+  readonly isUsedOutside?: true;
+  /** Set for a Secret whose certificates the rotation reissues. */
+  readonly isReissuable?: true;
   /** Set if this workload already rejects the certificates of the API servers. */
   readonly isDisconnected?: true;
 }
@@ -174,12 +187,14 @@ export interface RotationStatus {
   readonly isPaused: boolean;
   /** Set if the operator has started a rollback, which `resume` continues. */
   readonly isRollingBack?: true;
+  /** True if the previous stages were approved with `--restart-workloads`. */
+  readonly restartsWorkloads?: boolean;
   readonly dependants: readonly Dependant[];
   readonly blindSpots: readonly BlindSpot[];
   readonly notices?: readonly RotationNotice[];
 }
 
-/** The progress of a rotation between its runs. */
+/** The progress of a rotation, in addition to the events of its runs. */
 export type RotationEvent =
   | { readonly type: "stage-started"; readonly stage: RotationStage }
   | { readonly type: "stage-ended"; readonly stage: RotationStage; readonly run: RunId }

@@ -22,7 +22,14 @@ import type {
 import type { Notice } from "./notice.ts";
 import type { ManualStep } from "./platform.ts";
 import type { ObjectName } from "./api-object.ts";
-import type { CopiesMode, RestartWorkloadStep, Stage, Survey, UpdateObjectStep } from "./stage.ts";
+import type {
+  CopiesMode,
+  RestartWorkloadStep,
+  Stage,
+  Survey,
+  UpdateObjectStep,
+  FollowKeysStep,
+} from "./stage.ts";
 import type { Repair, RepairStep } from "./repair.ts";
 import type { RotationMark } from "./key-rotation.ts";
 import type { GuardedRecord, PlannedRecord } from "./file-record.ts";
@@ -245,7 +252,7 @@ export type Step =
  * A step in any stage of a run. Steps that update Kubernetes API objects or restart workloads are planned only when a later stage
  * starts, so a saved plan never contains them.
  */
-export type AnyStep = Step | UpdateObjectStep | RestartWorkloadStep;
+export type AnyStep = Step | UpdateObjectStep | RestartWorkloadStep | FollowKeysStep;
 
 export type PhaseId =
   | "snapshot"
@@ -279,7 +286,8 @@ export interface Phase<S extends AnyStep = Step> {
  * is created when the stage starts, after the nodes are renewed, and is stored in the run's journal.
  */
 export interface StagePlan {
-  readonly survey: Survey;
+  /** Set in a stage that updates copies. */
+  readonly survey?: Survey;
   readonly phases: readonly Phase<AnyStep>[];
 }
 
@@ -317,4 +325,12 @@ export interface Plan {
    * notices are excluded.
    */
   readonly digest: string;
+}
+
+export type OperationKind = "renewal" | "repair" | "rotation";
+
+/** Returns the operation to which a plan belongs. */
+export function findOperationKind({ repair, rotation }: Plan): OperationKind {
+  if (repair !== undefined) return "repair";
+  return rotation === undefined ? "renewal" : "rotation";
 }

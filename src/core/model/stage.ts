@@ -82,8 +82,7 @@ export interface CopyRule {
   readonly workloads: WorkloadRule | null;
 }
 
-export interface Stage {
-  readonly id: "copies" | "platform-copies";
+interface StageOnApi {
   /** The node that keeps the backups of the objects. */
   readonly node: NodeName;
   readonly place: ApiPlace;
@@ -96,7 +95,44 @@ export interface Stage {
     readonly timeoutSeconds: number;
     readonly otherwise: "stop" | "skip";
   };
+}
+
+/** Updates the copies of renewed certificates, and restarts the pods that load them. */
+export interface CopyStage extends StageOnApi {
+  readonly id: "copies" | "platform-copies";
   readonly rule: CopyRule;
+}
+
+/** Makes objects or workloads follow the keys on the nodes. The plan's `rotation` is its rule. */
+export interface KeyStage extends StageOnApi {
+  readonly id: "key-objects" | "key-workloads";
+}
+
+/** Tests the running processes with credentials of the old and the new keys. */
+export interface ListenerStage {
+  readonly id: "key-listeners";
+  readonly node: NodeName;
+}
+
+export type ApiStage = CopyStage | KeyStage;
+export type Stage = ApiStage | ListenerStage;
+
+export function isCopyStage(stage: Stage): stage is CopyStage {
+  return "rule" in stage;
+}
+
+/** A task of a `KeyStage` or `ListenerStage`. Each object that it writes is backed up and journalled under its own ID. */
+export interface FollowKeysStep {
+  readonly kind: "follow-keys";
+  readonly id: string;
+  readonly task:
+    | "update-authentication"
+    | "update-copies"
+    | "update-cluster-info"
+    | "await-published"
+    | "verify-restarts"
+    | "remove-timeline"
+    | "verify-listeners";
 }
 
 /** A Kubernetes API object that holds an older version of a certificate than the nodes have. */
@@ -176,7 +212,7 @@ export interface UncheckedItem {
 
 /** The result of one search of a Kubernetes API for objects and workloads that hold outdated certificates. */
 export interface Survey {
-  readonly stage: Stage["id"];
+  readonly stage: CopyStage["id"];
   /** False if the API did not become available. `unchecked` then has the reason. */
   readonly isReached: boolean;
   readonly copies: readonly StaleCopy[];

@@ -12,7 +12,7 @@ export interface PlannedRun {
 export function findRetainedRuns(all: readonly PlannedRun[]): ReadonlySet<RunId> {
   const runs = all.flatMap(({ plan, ...run }) => (plan.rotation ? [{ ...run, mark: plan.rotation }] : []));
   const isOpenRotation = (id: string): boolean => {
-    const own = runs.filter(({ mark }) => mark.id === id);
+    const own = runs.filter(({ mark }) => mark.id === id && mark.follows === undefined);
     const isComplete = own.some(({ mark, state }) => mark.stage === "close" && state === "succeeded");
     return !isComplete && own.some(({ state }) => state !== "rolled-back" && state !== "abandoned");
   };

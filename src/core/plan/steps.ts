@@ -13,7 +13,7 @@ import type {
   RenewedAuthority,
   ReuseCertificateStep,
 } from "../model/certificate-step.ts";
-import type { Stage } from "../model/stage.ts";
+import { type Stage, isCopyStage } from "../model/stage.ts";
 import { singlePartSlot, slotsOfContent } from "../codec/content.ts";
 
 /** A step that renews a CA certificate. */
@@ -110,13 +110,22 @@ export function nodesOfSteps({ phases }: Pick<Plan, "phases">): ReadonlyMap<stri
  * Returns the nodes that a stage needs in order to update Kubernetes API objects: the node that stores the stage's backups, the
  * nodes whose API servers it calls, and the nodes whose certificates it reads.
  */
-export function nodesOfStage({ node, place, rule }: Stage): readonly NodeName[] {
+export function nodesOfStage(stage: Stage): readonly NodeName[] {
+  if (!isCopyStage(stage)) return listLockedNodes(stage);
+  const { node, place, rule } = stage;
   const files = [
     ...rule.authorities.map(({ certificate }) => certificate),
     ...rule.leaves.flatMap(({ template }) => objectsOfTemplate(template)),
   ];
   const servers = place.id === "cluster" ? place.servers : [];
   return [node, ...servers.map((server) => server.node), ...files.map((file) => parseAddress(file).node)];
+}
+
+/** Returns the nodes that a stage locks. One that follows the keys locks every API server's node, so that their files do not change. */
+export function listLockedNodes(stage: Stage): readonly NodeName[] {
+  const servers =
+    !isCopyStage(stage) && "place" in stage && stage.place.id === "cluster" ? stage.place.servers : [];
+  return [stage, ...servers].map(({ node }) => node);
 }
 
 /** Returns the part of a plan that concerns one node, so that this node can be verified before the other nodes are renewed. */

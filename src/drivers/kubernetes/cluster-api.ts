@@ -6,6 +6,7 @@ import type { KubeClient } from "./client/client.ts";
 import { withAdmissionRetry } from "./client/retry-admission.ts";
 import { openRepairObjects } from "./in-cluster/repair-objects.ts";
 import { sendTestCall } from "./in-cluster/test-call.ts";
+import { openKeyObjects } from "./key-objects.ts";
 import { readLoopbacks } from "./loopback.ts";
 import { openObjects } from "./objects.ts";
 import { listPodInputs } from "./pod-inputs.ts";
@@ -30,6 +31,7 @@ export function openClusterApi(plainClient: KubeClient, options: ClusterApiOptio
   return {
     ...openObjects(client, requestOptions),
     ...openRepairObjects({ ...options, client }),
+    ...openKeyObjects(client, requestOptions),
     timer,
     listPods: () => listPodInputs(client, requestOptions),
     readLoopbacks: (namespace) => readLoopbacks(client, namespace, requestOptions),

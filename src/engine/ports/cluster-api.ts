@@ -7,6 +7,7 @@ import type { ApiPlace, ObjectSelector, UncheckedItem } from "../../core/model/s
 import type { Json } from "../../core/model/untrusted-json.ts";
 import type { RequiredAccess } from "../../core/plan/repair/required-access.ts";
 import type { CallResult, CsrFacts, Served } from "../../core/policy/in-cluster/facts.ts";
+import type { KeyObjects } from "./key-objects.ts";
 import type { Timer } from "./live.ts";
 import type { Pod } from "../../core/model/cluster/pod.ts";
 
@@ -54,7 +55,7 @@ export interface BackendRestart {
  * The operations that a run performs on Kubernetes API objects. All methods can reject with `api-refused` for a denied request,
  * with `endpoint-unreachable`, or with the abort signal's reason.
  */
-export interface ClusterApi extends ObjectApi, WorkloadApi, BackendApi, CsrApi {
+export interface ClusterApi extends ObjectApi, WorkloadApi, BackendApi, CsrApi, KeyObjects {
   readonly timer: Timer;
   /** @throws AppError `api-refused` for the first action that is not permitted */
   requireAccess(actions: readonly RequiredAccess[]): Promise<void>;

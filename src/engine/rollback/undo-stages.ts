@@ -1,7 +1,7 @@
 // Rolls back the changes that a run made to Kubernetes API objects, last stage first.
 import { type AppError, isAppError } from "../../core/model/errors.ts";
 import type { StagePlan } from "../../core/model/plan.ts";
-import type { Stage } from "../../core/model/stage.ts";
+import { type CopyStage, isCopyStage } from "../../core/model/stage.ts";
 import type { StageView } from "../journal/derive-run.ts";
 import { groupSteps, stepsOf } from "../run/phases.ts";
 import { type RunContext, currentRunView } from "../run/run-context.ts";
@@ -57,11 +57,16 @@ export async function undoStages(
 }
 
 /** A stage with nothing left to undo is not contacted, because its API may be down with the restored certificates. */
-function stagesToUndo(context: RunContext): readonly { readonly stage: Stage; readonly plan: StagePlan }[] {
-  return (context.plan.stages ?? []).toReversed().flatMap((stage) => {
-    const begun = currentRunView(context).stages.get(stage.id);
-    return begun !== undefined && hasEffects(begun) ? [{ stage, plan: begun.plan }] : [];
-  });
+function stagesToUndo(
+  context: RunContext,
+): readonly { readonly stage: CopyStage; readonly plan: StagePlan }[] {
+  return (context.plan.stages ?? [])
+    .filter(isCopyStage)
+    .toReversed()
+    .flatMap((stage) => {
+      const begun = currentRunView(context).stages.get(stage.id);
+      return begun !== undefined && hasEffects(begun) ? [{ stage, plan: begun.plan }] : [];
+    });
 }
 
 function hasEffects({ plan, view }: StageView): boolean {
@@ -75,13 +80,13 @@ function hasEffects({ plan, view }: StageView): boolean {
 /** Runs `action` in a stage's context. Returns the error if the API fails, otherwise null. */
 async function inStage(
   context: RunContext,
-  { stage, seconds }: { readonly stage: Stage; readonly seconds: number },
+  { stage, seconds }: { readonly stage: CopyStage; readonly seconds: number },
   action: (own: RunContext) => Promise<unknown>,
 ): Promise<AppError | null> {
   const api = await awaitApi(context, stage, seconds);
   if (isAppError(api)) return api;
   try {
-    await action(enterStage(context, stage, api));
+    await action(enterStage({ ...context, stage: { definition: stage, api } }, stage));
     return null;
   } catch (error) {
     if (isApiError(error)) return error;

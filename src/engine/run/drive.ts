@@ -33,12 +33,12 @@ export async function drive(context: RunContext, mode: DriveMode): Promise<RunRe
 async function driveToOutcome(context: RunContext, mode: DriveMode): Promise<RunResult> {
   try {
     if (!currentRunView(context).areNodesDone) await runNodes(context, mode);
-    await runStages(context);
+    const error = await runStages(context);
     await callHooks(context, "cleanUp");
     await callHooks(context, "discardWork");
     await endSucceeded(context);
     await updateCopies(context);
-    return buildRunResult(currentRunView(context), "succeeded");
+    return buildRunResult(currentRunView(context), "succeeded", { error });
   } catch (error) {
     return await settle(context, errorOf(context, error));
   } finally {

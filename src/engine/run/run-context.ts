@@ -11,10 +11,11 @@ import type { ChangeWindow, RunId, StagedFile } from "../../core/model/run.ts";
 import { nodesOfSteps } from "../../core/plan/steps.ts";
 import type { PrivateKey } from "../../core/pki/keys.ts";
 import type { RunView } from "../journal/derive-run.ts";
+import type { RotatedKeys } from "../ports/key-objects.ts";
 import type { RunEvent } from "./events.ts";
 import type { Journal } from "../journal/journal.ts";
 import type { Lock, LockHolder } from "../lock/lock.ts";
-import type { Stage, StaleCopy } from "../../core/model/stage.ts";
+import type { ApiStage, StaleCopy } from "../../core/model/stage.ts";
 import type { ClusterApi } from "../ports/cluster-api.ts";
 import type { Archives } from "../ports/archives.ts";
 import type { EtcdTarget, LiveNodePorts } from "../ports/live.ts";
@@ -47,6 +48,8 @@ export interface RunOptions {
   readonly keys?: RunMemory["keys"];
   /** The bytes of the plan's `supplied` contents, keyed by `formatAddress`. The run copies them, and the caller zeroes them. */
   readonly supplied?: ReadonlyMap<string, Uint8Array>;
+  /** Reads the rotated keys after the nodes have changed. Without them, the stages that follow the keys are skipped. */
+  readonly readKeys?: () => Promise<RotatedKeys | null>;
   /** True if `--yes` was given. */
   readonly isYes?: boolean;
   /** Prompts whether to update the certificate copies that `--copies all` finds after the plan was approved. */
@@ -73,13 +76,14 @@ export interface RunContext {
   readonly found: ReadonlyMap<string, Observation>;
   /** See `RunOptions.supplied`. */
   readonly supplied: ReadonlyMap<string, Uint8Array>;
+  readonly readKeys: NonNullable<RunOptions["readKeys"]>;
   /** The node of every step, by id. */
   readonly nodes: ReadonlyMap<string, NodeName>;
   readonly memory: RunMemory;
   /** Prompts whether to update outdated certificate copies. If `isApproved` is true, only shows them. */
   readonly approveCopies: (copies: readonly StaleCopy[], isApproved: boolean) => Promise<boolean>;
   /** Set in a later stage. `journal` then holds only that stage's entries. */
-  readonly stage?: { readonly definition: Stage; readonly api: ClusterApi };
+  readonly stage?: { readonly definition: ApiStage; readonly api: ClusterApi };
 }
 
 /** A run's id and plan, with access to the state directory that holds its backups. Reading them does not require the lock. */
@@ -182,6 +186,7 @@ export function createContext(
     minReady,
     begunAt,
     emit: tell,
+    readKeys: options.readKeys ?? (async () => null),
     supplied: options.supplied ?? new Map(),
     nodes,
     memory,

@@ -10,6 +10,7 @@ import type { PlanDifference } from "../../core/model/faults.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { RunId } from "../../core/model/run.ts";
 import { makeReason } from "../../core/model/reason.ts";
+import { isCopyStage } from "../../core/model/stage.ts";
 import { allSteps } from "../../core/plan/steps.ts";
 import { checkPlan } from "./check-plan.ts";
 import { drive } from "./drive.ts";
@@ -116,7 +117,9 @@ async function begin(ports: EnginePorts, { plan, run, lock, options }: RunStart)
       reason,
       ...journalledOptions(options),
       ...(options.isYes === true &&
-        plan.stages?.some(({ rule }) => rule.others === "ask") && { approvesCopies: true }),
+        plan.stages?.filter(isCopyStage).some(({ rule }) => rule.others === "ask") && {
+          approvesCopies: true,
+        }),
     });
     await failpoints.hit("run.after-started");
     return journal;

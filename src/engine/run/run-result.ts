@@ -23,7 +23,7 @@ export interface RunResult {
   readonly issued: readonly IssuedCertificateInfo[];
   /** Addresses (`formatAddress`) of the objects that the run or the rollback changed. */
   readonly changed: readonly string[];
-  /** The failure; null if the requested operation succeeded. */
+  /** The failure; null if the requested operation succeeded. A `succeeded` run has one if a gate behind its files failed. */
   readonly error: AppError | null;
   readonly rolledBack: boolean;
   /** Objects that others changed meanwhile: an automatic rollback leaves them alone. */

@@ -1,7 +1,7 @@
 // Waits for the preconditions of updating Kubernetes API objects: the API server responds, and the controller manager has
 // published the renewed CA certificate.
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import type { Stage } from "../../core/model/stage.ts";
+import type { CopyStage, ApiStage } from "../../core/model/stage.ts";
 import { matchObject, type CopySources } from "../../core/plan/copies/match.ts";
 import { clusterCaName } from "../../core/plan/copies/select.ts";
 import type { ClusterApi, ClusterApis, ObjectQuery } from "../ports/cluster-api.ts";
@@ -21,7 +21,7 @@ export function isApiLost(error: unknown): boolean {
   );
 }
 
-export function describeGate({ id, place }: Stage): string {
+export function describeGate({ id, place }: CopyStage): string {
   return id === "copies" ? "kube-apiserver" : place.id === "global" ? "globalCluster" : "tke-platform-api";
 }
 
@@ -37,7 +37,7 @@ function apisOf({ ports }: RunContext): ClusterApis {
  */
 export async function awaitApi(
   context: RunContext,
-  stage: Stage,
+  stage: ApiStage,
   seconds: number,
 ): Promise<ClusterApi | AppError> {
   const { apis } = context.ports;
@@ -78,7 +78,11 @@ const publishedCopies: readonly ObjectQuery[] = [
  */
 export async function awaitPublishedCa(
   context: RunContext,
-  { stage, api, sources }: { readonly stage: Stage; readonly api: ClusterApi; readonly sources: CopySources },
+  {
+    stage,
+    api,
+    sources,
+  }: { readonly stage: CopyStage; readonly api: ClusterApi; readonly sources: CopySources },
 ): Promise<void> {
   const ca = sources.authorities.find(({ name }) => name === clusterCaName);
   if (ca?.replaces === undefined || stage.rule.workloads === null) return;

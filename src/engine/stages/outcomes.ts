@@ -5,7 +5,8 @@ import type { RunView } from "../journal/derive-run.ts";
 import { stepsOf } from "../run/phases.ts";
 
 export function stageOutcomes({ stages }: RunView): readonly StageOutcome[] {
-  return [...stages.values()].map(({ plan, view }) => {
+  return [...stages.values()].flatMap(({ plan, view }) => {
+    if (plan.survey === undefined) return [];
     const steps = plan.phases.flatMap(stepsOf);
     const updates = steps.filter((step) => step.kind === "update-object");
     const restarts = steps.filter((step) => step.kind === "restart-workload");

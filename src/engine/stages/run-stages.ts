@@ -1,26 +1,22 @@
-// Runs the stages that update Kubernetes API objects after the nodes are renewed. Each stage waits for its API server, searches
-// for outdated certificate copies, plans the steps and executes them.
-import { toFailureReason } from "../../core/model/error-reason.ts";
-import { isAppError } from "../../core/model/errors.ts";
-import type { StagePlan } from "../../core/model/plan.ts";
-import type { Stage, StaleCopy } from "../../core/model/stage.ts";
-import { planStage, unreachedSurvey } from "../../core/plan/copies/stage-plan.ts";
-import type { ClusterApi } from "../ports/cluster-api.ts";
-import { checkSignal, type RunContext, currentRunView } from "../run/run-context.ts";
-import { runGroups, seal } from "../run/run-phases.ts";
+// Runs the stages that follow the changes on the nodes. Each stage waits for its API server, plans its steps from fresh facts and
+// executes them.
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import { type ApiStage, isCopyStage, type Stage } from "../../core/model/stage.ts";
 import { updateCopies } from "../journal/update-copies.ts";
-import { awaitApi, awaitPublishedCa, describeGate, isApiError } from "./gate.ts";
-import { readSources } from "./sources.ts";
-import { enterStage, stageError } from "./stage-context.ts";
-import { searchApi } from "./survey.ts";
+import { checkSignal, currentRunView, type RunContext } from "../run/run-context.ts";
+import { runGroups, seal } from "../run/run-phases.ts";
+import { awaitApi, isApiError } from "./gate.ts";
+import { prepareCopyStage } from "./plan-copy-stage.ts";
+import { enterStage, stageError, type StagePlanner } from "./stage-context.ts";
 
 /**
- * Runs the plan's unfinished stages, which update Kubernetes API objects after the nodes are renewed.
+ * Runs the plan's unfinished stages. Returns the failure of a stage whose work a later run can derive again. The run ends despite
+ * it, so that it blocks no renewal.
  * @throws AppError `stage-api-lost`, `interrupted`, and the journal's errors
  */
-export async function runStages(context: RunContext): Promise<void> {
+export async function runStages(context: RunContext): Promise<AppError | null> {
   const { stages = [] } = context.plan;
-  if (stages.length === 0) return;
+  if (stages.length === 0) return null;
   if (!currentRunView(context).areNodesDone) {
     if (!currentRunView(context).allStaged) await seal(context);
     await endStage(context, "nodes");
@@ -28,10 +24,31 @@ export async function runStages(context: RunContext): Promise<void> {
   for (const stage of stages) {
     if (currentRunView(context).stages.get(stage.id)?.isEnded === true) continue;
     checkSignal(context);
-    context.emit({ type: "stage-entered", stage: stage.id });
-    await runStage(context, stage);
+    try {
+      const planner = await prepare(context, stage);
+      if (planner === null) continue;
+      context.emit({ type: "stage-entered", stage: stage.id });
+      await ("place" in stage ? runOnApi(context, stage, planner) : runSteps(context, stage, planner));
+    } catch (error) {
+      checkSignal(context);
+      if (isCopyStage(stage) || !isAppError(error) || isAppError(error, "lock-lost")) throw error;
+      await context.journal.append({
+        type: "failed",
+        step: stage.id,
+        code: error.code,
+        detail: error.message,
+      });
+      context.emit({ type: "step-failed", step: stage.id, code: error.code });
+      return error;
+    }
     await endStage(context, stage.id);
   }
+  return null;
+}
+
+async function prepare(context: RunContext, stage: Stage): Promise<StagePlanner | null> {
+  if (isCopyStage(stage)) return prepareCopyStage(stage);
+  return (await import("../steps/rotation/plan-key-stage.ts")).prepareKeyStage(context, stage);
 }
 
 async function endStage(context: RunContext, stage: Stage["id"] | "nodes"): Promise<void> {
@@ -40,44 +57,44 @@ async function endStage(context: RunContext, stage: Stage["id"] | "nodes"): Prom
   await context.ports.failpoints.hit("stage.after-ended");
 }
 
-/** Runs one stage. If the connection is lost, reconnects and retries once, because another API server may still be up. */
-async function runStage(context: RunContext, stage: Stage, isRepeated = false): Promise<void> {
+/** If the connection is lost, reconnects and retries once, because another API server may still be up. */
+async function runOnApi(
+  context: RunContext,
+  stage: ApiStage,
+  planner: StagePlanner,
+  isRepeated = false,
+): Promise<void> {
   const api = await awaitApi(context, stage, stage.gate.timeoutSeconds);
-  const begun = currentRunView(context).stages.get(stage.id)?.plan;
   if (isAppError(api)) {
-    if (stage.gate.otherwise === "stop" || begun !== undefined)
-      throw stageError(context, stage, { cause: api, isRollback: false });
-    const survey = unreachedSurvey(stage, {
-      what: describeGate(stage),
-      reason: toFailureReason(api),
-      isRequired: true,
-    });
-    return context.journal.append({ type: "stage-started", stage: stage.id, plan: { survey, phases: [] } });
+    const plan = currentRunView(context).stages.has(stage.id) ? null : planner.planUnreached?.(api);
+    if (!plan) throw stageError(context, stage, { cause: api, isRollback: false });
+    return context.journal.append({ type: "stage-started", stage: stage.id, plan });
   }
   try {
-    const plan = begun ?? (await startStage(context, stage, api));
-    const own = enterStage(context, stage, api);
-    for (const phase of plan.phases) await runGroups(own, phase, begun === undefined ? "apply" : "recover");
-    return;
+    return await runSteps({ ...context, stage: { definition: stage, api } }, stage, planner);
   } catch (error) {
     if (!isApiError(error)) throw error;
     if (isRepeated) throw stageError(context, stage, { cause: error, isRollback: false });
   } finally {
     api.close();
   }
-  return runStage(context, stage, true);
+  return runOnApi(context, stage, planner, true);
 }
 
-async function startStage(context: RunContext, stage: Stage, api: ClusterApi): Promise<StagePlan> {
-  const { ports, journal, approveCopies } = context;
-  const sources = await readSources(ports.store, stage.rule, ports.clock.now());
-  await awaitPublishedCa(context, { stage, api, sources });
-  const at = ports.clock.now();
-  const isApproved = journal.entries().some(({ body }) => body.type === "run-started" && body.approvesCopies);
-  const approve = (copies: readonly StaleCopy[]): Promise<boolean> => approveCopies(copies, isApproved);
-  const plan = planStage(stage, await searchApi({ api, rule: stage.rule, sources, at, approve }), at);
-  checkSignal(context);
-  await journal.append({ type: "stage-started", stage: stage.id, plan });
-  await ports.failpoints.hit("stage.after-started");
-  return plan;
+async function runSteps(context: RunContext, stage: Stage, planner: StagePlanner): Promise<void> {
+  const begun = currentRunView(context).stages.get(stage.id)?.plan;
+  const plan = begun ?? (await planner.plan(context));
+  if (begun === undefined) {
+    checkSignal(context);
+    await context.journal.append({ type: "stage-started", stage: stage.id, plan });
+    await context.ports.failpoints.hit("stage.after-started");
+  }
+  const own = enterStage(context, stage);
+  for (const { id, nodes } of plan.phases) {
+    const kept = nodes.map(({ node, steps }) => ({
+      node,
+      steps: steps.filter((step) => planner.skips?.(step) !== true),
+    }));
+    await runGroups(own, { id, nodes: kept }, begun === undefined ? "apply" : "recover");
+  }
 }

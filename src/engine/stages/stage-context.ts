@@ -2,12 +2,20 @@
 // a whole run.
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError } from "../../core/model/errors.ts";
-import type { Stage } from "../../core/model/stage.ts";
+import type { AnyStep, StagePlan } from "../../core/model/plan.ts";
+import { type Stage, type CopyRule, isCopyStage, type ApiStage } from "../../core/model/stage.ts";
 import type { Journal } from "../journal/journal.ts";
-import type { ClusterApi } from "../ports/cluster-api.ts";
 import { type RunContext, currentRunView } from "../run/run-context.ts";
 
-export function enterStage(context: RunContext, stage: Stage, api: ClusterApi): RunContext {
+/** The part of a stage that depends on its kind. */
+export interface StagePlanner {
+  plan(context: RunContext): Promise<StagePlan>;
+  /** Returns what to record if the API does not respond, or null to fail. */
+  planUnreached?(error: AppError): StagePlan | null;
+  skips?(step: AnyStep): boolean;
+}
+
+export function enterStage(context: RunContext, stage: Stage): RunContext {
   const journal: Journal = {
     append: (...bodies) => context.journal.append(...bodies.map((body) => ({ ...body, inStage: stage.id }))),
     entries: () => context.journal.entries().filter(({ body }) => body.inStage === stage.id),
@@ -19,7 +27,7 @@ export function enterStage(context: RunContext, stage: Stage, api: ClusterApi): 
   };
   // The files and guards of the first stage do not apply to this one.
   const plan = { ...context.plan, guards: [], phases: [] };
-  return { ...context, plan, journal, found: new Map(), stage: { definition: stage, api } };
+  return { ...context, plan, journal, found: new Map() };
 }
 
 /**
@@ -31,14 +39,19 @@ export function currentStage({ stage }: RunContext): NonNullable<RunContext["sta
   return stage;
 }
 
+export function currentCopyRule(context: RunContext): CopyRule {
+  const { definition } = currentStage(context);
+  if (!isCopyStage(definition)) throw new TypeError("the step belongs to a stage that updates copies");
+  return definition.rule;
+}
+
 export function stageError(
   { run }: RunContext,
-  { id }: Stage,
+  stage: ApiStage,
   { cause, isRollback }: { readonly cause: AppError; readonly isRollback: boolean },
-): AppError<"stage-api-lost"> {
-  return new AppError(
-    "stage-api-lost",
-    { run, stage: id, isRollback, reason: toFailureReason(cause) },
-    { cause },
-  );
+): AppError {
+  const reason = toFailureReason(cause);
+  if (!isCopyStage(stage))
+    return new AppError("rotation-refused", { why: "api", what: "kube-apiserver", reason }, { cause });
+  return new AppError("stage-api-lost", { run, stage: stage.id, isRollback, reason }, { cause });
 }

@@ -15,7 +15,7 @@ import type {
   CopyRule,
   DueLeaf,
   ObjectSelector,
-  Stage,
+  CopyStage,
   Survey,
   UncheckedItem,
   WorkloadRule,
@@ -180,7 +180,7 @@ async function unlessDenied<T>(
  */
 export async function previewStage(
   { apis, store }: { readonly apis: ClusterApis; readonly store: Pick<Store, "read"> },
-  stage: Stage,
+  stage: CopyStage,
   { at, signal }: { readonly at: number; readonly signal?: AbortSignal },
 ): Promise<Survey> {
   let api: ClusterApi | undefined;

@@ -50,6 +50,7 @@ const handlers: Handlers = {
   "approve-csr": async () => (await import("./repair/approve-csr.ts")).approveCsrHandler,
   "update-object": updateObject,
   "restart-workload": restartWorkload,
+  "follow-keys": async () => (await import("./rotation/follow-keys.ts")).followKeysHandler,
 };
 
 /**
@@ -57,7 +58,9 @@ const handlers: Handlers = {
  * that change Kubernetes API objects, which are only planned during the run.
  */
 export function isKnownKind(kind: string): boolean {
-  return Object.hasOwn(handlers, kind) && kind !== "update-object" && kind !== "restart-workload";
+  return (
+    Object.hasOwn(handlers, kind) && !["update-object", "restart-workload", "follow-keys"].includes(kind)
+  );
 }
 
 /** Returns the handler for a step kind. The handler must only be given steps of that kind. */

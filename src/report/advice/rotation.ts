@@ -1,4 +1,6 @@
 // Advice for a key rotation that is open, or that cannot start or continue.
+import type { NamingReason } from "../../core/model/cluster/workload.ts";
+import { distinct } from "../../core/model/distinct.ts";
 import { assertNever, type ErrorParams } from "../../core/model/errors.ts";
 import {
   type Dependant,
@@ -6,6 +8,7 @@ import {
   rotatedKeyNames,
   type RotationStatus,
 } from "../../core/model/key-rotation.ts";
+import { listStages, selectBlocking } from "../../core/plan/rotation/sequence.ts";
 import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import { plainTool, type Tool } from "../tool-command.ts";
@@ -17,10 +20,29 @@ import { adviseVerifiers } from "./rotation-verifiers.ts";
 export function nextRotationCommand(status: RotationStatus, tool: Tool): string {
   const { record, isPaused, isRollingBack, dependants } = status;
   if (isRollingBack) return tool("resume");
-  if (!isPaused) return tool(withRestarts("resume", dependants));
-  const isUrgent = dependants.some(({ isDisconnected }) => isDisconnected);
-  const target = isUrgent ? record.keys.map(({ name }) => name).join(" ") : "finish";
-  return tool(withRestarts(`rotate ${target}`, dependants));
+  const blocking = listNextBlockers(status);
+  if (!isPaused) return tool(resolveDependants("resume", blocking));
+  if (dependants.some(({ isDisconnected }) => isDisconnected))
+    return tool(resolveDependants(`rotate ${record.keys.map(({ name }) => name).join(" ")}`, blocking));
+  // The restarted pods trust the old CA too, until they restart again.
+  return tool(
+    resolveDependants(
+      status.restartsWorkloads ? `rotate finish ${flags.restartWorkloads}` : "rotate finish",
+      blocking,
+    ),
+  );
+}
+
+/** Returns the dependants that the next command must resolve. The others keep working until a later one. */
+export function listNextBlockers({
+  record,
+  next,
+  isPaused,
+  dependants,
+}: RotationStatus): readonly Dependant[] {
+  const disconnected = dependants.filter(({ isDisconnected }) => isDisconnected);
+  if (disconnected.length > 0) return disconnected;
+  return listStages(record, next, isPaused).flatMap((stage) => selectBlocking(record, stage, dependants));
 }
 
 /** Returns the option that selects one workload for a restart. */
@@ -28,24 +50,34 @@ export function restartOption(name: string): string {
   return `${flags.restart} ${shellQuote(name)}`;
 }
 
-/** Adds the missing options that restart every workload among `dependants`. */
-function withRestarts(command: string, dependants: readonly Dependant[]): string {
-  if (!dependants.some(({ kind }) => kind === "workload")) return command;
-  return dependants
-    .filter(({ mustBeNamed }) => mustBeNamed !== undefined)
-    .map(({ name }) => restartOption(name))
-    .reduce((line, option) => withFlag(line, option), withFlag(command, flags.restartWorkloads));
+/** Checks whether the options that {@link resolveDependants} adds are enough for a dependant. */
+function isResolvable({ kind, keepsToken }: Dependant): boolean {
+  return kind === "token-secret" || (kind === "workload" && !keepsToken);
 }
 
-export type RestartEffect = NonNullable<Dependant["mustBeNamed"]> | "kept-token";
+/** Adds the missing options that restart the workloads among `dependants`, and that give up the tokens used outside the cluster. */
+function resolveDependants(command: string, dependants: readonly Dependant[]): string {
+  return dependants
+    .filter(isResolvable)
+    .flatMap(({ name, mustBeNamed, isUsedOutside }) =>
+      isUsedOutside
+        ? [`${flags.ignore} ${shellQuote(name)}`]
+        : [flags.restartWorkloads, ...(mustBeNamed ? [restartOption(name)] : [])],
+    )
+    .reduce(withFlag, command);
+}
 
-/** Returns what the operator must know before restarting the workloads that must be named. */
+export type RestartEffect = NamingReason | "kept-token" | "outside-token";
+
+/** Returns what the operator must know before running the command that resolves these dependants. */
 export function listRestartEffects(dependants: readonly Dependant[]): readonly RestartEffect[] {
-  const effects = dependants.flatMap(({ mustBeNamed, key }): readonly RestartEffect[] => {
-    if (mustBeNamed === undefined) return [];
-    return mustBeNamed === "bare-pod" && key === "sa" ? [mustBeNamed, "kept-token"] : [mustBeNamed];
-  });
-  return [...new Set(effects)];
+  return distinct(
+    dependants.flatMap(({ mustBeNamed, keepsToken, isUsedOutside }): readonly RestartEffect[] => {
+      if (isUsedOutside) return ["outside-token"];
+      if (keepsToken) return ["kept-token"];
+      return mustBeNamed ? [mustBeNamed] : [];
+    }),
+  );
 }
 
 /** Returns the command that starts a rotation of `keys`, or continues the open one even if it is partly rolled back. */
@@ -57,20 +89,22 @@ function withFlag(command: string, flag: string): string {
   return `${command} `.includes(` ${flag} `) ? command : `${command} ${flag}`;
 }
 
-/** Operators tend to run the last line, so the override is never last. It is omitted if naming the workloads is enough. */
+/** Operators tend to run the last line, so the general override is never last. It is omitted if the added options are enough. */
 function adviseDependants(dependants: readonly Dependant[], retry: string): readonly Action[] {
-  const has = (kind: Dependant["kind"]): boolean => dependants.some((one) => one.kind === kind);
-  const restart = withRestarts(retry, dependants);
+  const resolved = resolveDependants(retry, dependants);
+  const rest = resolved === retry ? dependants : dependants.filter((one) => !isResolvable(one));
+  const has = (kind: Dependant["kind"]): boolean => rest.some((one) => one.kind === kind);
   const effects = listRestartEffects(dependants).map((effect) => note(`rotation-${effect}`));
-  const isNamingEnough =
-    effects.length > 0 && restart !== retry && dependants.every(({ kind }) => kind === "workload");
+  const last = dependants.some(({ isUsedOutside }) => isUsedOutside)
+    ? "rotation-give-up-tokens"
+    : "rotation-restart";
   return [
-    ...when(!isNamingEnough, run("rotation-ignore", `${retry} ${flags.ignore} NAME`)),
+    ...when(effects.length === 0 || rest.length > 0, run("rotation-ignore", `${retry} ${flags.ignore} NAME`)),
     ...when(has("node"), note("rotation-reach-nodes")),
     ...when(has("certificate") || has("token-secret") || has("copy"), note("rotation-replace-copies")),
-    ...when(has("workload") && restart === retry, note("rotation-restart-yourself")),
+    ...when(has("workload"), note("rotation-restart-yourself")),
     ...effects,
-    restart === retry ? run("rotation-retry", retry) : run("rotation-restart", restart),
+    run(resolved === retry ? "rotation-retry" : last, resolved),
   ];
 }
 
@@ -187,8 +221,16 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
       return [run("rotation-go-forward", refusal.forward ?? tool("resume"))];
     case "nodes-lag":
       return [run("rotation-catch-up", refusal.forward ?? tool("resume"))];
-    case "gate":
     case "api":
+      return [
+        ...when(
+          /^[a-z]+\/.+\/.+$/.test(refusal.what),
+          run("rotation-skip-object", `${retry()} ${flags.ignore} ${shellQuote(refusal.what)}`),
+        ),
+        run("rotation-diagnose", tool("diagnose")),
+        run("rotation-retry", retry()),
+      ];
+    case "gate":
       return [run("rotation-diagnose", tool("diagnose")), run("rotation-retry", retry())];
     case "no-progress":
       return [note("rotation-other-writer"), status];

@@ -1,9 +1,9 @@
 // Reads the certificates inside a session's cluster, and plans the repair of webhooks and APIs or the approval of kubelet CSRs.
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { formatRepairTarget, type RepairTarget, wholeCluster } from "../../../core/model/in-cluster.ts";
-import type { Plan, RenewRequest } from "../../../core/model/plan.ts";
+import type { RenewRequest } from "../../../core/model/plan.ts";
 import { planRepair } from "../../../core/plan/repair/plan-repair.ts";
-import { toRepairPlan } from "../../../core/plan/repair/to-plan.ts";
+import { toRepairPlan, type RepairPlan } from "../../../core/plan/repair/to-plan.ts";
 import { type InClusterReading, readInClusterFacts } from "../../in-cluster/read-facts.ts";
 import type { Session } from "../../session/session.ts";
 import { toolVersion } from "../../version.ts";
@@ -28,7 +28,7 @@ const noProfile = { id: "in-cluster", digest: "" };
  * Returns the plan of a repair. Changes nothing.
  * @throws AppError `repair-refused`, `repair-needs-api`, `lifetime-too-short`, and the errors of `readInClusterFacts`
  */
-export async function planRepairFor(session: Session, repairRequest: RepairRequest): Promise<Plan> {
+export async function planRepairFor(session: Session, repairRequest: RepairRequest): Promise<RepairPlan> {
   const { targets, request, suspendsWebhooks, typed, at } = repairRequest;
   const { facts, place, server } = await readCluster(session, repairRequest);
   const reason = facts.connection?.failure ?? null;

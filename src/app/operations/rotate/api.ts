@@ -1,79 +1,119 @@
-// The part of a key rotation that works on the Kubernetes API. It is derived from the files on the nodes, and can be repeated.
-import type { Dependant, KeyState, RotationRecord } from "../../../core/model/key-rotation.ts";
-import type { LiveFacts } from "../../../core/model/live.ts";
+// Surveys what in the Kubernetes API depends on the keys of a rotation. Changes nothing.
+import { distinct } from "../../../core/model/distinct.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import type { BlindSpot, Dependant } from "../../../core/model/key-rotation.ts";
 import type { Reason } from "../../../core/model/reason.ts";
 import { findServers } from "../../../core/plan/copies/stages.ts";
-import type { Facts } from "../../../core/policy/facts.ts";
-import { listNewKeyDependants, type Withdrawal } from "../../../core/policy/key-rotation/api-workloads.ts";
-import type { Store } from "../../../engine/ports/store.ts";
-import { connectToPlace } from "../../session/cluster-apis.ts";
-import { systemTimer } from "../../session/live.ts";
-import type { Session } from "../../session/session.ts";
-import { alignObjectsAndPods, type ApiSurvey, createEmptySurvey, surveyObjectsAndPods } from "./api-align.ts";
-import type { ApiContext } from "./api-context.ts";
-import { surveyPods } from "./api-restarts.ts";
-import type { RotateOptions } from "./request.ts";
+import {
+  listNewKeyDependants,
+  listPodDependants,
+  previewRestarts,
+  type Withdrawal,
+} from "../../../core/policy/key-rotation/api-workloads.ts";
+import type { KeyPolicy, PodSurvey } from "../../../core/policy/key-rotation/pod-credentials.ts";
+import { listTokenDependants } from "../../../core/policy/key-rotation/token-secrets.ts";
+import type { ClusterApi } from "../../../engine/ports/cluster-api.ts";
+import { readCopies, readPodSurvey, readPods } from "../../../engine/steps/rotation/read-api.ts";
+import { openClusterApis } from "../../session/cluster-apis.ts";
+import { refuse, type Snapshot } from "./snapshot.ts";
 
-export interface ApiTask {
-  readonly session: Session;
-  readonly facts: Facts;
-  readonly live: readonly LiveFacts[];
-  readonly store: Pick<Store, "read">;
-  readonly record: RotationRecord;
-  readonly states: readonly KeyState[];
-  readonly options: Pick<
-    RotateOptions,
-    "restartsWorkloads" | "namedWorkloads" | "ignored" | "onEvent" | "run"
-  >;
+export interface ApiSurvey {
+  /** Includes the ignored ones. */
+  readonly dependants: readonly Dependant[];
+  readonly blindSpots: readonly BlindSpot[];
+  /** The names of the Node objects. */
+  readonly nodes: readonly string[];
+  /** The workloads that the remaining stages restart. */
+  readonly restarted: readonly string[];
+  /** The workloads that need a restart but are not selected. */
+  readonly notSelected: readonly string[];
 }
 
-/** Long enough for a leader election, and for an API server to reload its CA files. */
-const timeoutMs = 180_000;
-
-/** Returns null if no node has a kubeconfig of an administrator. */
-function createContext({ session, facts, live, store, record, states, options }: ApiTask): ApiContext | null {
+/** Returns a function that connects to the API, or null if no node has a kubeconfig of an administrator. */
+export function findApi({ session, facts, places, store }: Snapshot): (() => Promise<ClusterApi>) | null {
+  const live = places.read.flatMap((place) => place.live?.facts ?? []);
   const servers = findServers({ facts, live, replaced: new Set() });
   if (servers.length === 0) return null;
-  const { restartsWorkloads, namedWorkloads, ignored, onEvent } = options;
-  const { signal } = options.run;
-  const place = { id: "cluster", servers } as const;
-  return {
-    id: record.id,
-    policy: { states, revokesNow: record.revokesNow === true, restartsWorkloads, namedWorkloads, ignored },
-    connect: () => connectToPlace(session, store, { place, path: "/readyz", ...(signal && { signal }) }),
-    timer: systemTimer,
-    timeoutMs,
-    signal,
-    onEvent,
-  };
+  return () => openClusterApis(session, store).connect({ id: "cluster", servers }, "/readyz", undefined);
 }
 
-/**
- * Makes the objects in the API and the selected workloads agree with `task.states`. Does nothing without an admin kubeconfig.
- * @throws AppError `rotation-refused` if an object or a workload does not reach that state in time
- */
-export async function alignApi(task: ApiTask): Promise<void> {
-  const context = createContext(task);
-  if (context !== null) await alignObjectsAndPods(context);
-}
+const outsideUsers = {
+  ca: "outside-kubeconfigs",
+  sa: "outside-tokens",
+  "etcd-ca": "outside-etcd-clients",
+  "front-proxy-ca": "process-memory",
+} as const;
 
-/** Lists what depends on the old keys in the API, without changing it. An API that cannot be read is reported as a blind spot. */
-export async function surveyApi(task: ApiTask): Promise<ApiSurvey> {
-  const context = createContext(task);
-  if (context !== null) return surveyObjectsAndPods(context);
-  const survey = createEmptySurvey(task.states);
+/** Lists what depends on the old keys. Each part of the API that cannot be read becomes a blind spot. */
+export async function surveyApi(
+  connect: ReturnType<typeof findApi>,
+  policy: KeyPolicy,
+  at: number,
+): Promise<ApiSurvey> {
+  const codes = [
+    ...policy.states.map(({ key }) => outsideUsers[key.name]),
+    "other-copies",
+    "process-memory",
+  ] as const;
+  const blindSpots: BlindSpot[] = distinct(codes).map((code) => ({ code }));
+  const tryRead = <T>(what: string, reading: Promise<T>): Promise<T | null> =>
+    reading.catch((error: unknown) => {
+      if (!isAppError(error)) throw error;
+      blindSpots.push({ code: "not-read", what, reason: toFailureReason(error) });
+      return null;
+    });
   const reason: Reason = "no node has a usable admin kubeconfig";
-  return {
-    ...survey,
-    blindSpots: [...survey.blindSpots, { code: "not-read", what: "Kubernetes API", reason }],
-  };
+  if (connect === null) blindSpots.push({ code: "not-read", what: "Kubernetes API", reason });
+  const api = connect && (await tryRead("Kubernetes API", connect()));
+  try {
+    const nodes = api && (await tryRead("nodes", api.listNodeNames()));
+    const pods = api && (await tryRead("pods", readPods(api, policy)));
+    const objects = api && (await tryRead("configmaps, secrets", readCopies(api, policy, at)));
+    const survey: PodSurvey = {
+      pods: [],
+      tokens: new Map(),
+      copies: new Map(),
+      timeline: null,
+      now: at,
+      ...pods,
+      ...objects,
+    };
+    return {
+      ...previewRestarts(survey, policy),
+      blindSpots,
+      nodes: nodes ?? [],
+      dependants: [
+        ...listPodDependants(survey, policy),
+        ...listTokenDependants(survey, "old"),
+        ...(objects?.dependants ?? []),
+      ],
+    };
+  } finally {
+    api?.close();
+  }
 }
 
-/** Lists what a rollback would break in the API. @throws AppError `rotation-refused` if the pods cannot be read in time */
-export async function listNewKeyWorkloads(
-  task: ApiTask,
+/** Lists what a rollback would break in the API. @throws AppError `rotation-refused` if the API cannot be read */
+export async function listNewKeyUsers(
+  connect: ReturnType<typeof findApi>,
+  policy: KeyPolicy,
   withdrawal: Withdrawal,
 ): Promise<readonly Dependant[]> {
-  const context = task.record.keys.some(({ name }) => name === withdrawal.key) ? createContext(task) : null;
-  return context === null ? [] : listNewKeyDependants(await surveyPods(context), context.policy, withdrawal);
+  if (connect === null) return [];
+  try {
+    const api = await connect();
+    const survey = await readPodSurvey(api, policy).finally(() => api.close());
+    const workloads = listNewKeyDependants(survey, policy, withdrawal);
+    if (withdrawal.of === "servers") return workloads;
+    const copies = [...survey.copies].flatMap(([name, held]) =>
+      held
+        .filter(({ signedBy }) => signedBy.includes("new"))
+        .map(({ key }): Dependant => ({ kind: "copy", name, key, why: "signed-by-new-key" })),
+    );
+    return [...workloads, ...listTokenDependants(survey, "new"), ...copies];
+  } catch (error) {
+    if (!isAppError(error)) throw error;
+    throw refuse({ why: "api", what: "pods", reason: toFailureReason(error) });
+  }
 }

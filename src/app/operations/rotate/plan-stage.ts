@@ -1,11 +1,18 @@
 // Plans one stage of a rotation.
 import { formatAddress } from "../../../core/model/address.ts";
 import { AppError } from "../../../core/model/errors.ts";
-import type { RotatedKeyName, RotationRecord, RotationStage } from "../../../core/model/key-rotation.ts";
+import type {
+  RotatedKeyName,
+  RotationRecord,
+  RotationStage,
+  RotationMark,
+} from "../../../core/model/key-rotation.ts";
 import type { Plan } from "../../../core/model/plan.ts";
 import type { PrivateKey } from "../../../core/pki/keys.ts";
 import type { PlanFrame } from "../../../core/plan/build.ts";
+import type { StageInput } from "../../../core/plan/copies/stages.ts";
 import { digestOfPlan } from "../../../core/plan/digest.ts";
+import { planWithoutFiles, withKeyStages } from "../../../core/plan/rotation/api-stages.ts";
 import { buildMark } from "../../../core/plan/rotation/approval.ts";
 import type { StageChanges } from "../../../core/plan/rotation/changes.ts";
 import { refuseDamagedFiles, refuseDuplicateManifests } from "../../../core/plan/rotation/damage.ts";
@@ -46,7 +53,30 @@ export async function planRotationStage(snapshot: Snapshot, task: StageTask): Pr
   const planned = await draftStage(snapshot, task);
   const { refusals } = planned.plan;
   if (refusals.length > 0) throw new AppError("refused", { refusals });
-  return planned;
+  return task.stage === "close"
+    ? planned
+    : { ...planned, plan: withKeyStages(planned.plan, readNodes(snapshot)) };
+}
+
+/** Plans a run that changes no file, and only makes the API and the pods follow the files. */
+export async function planFollowingRun(
+  snapshot: Snapshot,
+  mark: RotationMark,
+  { testsListeners = true } = {},
+): Promise<Plan> {
+  const { session, facts, places } = snapshot;
+  const request = { request: stageRequest, at: facts.at, skipsUnreachable: places.unread.length > 0 };
+  const frame = await frameOf(session, { request, places, facts, members: [] });
+  const plan = planWithoutFiles(facts, frame, {
+    mark,
+    request: stageRequest,
+    isCluster: session.cluster !== null,
+  });
+  return withKeyStages(plan, readNodes(snapshot), testsListeners);
+}
+
+function readNodes({ facts, places }: Snapshot): Pick<StageInput, "facts" | "live"> {
+  return { facts, live: places.read.flatMap((place) => place.live?.facts ?? []) };
 }
 
 async function draftStage(

@@ -14,8 +14,6 @@ import type { RunOptions, RunResult } from "../../run/apply.ts";
 export interface RotateOptions extends StageOptions {
   readonly run: RunOptions;
   readonly onEvent: (event: RotationEvent) => void;
-  /** Called with each stage's plan. Returns further options for its run, such as a progress display. */
-  readonly onPlan?: (plan: Plan) => RunOptions;
 }
 
 export interface StartRequest {
@@ -39,6 +37,8 @@ export interface RotationPreview {
   readonly notSelected: readonly string[];
   /** What depends on the old keys before these stages. */
   readonly dependants?: readonly Dependant[];
+  /** The dependants that the operator has agreed to break. */
+  readonly ignored?: readonly string[];
   /** The key files, as `NODE:PATH`, that get no new key because they do not hold the old one. */
   readonly skippedKeyFiles?: readonly string[];
   readonly notices?: RotationStatus["notices"];

@@ -1,77 +1,49 @@
-// Rolls back a rotation by undoing its runs, newest first.
-import type { RotationMark, RotationRecord, RotationStage } from "../../../core/model/key-rotation.ts";
+// Decides which runs the rollback of a rotation undoes, and what must happen between them.
+import type { RotationRecord, RotationStage } from "../../../core/model/key-rotation.ts";
 import { doNodesDisagree } from "../../../core/plan/rotation/agreement.ts";
+import { buildMark } from "../../../core/plan/rotation/approval.ts";
 import { refuseDamagedRollback } from "../../../core/plan/rotation/damage.ts";
-import { findRotationRecord } from "../../../core/plan/rotation/record.ts";
 import { unreadApiName } from "../../../core/plan/rotation/sequence.ts";
 import { readStageProgress } from "../../../core/plan/rotation/stage-progress.ts";
 import { findUndoRefusal, isCatchUp, listNewCertificates } from "../../../core/plan/rotation/undo.ts";
-import { systemClock } from "../../../drivers/shared/system-ports.ts";
+import { listRestartSteps } from "../../../core/plan/steps.ts";
 import { canBeUndone, isOpen } from "../../../engine/journal/derive-run.ts";
 import { mergePlaceFacts } from "../../read/read-places.ts";
 import { readStoredFacts } from "../../read/stored-facts.ts";
-import { rollback } from "../../run/runs.ts";
+import { systemPorts } from "../../session/session-ports.ts";
 import type { Session } from "../../session/session.ts";
-import { alignApi, listNewKeyWorkloads } from "./api.ts";
-import { isOutage } from "./plan-stage.ts";
-import type { RotateOptions, RotationResult } from "./request.ts";
-import { listRotationRuns, type RotationRun } from "./rotation-runs.ts";
-import { settle, toApiTask } from "./settle.ts";
+import type { ExecutedRun, PlannedRun } from "../operation.ts";
+import type { OperationRun } from "../stored-runs.ts";
+import { findApi, listNewKeyUsers } from "./api.ts";
+import { isOutage, planFollowingRun } from "./plan-stage.ts";
+import type { RotateOptions } from "./request.ts";
+import { canFollowFiles, readKeyPolicy } from "./rotated-keys.ts";
+import { findOwnStage, listRotationRuns, type RotationRun } from "./rotation-runs.ts";
 import { refuse, type Snapshot, withSnapshot } from "./snapshot.ts";
 
-export interface RotationRollbackOptions extends RotateOptions {
-  readonly trustsOldKeys: boolean;
-  readonly acceptExpired: boolean;
-}
-
-interface Undoing {
+export interface Undoing {
   readonly session: Session;
   readonly record: RotationRecord;
-  /** The runs of the rotation that were not abandoned, newest first, as they were before this command. */
-  readonly runs: readonly RotationRun[];
-  readonly options: RotationRollbackOptions;
+  readonly options: RotateOptions & { readonly trustsOldKeys: boolean };
 }
 
-/**
- * After each run is undone, the API and the pods follow the restored files, so that the cluster keeps serving.
- * @throws AppError `rotation-refused`, and the errors of `rollback`
- */
-export async function rollBackRotation(
-  session: Session,
-  { id, record: marked }: RotationMark,
-  options: RotationRollbackOptions,
-): Promise<RotationResult> {
+/** @throws AppError `rotation-refused` if the rotation cannot be rolled back */
+export async function listStagesToUndo(undoing: Undoing): Promise<readonly RotationRun[]> {
+  const { session, record, options } = undoing;
   const all = (await listRotationRuns(session)).filter(({ view }) => view.state !== "abandoned");
-  const runs = all.filter(({ mark }) => mark.id === id);
+  const own = all.filter(({ mark }) => mark.id === record.id);
+  const runs = own.filter(({ mark }) => mark.follows === undefined);
   const pending = runs.filter(({ view }) => canBeUndone(view));
-  const record =
-    marked ?? (await withSnapshot(session, async ({ facts, files }) => findRotationRecord(facts, files)));
-  if (record?.id !== id || (pending.length === 0 && all[0]?.mark.id !== id))
-    throw refuse({ why: "not-open" });
-  const undoing = { session, record, runs, options };
-  refuseUndo(undoing);
-  const stored = mergePlaceFacts(session, await readStoredFacts(session, systemClock.now()));
+  if (pending.length === 0 && all[0]?.mark.id !== record.id) throw refuse({ why: "not-open" });
+  refuseUndo(undoing, runs);
+  const stored = mergePlaceFacts(session, await readStoredFacts(session, systemPorts().clock.now()));
   const progress = pending.map(({ plan, view }) => readStageProgress(plan, view));
   if (stored !== null) refuseDamagedRollback(stored, { ...record, ignored: options.ignored }, progress);
-  await prepareFirstUndo(undoing, pending);
-  for (const [index, { mark, plan, view }] of pending.entries()) {
-    const { run } = view;
-    const older = pending.slice(index + 1).map((one) => one.mark);
-    const isRepeat = isCatchUp(mark.stage, older);
-    if (!isRepeat && !isOpen(view)) await refuseNewDependants(undoing, mark.stage);
-    const result = await rollback(session, run, {
-      ...options.run,
-      ...options.onPlan?.(plan),
-      acceptExpired: options.acceptExpired,
-    });
-    if (result.outcome !== "rolled-back") return { outcome: "stopped", plan, result };
-    options.onEvent({ type: "stage-rolled-back", stage: mark.stage, run });
-    if (!isRepeat) await followFiles(undoing, (snapshot) => settle(snapshot, record, options));
-  }
-  return { outcome: "rolled-back", record };
+  // A run that changed no file has nothing to undo, but must end before another one can be undone.
+  return [...own.filter(({ mark, view }) => mark.follows !== undefined && isOpen(view)), ...pending];
 }
 
-function refuseUndo({ record, runs, options }: Undoing): void {
+function refuseUndo({ record, options }: Undoing, runs: readonly RotationRun[]): void {
   const refusal = findUndoRefusal(
     record,
     runs.map(({ mark, view }) => ({ ...view, stage: mark.stage })),
@@ -84,49 +56,74 @@ function refuseUndo({ record, runs, options }: Undoing): void {
     throw refuse({ why: "revoked", keys: record.keys.map(({ name }) => name) });
 }
 
-/** Repeats the API step of an interrupted rollback. No listener is tested, because a failed gate must not prevent a rollback. */
-async function prepareFirstUndo(undoing: Undoing, pending: readonly RotationRun[]): Promise<void> {
-  const { session, record, runs, options } = undoing;
-  if (pending.some(({ view }) => isOpen(view))) return;
-  const isContinued = runs.some(
+/**
+ * Returns the run that makes the API and the pods follow the restored files, so that the cluster keeps serving. Once they do,
+ * checks that the next undo breaks nothing, and returns null.
+ * @throws AppError `rotation-refused`
+ */
+export async function prepareUndo(
+  undoing: Undoing,
+  pending: readonly OperationRun[],
+  last: ExecutedRun | undefined,
+): Promise<PlannedRun | null> {
+  const { session, record, options } = undoing;
+  if (pending.some(({ view }) => isOpen(view))) return null;
+  const runs = (await listRotationRuns(session)).filter(
+    ({ mark }) => mark.id === record.id && mark.follows === undefined,
+  );
+  const marks = pending.flatMap(({ plan }) => plan.rotation ?? []);
+  const undone = runs.findLast(
     ({ view }) => view.rollback === "operator" && view.startedAt > (pending[0]?.view.startedAt ?? 0),
   );
-  if (isContinued)
-    return followFiles(undoing, async (snapshot) => {
-      if (!doNodesDisagree(snapshot.facts, snapshot.files, record))
-        await alignApi(toApiTask(snapshot, record, options));
-    });
-  // Undoing `trust` alone leaves no state that a lagging node could contradict.
-  if (pending.every(({ mark }) => mark.stage === "trust")) return;
-  if (await withSnapshot(session, async ({ facts, files }) => doNodesDisagree(facts, files, record)))
-    throw refuse({ why: "nodes-lag" });
-}
-
-async function followFiles(
-  { session, record, options }: Undoing,
-  action: (snapshot: Snapshot) => Promise<void>,
-): Promise<void> {
-  if (options.ignored.includes(unreadApiName)) return;
-  await withSnapshot(session, async (snapshot) => {
-    if (!isOutage(snapshot, record)) await action(snapshot);
+  return withSnapshot(session, async (snapshot): Promise<PlannedRun | null> => {
+    // Undoing `trust` alone leaves no state that a lagging node could contradict.
+    if (
+      undone === undefined &&
+      marks.some(({ stage }) => stage !== "trust") &&
+      doNodesDisagree(snapshot.facts, snapshot.files, record)
+    )
+      throw refuse({ why: "nodes-lag" });
+    const justUndone = last?.result.outcome === "rolled-back" ? findOwnStage(last.plan) : null;
+    const stage = justUndone ?? (last?.action === "apply" ? undefined : undone?.mark.stage);
+    const canFollow = !options.ignored.includes(unreadApiName) && canFollowFiles(snapshot, record);
+    if (stage !== undefined && canFollow && !(justUndone && isCatchUp(justUndone, marks))) {
+      const mark = { ...buildMark(record, stage, options), follows: "rollback" } as const;
+      // A repeated command tests no listener, because a failed gate must not prevent a rollback.
+      return {
+        type: "plan",
+        plan: await planFollowingRun(snapshot, mark, { testsListeners: justUndone !== null }),
+      };
+    }
+    const [next, ...older] = marks;
+    if (next && !isCatchUp(next.stage, older))
+      await refuseNewDependants(snapshot, undoing, { runs, stage: next.stage });
+    return null;
   });
 }
 
 /** Pods can depend on a new CA only after `distrust`, and on a new token or certificate only after `signer`. */
-async function refuseNewDependants(undoing: Undoing, stage: RotationStage): Promise<void> {
+async function refuseNewDependants(
+  snapshot: Snapshot,
+  { record, options }: Undoing,
+  { runs, stage }: { readonly runs: readonly RotationRun[]; readonly stage: RotationStage },
+): Promise<void> {
   if (stage !== "servers" && stage !== "trust") return;
-  const { session, record, runs, options } = undoing;
-  const cause = stage === "servers" ? "distrust" : "signer";
-  const since = runs.findLast(({ mark, view }) => mark.stage === cause && view.allStaged)?.view.startedAt;
+  const applied = runs.filter(({ view }) => view.allStaged);
+  const since = applied.findLast(({ mark }) => mark.stage === (stage === "servers" ? "distrust" : "signer"))
+    ?.view.startedAt;
   if (since === undefined) return;
-  const found = await withSnapshot(session, async (snapshot) => {
-    const skipsApi = options.ignored.includes(unreadApiName) || isOutage(snapshot, record);
-    const withdrawal = stage === "servers" ? ({ key: "ca", since } as const) : ({ key: "sa" } as const);
-    return [
-      ...(stage === "trust" ? listNewCertificates(snapshot.facts, record) : []),
-      ...(skipsApi ? [] : await listNewKeyWorkloads(toApiTask(snapshot, record, options), withdrawal)),
-    ];
-  });
-  const dependants = found.filter(({ name }) => !options.ignored.includes(name));
+  const restart = applied.find(({ plan }) =>
+    listRestartSteps(plan).some(({ consumer }) => consumer === "kubelet"),
+  );
+  const restartedAt = restart?.view.startedAt ?? 0;
+  const hasRestartedAll = record.keys.some(({ name }) => name === "ca");
+  const kubeletsSince = restartedAt >= since ? null : hasRestartedAll ? record.startedAt : 0;
+  const api =
+    options.ignored.includes(unreadApiName) || isOutage(snapshot, record) ? null : findApi(snapshot);
+  const withdrawal = { of: stage, since, kubeletsSince };
+  const dependants = [
+    ...(stage === "trust" ? listNewCertificates(snapshot.facts, record) : []),
+    ...(await listNewKeyUsers(api, readKeyPolicy(snapshot, record, options), withdrawal)),
+  ].filter(({ name }) => !options.ignored.includes(name));
   if (dependants.length > 0) throw refuse({ why: "new-dependants", stage, dependants });
 }

@@ -1,68 +1,83 @@
 // Finds the runs that are stages of a rotation.
 import { isAppError } from "../../../core/model/errors.ts";
-import type { RotationMark, RotationStage } from "../../../core/model/key-rotation.ts";
+import type { RotationMark, RotationStage, WorkloadSelection } from "../../../core/model/key-rotation.ts";
 import type { Plan } from "../../../core/model/plan.ts";
+import { inheritWorkloads } from "../../../core/plan/rotation/approval.ts";
 import type { StageChanges } from "../../../core/plan/rotation/changes.ts";
 import { readStageProgress } from "../../../core/plan/rotation/stage-progress.ts";
-import type { RunView } from "../../../engine/journal/derive-run.ts";
-import { listRuns } from "../../../engine/journal/runs.ts";
-import { findRuns, readRunPlan, runPlaces } from "../../run/run-copies.ts";
-import { mainState, type Session } from "../../session/session.ts";
+import { readRunPlan, runPlaces } from "../../run/run-copies.ts";
+import type { Session } from "../../session/session.ts";
+import { isBeingRolledBack, listRunViews, listStoredRuns, type OperationRun } from "../stored-runs.ts";
 
-export interface RotationRun {
+export interface RotationRun extends OperationRun {
   readonly mark: RotationMark;
-  readonly plan: Plan;
-  readonly view: RunView;
+}
+
+/** Returns the stage whose files a plan changes, or null if it changes none. */
+export function findOwnStage({ rotation }: Plan): RotationStage | null {
+  return rotation === undefined || rotation.follows !== undefined ? null : rotation.stage;
 }
 
 /** Returns the runs of all rotations, newest first, including those that another machine started. */
 export async function listRotationRuns(session: Session): Promise<readonly RotationRun[]> {
-  const places = runPlaces(session);
-  const runs = await Promise.all(
-    (await listViews(session)).map(async (view) => {
-      const plan = await readRunPlan(places, view.run);
-      return plan.rotation === undefined ? [] : [{ mark: plan.rotation, plan, view }];
-    }),
+  return (await listStoredRuns(session)).flatMap((run) =>
+    run.plan.rotation ? [{ ...run, mark: run.plan.rotation }] : [],
   );
-  return runs.flat();
 }
 
-/** Checks the journals for a rotation that has started and not ended. Returns false if they cannot be read. */
-export async function hasOpenRotation(session: Session): Promise<boolean> {
+/** Returns a run of the rotation that has started and not ended. Returns null if there is none, or the journals cannot be read. */
+export async function findOpenRotationRun(session: Session): Promise<OperationRun | null> {
   try {
     // `trust` and `close` issue no certificate, so the plans of renewals need not be read.
-    for (const { run, state, issued, allStaged } of await listViews(session)) {
-      const isPartial = state === "closed" && allStaged;
-      if ((state !== "succeeded" && !isPartial) || issued.size > 0) continue;
-      const { rotation } = await readRunPlan(runPlaces(session), run);
-      if (rotation !== undefined) return isPartial || rotation.stage !== "close";
+    for (const view of await listRunViews(session)) {
+      const isPartial = view.state === "closed" && view.allStaged;
+      if ((view.state !== "succeeded" && !isPartial) || view.issued.size > 0) continue;
+      const plan = await readRunPlan(runPlaces(session), view.run);
+      const stage = findOwnStage(plan);
+      if (stage !== null) return isPartial || stage !== "close" ? { plan, view } : null;
     }
-    return false;
+    return null;
   } catch (error) {
-    if (isAppError(error)) return false;
+    if (isAppError(error)) return null;
     throw error;
   }
 }
 
+export async function hasOpenRotation(session: Session): Promise<boolean> {
+  return (await findOpenRotationRun(session)) !== null;
+}
+
 export interface RotationProgress {
+  /** The newest run that went forward. */
   readonly newest: RotationRun;
-  /** True if the operator has started a rollback, and no stage has started since. An automatic rollback does not count. */
   readonly isRollingBack: boolean;
 }
 
-/** Returns the progress of the rotation `id`, or by default of the newest one. Returns null if none of its runs is found. */
-export async function readRotationProgress(session: Session, id?: string): Promise<RotationProgress | null> {
-  const all = await listRotationRuns(session);
-  const runs = all.filter(({ mark }) => mark.id === (id ?? all[0]?.mark.id));
-  const [newest] = runs;
-  if (newest === undefined) return null;
-  // A rollback skips the newest run if that had failed, so the older runs count too.
-  const isRollingBack = runs.some(
-    ({ view }) =>
-      view.rollback === "operator" &&
-      (view === newest.view || (view.endedAt ?? Infinity) > newest.view.startedAt),
+/** Returns the progress of the rotation `id`, or null if none of its runs is found. */
+export async function readRotationProgress(session: Session, id: string): Promise<RotationProgress | null> {
+  const runs = (await listRotationRuns(session)).filter(
+    ({ mark }) => mark.id === id && mark.follows !== "rollback",
   );
-  return { newest, isRollingBack };
+  const [newest] = runs;
+  return newest === undefined ? null : { newest, isRollingBack: isBeingRolledBack(runs) };
+}
+
+/** Returns the progress of the rotation to which a run belongs. */
+export async function readProgressOfRun(session: Session, run: OperationRun): Promise<RotationProgress> {
+  const mark = run.plan.rotation;
+  if (mark === undefined) throw new TypeError("the run belongs to no rotation");
+  const alone = { newest: { ...run, mark }, isRollingBack: mark.follows === "rollback" };
+  return (await readRotationProgress(session, mark.id)) ?? alone;
+}
+
+/** Adds to `own` every workload that a run of the rotation was allowed to restart, because it may hold a new key. */
+export async function readRollbackSelection(
+  session: Session,
+  mark: RotationMark,
+  own: WorkloadSelection,
+): Promise<WorkloadSelection> {
+  const marks = (await listRotationRuns(session)).map((run) => run.mark).filter(({ id }) => id === mark.id);
+  return marks.reduce(inheritWorkloads, inheritWorkloads(own, mark));
 }
 
 /** The restarts that a stage still needs although its files are in place. */
@@ -75,6 +90,7 @@ export interface MissedRestarts {
 export async function findMissedRestarts(session: Session, id: string): Promise<MissedRestarts | null> {
   let missed: MissedRestarts | null = null;
   for (const { mark, plan, view } of await listRotationRuns(session)) {
+    if (mark.follows !== undefined) continue;
     if (mark.id !== id || view.state === "succeeded") break;
     if (view.state !== "closed") continue;
     const { pendingRestarts, partialNodes } = readStageProgress(plan, view);
@@ -83,14 +99,4 @@ export async function findMissedRestarts(session: Session, id: string): Promise<
     if (own.length > 0) missed = { stage: mark.stage, restarts };
   }
   return missed;
-}
-
-/** Returns the state of every run, newest first. */
-async function listViews(session: Session): Promise<readonly RunView[]> {
-  const listed = [
-    ...(await listRuns(mainState(session))),
-    ...(await findRuns(runPlaces(session), () => false)),
-  ];
-  const views = new Map(listed.flatMap(({ run, view }) => (view === null ? [] : [[run, view] as const])));
-  return [...views.values()].toSorted((a, b) => b.startedAt - a.startedAt);
 }

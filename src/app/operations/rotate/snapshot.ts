@@ -1,16 +1,16 @@
 // Reads the state of the nodes from which each step of a rotation is derived.
 import { formatAddress } from "../../../core/model/address.ts";
 import { AppError } from "../../../core/model/errors.ts";
-import type { RotationRefusal } from "../../../core/model/key-rotation.ts";
+import type { RotationRefusal, RotationRecord } from "../../../core/model/key-rotation.ts";
 import { defaultValiditySeconds, type RenewRequest } from "../../../core/model/plan.ts";
 import { listRotationFiles, type RotationFiles } from "../../../core/plan/rotation/files.ts";
+import { findRotationRecord } from "../../../core/plan/rotation/record.ts";
 import type { Facts } from "../../../core/policy/facts.ts";
-import { systemClock } from "../../../drivers/shared/system-ports.ts";
 import type { Store } from "../../../engine/ports/store.ts";
 import { type PlanInputs, readPlanInputs } from "../../plan/plan.ts";
 import { toObjectFacts } from "../../read/node-view.ts";
 import { storeOfNodes } from "../../session/node-ports.ts";
-import { withStores } from "../../session/session-ports.ts";
+import { withStores, systemPorts } from "../../session/session-ports.ts";
 import type { Session } from "../../session/session.ts";
 
 export interface Snapshot extends PlanInputs {
@@ -38,7 +38,7 @@ export async function withSnapshot<T>(
   session: Session,
   action: (snapshot: Snapshot) => Promise<T>,
 ): Promise<T> {
-  const inputs = await readPlanInputs(session, { request: stageRequest, at: systemClock.now() });
+  const inputs = await readPlanInputs(session, { request: stageRequest, at: systemPorts().clock.now() });
   return withStores(inputs.places.read, async (stores) => {
     const store = storeOfNodes(stores);
     const files = await readRotationFiles(inputs.facts, store);
@@ -65,4 +65,11 @@ async function readRotationFiles(facts: Facts, store: Snapshot["store"]): Promis
 
 export function refuse(refusal: RotationRefusal): AppError<"rotation-refused"> {
   return new AppError("rotation-refused", refusal);
+}
+
+/** No lock is held between two runs, so another operator may have started a rotation since this one was approved. */
+export function refuseOtherRotation({ facts, files }: Snapshot, { id }: Pick<RotationRecord, "id">): void {
+  const open = findRotationRecord(facts, files);
+  if (open !== null && open.id !== id)
+    throw refuse({ why: "already-open", keys: open.keys.map(({ name }) => name) });
 }

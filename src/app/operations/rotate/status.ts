@@ -4,7 +4,7 @@ import type {
   Dependant,
   RotationRecord,
   RotationStatus,
-  WorkloadSelection,
+  StageOptions,
 } from "../../../core/model/key-rotation.ts";
 import { doNodesDisagree } from "../../../core/plan/rotation/agreement.ts";
 import { listRotationNotices } from "../../../core/plan/rotation/notices.ts";
@@ -13,9 +13,9 @@ import { findNextStage, listOldLeaves } from "../../../core/plan/rotation/progre
 import { findRotationRecord } from "../../../core/plan/rotation/record.ts";
 import { markDisconnected, needsFinish } from "../../../core/plan/rotation/sequence.ts";
 import type { Session } from "../../session/session.ts";
-import { surveyApi } from "./api.ts";
+import { surveyApi, type ApiSurvey, findApi } from "./api.ts";
+import { readKeyPolicy } from "./rotated-keys.ts";
 import { readRotationProgress } from "./rotation-runs.ts";
-import { toApiTask } from "./settle.ts";
 import { type Snapshot, withSnapshot } from "./snapshot.ts";
 
 /** Returns null if no rotation is open. Changes nothing. */
@@ -23,43 +23,34 @@ export function readRotationStatus(session: Session): Promise<RotationStatus | n
   return withSnapshot(session, async (snapshot) => {
     const record = findRotationRecord(snapshot.facts, snapshot.files);
     if (record === null) return null;
-    const status = await surveyRotation(snapshot, record);
-    return (await isRollingBack(session, record))
-      ? { ...status, isPaused: false, isRollingBack: true }
-      : status;
+    // The rest of the status does not depend on the journals.
+    const progress = await readRotationProgress(session, record.id).catch((error: unknown) => {
+      if (isAppError(error)) return null;
+      throw error;
+    });
+    const restartsWorkloads = progress?.newest.mark.options?.restartsWorkloads === true;
+    const status = await surveyRotation(snapshot, record, { restartsWorkloads });
+    return progress?.isRollingBack === true ? { ...status, isPaused: false, isRollingBack: true } : status;
   });
 }
 
-/** Returns false if the journals cannot be read, because the rest of the status does not depend on them. */
-async function isRollingBack(session: Session, { id }: RotationRecord): Promise<boolean> {
-  try {
-    return (await readRotationProgress(session, id))?.isRollingBack === true;
-  } catch (error) {
-    if (isAppError(error)) return false;
-    throw error;
-  }
-}
+export type RotationSurvey = RotationStatus & Pick<ApiSurvey, "restarted" | "notSelected">;
 
 export async function surveyRotation(
   snapshot: Snapshot,
   record: RotationRecord,
-  selection: WorkloadSelection & { readonly ignored?: readonly string[] } = {
-    restartsWorkloads: false,
-    namedWorkloads: [],
-  },
-): Promise<
-  RotationStatus & { readonly restarted: readonly string[]; readonly notSelected: readonly string[] }
-> {
+  options: Partial<StageOptions> = {},
+): Promise<RotationSurvey> {
   const next = findNextStage(snapshot.facts, snapshot.files, record);
-  // The pods of an ignored node cannot be restarted, so they must not make their workloads block a stage.
-  const options = { ignored: [], ...selection, onEvent: () => {}, run: {} };
-  const { nodes, dependants, ...survey } = await surveyApi(toApiTask(snapshot, record, options));
+  const policy = readKeyPolicy(snapshot, record, options);
+  const { nodes, dependants, ...survey } = await surveyApi(findApi(snapshot), policy, snapshot.facts.at);
   // The API already follows the nodes that are ahead, so a lagging node breaks nothing in it by catching up.
   const isCatchingUp = doNodesDisagree(snapshot.facts, snapshot.files, record);
   return {
     record,
     next,
     isPaused: needsFinish(record, next),
+    restartsWorkloads: policy.restartsWorkloads,
     notices: listRotationNotices(snapshot.facts, record),
     dependants: [
       ...listAbsentNodes(snapshot, record, nodes),

@@ -2,7 +2,7 @@
 import { formatObjectName } from "../../model/api-object.ts";
 import { formatWorkload } from "../../model/ca-copies.ts";
 import type { AnyStep, Phase, StagePlan } from "../../model/plan.ts";
-import type { DueLeaf, Stage, Survey, UncheckedItem } from "../../model/stage.ts";
+import type { DueLeaf, CopyStage, Survey, UncheckedItem } from "../../model/stage.ts";
 import { byUrgency } from "./due-leaves.ts";
 import type { FoundCopy, FoundWorkload } from "./select.ts";
 
@@ -17,7 +17,7 @@ export interface StageSearchResult {
  * Plans the updates of Kubernetes API objects and the workload restarts for one stage of a run. Returns the phases together with
  * the search result that they are based on. `at` is the start of the stage, in ms since the epoch.
  */
-export function planStage(stage: Stage, found: StageSearchResult, at: number): StagePlan {
+export function planStage(stage: CopyStage, found: StageSearchResult, at: number): StagePlan {
   const updates = found.copies
     .filter(({ copy }) => copy.verdict === "update")
     .map(({ copy: { object, uid }, fields, sha256 }): AnyStep => {
@@ -57,11 +57,11 @@ function earliestExpiry(copies: readonly FoundCopy[], objects: readonly string[]
   return dates.length === 0 ? 0 : Math.min(...dates);
 }
 
-function updateId({ place }: Stage, object: string): string {
+function updateId({ place }: CopyStage, object: string): string {
   return `${place.id}/update/${object}`;
 }
 
-export function toSurvey({ id }: Pick<Stage, "id">, found: StageSearchResult): Survey {
+export function toSurvey({ id }: Pick<CopyStage, "id">, found: StageSearchResult): Survey {
   const copies = limit(
     found.copies.map(({ copy }) => copy),
     "update",
@@ -111,7 +111,7 @@ function limit<T extends { readonly verdict: string }>(
 }
 
 /** Returns an empty search result for a stage whose Kubernetes API could not be searched. `unchecked` records the reason. */
-export function unreachedSurvey({ id }: Stage, unchecked: UncheckedItem): Survey {
+export function unreachedSurvey({ id }: CopyStage, unchecked: UncheckedItem): Survey {
   return { stage: id, isReached: false, copies: [], workloads: [], unchecked: [unchecked] };
 }
 

@@ -12,7 +12,7 @@ import type {
   ReplacedCertificate,
   RuleAuthority,
   RuleLeaf,
-  Stage,
+  CopyStage,
   Survey,
 } from "../../model/stage.ts";
 import type { Certificate } from "../../pki/certificate.ts";
@@ -48,7 +48,7 @@ export interface StageInput {
  * Returns the stages of a plan that update Kubernetes API objects after the nodes are renewed. Returns an empty list if Perennial
  * cannot access any API server as an administrator.
  */
-export function draftStages(input: StageInput): readonly Stage[] {
+export function draftStages(input: StageInput): readonly CopyStage[] {
   const { facts, request } = input;
   const servers = findServers(input);
   // Backups go to a node that the run writes to anyway.
@@ -60,7 +60,7 @@ export function draftStages(input: StageInput): readonly Stage[] {
   const configMaps = apiCopies.flatMap(toConfigMap);
   const byOperator = [...(input.namedCopies ?? []), ...(request.namedCopies ?? [])];
   const namespace = isGeneral(request) ? configMaps[0]?.namespace : undefined;
-  const copies: Stage = {
+  const copies: CopyStage = {
     id: "copies",
     node: first.node,
     place: { id: "cluster", servers },
@@ -175,9 +175,9 @@ export function replacedSlots(plan: Plan): ReadonlySet<string> {
  * stages are omitted if there is nothing to change on the nodes or in the API. If the API was searched, `--copies all` is
  * limited to the objects that the preview lists.
  */
-export function withStages(plan: Plan, stages: readonly Stage[], preview: readonly Survey[]): Plan {
+export function withStages(plan: Plan, stages: readonly CopyStage[], preview: readonly Survey[]): Plan {
   if (allSteps(plan).length === 0 && !preview.some(hasWork)) return { ...plan, preview };
-  const limited = stages.map((stage): Stage => {
+  const limited = stages.map((stage): CopyStage => {
     const survey = preview.find((one) => one.stage === stage.id);
     if (stage.rule.others !== "ask" || survey?.isReached !== true) return stage;
     const uids = survey.copies.filter(({ verdict }) => verdict === "update").map(({ uid }) => uid);

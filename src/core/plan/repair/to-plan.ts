@@ -4,6 +4,8 @@ import { isRepairStep, type Repair, type RepairStep } from "../../model/repair.t
 import { digestOfPlan } from "../digest.ts";
 import { allSteps } from "../steps.ts";
 
+export type RepairPlan = Plan & { readonly repair: Repair };
+
 export interface RepairPlanParts extends Pick<
   Plan,
   "toolVersion" | "cluster" | "root" | "profile" | "request"
@@ -16,11 +18,11 @@ export interface RepairPlanParts extends Pick<
 }
 
 /** Returns a plan whose only phase, `repair`, has the steps in the given order. Without steps, it has no phase. */
-export function toRepairPlan(parts: RepairPlanParts): Plan {
+export function toRepairPlan(parts: RepairPlanParts): RepairPlan {
   const { toolVersion, cluster, root, profile, request, repair, steps, at } = parts;
   // No step runs on a node. If the API is reached through one, that node keeps the backups and the issued keys.
   const node = (repair.place.id === "cluster" ? repair.place.servers[0]?.node : undefined) ?? "local";
-  const plan: Omit<Plan, "digest"> = {
+  const plan: Omit<RepairPlan, "digest"> = {
     format: "perennial/plan/v1",
     toolVersion,
     cluster,

@@ -9,15 +9,20 @@ import type {
   WorkloadSelection,
 } from "../../model/key-rotation.ts";
 
-/** Returns the mark of a stage's plan. It copies only the stage options, because `options` may have other fields. */
-export function buildMark(record: RotationRecord, stage: RotationStage, options: StageOptions): RotationMark {
+/** Copies only the stage options, because `options` may have other fields. */
+export function pickStageOptions(options: StageOptions): StageOptions {
   const { finishes, restartsWorkloads, namedWorkloads, ignored, acceptOutage, noSnapshot } = options;
+  return { finishes, restartsWorkloads, namedWorkloads, ignored, acceptOutage, noSnapshot };
+}
+
+/** Returns the mark of a stage's plan. */
+export function buildMark(record: RotationRecord, stage: RotationStage, options: StageOptions): RotationMark {
   return {
     id: record.id,
     stage,
     keys: record.keys.map(({ name }) => name),
     record,
-    options: { finishes, restartsWorkloads, namedWorkloads, ignored, acceptOutage, noSnapshot },
+    options: pickStageOptions(options),
   };
 }
 

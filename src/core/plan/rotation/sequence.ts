@@ -7,6 +7,7 @@ import {
   type RotationStage,
   rotationStages,
 } from "../../model/key-rotation.ts";
+import type { Reason } from "../../model/reason.ts";
 
 /** Checks whether only `rotate finish` may start a stage. With `--revoke-now`, the old CA is distrusted before the pause. */
 export function needsFinish(
@@ -81,7 +82,15 @@ export function listBlockingBlindSpots(
       name !== "front-proxy-ca" &&
       (stage === "distrust" || (name !== "sa" && needsNewTrust(record, name, stage))),
   );
-  if (!breaksPods) return [];
+  // A profile that manages only etcd, such as that of TOS, has no access to the API.
+  const isEtcdOnly =
+    !record.keys.some(({ name }) => name === "ca" || name === "sa") &&
+    blindSpots.some(
+      (spot) =>
+        spot.code === "not-read" &&
+        spot.reason === ("no node has a usable admin kubeconfig" satisfies Reason),
+    );
+  if (!breaksPods || isEtcdOnly) return [];
   return blindSpots.flatMap((spot) =>
     spot.code === "not-read" ? [`unread/${spot.what.toLowerCase().replaceAll(/\W+/g, "-")}`] : [],
   );

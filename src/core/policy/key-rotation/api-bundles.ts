@@ -7,7 +7,7 @@ import type { Dependant, KeyState, RotatedKeyName } from "../../model/key-rotati
 import { type Certificate, parseCertificate } from "../../pki/certificate.ts";
 import { encodePem, parsePem, type PemBlock } from "../../pki/pem.ts";
 import { exportSpki } from "../../pki/public-keys.ts";
-import { isAuthority, isSignedBy, keyMatches } from "../../pki/verify.ts";
+import { isAuthority, isSignedBy, keyMatches, isSelfIssued } from "../../pki/verify.ts";
 
 export type KeyAge = KeyState["signs"];
 
@@ -16,18 +16,32 @@ export interface RotatedCa extends Readonly<Record<KeyAge, Certificate>> {
   readonly name: RotatedKeyName;
   /** The certificates that the nodes trust, the signer first. */
   readonly trusted: readonly KeyAge[];
+  readonly signs: KeyAge;
+  /** The new CA, signed by the old one. */
+  readonly cross: Certificate | undefined;
 }
 
 const ages: readonly KeyAge[] = ["old", "new"];
 
 export function listRotatedCas(states: readonly KeyState[]): readonly RotatedCa[] {
   return states.flatMap(({ key, signs, trustsOld, trustsNew }) => {
-    const [old, next] = [key.oldPem, key.newPem].map((pem) => parsePem(Buffer.from(pem)).blocks[0]);
+    const [old, next, cross] = [key.oldPem, key.newPem, key.crossPem ?? ""].map(
+      (pem) => parsePem(Buffer.from(pem)).blocks[0],
+    );
     if (key.name === "sa" || old === undefined || next === undefined) return [];
     const trusted = (signs === "old" ? ages : ages.toReversed()).filter((age) =>
       age === "old" ? trustsOld : trustsNew,
     );
-    return [{ name: key.name, old: parseCertificate(old.der), new: parseCertificate(next.der), trusted }];
+    return [
+      {
+        name: key.name,
+        old: parseCertificate(old.der),
+        new: parseCertificate(next.der),
+        cross: cross && parseCertificate(cross.der),
+        trusted,
+        signs,
+      },
+    ];
   });
 }
 
@@ -87,7 +101,7 @@ function isEditable(object: ApiObject, field: Field, ca: RotatedCa): boolean {
   if (embedded + Math.min(parsePem(bytes).blocks.length, 1) > 1) return false;
   const isBundle = blocksInField(field)
     .map(tryParseCertificate)
-    .every((one) => one !== null && isAuthority(one) && !isIssuedByOld(one, ca));
+    .every((one) => one !== null && isAuthority(one) && !isIssuedBy(one, ca, "old"));
   return isBundle && !holdsPrivateKey(object, ca);
 }
 
@@ -105,8 +119,30 @@ function holdsPrivateKey({ fields }: ApiObject, ca: RotatedCa): boolean {
   });
 }
 
-function isIssuedByOld(certificate: Certificate, ca: RotatedCa): boolean {
-  return findAge(certificate, ca) === null && isSignedBy(certificate, ca.old);
+function isIssuedBy(certificate: Certificate, ca: RotatedCa, age: KeyAge): boolean {
+  return findAge(certificate, ca) === null && isSignedBy(certificate, ca[age]);
+}
+
+/** What an object holds of one rotated CA. */
+export interface HeldCa {
+  readonly key: RotatedKeyName;
+  readonly trusts: readonly KeyAge[];
+  /** The CAs that signed its other certificates. */
+  readonly signedBy: readonly KeyAge[];
+}
+
+export function describeHeld(
+  { fields }: Pick<ApiObject, "fields">,
+  cas: readonly RotatedCa[],
+): readonly HeldCa[] {
+  const certificates = fields.flatMap(blocksInField).flatMap((one) => tryParseCertificate(one) ?? []);
+  return cas.flatMap((ca) => {
+    const trusts = ages.filter((age) =>
+      certificates.some((one) => isSelfIssued(one) && findAge(one, ca) === age),
+    );
+    const signedBy = ages.filter((age) => certificates.some((one) => isIssuedBy(one, ca, age)));
+    return trusts.length + signedBy.length === 0 ? [] : [{ key: ca.name, trusts, signedBy }];
+  });
 }
 
 /** Returns why an object stops working without the old CAs. Before a new CA is trusted, editable bundles are omitted. */
@@ -115,7 +151,8 @@ export function findCopyDependants(object: ApiObject, cas: readonly RotatedCa[])
   const certificates = object.fields.flatMap(blocksInField).flatMap((one) => tryParseCertificate(one) ?? []);
   return cas.flatMap((ca): readonly Dependant[] => {
     const copy = { kind: "copy", name: formatCopyName(object.ref), key: ca.name } as const;
-    if (certificates.some((one) => isIssuedByOld(one, ca))) return [{ ...copy, why: "signed-by-old-key" }];
+    if (certificates.some((one) => isIssuedBy(one, ca, "old")))
+      return [{ ...copy, why: "signed-by-old-key" }];
     const isBehind = (field: Field): boolean =>
       listHeld(field, ca).join() === "old" && (ca.trusted.includes("new") || !isEditable(object, field, ca));
     return object.fields.some(isBehind) ? [{ ...copy, why: "trusts-only-old-ca" }] : [];

@@ -8,7 +8,17 @@ export type TrustedSet = KeyAge | "both";
 /** A time on the API server's clock, in ms since the epoch; null while the change is still in progress. */
 export type Since = number | null;
 
-export interface Timeline {
+/** The changes of an object that pods load: a new token, an added CA, a removed CA, and a new certificate. */
+const objectChanges = ["resigned", "extended", "pruned", "reissued"] as const;
+export type ObjectChange = (typeof objectChanges)[number];
+
+/** When each object was changed, by name. `*` stands for the objects that are not listed. */
+type ObjectTimes = Readonly<Record<string, Since>>;
+
+/** Keeps the timeline below the size limit of annotations. */
+const maxListedObjects = 400;
+
+export interface Timeline extends Readonly<Partial<Record<ObjectChange, ObjectTimes>>> {
   /** The ID of the rotation. */
   readonly id: string;
   /** The CAs that are published to pods. */
@@ -17,8 +27,6 @@ export interface Timeline {
   readonly newCaSince?: number;
   /** The key that signs tokens. Absent until it changes. */
   readonly tokens?: { readonly signs: KeyAge; readonly since: Since };
-  /** The mounted token Secrets that were signed again later than `tokens.since`, by name. */
-  readonly resigned?: Readonly<Record<string, Since>>;
 }
 
 /** Parses a stored timeline. Returns null if there is none, or if it belongs to another rotation. */
@@ -28,16 +36,44 @@ export function parseTimeline(text: string, id: string): Timeline | null {
   const { set, since: caSince } = objectOrEmpty(stored["ca"]);
   const { signs, since: tokenSince } = objectOrEmpty(stored["tokens"]);
   const { newCaSince } = stored;
-  const resigned = Object.entries(objectOrEmpty(stored["resigned"])).map(
-    ([name, at]) => [name, toSince(at)] as const,
-  );
   return {
     id,
     ...((set === "old" || set === "new" || set === "both") && { ca: { set, since: toSince(caSince) } }),
     ...(typeof newCaSince === "number" && { newCaSince }),
     ...((signs === "old" || signs === "new") && { tokens: { signs, since: toSince(tokenSince) } }),
-    ...(resigned.length > 0 && { resigned: Object.fromEntries(resigned) }),
+    ...mapObjectTimes(stored, toSince),
   };
+}
+
+function mapObjectTimes(
+  timeline: Partial<Record<ObjectChange, unknown>>,
+  map: (since: unknown) => Since,
+): Pick<Timeline, ObjectChange> {
+  return Object.fromEntries(
+    objectChanges.flatMap((change) => {
+      const times = Object.entries(objectOrEmpty(timeline[change])).map(
+        ([name, at]) => [name, map(at)] as const,
+      );
+      return times.length === 0 ? [] : [[change, Object.fromEntries(times)]];
+    }),
+  );
+}
+
+/** Returns when an object was changed, or undefined if it was not. */
+export function findChange(timeline: Timeline | null, change: ObjectChange, name: string): Since | undefined {
+  const times = timeline?.[change] ?? {};
+  return times[name in times ? name : "*"];
+}
+
+/** Records that objects are about to change. */
+export function beginObjectChange(
+  timeline: Timeline,
+  change: ObjectChange,
+  names: readonly string[],
+): Timeline {
+  if (names.length === 0 || timeline[change]?.["*"] === null) return timeline;
+  const times = { ...timeline[change], ...Object.fromEntries(names.map((name) => [name, null])) };
+  return { ...timeline, [change]: Object.keys(times).length > maxListedObjects ? { "*": null } : times };
 }
 
 function toSince(value: unknown): Since {
@@ -81,28 +117,23 @@ export function beginChanges(
   }
   const signs = states.find(({ key }) => key.name === "sa")?.signs;
   if (signs !== undefined && signs !== (timeline.tokens?.signs ?? "old"))
-    return { ...timeline, tokens: { signs, since: null }, resigned: {} };
-  if (resigning.length === 0 || timeline.tokens?.since === null) return timeline;
-  return {
-    ...timeline,
-    resigned: { ...timeline.resigned, ...Object.fromEntries(resigning.map((name) => [name, null])) },
-  };
+    timeline = { ...timeline, tokens: { signs, since: null } };
+  return beginObjectChange(timeline, "resigned", resigning);
 }
 
-export function hasOpenChanges({ ca, tokens, resigned = {} }: Timeline): boolean {
-  return [ca?.since, tokens?.since, ...Object.values(resigned)].includes(null);
+export function listChangeTimes(timeline: Timeline): readonly Since[] {
+  const objects = objectChanges.flatMap((change) => Object.values(timeline[change] ?? {}));
+  return [timeline.ca?.since, timeline.tokens?.since, ...objects].filter((since) => since !== undefined);
 }
 
 /** Marks the changes in progress as complete at the time `at`. */
 export function completeChanges(timeline: Timeline, at: number): Timeline {
-  const { ca, tokens, resigned, newCaSince } = timeline;
+  const { ca, tokens, newCaSince } = timeline;
   return {
     ...timeline,
     ...(ca && { ca: { ...ca, since: ca.since ?? at } }),
     ...(ca && ca.set !== "old" && { newCaSince: newCaSince ?? at }),
     ...(tokens && { tokens: { ...tokens, since: tokens.since ?? at } }),
-    ...(resigned && {
-      resigned: Object.fromEntries(Object.entries(resigned).map(([name, since]) => [name, since ?? at])),
-    }),
+    ...mapObjectTimes(timeline, (since) => toSince(since) ?? at),
   };
 }

@@ -9,7 +9,7 @@ import type { PrivateKey } from "../../../core/pki/keys.ts";
 import { matchObject, type CopySources, updateFields } from "../../../core/plan/copies/match.ts";
 import { checkSignal, type RunContext, currentRunView } from "../../run/run-context.ts";
 import { readSourceKey, readSources } from "../../stages/sources.ts";
-import { currentStage } from "../../stages/stage-context.ts";
+import { currentCopyRule } from "../../stages/stage-context.ts";
 import type { PreparedUndo, StepHandler } from "../step-handler.ts";
 import { currentApi } from "./current-api.ts";
 import { forecastRestores, listAddresses, refuseChanged, restoreFields } from "./restore-objects.ts";
@@ -37,7 +37,7 @@ function toTarget(context: RunContext, step: UpdateObjectStep): EditTarget<ApiOb
 
 async function updateAll(context: RunContext, steps: readonly UpdateObjectStep[]): Promise<void> {
   const { ports, journal, emit: tell } = context;
-  const sources = await readSources(ports.store, currentStage(context).definition.rule, ports.clock.now());
+  const sources = await readSources(ports.store, currentCopyRule(context), ports.clock.now());
   for (const step of steps) {
     if (currentRunView(context).steps.get(step.id)?.proof != null) continue;
     checkSignal(context);
@@ -76,10 +76,7 @@ async function compose(
   const keys = new Map<string, PrivateKey>();
   for (const { source, key } of matches) {
     if (typeof key === "object")
-      keys.set(
-        source.id,
-        await readSourceKey(context.ports.store, currentStage(context).definition.rule, source),
-      );
+      keys.set(source.id, await readSourceKey(context.ports.store, currentCopyRule(context), source));
   }
   return updateFields(object, matches, keys);
 }

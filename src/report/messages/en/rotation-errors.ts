@@ -1,11 +1,12 @@
 // English: why a key rotation does not start or continue, and the actions for these errors.
 import { assertNever } from "../../../core/model/errors.ts";
-import type { ListenerProbe, RotationRefusal } from "../../../core/model/key-rotation.ts";
+import type { ListenerProbe, RotationRefusal, Dependant } from "../../../core/model/key-rotation.ts";
 import type { Worded } from "../../display-data.ts";
 import { flags } from "../../flags.ts";
+import { formatDate } from "../../time.ts";
 import type { ErrorMessages } from "../types.ts";
 
-export const dependence = {
+const dependence = {
   unreachable: "is unreachable",
   "not-in-cluster-file": "is not in the cluster file",
   "signed-by-old-key": "is signed by the old key",
@@ -15,7 +16,30 @@ export const dependence = {
   "trusts-only-new-ca": "trusts only the new CA",
   "holds-new-token": "may have a token that the new key signed",
   "may-lack-new-key": "may not have the new public key, and would then reject new tokens",
+  "holds-old-certificate": "has a certificate that the old key signed",
+  "holds-new-certificate": "has a certificate that the new key signed",
   "holds-old-token": "has a token that the old key signed",
+};
+
+export function describeDependence({ why, isDisconnected, isUsedOutside, refreshedAt }: Dependant): string {
+  const text = dependence[isDisconnected ? "disconnected" : why];
+  if (isUsedOutside) return `${text}, and may be used outside the cluster`;
+  return refreshedAt === undefined ? text : `${text}; the kubelet replaces it by ${formatDate(refreshedAt)}`;
+}
+
+export const restartEffects = {
+  "bare-pod": "--restart restarts the containers of a bare pod in place. The pod is not deleted.",
+  "kept-token":
+    "A bare pod, or one that is not running, keeps its projected token. Recreate the pod, or wait until the kubelet refreshes the token.",
+  "empty-dir":
+    "--restart replaces the pods of a workload that has an emptyDir volume. The data in that volume is lost.",
+  job: "--restart interrupts the work of a Job's pod. To avoid that, wait until the pod has completed.",
+  "storage-plugin":
+    "--restart restarts a storage plugin, which can break the volumes that other pods have mounted. To avoid that, drain each node and delete its plugin pod yourself.",
+  "on-delete":
+    "--restart replaces the pods of an OnDelete workload, which applies any pending update. If it is a storage plugin, mounted volumes can break.",
+  "outside-token":
+    "--ignore lets a token stop working outside the cluster; copy the new token from its Secret afterwards. To avoid the interruption, first move its users to a new token Secret and delete the old one.",
 };
 
 const suppliedFaults = {
@@ -87,10 +111,7 @@ function describe(p: Worded<RotationRefusal>): string {
     case "dependants":
       return [
         `the rotation stopped before the stage ${p.stage}, because these still depend on an old key:`,
-        ...p.dependants.map(
-          ({ name, key, why, isDisconnected }) =>
-            `  ${name} ${dependence[isDisconnected ? "disconnected" : why]} (${key})`,
-        ),
+        ...p.dependants.map((one) => `  ${one.name} ${describeDependence(one)} (${one.key})`),
       ].join("\n");
     case "renew-first":
       return `these certificates have expired, and must be renewed before their key is rotated: ${p.certificates.join(", ")}`;
@@ -101,7 +122,7 @@ function describe(p: Worded<RotationRefusal>): string {
     case "new-dependants":
       return [
         `the rollback stopped before undoing the stage ${p.stage}, because these depend on a new key:`,
-        ...p.dependants.map(({ name, key, why }) => `  ${name} ${dependence[why]} (${key})`),
+        ...p.dependants.map((one) => `  ${one.name} ${describeDependence(one)} (${one.key})`),
       ].join("\n");
     case "forward-only":
       return `the rotation cannot be rolled back, because the control plane does not start without the replacement of a lost key (${p.keys.join(", ")}); nothing was changed`;
@@ -170,10 +191,15 @@ export const rotationErrorActions = {
   "rotation-reach-nodes": `make the nodes reachable and list them in the cluster file, or delete the Node objects that are no longer used`,
   "rotation-replace-copies": "replace or delete the listed certificates, Secrets and copies",
   "rotation-restart-yourself": "restart the listed workloads yourself",
-  "rotation-bare-pod": `${flags.restart} restarts the containers of a bare pod in place; the pod is not deleted`,
-  "rotation-kept-token":
-    "a bare pod keeps its projected token; recreate the pod, or wait until the kubelet refreshes the token",
-  "rotation-empty-dir": `${flags.restart} replaces the pods of a workload that has an emptyDir volume; the data in that volume is lost`,
+  "rotation-bare-pod": restartEffects["bare-pod"],
+  "rotation-kept-token": restartEffects["kept-token"],
+  "rotation-empty-dir": restartEffects["empty-dir"],
+  "rotation-job": restartEffects.job,
+  "rotation-storage-plugin": restartEffects["storage-plugin"],
+  "rotation-on-delete": restartEffects["on-delete"],
+  "rotation-outside-token": restartEffects["outside-token"],
+  "rotation-give-up-tokens": "to accept these effects and continue",
+  "rotation-skip-object": "to continue without it, although it may stop working",
   "rotation-restart": "to restart the workloads and continue",
   "rotation-retry": "after you have fixed the cause, continue",
   "rotation-renew-first": "renew them, then repeat the rotation",

@@ -1,6 +1,6 @@
 // English: the output of the `rotate` commands.
 import { formatDate } from "../../time.ts";
-import { dependence } from "./rotation-errors.ts";
+import { describeDependence, restartEffects } from "./rotation-errors.ts";
 
 export const rotationEn = {
   usage: {
@@ -25,13 +25,26 @@ export const rotationEn = {
   notSelected:
     "Workloads that need a restart but are not selected (use --restart-workloads or --restart NAME):",
   notNamed: "Workloads that need a restart, but that --restart-workloads skips (add these options):",
-  restartEffects: {
-    "bare-pod": "--restart restarts the containers of a bare pod in place. The pod is not deleted.",
-    "kept-token":
-      "A bare pod keeps its projected token. Recreate the pod, or wait until the kubelet refreshes the token.",
-    "empty-dir":
-      "--restart replaces the pods of a workload that has an emptyDir volume. The data in that volume is lost.",
+  restartEffects,
+  restartedTwice:
+    "Pods that load a CA restart once to trust the new CA, and once more to stop trusting the old one.",
+  restartedLater:
+    "Workloads that keep running and working, but need a restart before the rotation can finish:",
+  loads: {
+    ca: (key: string) => `the ${key} certificate`,
+    certificate: (key: string) => `a certificate that ${key} signed`,
+    token: "a token",
+    list: (items: readonly string[]) =>
+      items.length === 0 ? "trusts the old CA in addition to the new one" : `loads ${items.join(", ")}`,
   },
+  reissued: "Secrets whose certificates are reissued with new keys (to exclude one, use --ignore NAME):",
+  manualCopies: "Objects that depend on an old CA, and that you must update before the rotation can finish:",
+  replacedTokens: "Token Secrets that get a new token. Copies of the old tokens stop working:",
+  outsideTokens: {
+    later: "Tokens that may be used outside the cluster. They keep working until rotate finish:",
+    now: "Tokens that may be used outside the cluster. The rotation stops before distrust unless you add --ignore NAME:",
+  },
+  givenUp: "These stop working, because --ignore names them:",
   warnings: "Warnings:",
   outage: "Certificates have expired. The control plane is unavailable until they are replaced.",
   outagePods:
@@ -75,7 +88,7 @@ export const rotationEn = {
   rollingBack: "Its rollback has started and is not complete.",
   dependants: "These still depend on an old key:",
   noDependants: "Nothing was found that depends on an old key.",
-  dependence,
+  describeDependence,
   blindSpotsHeading: "Perennial cannot see:",
   blindSpots: {
     "outside-kubeconfigs":

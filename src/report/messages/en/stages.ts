@@ -1,6 +1,6 @@
 // English: the stages of a run in the cluster's API.
 import type { ObjectOwner } from "../../../core/model/api-object.ts";
-import type { Stage, StaleCopy, StaleWorkload } from "../../../core/model/stage.ts";
+import type { CopyStage, StaleCopy, StaleWorkload, Stage } from "../../../core/model/stage.ts";
 import { formatDate } from "../../time.ts";
 
 const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? "" : "s"}`;
@@ -16,9 +16,12 @@ export const stages = {
   heading: {
     copies: "Next stage, in the Kubernetes API:",
     "platform-copies": "Last stage, in TKEStack's API:",
-  } satisfies Record<Stage["id"], string>,
+  } satisfies Record<CopyStage["id"], string>,
   short: {
-    api: { copies: "Cluster API", "platform-copies": "TKEStack API" } satisfies Record<Stage["id"], string>,
+    api: { copies: "Cluster API", "platform-copies": "TKEStack API" } satisfies Record<
+      CopyStage["id"],
+      string
+    >,
     nothing: (api: string) => `${api}: no certificate copy is outdated at present.`,
     unreached: (
       api: string,
@@ -92,6 +95,9 @@ export const stages = {
     entered: {
       copies: "searching the cluster's API for certificate copies",
       "platform-copies": "searching TKEStack's API for certificate copies",
+      "key-objects": "updating the CAs, certificates and tokens in the cluster's API",
+      "key-workloads": "searching for pods that hold an outdated CA, certificate or token",
+      "key-listeners": "testing the running processes with the old and the new keys",
     } satisfies Record<Stage["id"], string>,
     updated: (object: string) => `${object}: updated and verified`,
     notUpdated: (object: string, reason: string) => `${object}: not updated: ${reason}`,

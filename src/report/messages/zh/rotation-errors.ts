@@ -1,12 +1,13 @@
 // Chinese: why a key rotation does not start or continue, and the actions for these errors.
 import { assertNever } from "../../../core/model/errors.ts";
-import type { ListenerProbe, RotationRefusal } from "../../../core/model/key-rotation.ts";
+import type { ListenerProbe, RotationRefusal, Dependant } from "../../../core/model/key-rotation.ts";
 import type { Worded } from "../../display-data.ts";
 import { flags } from "../../flags.ts";
+import { formatDateIso } from "../../time.ts";
 import type { rotationErrorActions as english } from "../en/rotation-errors.ts";
 import type { ErrorMessages } from "../types.ts";
 
-export const dependence = {
+const dependence = {
   unreachable: "无法连接",
   "not-in-cluster-file": "不在集群文件中",
   "signed-by-old-key": "由旧密钥签发",
@@ -16,7 +17,30 @@ export const dependence = {
   "trusts-only-new-ca": "只信任新 CA",
   "holds-new-token": "可能持有新密钥签发的令牌",
   "may-lack-new-key": "可能还没有新公钥，因而会拒绝新令牌",
+  "holds-old-certificate": "持有旧密钥签发的证书",
+  "holds-new-certificate": "持有新密钥签发的证书",
   "holds-old-token": "持有旧密钥签发的令牌",
+};
+
+export function describeDependence({ why, isDisconnected, isUsedOutside, refreshedAt }: Dependant): string {
+  const text = dependence[isDisconnected ? "disconnected" : why];
+  if (isUsedOutside) return `${text}，且可能在集群之外使用`;
+  return refreshedAt === undefined
+    ? text
+    : `${text}；kubelet 将在 ${formatDateIso(refreshedAt)} 之前将其替换`;
+}
+
+export const restartEffects = {
+  "bare-pod": "--restart 会原地重启独立 Pod 的容器，不会删除该 Pod。",
+  "kept-token": "独立 Pod 和未在运行的 Pod 会保留其投射令牌。请重建该 Pod，或等待 kubelet 刷新令牌。",
+  "empty-dir": "--restart 会替换带有 emptyDir 卷的工作负载的 Pod，该卷中的数据将丢失。",
+  job: "--restart 会中断 Job 的 Pod。如需避免，请等待该 Pod 运行完成。",
+  "storage-plugin":
+    "--restart 会重启存储插件，可能使其他 Pod 已挂载的卷失效。如需避免，请逐个腾空节点并自行删除其上的插件 Pod。",
+  "on-delete":
+    "--restart 会替换 OnDelete 工作负载的 Pod，尚未生效的更新也会随之生效。如果它是存储插件，已挂载的卷可能失效。",
+  "outside-token":
+    "--ignore 会使集群之外使用的令牌失效，之后请从其 Secret 复制新令牌。如需避免中断，请先让使用方改用新建的令牌 Secret，再删除旧 Secret。",
 };
 
 const suppliedFaults = {
@@ -88,10 +112,7 @@ function describe(p: Worded<RotationRefusal>): string {
     case "dependants":
       return [
         `轮换在 ${p.stage} 阶段之前停止，以下对象仍依赖旧密钥：`,
-        ...p.dependants.map(
-          ({ name, key, why, isDisconnected }) =>
-            `  ${name} ${dependence[isDisconnected ? "disconnected" : why]}（${key}）`,
-        ),
+        ...p.dependants.map((one) => `  ${one.name} ${describeDependence(one)}（${one.key}）`),
       ].join("\n");
     case "renew-first":
       return `以下证书已过期，必须先续期才能轮换其密钥：${p.certificates.join("、")}`;
@@ -102,7 +123,7 @@ function describe(p: Worded<RotationRefusal>): string {
     case "new-dependants":
       return [
         `回滚在撤销 ${p.stage} 阶段之前停止，以下对象依赖新密钥：`,
-        ...p.dependants.map(({ name, key, why }) => `  ${name} ${dependence[why]}（${key}）`),
+        ...p.dependants.map((one) => `  ${one.name} ${describeDependence(one)}（${one.key}）`),
       ].join("\n");
     case "forward-only":
       return `无法回滚轮换：旧密钥（${p.keys.join("、")}）已丢失，删除新密钥后控制平面将无法启动；未做任何更改`;
@@ -158,9 +179,15 @@ export const rotationErrorActions: typeof english = {
   "rotation-reach-nodes": "恢复这些节点的连接并将其列入集群文件，或删除不再使用的 Node 对象",
   "rotation-replace-copies": "替换或删除列出的证书、Secret 和副本",
   "rotation-restart-yourself": "自行重启列出的工作负载",
-  "rotation-bare-pod": `${flags.restart} 会原地重启独立 Pod 的容器，不会删除该 Pod`,
-  "rotation-kept-token": "独立 Pod 会保留其投射令牌；请重建该 Pod，或等待 kubelet 刷新令牌",
-  "rotation-empty-dir": `${flags.restart} 会替换带有 emptyDir 卷的工作负载的 Pod，该卷中的数据将丢失`,
+  "rotation-bare-pod": restartEffects["bare-pod"],
+  "rotation-kept-token": restartEffects["kept-token"],
+  "rotation-empty-dir": restartEffects["empty-dir"],
+  "rotation-job": restartEffects.job,
+  "rotation-storage-plugin": restartEffects["storage-plugin"],
+  "rotation-on-delete": restartEffects["on-delete"],
+  "rotation-outside-token": restartEffects["outside-token"],
+  "rotation-give-up-tokens": "接受以上影响并继续",
+  "rotation-skip-object": "跳过该对象并继续（它可能停止工作）",
   "rotation-restart": "重启工作负载并继续",
   "rotation-retry": "排除原因后继续",
   "rotation-renew-first": "先续期这些证书，再重新轮换",

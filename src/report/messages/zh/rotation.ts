@@ -1,7 +1,7 @@
 // Chinese: the output of the `rotate` commands.
 import { formatDateIso } from "../../time.ts";
 import type { rotationEn } from "../en/rotation.ts";
-import { dependence } from "./rotation-errors.ts";
+import { describeDependence, restartEffects } from "./rotation-errors.ts";
 
 export const rotationZh: typeof rotationEn = {
   usage: {
@@ -25,11 +25,23 @@ export const rotationZh: typeof rotationEn = {
   restarted: "将重启的工作负载：",
   notSelected: "需要重启但未被选中的工作负载（请使用 --restart-workloads 或 --restart NAME）：",
   notNamed: "需要重启但 --restart-workloads 会跳过的工作负载（请添加以下选项）：",
-  restartEffects: {
-    "bare-pod": "--restart 会原地重启独立 Pod 的容器，不会删除该 Pod。",
-    "kept-token": "独立 Pod 会保留其投射令牌。请重建该 Pod，或等待 kubelet 刷新令牌。",
-    "empty-dir": "--restart 会替换带有 emptyDir 卷的工作负载的 Pod，该卷中的数据将丢失。",
+  restartEffects,
+  restartedTwice: "加载 CA 的 Pod 会重启两次：一次用于信任新 CA，一次用于不再信任旧 CA。",
+  restartedLater: "继续正常运行，但在完成轮换之前需要重启的工作负载：",
+  loads: {
+    ca: (key) => `CA 证书（${key}）`,
+    certificate: (key) => `由 ${key} 签发的证书`,
+    token: "令牌",
+    list: (items) => (items.length === 0 ? "除新 CA 外仍信任旧 CA" : `已加载：${items.join("、")}`),
   },
+  reissued: "将使用新私钥重新签发证书的 Secret（可用 --ignore NAME 排除）：",
+  manualCopies: "依赖旧 CA、需要在完成轮换之前手动更新的对象：",
+  replacedTokens: "将获得新令牌的 Secret，旧令牌的副本将失效：",
+  outsideTokens: {
+    later: "可能在集群之外使用的令牌，在 rotate finish 之前仍然有效：",
+    now: "可能在集群之外使用的令牌。除非添加 --ignore NAME，否则轮换将在 distrust 之前停止：",
+  },
+  givenUp: "以下对象已由 --ignore 指定，将停止工作：",
   warnings: "警告：",
   outage: "有证书已过期。在替换完成之前，控制平面不可用。",
   outagePods:
@@ -69,7 +81,7 @@ export const rotationZh: typeof rotationEn = {
   rollingBack: "该轮换的回滚已开始，但尚未完成。",
   dependants: "以下对象仍依赖旧密钥：",
   noDependants: "未发现依赖旧密钥的对象。",
-  dependence,
+  describeDependence,
   blindSpotsHeading: "Perennial 无法检查：",
   blindSpots: {
     "outside-kubeconfigs": "节点之外的 kubeconfig 和客户端证书，例如工作站和 CI 系统中的",

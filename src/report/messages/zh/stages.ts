@@ -68,6 +68,9 @@ export const stages: typeof english = {
     entered: {
       copies: "正在集群 API 中搜索证书副本",
       "platform-copies": "正在 TKEStack 的 API 中搜索证书副本",
+      "key-objects": "正在更新集群 API 中的 CA、证书和令牌",
+      "key-workloads": "正在查找持有过时的 CA、证书或令牌的 Pod",
+      "key-listeners": "正在用新旧密钥测试运行中的进程",
     },
     updated: (object) => `${object}：已更新并验证`,
     notUpdated: (object, reason) => `${object}：未更新：${reason}`,

@@ -21,11 +21,10 @@ import {
   unreadApiName,
 } from "../../../../src/core/plan/rotation/sequence.ts";
 import { findUndoRefusal, isCatchUp, type StageRun } from "../../../../src/core/plan/rotation/undo.ts";
-import {
-  type CredentialPod,
-  listNewKeyDependants,
-  type PodSurvey,
-} from "../../../../src/core/policy/key-rotation/api-workloads.ts";
+import { listNewKeyDependants } from "../../../../src/core/policy/key-rotation/api-workloads.ts";
+import type { CredentialPod } from "../../../../src/core/policy/key-rotation/pod-credentials.ts";
+import { listTokenDependants } from "../../../../src/core/policy/key-rotation/token-secrets.ts";
+import { credentialPod, keyPolicy, keyState, podSurvey } from "../../../support/key-surveys.ts";
 
 const kept = (name: RotatedKeyName): RotatedKey => ({ name, oldPem: "", newPem: "" });
 const lost = (name: RotatedKeyName): RotatedKey => ({ ...kept(name), isLost: true });
@@ -132,36 +131,37 @@ describe("a rollback", () => {
   });
 
   const hour = 3_600_000;
-  const pod = (name: string, at: number): CredentialPod => ({
-    workload: { kind: "deployment", namespace: "shop", name, hasEmptyDir: false },
-    name,
-    uid: name,
-    node: "w1",
-    isReady: true,
-    createdAt: at * hour,
-    loadedAt: at * hour,
-    mountsCa: true,
-    tokenSecrets: [],
-    projectedSeconds: 86_400,
-  });
-  const survey: PodSurvey = {
+  const pod = (name: string, at: number): CredentialPod =>
+    credentialPod(
+      { kind: "deployment", namespace: "shop", name, hasEmptyDir: false },
+      { createdAt: at * hour, startedAt: at * hour, projectedSeconds: 86_400 },
+    );
+  const survey = podSurvey({
     pods: [pod("early", 1), pod("late", 3), pod("restarted", 5)],
-    signers: new Map([
-      ["secret/ci/new", "new"],
-      ["secret/ci/old", "old"],
+    tokens: new Map([
+      ["secret/ci/new", { signer: "new", isInUse: true }],
+      ["secret/ci/old", { signer: "old", isInUse: true }],
     ]),
     timeline: { id: "a", ca: { set: "both", since: 4 * hour }, tokens: { signs: "old", since: 4 * hour } },
     now: 5 * hour,
-  };
-  const policy = { states: [], revokesNow: false, restartsWorkloads: false, namedWorkloads: [], ignored: [] };
+  });
+  const policy = keyPolicy({ states: [keyState("ca"), keyState("sa", { signs: "old" })] });
+
+  it("omits a pod whose token cannot have been refreshed while the new key signed", () => {
+    const found = listNewKeyDependants(survey, policy, { of: "trust", since: 2 * hour, kubeletsSince: 0 });
+    expect(found.map(({ name }) => name)).toEqual(["deployment/shop/late"]);
+  });
 
   it("finds the pods that started while only the new CA was published", () => {
-    const found = listNewKeyDependants(survey, policy, { key: "ca", since: 2 * hour });
+    const found = listNewKeyDependants(survey, policy, { of: "servers", since: 2 * hour });
     expect(found.map(({ name }) => name)).toEqual(["deployment/shop/late"]);
   });
 
   it("finds the tokens that the new key may have signed", () => {
-    const found = listNewKeyDependants(survey, policy, { key: "sa" });
+    const found = [
+      ...listNewKeyDependants(survey, policy, { of: "trust", since: 2 * hour, kubeletsSince: null }),
+      ...listTokenDependants(survey, "new"),
+    ];
     expect(found.map(({ name }) => name)).toEqual([
       "deployment/shop/early",
       "deployment/shop/late",

@@ -1,0 +1,134 @@
+// Decides the next run of a rotation from the files on the nodes (ADR 0034).
+import { rotationStages, type RotationStatus, type StageOptions } from "../../../core/model/key-rotation.ts";
+import { canonicalJson } from "../../../core/plan/digest.ts";
+import { buildMark, pickStageOptions } from "../../../core/plan/rotation/approval.ts";
+import { listSkippedKeyFiles } from "../../../core/plan/rotation/holders.ts";
+import { listExpiredLeaves } from "../../../core/plan/rotation/outage.ts";
+import {
+  findUncoveredMembers,
+  listBlockingBlindSpots,
+  listStages,
+  selectBlocking,
+} from "../../../core/plan/rotation/sequence.ts";
+import type { ExecutedRun, Next } from "../operation.ts";
+import { isOutage, planFollowingRun, planRotationStage, type StageTask } from "./plan-stage.ts";
+import type { RotateOptions, RotationPreview } from "./request.ts";
+import { canFollowFiles } from "./rotated-keys.ts";
+import { findMissedRestarts, findOwnStage } from "./rotation-runs.ts";
+import { refuse, refuseOtherRotation, type Snapshot } from "./snapshot.ts";
+import { type RotationSurvey, surveyRotation } from "./status.ts";
+
+export type Rotation = Omit<StageTask, "stage" | "missedRestarts">;
+
+/** @throws AppError `rotation-refused` if the next stage would break something, and the errors of planning */
+export async function findNextRun(
+  snapshot: Snapshot,
+  rotation: Rotation,
+  { done, needsApproval }: { readonly done: readonly ExecutedRun[]; readonly needsApproval: boolean },
+): Promise<Next<RotationPreview, RotationStatus>> {
+  const { record, options } = rotation;
+  refuseOtherRotation(snapshot, record);
+  if (needsApproval) refuseUnavailable(snapshot, rotation);
+  const status = await surveyRotation(snapshot, record, options);
+  const applied = done.flatMap(({ action, plan }) => (action === "apply" ? (findOwnStage(plan) ?? []) : []));
+  // The files do not show that a closed run has left processes with the previous keys. No gate would pass until they restart.
+  const missed = applied.length === 0 ? await findMissedRestarts(snapshot.session, record.id) : null;
+  const stage = rotationStages.find((one) => one === status.next || one === missed?.stage) ?? status.next;
+  if (applied.includes(stage)) throw refuse({ why: "no-progress", stage });
+  const canFollow = missed === null && canFollowFiles(snapshot, record);
+  const previous = rotationStages[rotationStages.indexOf(stage) - 1];
+  if (previous !== undefined && canFollow && !hasFollowedFiles(done.at(-1), options)) {
+    const plan = await planFollowingRun(snapshot, {
+      ...buildMark(record, previous, options),
+      follows: "stage",
+    });
+    return {
+      type: "plan",
+      plan,
+      preview: needsApproval ? await previewAhead(snapshot, rotation, status) : undefined,
+    };
+  }
+  if (status.isPaused && !options.finishes && missed === null) return { type: "pause", status };
+  refuseDependants({ ...status, next: stage }, options);
+  if (stage === "trust") refuseUnknownMembers(snapshot, options);
+  if (canFollow) refuseBlindSpots(status, options);
+  const planned = await planRotationStage(snapshot, { ...rotation, stage, missedRestarts: missed?.restarts });
+  const preview = needsApproval
+    ? { ...buildPreview(snapshot, rotation, status), plan: planned.plan }
+    : undefined;
+  return { type: "plan", ...planned, preview, isLast: stage === "close" };
+}
+
+/** Checks whether this command has already made the API follow the files. A resumed run may have had fewer options, or no API stages. */
+function hasFollowedFiles(last: ExecutedRun | undefined, options: StageOptions): boolean {
+  if (last?.result.outcome !== "succeeded" || last.plan.stages === undefined) return false;
+  return canonicalJson(last.plan.rotation?.options ?? null) === canonicalJson(pickStageOptions(options));
+}
+
+function refuseUnavailable(snapshot: Snapshot, { record, options }: Rotation): void {
+  if (snapshot.places.read.every(({ live }) => live === null)) throw refuse({ why: "not-running" });
+  const certificates = listExpiredLeaves(snapshot.facts, record).map(({ id }) => id);
+  if (isOutage(snapshot, record) && !options.acceptOutage) throw refuse({ why: "outage", certificates });
+}
+
+function buildPreview(
+  snapshot: Snapshot,
+  { record, options }: Rotation,
+  status: RotationSurvey,
+): RotationPreview {
+  const { restarted, notSelected, dependants, notices } = status;
+  return {
+    record,
+    stages: listStages(record, status.next, options.finishes),
+    restarted,
+    notSelected,
+    dependants,
+    notices,
+    ignored: options.ignored,
+    skippedKeyFiles: record.keys.flatMap((key) => listSkippedKeyFiles(snapshot.facts, snapshot.files, key)),
+    isOutage: isOutage(snapshot, record),
+  };
+}
+
+/** Previews the stages behind a run that only updates the API. The first is planned, so that its refusals precede any change. */
+async function previewAhead(
+  snapshot: Snapshot,
+  rotation: Rotation,
+  status: RotationSurvey,
+): Promise<RotationPreview | undefined> {
+  const preview = buildPreview(snapshot, rotation, status);
+  if (preview.stages.length === 0) return preview.restarted.length > 0 ? preview : undefined;
+  // Other dependants may still be resolved by the restarts that the operator is about to approve.
+  refuseDependants(
+    { ...status, dependants: status.dependants.filter(({ kind }) => kind === "node") },
+    rotation.options,
+  );
+  const { plan, supplied } = await planRotationStage(snapshot, { ...rotation, stage: status.next });
+  for (const bytes of supplied.values()) bytes.fill(0);
+  return { ...preview, plan };
+}
+
+function refuseDependants({ record, next, dependants }: RotationStatus, { ignored }: RotateOptions): void {
+  const blocking = selectBlocking(record, next, dependants).filter(({ name }) => !ignored.includes(name));
+  if (blocking.length === 0) return;
+  if (next === "trust" && blocking.every(({ why }) => why === "not-in-cluster-file"))
+    throw refuse({ why: "other-nodes", nodes: blocking.map(({ name }) => name.slice("node/".length)) });
+  throw refuse({ why: "dependants", stage: next, dependants: blocking });
+}
+
+function refuseBlindSpots({ record, next, blindSpots }: RotationStatus, { ignored }: RotateOptions): void {
+  const names = listBlockingBlindSpots(record, next, blindSpots).filter((name) => !ignored.includes(name));
+  if (names.length > 0) throw refuse({ why: "not-read", stage: next, names });
+}
+
+/** Node objects reveal missing nodes only while the API is readable. etcd's member count is also in its files. */
+function refuseUnknownMembers({ facts, places }: Snapshot, { ignored }: RotateOptions): void {
+  const absent = new Set([
+    ...places.unread.map(({ name }) => `node/${name}`),
+    ...ignored.filter((name) => name.startsWith("node/")),
+  ]);
+  for (const { name } of places.read) absent.delete(`node/${name}`);
+  const consumers = facts.inventory.nodes.flatMap((node) => node.consumers);
+  const members = findUncoveredMembers(consumers, absent.size);
+  if (members !== null) throw refuse({ why: "other-nodes", nodes: [], members });
+}

@@ -1,0 +1,75 @@
+// Derives from the files on the nodes the state that the API and the running processes must follow.
+import type { RotationRecord, StageOptions } from "../../../core/model/key-rotation.ts";
+import { doNodesDisagree } from "../../../core/plan/rotation/agreement.ts";
+import { awaitsClients, listExpiredLeaves } from "../../../core/plan/rotation/outage.ts";
+import { findPrivateKey, readKeyStates } from "../../../core/plan/rotation/progress.ts";
+import { unreadApiName } from "../../../core/plan/rotation/sequence.ts";
+import type { KeyPolicy } from "../../../core/policy/key-rotation/pod-credentials.ts";
+import type { RotatedKeys } from "../../../engine/ports/key-objects.ts";
+import { storeOfNodes } from "../../session/node-ports.ts";
+import { withStores } from "../../session/session-ports.ts";
+import type { Session } from "../../session/session.ts";
+import { awaitListeners } from "../../verify/key-listeners.ts";
+import { isOutage } from "./plan-stage.ts";
+import type { RotateOptions } from "./request.ts";
+import { refuseOtherRotation, type Snapshot, withSnapshot } from "./snapshot.ts";
+
+export function readKeyPolicy(
+  { facts, files, places }: Snapshot,
+  record: RotationRecord,
+  { finishes = false, restartsWorkloads = false, namedWorkloads = [], ignored = [] }: Partial<StageOptions>,
+): KeyPolicy {
+  return {
+    record,
+    states: readKeyStates(facts, files, record),
+    finishes,
+    restartsWorkloads,
+    namedWorkloads,
+    // `resume` inherits `--ignore node/NAME`, but the pods of a node that has returned must be restarted like all others.
+    ignored: ignored.filter((item) => !places.read.some(({ name }) => item === `node/${name}`)),
+  };
+}
+
+/** Nothing can follow the files during an outage, and the files of disagreeing nodes look like a rollback. */
+export function canFollowFiles(snapshot: Snapshot, record: RotationRecord): boolean {
+  return !isOutage(snapshot, record) && !doNodesDisagree(snapshot.facts, snapshot.files, record);
+}
+
+/** Implements `RunOptions.readKeys`. */
+export function readRotatedKeys(
+  session: Session,
+  record: RotationRecord,
+  options: RotateOptions,
+): Promise<RotatedKeys | null> {
+  return withSnapshot(session, async (snapshot): Promise<RotatedKeys | null> => {
+    refuseOtherRotation(snapshot, record);
+    if (!canFollowFiles(snapshot, record)) return null;
+    const { facts, files, places } = snapshot;
+    const policy = readKeyPolicy(snapshot, record, options);
+    const privateKeys = new Map(
+      record.keys.map((key) => [
+        key.name,
+        { old: findPrivateKey(facts, files, key, "old"), new: findPrivateKey(facts, files, key, "new") },
+      ]),
+    );
+    const privateKey: RotatedKeys["privateKey"] = (name, which) => privateKeys.get(name)?.[which] ?? null;
+    return {
+      policy,
+      privateKey,
+      usesApi:
+        !policy.ignored.includes(unreadApiName) && !awaitsClients(record, listExpiredLeaves(facts, record)),
+      testListeners: () =>
+        withStores(places.read, async (stores) => {
+          const probes = await awaitListeners({
+            places,
+            facts,
+            store: storeOfNodes(stores),
+            states: policy.states,
+            privateKey: ({ name }, which) => privateKey(name, which),
+            signal: options.run.signal,
+          });
+          options.onEvent({ type: "gate-passed", probes });
+        }),
+    };
+  });
+}

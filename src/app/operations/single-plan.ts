@@ -1,0 +1,59 @@
+// The operation that consists of one plan: a renewal or a repair.
+import type { Plan } from "../../core/model/plan.ts";
+import type { RunView } from "../../engine/journal/derive-run.ts";
+import type { RunOptions } from "../../engine/run/run-context.ts";
+import type { RunResult } from "../../engine/run/run-result.ts";
+import type { ResumeOptions } from "../run/runs.ts";
+import type { Session } from "../session/session.ts";
+import type { Operation } from "./operation.ts";
+import { type Interrupted, type OperationControls, runOperation } from "./run-operation.ts";
+import type { OperationRun } from "./stored-runs.ts";
+
+/**
+ * Applies `plan` after its approval, or resumes or rolls back its run if `view` is given. Returns null if another operator has
+ * completed that run meanwhile.
+ */
+async function runSinglePlan(
+  session: Session,
+  { plan, view }: { readonly plan: Plan; readonly view?: RunView },
+  controls: OperationControls<Plan>,
+): Promise<RunResult | null> {
+  const operation: Operation<null, Plan, never> = {
+    withSnapshot: (use) => use(null),
+    next: async () => (view ? { type: "end" } : { type: "plan", plan, preview: plan, isLast: true }),
+    listRunsToUndo: async () => (view ? [{ plan, view }] : []),
+  };
+  const end = await runOperation(session, operation, controls);
+  if (end.outcome === "stopped") return end.result;
+  return "runs" in end ? (end.runs[0]?.result ?? null) : null;
+}
+
+export async function applySinglePlan(
+  session: Session,
+  plan: Plan,
+  controls: Pick<OperationControls<Plan>, "run" | "approve">,
+): Promise<RunResult> {
+  return requireResult(await runSinglePlan(session, { plan }, controls));
+}
+
+export function resumeSinglePlan(
+  session: Session,
+  interrupted: Interrupted & OperationRun,
+  run: ResumeOptions,
+): Promise<RunResult | null> {
+  return runSinglePlan(session, interrupted, { run, interrupted });
+}
+
+/** The caller has confirmed the rollback, including any expired certificates that it restores. */
+export async function rollBackSinglePlan(
+  session: Session,
+  stored: OperationRun,
+  run: RunOptions,
+): Promise<RunResult> {
+  return requireResult(await runSinglePlan(session, stored, { run, rollback: { acceptExpired: true } }));
+}
+
+function requireResult(result: RunResult | null): RunResult {
+  if (result === null) throw new TypeError("the operation executed no run");
+  return result;
+}

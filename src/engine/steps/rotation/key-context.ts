@@ -1,0 +1,116 @@
+// Retries and journals the work of a key rotation on the Kubernetes API, whose servers may restart meanwhile.
+import {
+  type ApiObject,
+  type Field,
+  formatObjectName,
+  type ObjectName,
+} from "../../../core/model/api-object.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { AppError, isAppError } from "../../../core/model/errors.ts";
+import type { Reason, ReasonOrText } from "../../../core/model/reason.ts";
+import { canonicalJson } from "../../../core/plan/digest.ts";
+import { formatCopyName } from "../../../core/policy/key-rotation/api-bundles.ts";
+import { parseTimeline, type Timeline } from "../../../core/policy/key-rotation/api-timeline.ts";
+import type { ClusterApi } from "../../ports/cluster-api.ts";
+import type { RotatedKeys } from "../../ports/key-objects.ts";
+import { checkSignal, type RunContext } from "../../run/run-context.ts";
+import { awaitApi, isApiError } from "../../stages/gate.ts";
+import { currentStage } from "../../stages/stage-context.ts";
+import { type ObjectEdit, writeObjects, type WriteResult } from "../api/write-objects.ts";
+
+export type KeyContext = RunContext & { readonly keys: RotatedKeys };
+
+/** An object that has not reached its state yet. */
+export interface Pending {
+  readonly what: string;
+  readonly reason: ReasonOrText;
+}
+
+const pollMs = 250;
+
+/**
+ * Repeats `attempt` until it returns null, and reconnects after each API error.
+ * @throws AppError `rotation-refused` if the stage's timeout expires after the first failure
+ */
+export async function retryUntilDone(
+  context: KeyContext,
+  what: string,
+  attempt: (context: KeyContext, api: ClusterApi) => Promise<Pending | null>,
+): Promise<void> {
+  const { definition, api: first } = currentStage(context);
+  const { timer } = first;
+  let api = first;
+  let deadline: number | null = null;
+  try {
+    for (let round = 1; ; round++) {
+      checkSignal(context);
+      let pending: Pending | null;
+      try {
+        pending = await attempt({ ...context, stage: { definition, api } }, api);
+      } catch (error) {
+        if (!isApiError(error)) throw error;
+        pending = { what, reason: toFailureReason(error) };
+        api.close();
+        const other = await awaitApi(context, definition, 0);
+        if (!isAppError(other)) api = other;
+      }
+      if (pending === null) return;
+      deadline ??= timer.elapsedMs() + definition.gate.timeoutSeconds * 1000;
+      if (timer.elapsedMs() >= deadline) throw new AppError("rotation-refused", { why: "api", ...pending });
+      await timer.sleep(pollMs * Math.min(round, 4), context.signal);
+    }
+  } finally {
+    if (api !== first) api.close();
+  }
+}
+
+export function buildEdit(
+  { ref, resourceVersion }: Pick<ApiObject, "ref" | "resourceVersion">,
+  fields: ObjectEdit["fields"],
+): ObjectEdit {
+  return { step: `cluster/update/${formatObjectName(ref)}`, object: ref, resourceVersion, fields };
+}
+
+export function replaceFields(object: ApiObject, fields: readonly Field[]): ObjectEdit {
+  const readOld = (pointer: string): string | null =>
+    object.fields.find((one) => one.pointer === pointer)?.value ?? null;
+  return buildEdit(
+    object,
+    fields.map(({ pointer, value }) => ({ pointer, old: readOld(pointer), new: value })),
+  );
+}
+
+/** Writes and reports the edits. */
+export async function updateObjects(
+  context: RunContext,
+  edits: readonly ObjectEdit[],
+): Promise<readonly WriteResult[]> {
+  if (edits.length === 0) return [];
+  const results = await writeObjects(context, edits);
+  for (const [index, { object }] of edits.entries())
+    if (results[index]?.outcome === "written") context.emit({ type: "object-updated", object, reason: null });
+  return results;
+}
+
+/** Returns why a write must be repeated, or null if it succeeded. */
+export function findPending(object: ObjectName, result: WriteResult | undefined): Pending | null {
+  if (result?.outcome === "written") return null;
+  const reason =
+    result?.outcome === "denied"
+      ? toFailureReason(result.error)
+      : ("another client keeps changing it" satisfies Reason);
+  return { what: formatCopyName(object), reason };
+}
+
+/** Stores the timeline, or removes it if it is null. */
+export function storeTimeline(context: KeyContext, timeline: Timeline | null): Promise<void> {
+  return retryUntilDone(context, "namespace/kube-system", async (own, api) => {
+    const field = await api.readTimeline();
+    if (
+      canonicalJson(parseTimeline(field.value ?? "", own.keys.policy.record.id)) === canonicalJson(timeline)
+    )
+      return null;
+    const change = { pointer: field.pointer, old: field.value, new: timeline && JSON.stringify(timeline) };
+    return findPending(field.ref, (await writeObjects(own, [buildEdit(field, [change])]))[0]);
+  });
+}

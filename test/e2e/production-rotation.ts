@@ -1,0 +1,67 @@
+// A rotation of all keys on a cluster with production workloads. After the first command, only printed commands are typed.
+import { expect, it } from "vitest";
+import type { RunEvent } from "../../src/core/model/event.ts";
+import { type Cluster, type ClusterOptions, startCluster } from "./cluster/cluster.ts";
+import { useCluster } from "./cluster/use-cluster.ts";
+import { perennial, startPerennial } from "./cluster/workstation.ts";
+
+const rotate = "rotate all --restart-workloads --yes";
+/** The checks of the workloads. Those of the files do not expect two CAs. */
+const workloadChecks =
+  "production pod|web |storage plugin|DNS|always ready|queue|webhook|reaches the API|etcd client|outside the cluster|client with|business";
+
+/** Kills the rotation after it has evicted one of an operator's pods, and before its replacement is ready. */
+async function killDuringRestarts(cluster: Cluster): Promise<void> {
+  const running = startPerennial(cluster, `${rotate} -o json`, {
+    onLine: (line) => {
+      const event = JSON.parse(line) as RunEvent;
+      if (event.type === "workload" && event.state === "restarting" && event.workload.name === "volume-2")
+        setTimeout(() => void running.stop("SIGKILL"), 3000);
+    },
+  });
+  const { code, err } = await running.result;
+  expect(code, `the rotation was not killed\n${err}`).toBe(-1);
+}
+
+/** Returns the arguments of the command in the last line, without those that select the cluster. */
+function readAdvice(output: string): string {
+  return (/: perennial (.*)\n$/.exec(output)?.[1] ?? "").replaceAll(/ (?:-f|--state-dir) \S+/g, "");
+}
+
+/** Defines the tests. Call it inside `describe`. */
+export function testProductionRotation(layout: NonNullable<ClusterOptions["layout"]>): void {
+  const getCluster = useCluster(() => startCluster({ workers: 2, layout, isProduction: true }));
+
+  it("survives SIGKILL during the pod restarts and rollback", async () => {
+    const cluster = await getCluster();
+    await cluster.mark();
+    await killDuringRestarts(cluster);
+
+    await perennial(cluster, "rollback last --yes");
+
+    await cluster.prove();
+  });
+
+  it(
+    "survives SIGKILL and resume, and loses only what rotate finish names",
+    { timeout: 3_600_000 },
+    async () => {
+      const cluster = await getCluster();
+      await cluster.mark();
+      await killDuringRestarts(cluster);
+
+      const finish = readAdvice(await perennial(cluster, "resume"));
+
+      await perennial(cluster, "verify");
+      await cluster.prove({ only: workloadChecks });
+      expect(finish).toBe(
+        "rotate finish --restart-workloads --restart daemonset/kube-system/csi-fuse --ignore secret/kube-system/deployer",
+      );
+      await perennial(cluster, readAdvice(await perennial(cluster, `${finish} --yes`)));
+      await cluster.prove({
+        rolled: [],
+        except: "storage plugin was not restarted|used outside the cluster",
+      });
+    },
+  );
+}
