@@ -16,6 +16,8 @@ import { messagesFor } from "../report/messages.ts";
 import { shellQuote } from "../report/shell.ts";
 import type { Io } from "./io.ts";
 import { type NodeOptions, nodeArguments } from "./options.ts";
+import { formatObjectName } from "../core/model/api-object.ts";
+import { isNamedWorkload } from "../core/policy/restart/select-restart.ts";
 
 export interface RepairOptions extends NodeOptions {
   /** The long names of the options on the command line. */
@@ -33,7 +35,7 @@ const repairFlags: ReadonlySet<string> = new Set(
   ].flatMap((names) => names.split(" ").map((name) => `--${name}`)),
 );
 
-const backendFlags: ReadonlySet<string> = new Set([flags.validity, flags.suspendWebhooks]);
+const backendFlags: ReadonlySet<string> = new Set([flags.validity, flags.suspendWebhooks, flags.restart]);
 
 /** Rejects certificate names next to repair targets, and options that have no effect on them. @throws AppError `usage` */
 export function refuseUnusedOptions(
@@ -51,6 +53,22 @@ export function refuseUnusedOptions(
     backendFlags.has(flag) || (flag === flags.within && givenFlags.includes(flags.validity));
   const unused = givenFlags.find((flag) => !repairFlags.has(flag) && !(hasBackend && isForBackend(flag)));
   if (unused !== undefined) throw new AppError("usage", { reason: usage.noEffect(unused, named) });
+}
+
+/** Rejects `--restart` for a workload that the repair would not restart. @throws AppError `usage` */
+export function refuseUnusedRestart(plan: Plan, targets: readonly RepairTarget[], { lang }: Io): void {
+  const workloads = listRepairSteps(plan).flatMap((step) =>
+    step.kind === "reload-backend" ? step.workloads : [],
+  );
+  const unused = plan.request.namedWorkloads?.find(
+    (name) => !workloads.some((one) => isNamedWorkload(one, [name])),
+  );
+  if (unused === undefined) return;
+  const { usage, terms } = messagesFor(lang).repair;
+  const option = safeText(`${flags.restart} ${formatObjectName(unused)}`);
+  throw new AppError("usage", {
+    reason: usage.noEffect(option, safeText(terms.list(targets.map(formatRepairTarget)))),
+  });
 }
 
 /** Returns the arguments of this command without `--yes`, quoted for the shell. */

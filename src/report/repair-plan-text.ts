@@ -1,5 +1,5 @@
 // Renders the plan of a repair inside the cluster: the problems, the steps, the CSRs and the warnings.
-import { formatWorkload } from "../core/model/ca-copies.ts";
+import { findNamingReason, formatWorkload } from "../core/model/cluster/workload.ts";
 import { displayWidth } from "../core/model/display-width.ts";
 import { distinctBy } from "../core/model/distinct.ts";
 import { assertNever } from "../core/model/errors.ts";
@@ -155,16 +155,19 @@ function listWarnings(
   messages: Messages,
 ): readonly string[] {
   const { plan: words, terms } = messages.repair;
-  const withEmptyDir = steps
+  const risks = steps
     .flatMap((step) => (step.kind === "reload-backend" ? step.workloads : []))
-    .filter(({ hasEmptyDir }) => hasEmptyDir);
+    .flatMap((workload) => {
+      const risk = findNamingReason(workload);
+      return risk === null ? [] : words.risk(formatWorkload(workload), messages.stages.risks[risk]);
+    });
   const warnings = [
     ...backends.flatMap((backend) => listTrustWarnings(backend, messages)),
     ...backends.flatMap(({ suspended }) => suspended.map((caller) => words.suspended(terms.caller(caller)))),
     ...backends.flatMap(({ address, isInterrupted }) =>
       isInterrupted ? words.interrupted(formatBackend(address)) : [],
     ),
-    ...withEmptyDir.map((workload) => words.emptyDir(formatWorkload(workload))),
+    ...risks,
     ...backends.flatMap(({ owner, method }) =>
       owner?.role === "installer" && method !== "restart" ? words.installer(owner) : [],
     ),

@@ -1,6 +1,6 @@
 // Renders the API stages of a run: their rules and previews in a plan, their events, and the work that remains.
 import { formatObjectName, formatResource } from "../core/model/api-object.ts";
-import { formatWorkload } from "../core/model/ca-copies.ts";
+import { findNamingReason, formatWorkload } from "../core/model/cluster/workload.ts";
 import type { RunEvent } from "../core/model/event.ts";
 import type { Plan } from "../core/model/plan.ts";
 import type { ReasonOrText } from "../core/model/reason.ts";
@@ -313,9 +313,13 @@ function workloadLine(stale: StaleWorkload, { lang, at }: StageTextOptions): str
     ...(holdsOldCa ? [words.holdsOldCa] : []),
     ...(hasOldLoopback ? [words.hasOldLoopback] : []),
   ];
+  const { owner } = workload;
+  const risk = findNamingReason(workload);
   const details = [
     ...(reasons.length > 0 ? reasons : [words.named]),
     ...(failsAt === null ? [] : [words.failsAt(failsAt, at)]),
+    ...(risk === null ? [] : [words.risks[risk]]),
+    ...(owner && risk === null ? [words.replacedBy(`${owner.kind}/${owner.name}`)] : []),
   ];
   return `${formatWorkload(workload)}${check.colon}${details.join(plan.joiner)}`;
 }

@@ -29,6 +29,7 @@ export function repairRefusalSamples(text: string): readonly RepairRefusal[] {
     "not-verified": { code: "not-verified", target: { kind: "apiservice", name: text } },
     owned: { code: "owned", target, owner, address, secret, workloads: [workload], callers: webhooks },
     "clock-behind": { code: "clock-behind", target, notBefore: 0 },
+    "needs-naming": { code: "needs-naming", target, workloads: [{ workload, reason: "empty-dir" }] },
     "bare-pod": { code: "bare-pod", target, workload: { ...workload, kind: "pod" } },
     "blocks-itself": { code: "blocks-itself", target, webhooks },
     "blocked-by-other": { code: "blocked-by-other", target, webhooks },

@@ -317,9 +317,9 @@ export class MemoryRepair {
               : { state: "not-checked", reason: "forbidden", isForbidden: true },
         })),
       refreshVolumes: async () => {},
-      restartBackend: async ({ pods, onStart }) => {
-        if (pods.length === 0) return null;
-        onStart();
+      restart: async ({ pods, backend }) => {
+        if (!pods?.length) return null;
+        backend?.onStart();
         const failure = this.restartFailures.shift();
         if (failure !== undefined) return failure;
         this.admit("pods");

@@ -12,6 +12,8 @@ export interface JobTargets {
   readonly written: ReadonlyMap<ObjectPath["kind"], readonly string[]>;
   /** Verbs on pods, for workloads that a rollout cannot restart. */
   readonly podVerbs: readonly string[];
+  /** True if a disruption budget covers a workload. */
+  readonly hasBudget?: boolean;
 }
 
 export function findJobTargets(plan: Plan, live: readonly LiveFacts[]): JobTargets {
@@ -24,7 +26,10 @@ export function findJobTargets(plan: Plan, live: readonly LiveFacts[]): JobTarge
       : [],
   );
   const written = byKind([...pathsFor("written"), ...restarted]);
-  return { read: byKind(pathsFor("read")), written, podVerbs: findPodVerbs(live, written) };
+  const hasBudget = live
+    .flatMap((one) => [...one.processes.values()])
+    .some(({ startability }) => startability?.state === "can" && startability.hasBudget);
+  return { read: byKind(pathsFor("read")), written, podVerbs: findPodVerbs(live, written), hasBudget };
 }
 
 /**
@@ -55,7 +60,10 @@ function byKind(paths: readonly string[]): ReadonlyMap<ObjectPath["kind"], reado
  * Returns the RBAC rules of the Job's Role. `own` names the Secrets in which Perennial stores its runs. The Job searches every
  * Secret in the namespace for certificate copies, so the rules allow it to list, and thus read, all of them.
  */
-export function rulesFor({ read, written, podVerbs }: JobTargets, own: readonly string[]): readonly Json[] {
+export function rulesFor(
+  { read, written, podVerbs, hasBudget }: JobTargets,
+  own: readonly string[],
+): readonly Json[] {
   const writes = (kind: ObjectPath["kind"]): readonly string[] => [
     ...new Set([...(written.get(kind) ?? []), ...(kind === "secrets" ? own : [])]),
   ];
@@ -76,6 +84,12 @@ export function rulesFor({ read, written, podVerbs }: JobTargets, own: readonly 
     { apiGroups: [""], resources: [...dataResources], verbs: ["list"] },
     { apiGroups: ["apps"], resources: [...workloadResources], verbs: ["get", "list"] },
     { apiGroups: [""], resources: ["pods"], verbs: ["get", "list", ...podVerbs] },
+    ...(hasBudget
+      ? [
+          { apiGroups: ["policy"], resources: ["poddisruptionbudgets"], verbs: ["list"] },
+          { apiGroups: [""], resources: ["pods/eviction"], verbs: ["create"] },
+        ]
+      : []),
     // Port forwarding uses GET, but newer Kubernetes versions also require the `create` verb.
     { apiGroups: [""], resources: ["pods/portforward"], verbs: ["get", "create"] },
   ];

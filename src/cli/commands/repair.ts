@@ -29,6 +29,7 @@ import { type PlanOptions, planText, printPlan, withAbsoluteRoot } from "../plan
 import {
   refuseSuspension,
   refuseUnusedOptions,
+  refuseUnusedRestart,
   refuseYesForCsrs,
   type RepairOptions,
   skipsPrompt,
@@ -94,11 +95,11 @@ function runOnTargets(
   );
 }
 
-function makePlan(
+async function makePlan(
   { targets }: SortedNames,
   { options, io, session }: RepairCall<PlanOptions>,
 ): Promise<RepairPlan> {
-  return whileReading(io, () =>
+  const plan = await whileReading(io, () =>
     planRepairFor(session, {
       targets,
       request: buildRenewRequest([], options),
@@ -108,6 +109,8 @@ function makePlan(
       signal: io.signal,
     }),
   );
+  refuseUnusedRestart(plan, targets, io);
+  return plan;
 }
 
 /** Runs `plan`, or a dry run. */

@@ -155,7 +155,7 @@ export type NotStartable =
  */
 export type Startability =
   /** `method` is set for a workload that a rollout must not or cannot restart. */
-  | { readonly state: "can"; readonly method?: "delete-pods" | "in-place" }
+  | { readonly state: "can"; readonly method?: "delete-pods" | "in-place"; readonly hasBudget?: true }
   /** An etcd pod that does not keep its data on a volume, so that any restart would delete the data. */
   | { readonly state: "reload-only" }
   /** A container that might not start again, or whose peers may depend on it. Only the operator restarts it. */

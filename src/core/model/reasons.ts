@@ -465,6 +465,7 @@ export const reasonTemplates = [
   "{} old pods are still running",
   "an old pod is still terminating",
   "pod {} did not terminate",
+  "its pods now have an emptyDir that may hold data; name it with --restart",
   "--copies",
   "--copy",
   "--restart",

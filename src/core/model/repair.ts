@@ -1,6 +1,6 @@
 // The steps and refusals of a plan that repairs a webhook or an aggregated API, or approves kubelet CSRs (ADR 0033).
 import type { ObjectRef } from "./api-object.ts";
-import type { Workload } from "./ca-copies.ts";
+import type { NamingReason, Workload } from "./cluster/workload.ts";
 import type {
   BackendAddress,
   CallEffect,
@@ -255,6 +255,11 @@ export type RepairRefusal = { readonly target: RepairTarget; readonly deadlock?:
   | { readonly code: "clock-behind"; readonly notBefore: number }
   /** No controller would recreate this pod after a restart. */
   | { readonly code: "bare-pod"; readonly workload: Workload }
+  /** The workloads are restarted only if `--restart` names them. */
+  | {
+      readonly code: "needs-naming";
+      readonly workloads: readonly { readonly workload: Workload; readonly reason: NamingReason }[];
+    }
   /** These webhooks would reject a write that the repair needs. `--suspend-webhooks` allows the repair. */
   | { readonly code: "blocks-itself"; readonly webhooks: readonly CallerRef[] }
   /** Another failing webhook would reject such a write, and has to be repaired first. */

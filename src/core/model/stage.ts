@@ -245,6 +245,8 @@ export interface RestartWorkloadStep {
   readonly workload: Workload;
   /** The UIDs of the pods that have to be restarted. */
   readonly pods: readonly string[];
+  /** The pods on these nodes are left running. */
+  readonly skippedNodes?: readonly string[];
   /** Marks this restart in the pod template, so that repeating the step starts no second rollout. ms since the epoch. */
   readonly markedAt: number;
   /** The IDs of the steps that update the objects that the workload loads. */

@@ -10,8 +10,7 @@ import { openKeyObjects } from "./key-objects.ts";
 import { readLoopbacks } from "./loopback.ts";
 import { openObjects } from "./objects.ts";
 import { listPodInputs } from "./pod-inputs.ts";
-import { replacePods } from "./restart/replace-pods.ts";
-import { reinstateBackend, restartBackend } from "./restart/restart-backend.ts";
+import { reinstateBackend, restartWorkload } from "./restart/restart-workload.ts";
 
 export interface ClusterApiOptions {
   readonly timer: Timer;
@@ -35,8 +34,7 @@ export function openClusterApi(plainClient: KubeClient, options: ClusterApiOptio
     timer,
     listPods: () => listPodInputs(client, requestOptions),
     readLoopbacks: (namespace) => readLoopbacks(client, namespace, requestOptions),
-    restart: (request) => replacePods({ client, timer, signal }, request),
-    restartBackend: (request) => restartBackend({ ...options, client }, request),
+    restart: (request) => restartWorkload({ ...options, client }, request),
     reinstate: (request) => reinstateBackend(client, request),
     call: (caller) => sendTestCall(plainClient, caller),
     close: () => client.close(),

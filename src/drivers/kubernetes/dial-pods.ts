@@ -1,12 +1,12 @@
 // Connects to ports inside pods. A target's host is the name of a workload.
-import { workloadResources } from "../../core/model/address.ts";
+import { isRunning } from "../../core/model/cluster/pod.ts";
+import { controllerKinds } from "../../core/model/cluster/workload.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import { objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import type { Dial } from "../shared/network/dial.ts";
 import type { KubeClient } from "./client/client.ts";
-import { isRunning, listWorkloadPods } from "./pods.ts";
+import { listSelectedPods, readController } from "./resources/workloads.ts";
 
 /**
  * Returns a function that connects to a workload's newest running pod, or else to its newest pod. Readiness is ignored, because
@@ -17,14 +17,15 @@ export function dialPods(client: KubeClient, namespace: string): Dial {
     if (target.kind !== "tcp") throw new TypeError("a pod has no sockets of files");
     const { host, port } = target;
     try {
-      const found = workloadResources.map((kind) =>
-        listWorkloadPods(client, { namespace, kind, name: host, key: null }, { signal }),
+      const found = controllerKinds.map(async (kind) =>
+        listSelectedPods(client, await readController(client, { namespace, kind, name: host }, { signal }), {
+          signal,
+        }),
       );
       const pods = (await Promise.all(found)).flat();
       const pod = pods.find(isRunning) ?? pods[0];
       if (pod === undefined) throw unreachable(`${host}:${port}`, "there is no pod");
-      const name = stringOrEmpty(objectOrEmpty(pod["metadata"])["name"]);
-      return await client.connect({ namespace, name, port }, signal);
+      return await client.connect({ namespace, name: pod.name, port }, signal);
     } catch (error) {
       throw isAppError(error, "api-refused") ? unreachable(`${host}:${port}`, toFailureReason(error)) : error;
     }

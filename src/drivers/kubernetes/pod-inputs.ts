@@ -1,14 +1,14 @@
 // Determines which Secrets and ConfigMaps each pod loads, and when the pod loaded the cluster's CA certificate.
 import type { PublishedCa } from "../../core/model/ca-copies.ts";
 import type { Pod } from "../../core/model/cluster/pod.ts";
-import { formatWorkload, type Workload } from "../../core/model/cluster/workload.ts";
+import { formatWorkload } from "../../core/model/cluster/workload.ts";
 import { isAppError } from "../../core/model/errors.ts";
-import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
+import { isObject, type Json } from "../../core/model/untrusted-json.ts";
 import type { KubeRequestOptions, KubeClient } from "./client/client.ts";
-import { listPods, parsePod, parsePodWithTokens, rootCa } from "./resources/pods.ts";
+import { listPods, rootCa } from "./resources/pods.ts";
 import { parseController } from "./resources/workloads.ts";
-
-export { parsePodWithTokens as parsePodInputs, rootCa };
+import { parseDataObject } from "./resources/data-objects.ts";
+import { parseTime } from "./resources/schema.ts";
 
 /** Makes the API server leave out the contents of the objects in a list. */
 export const metadataOnly =
@@ -27,9 +27,7 @@ export async function listPodInputs(
     }),
   ]);
   const tokens = new Set(
-    secrets.items
-      .map(({ metadata }) => objectOrEmpty(metadata))
-      .map((one) => `${stringOrEmpty(one["namespace"])}/${stringOrEmpty(one["name"])}`),
+    secrets.items.map(parseDataObject).map(({ metadata }) => `${metadata.namespace}/${metadata.name}`),
   );
   const all = await listPods(client, null, { ...requestOptions, tokens });
   const pods = all.filter((pod) => pod.isActive && !pod.isStatic);
@@ -66,61 +64,16 @@ async function withUpdateStrategies(
   );
 }
 
-export function isStatic({ metadata }: Json): boolean {
-  return "kubernetes.io/config.mirror" in objectOrEmpty(objectOrEmpty(metadata)["annotations"]);
-}
-
 function parsePublished(configMap: Json): PublishedCa {
-  const metadata = objectOrEmpty(configMap["metadata"]);
-  const writes = arrayOrEmpty(metadata["managedFields"])
-    .map(objectOrEmpty)
-    .filter(({ fieldsV1 }) => "f:ca.crt" in objectOrEmpty(objectOrEmpty(fieldsV1)["f:data"]))
-    .flatMap(({ time }) => parseTime(time) ?? []);
+  const { metadata, data } = parseDataObject(configMap);
+  const writes = metadata.managedFields.flatMap(({ fieldsV1, time }) => {
+    const keys = fieldsV1?.["f:data"];
+    return isObject(keys) && "f:ca.crt" in keys ? (parseTime(time) ?? []) : [];
+  });
   return {
-    namespace: stringOrEmpty(metadata["namespace"]),
-    pem: stringOrEmpty(objectOrEmpty(configMap["data"])["ca.crt"]),
-    createdAt: parseTime(metadata["creationTimestamp"]) ?? 0,
+    namespace: metadata.namespace,
+    pem: data["ca.crt"] ?? "",
+    createdAt: metadata.creationTimestamp ?? 0,
     writtenAt: writes.length === 0 ? null : Math.max(...writes),
   };
-}
-
-export function containersIn(spec: Json): readonly Json[] {
-  return [...arrayOrEmpty(spec["initContainers"]), ...arrayOrEmpty(spec["containers"])].map(objectOrEmpty);
-}
-
-/** Returns the Secrets and ConfigMaps in the volumes and environment of a pod, formatted by `formatObjectName`. */
-export function objectsIn(pod: Json, { isRequiredOnly = false } = {}): readonly string[] {
-  const references = [
-    ...volumesIn(pod).flatMap(sourcesIn),
-    ...containersIn(objectOrEmpty(pod["spec"])).flatMap(({ env, envFrom }) => [
-      ...arrayOrEmpty(envFrom).map(objectOrEmpty),
-      ...arrayOrEmpty(env).map((one) => objectOrEmpty(objectOrEmpty(one)["valueFrom"])),
-    ]),
-  ];
-  const namespace = stringOrEmpty(objectOrEmpty(pod["metadata"])["namespace"]);
-  const named = (resource: string, key: string): readonly string[] =>
-    references
-      .map((one) => objectOrEmpty(one[key] ?? one[`${key}Ref`] ?? one[`${key}KeyRef`]))
-      .filter(({ optional }) => !isRequiredOnly || optional !== true)
-      .flatMap((one) => stringOrEmpty(one["secretName"] ?? one["name"]) || [])
-      .map((name) => `${resource}/${namespace}/${name}`);
-  return [...new Set([...named("secrets", "secret"), ...named("configmaps", "configMap")])];
-}
-
-export function findWorkload(pod: Json): Workload {
-  return parsePod(pod).workload;
-}
-
-export function volumesIn(pod: Json): readonly Json[] {
-  return arrayOrEmpty(objectOrEmpty(pod["spec"])["volumes"]).map(objectOrEmpty);
-}
-
-/** Returns the volume itself and the sources that it projects. */
-export function sourcesIn(volume: Json): readonly Json[] {
-  return [volume, ...arrayOrEmpty(objectOrEmpty(volume["projected"])["sources"]).map(objectOrEmpty)];
-}
-
-export function parseTime(value: unknown): number | null {
-  const time = Date.parse(stringOrEmpty(value));
-  return Number.isNaN(time) ? null : time;
 }

@@ -1,9 +1,10 @@
 // Reads the latest log lines of workloads' containers, including the previous instance of a restarted container.
 import { isAppError } from "../../core/model/errors.ts";
-import { type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
+import type { Pod } from "../../core/model/cluster/pod.ts";
 import type { KubeClient } from "./client/client.ts";
 import { parseHostedPath } from "./paths.ts";
-import { readContainerStatuses, listWorkloadPods } from "./pods.ts";
+import { podPath } from "./resources/pods.ts";
+import { listSelectedPods, readController, toWorkloadName } from "./resources/workloads.ts";
 
 export interface PodLog {
   /** The log's origin, as `pods/NAME CONTAINER`. */
@@ -19,26 +20,20 @@ const limitBytes = 256 * 1024;
 /** Yields the container logs of the given workloads. Skips logs that do not exist yet or that the client is not authorized to read. */
 export async function* podLogs(client: KubeClient, paths: readonly string[]): AsyncGenerator<PodLog> {
   for (const workload of [...new Set(paths)].flatMap((path) => parseHostedPath(path) ?? []))
-    for (const pod of await listWorkloadPods(client, workload))
-      yield* logsOf(client, workload.namespace, pod);
+    for (const pod of await listSelectedPods(client, await readController(client, toWorkloadName(workload))))
+      yield* logsOf(client, pod);
 }
 
-async function* logsOf(
-  client: KubeClient,
-  namespace: string,
-  { metadata, status }: Json,
-): AsyncGenerator<PodLog> {
-  const pod = stringOrEmpty(objectOrEmpty(metadata)["name"]);
-  for (const { name, restartCount } of readContainerStatuses(status)) {
-    const container = stringOrEmpty(name);
-    const path = `/api/v1/namespaces/${namespace}/pods/${pod}/log?container=${container}&tailLines=${tailLines}`;
-    const logPaths = Number(restartCount) > 0 ? [`${path}&previous=true`, path] : [path];
+async function* logsOf(client: KubeClient, pod: Pod): AsyncGenerator<PodLog> {
+  for (const { name: container, restarts } of pod.containers.filter(({ role }) => role === "main")) {
+    const path = `${podPath(pod)}/log?container=${container}&tailLines=${tailLines}`;
+    const logPaths = restarts > 0 ? [`${path}&previous=true`, path] : [path];
     const texts = await Promise.all(
       logPaths.map((logPath) => orNothing(client.text(logPath, { limitBytes }))),
     );
     const component = container.endsWith("apiserver") ? "kube-apiserver" : container;
     const text = texts.join("");
-    if (text !== "") yield { source: `pods/${pod} ${container}`, component, text };
+    if (text !== "") yield { source: `pods/${pod.name} ${container}`, component, text };
   }
 }
 

@@ -20,10 +20,16 @@ export interface ObjectQuery extends ObjectSelector {
 
 export interface RestartRequest {
   readonly workload: Workload;
-  /** The UIDs of the pods to restart; null for all of them. */
+  /** The UIDs of the pods to restart; null for all of them. For an operator's pod, they include those of the same owner. */
   readonly pods: readonly string[] | null;
   /** The restart timestamp, in ms since the epoch. Repeating a restart with the same timestamp does not start a second rollout. */
   readonly markedAt: number;
+  /** The pods on these nodes are left running. */
+  readonly skippedNodes?: readonly string[] | undefined;
+  /** Set for the repair of a webhook or an aggregated API. A workload without pods is then made to create them. */
+  readonly backend?: BackendRestart;
+  /** Set for a hosted control plane. The caller checks its health, so the last new pod is not waited for. */
+  readonly isControlPlane?: true;
 }
 
 export type ServiceAddress = Extract<BackendAddress, { readonly kind: "service" }>;
@@ -37,9 +43,6 @@ export interface ProbedPod {
 }
 
 export interface BackendRestart {
-  readonly workload: Workload;
-  /** The IDs of the pods to replace. Those of other workloads are ignored. */
-  readonly pods: readonly string[];
   /** The names of the Services through which the API server calls the pods. */
   readonly services: readonly string[];
   /** The configurations that refer to those Services. */
@@ -88,17 +91,11 @@ interface WorkloadApi {
   readLoopbacks(namespace: string): Promise<ReadonlyMap<string, number>>;
   /**
    * Restarts a workload's pods within its disruption budgets. Returns null when the new pods are Ready, and otherwise the reason
-   * why they are not.
+   * why they are not. Repeating a request completes an interrupted restart.
    */
   restart(request: RestartRequest): Promise<ReasonOrText | null>;
-  /**
-   * Replaces pods, creates the pods of a workload that has none, and completes an interrupted restart. Returns null when the new
-   * pods are Ready, and otherwise the reason why they are not.
-   * @throws the signal's reason
-   */
-  restartBackend(request: BackendRestart): Promise<ReasonOrText | null>;
   /** Undoes what an interrupted `restart` has left: gives retiring pods back to their ReplicaSet, and removes its marks. */
-  reinstate(request: Pick<BackendRestart, "workload" | "callers">): Promise<void>;
+  reinstate(request: Pick<RestartRequest, "workload"> & Pick<BackendRestart, "callers">): Promise<void>;
 }
 
 /** The servers behind webhooks and aggregated APIs. */

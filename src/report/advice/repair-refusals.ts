@@ -20,6 +20,7 @@ import { kubectlCommand, restartWorkloadCommands } from "./commands/kubectl-in-c
 import { repairTargetsCommand } from "./commands/repair-targets.ts";
 import type { ErrorAdvisers } from "./errors.ts";
 import { ownerActions } from "./owner-procedures.ts";
+import { formatWorkload } from "../../core/model/cluster/workload.ts";
 
 const maxSimilar = 3;
 
@@ -163,6 +164,20 @@ function adviseCause(refusal: RepairRefusal, tool: Tool, retry: string): readonl
       const { namespace, name: pod } = refusal.workload;
       return [
         run("repair-use-controller", kubectlCommand(tool, namespace, ["get", "pod", pod, "-o", "yaml"])),
+      ];
+    }
+    case "needs-naming": {
+      const workloads = refusal.workloads.map(({ workload }) => workload);
+      const options = workloads.map((one) => `${flags.restart} ${shellQuote(formatWorkload(one))}`);
+      // The last line must not delete data.
+      return [
+        run("repair-name-workloads", [retry, ...options].join(" ")),
+        ...workloads.map((one) =>
+          run(
+            "repair-review-workload",
+            kubectlCommand(tool, one.namespace, ["describe", one.kind, one.name]),
+          ),
+        ),
       ];
     }
     case "blocks-itself":

@@ -160,7 +160,7 @@ export const cliHelpEn = {
     copy: "Also update the certificate copies in this Kubernetes object, such as secret/monitoring/etcd-client (repeatable)",
     restartWorkloads: "Also restart workloads outside kube-system that use the old CA certificate",
     restart:
-      "Restart this workload or pod even if it has an emptyDir, such as deployment/shop/web (repeatable)",
+      "Restart this workload or pod even if that can lose data or break mounts, such as deployment/shop/web (repeatable)",
     suspendWebhooks:
       "Set failurePolicy to Ignore during the repair of a webhook that would reject its own repair; --yes does not imply this",
     acceptOutage: "Proceed even if etcd has no quorum or will lose it",

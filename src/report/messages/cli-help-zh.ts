@@ -145,7 +145,7 @@ export const cliHelpZh: typeof cliHelpEn = {
       "选择更新哪些 Kubernetes 对象中的证书副本：known（默认，标准对象以及 profile 或 --copy 指定的对象）、all（确认后更新）或 none",
     copy: "同时更新该 Kubernetes 对象中的证书副本，如 secret/monitoring/etcd-client（可重复）",
     restartWorkloads: "同时重启 kube-system 之外使用旧 CA 证书的工作负载",
-    restart: "重启该工作负载或 Pod，即使它使用 emptyDir，如 deployment/shop/web（可重复）",
+    restart: "重启该工作负载或 Pod，即使可能丢失数据或使挂载失效，如 deployment/shop/web（可重复）",
     suspendWebhooks:
       "如果 Webhook 会拒绝修复它自身的请求，则在修复期间把 failurePolicy 设为 Ignore；--yes 不包含此选项",
     acceptOutage: "即使 etcd 没有或将失去法定人数也继续",

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
 import { groupByRestartOrder, type Workload } from "../../../src/core/model/ca-copies.ts";
-import { findWorkload } from "../../../src/drivers/kubernetes/pod-inputs.ts";
+import { parsePod } from "../../../src/drivers/kubernetes/resources/pods.ts";
 
 function makeItem(kind: string, namespace: string, name: string, spec: object = {}): { workload: Workload } {
   const ownerReferences = [{ apiVersion: "apps/v1", kind, name, controller: true }];
-  return { workload: findWorkload({ metadata: { namespace, ownerReferences }, spec }) };
+  return { workload: parsePod({ metadata: { namespace, ownerReferences }, spec }).workload };
 }
 
 it("restarts a network plugin after kube-proxy and before the pods that need it, in any namespace", () => {

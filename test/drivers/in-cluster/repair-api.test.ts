@@ -13,14 +13,13 @@ import type { Json } from "../../../src/core/model/untrusted-json.ts";
 import { withReconnectMark, withoutReconnectMarks } from "../../../src/core/plan/repair/caller-bundle.ts";
 import { openClusterApi } from "../../../src/drivers/kubernetes/cluster-api.ts";
 import { callerResources } from "../../../src/drivers/kubernetes/in-cluster/parse-callers.ts";
-import { readLabels } from "../../../src/drivers/kubernetes/restart/retiring-pods.ts";
 import type { KubeClient } from "../../../src/drivers/kubernetes/client/client.ts";
 import { collectionPath, objectPath } from "../../../src/drivers/kubernetes/objects.ts";
 import { openKubeClient } from "../../../src/drivers/kubernetes/client/open-kube-client.ts";
-import { isReady, podName, podUid } from "../../../src/drivers/kubernetes/pods.ts";
+import { parsePod } from "../../../src/drivers/kubernetes/resources/pods.ts";
 import { changeBundles } from "../../../src/drivers/kubernetes/reconnect-mark.ts";
 import { type Failpoint, handoverFailpoints } from "../../../src/engine/failpoints.ts";
-import type { BackendRestart, ClusterApi } from "../../../src/engine/ports/cluster-api.ts";
+import type { ClusterApi, RestartRequest } from "../../../src/engine/ports/cluster-api.ts";
 import { certificatePem, type LabPair, makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import { type RealApiServer, startApiServer } from "../../support/api-server.ts";
 import { errorOf } from "../../support/errors.ts";
@@ -276,15 +275,18 @@ describe("the port of a repair", needs("api-server"), () => {
         await kube.create(pods, { metadata: { name, labels }, spec });
         return kube.patch(`${pods}/${name}/status`, { status: { conditions: [{ type: "Ready", status }] } });
       };
-      const request: BackendRestart = {
+      const request = {
         workload: { kind: "deployment", namespace, name: "hook", hasEmptyDir: false },
-        pods: [podUid(await createPod("old", "True"))],
-        services: ["hook"],
-        callers: [caller],
-        keepsReadyPod: false,
-        onStart: () => {},
-        signal: undefined,
-      };
+        pods: [parsePod(await createPod("old", "True")).uid],
+        markedAt: now,
+        backend: {
+          services: ["hook"],
+          callers: [caller],
+          keepsReadyPod: false,
+          onStart: () => {},
+          signal: undefined,
+        },
+      } satisfies RestartRequest;
       return {
         request,
         /** Creates a pod if the ReplicaSet has none. */
@@ -299,9 +301,11 @@ describe("the port of a repair", needs("api-server"), () => {
           const bundle = readPointer((await kube.get(objectPath(caller.object)))!, bundlePointer);
           const { items } = await kube.list(pods);
           return [
-            ...items.map((pod) =>
-              [podName(pod), ...(isReady(pod) ? [] : ["unready"]), ...Object.keys(readLabels(pod))].join(" "),
-            ),
+            ...items
+              .map(parsePod)
+              .map((pod) =>
+                [pod.name, ...(pod.isReady ? [] : ["unready"]), ...Object.keys(pod.labels)].join(" "),
+              ),
             ...(bundle === base64(certificatePem(made.ca)) ? [] : ["marked"]),
           ];
         },
@@ -314,7 +318,7 @@ describe("the port of a repair", needs("api-server"), () => {
       const { request, reconcile, observe, isRolledOut } = await createBackend("ordered");
       const seen: (readonly string[])[] = [];
       expect(
-        await open({ onSleep: reconcile, onHit: async () => void seen.push(await observe()) }).restartBackend(
+        await open({ onSleep: reconcile, onHit: async () => void seen.push(await observe()) }).restart(
           request,
         ),
       ).toBeNull();
@@ -334,15 +338,15 @@ describe("the port of a repair", needs("api-server"), () => {
       await new Promise<void>((crashed, failed) => {
         const onHit = (hit: Failpoint): Promise<void> =>
           hit === point ? new Promise(() => crashed()) : Promise.resolve();
-        open({ onSleep: reconcile, onHit }).restartBackend(request).catch(failed);
+        open({ onSleep: reconcile, onHit }).restart(request).catch(failed);
       });
-      expect(await open({ onSleep: reconcile }).restartBackend({ ...request, pods: [] })).toBeNull();
+      expect(await open({ onSleep: reconcile }).restart({ ...request, pods: [] })).toBeNull();
       expect(await observe()).toEqual([managed("new")]);
     });
 
     it("only to Ready pods, and otherwise gives the old pod back", async () => {
       const { request, reconcile, observe } = await createBackend("unready");
-      expect(String(await open({ onSleep: () => reconcile("False") }).restartBackend(request))).toBe(
+      expect(String(await open({ onSleep: () => reconcile("False") }).restart(request))).toBe(
         "0 of 1 pods are Ready",
       );
       expect(await observe()).toEqual([managed("new unready"), managed("old")]);
@@ -355,7 +359,7 @@ describe("the port of a repair", needs("api-server"), () => {
         if (point === "handover.after-mark")
           await made.kube.patch("/api/v1/namespaces/fails-later/pods/new/status", { status });
       };
-      expect(String(await open({ onSleep: reconcile, onHit }).restartBackend(request))).toBe(
+      expect(String(await open({ onSleep: reconcile, onHit }).restart(request))).toBe(
         "0 of 1 pods are Ready",
       );
       expect(await observe()).toEqual([managed("new unready"), managed("old")]);
@@ -375,7 +379,7 @@ describe("the port of a repair", needs("api-server"), () => {
       await made.kube.patch(`${pods}/other/status`, {
         status: { conditions: [{ type: "Ready", status: "True" }] },
       });
-      await open().restartBackend(request);
+      await open().restart(request);
       expect(await observe()).toEqual([managed("old"), managed("other")]);
     });
 
@@ -386,16 +390,16 @@ describe("the port of a repair", needs("api-server"), () => {
         addressType: "IPv4",
         endpoints: [{ addresses: ["192.0.2.1"], targetRef: { uid: request.pods[0] } }],
       });
-      expect(await open({ onSleep: reconcile }).restartBackend(request)).toContain(
-        "did not become endpoints",
-      );
+      expect(await open({ onSleep: reconcile }).restart(request)).toContain("did not become endpoints");
       expect(await observe()).toEqual([managed("new"), managed("old")]);
     });
 
     it("or fails, if a rollout would stop the last Ready pod of a webhook for its own pods", async () => {
       const strategy = { rollingUpdate: { maxUnavailable: 1 } };
       const { request, observe, isRolledOut } = await createBackend("last-pod", { strategy });
-      expect(await open().restartBackend({ ...request, keepsReadyPod: true })).toContain("would reject them");
+      expect(
+        await open().restart({ ...request, backend: { ...request.backend, keepsReadyPod: true } }),
+      ).toContain("would reject them");
       expect([await observe(), await isRolledOut()]).toEqual([[managed("old")], false]);
     });
 
@@ -404,18 +408,18 @@ describe("the port of a repair", needs("api-server"), () => {
       await new Promise<void>((crashed, failed) => {
         const onHit = (hit: Failpoint): Promise<void> =>
           hit === "handover.after-mark" ? new Promise(() => crashed()) : Promise.resolve();
-        open({ onSleep: reconcile, onHit }).restartBackend(request).catch(failed);
+        open({ onSleep: reconcile, onHit }).restart(request).catch(failed);
       });
-      await open().reinstate(request);
+      await open().reinstate({ ...request, ...request.backend });
       expect(await observe()).toEqual([managed("new"), managed("old")]);
     });
 
     it("not after a signal, which gives the old pod back", async () => {
       const { request, observe } = await createBackend("signalled");
       const controller = new AbortController();
-      const restart = open({ onSleep: async () => controller.abort("SIGINT") }).restartBackend({
+      const restart = open({ onSleep: async () => controller.abort("SIGINT") }).restart({
         ...request,
-        signal: controller.signal,
+        backend: { ...request.backend, signal: controller.signal },
       });
       await expect(restart).rejects.toBe("SIGINT");
       expect(await observe()).toEqual([managed("old")]);
@@ -426,7 +430,7 @@ describe("the port of a repair", needs("api-server"), () => {
       ["its strategy forbids two pods", "recreate", { strategy: { type: "Recreate" } }],
     ])("by a rollout if %s", async (_, namespace, deployment) => {
       const { request, observe, isRolledOut } = await createBackend(namespace, deployment);
-      expect(await open().restartBackend(request)).toBe("its controller has not started the rollout");
+      expect(await open().restart(request)).toBe("its controller has not started the rollout");
       expect([await observe(), await isRolledOut()]).toEqual([[managed("old")], true]);
     });
 
@@ -453,18 +457,15 @@ describe("the port of a repair", needs("api-server"), () => {
         .poll(() => client.isAllowed({ verb: "patch", group: "", resource: "pods", namespace: "limited" }))
         .toBe(true);
       const hits: Failpoint[] = [];
-      await open({ client, onHit: async (point) => void hits.push(point) }).restartBackend(request);
+      await open({ client, onHit: async (point) => void hits.push(point) }).restart(request);
       expect([hits, await observe(), await isRolledOut()]).toEqual([[], [managed("old")], true]);
     });
 
     it("nothing if no pod is stale, but starts a rollout if there is no pod", async () => {
       const { request, isRolledOut } = await createBackend("empty");
-      expect([await open().restartBackend({ ...request, pods: [] }), await isRolledOut()]).toEqual([
-        null,
-        false,
-      ]);
+      expect([await open().restart({ ...request, pods: [] }), await isRolledOut()]).toEqual([null, false]);
       await made.kube.remove("/api/v1/namespaces/empty/pods/old");
-      await open().restartBackend({ ...request, pods: [] });
+      await open().restart({ ...request, pods: [] });
       expect(await isRolledOut()).toBe(true);
     });
   });

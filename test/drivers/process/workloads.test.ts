@@ -45,6 +45,7 @@ function setUp({
   const path = `/apis/apps/v1/namespaces/mesh/${kind}/web`;
   const template = { spec: podSpec };
   objects.set(path, {
+    metadata: { namespace: "mesh", name: "web" },
     spec: { selector: { matchLabels: { app: "web" } }, replicas: ready.length, template, ...spec },
   });
   for (const name of nodes) objects.set(`/api/v1/nodes/${name}`, { metadata: { name } });
@@ -61,7 +62,7 @@ function setUp({
   });
   const addPod = (name: string, isReady: boolean): void =>
     void objects.set(`${pods}/${name}`, {
-      metadata: { name, uid: `uid-${++uids}` },
+      metadata: { namespace: "mesh", name, labels: { "pod-template-hash": "1" }, uid: `uid-${++uids}` },
       spec: { ...podSpec, nodeName: "n1" },
       status: statusOf(isReady, 0),
     });

@@ -11,7 +11,7 @@ import { refuseShortRequest } from "../../../core/plan/short-lifetime.ts";
 
 export interface RepairRequest {
   readonly targets: readonly RepairTarget[];
-  /** The options as the plan records them. Only the validity period and its renewal threshold apply to a repair. */
+  /** The options as the plan records them. Only the validity period, its renewal threshold and `--restart` apply to a repair. */
   readonly request: RenewRequest;
   readonly suspendsWebhooks: boolean;
   /** The quoted arguments of the command, which the advice for a refusal repeats. */
@@ -39,7 +39,12 @@ export async function planRepairFor(session: Session, repairRequest: RepairReque
   const existing = facts.stored.flatMap(({ fields }) => fields.flatMap(({ certificates }) => certificates));
   refuseShortRequest(request, { policy: session.cluster?.upkeep, existing });
   const validitySeconds = request.validityIsExplicit ? request.validitySeconds : null;
-  const planned = planRepair(facts, { targets, validitySeconds, suspendsWebhooks });
+  const planned = planRepair(facts, {
+    targets,
+    validitySeconds,
+    suspendsWebhooks,
+    namedWorkloads: request.namedWorkloads,
+  });
   if ("refusals" in planned) throw new AppError("repair-refused", { refusals: planned.refusals, typed });
   const { guards, backends, skippedCsrs, steps } = planned;
   return toRepairPlan({

@@ -49,6 +49,8 @@ export interface PodContainer {
   readonly index: number;
   /** The image in the spec. */
   readonly image: string;
+  /** The name under which the runtime knows the image. */
+  readonly reportedImage: string;
   /** The image that the runtime resolved. Empty if the container has never started. */
   readonly imageId: string;
   readonly restarts: number;

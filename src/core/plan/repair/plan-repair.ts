@@ -21,12 +21,17 @@ import { planCsrs } from "./plan-csrs.ts";
 import { planGroup, type PlannedGroup } from "./plan-group.ts";
 import { listGuards, orderSteps } from "./repair-steps.ts";
 import { selectBackends } from "./select-backends.ts";
+import type { ObjectName } from "../../model/api-object.ts";
+import { findNamingReason, groupByWorkload } from "../../model/cluster/workload.ts";
+import { isNamedWorkload } from "../../policy/restart/select-restart.ts";
 
 export interface RepairRequest {
   readonly targets: readonly RepairTarget[];
   /** null keeps the lifetime of the current certificate, but at least a year. */
   readonly validitySeconds: number | null;
   readonly suspendsWebhooks: boolean;
+  /** The workloads that `--restart` names. */
+  readonly namedWorkloads?: readonly ObjectName[] | undefined;
 }
 
 export interface PlannedRepair extends Pick<Repair, "guards" | "backends" | "skippedCsrs"> {
@@ -36,7 +41,7 @@ export interface PlannedRepair extends Pick<Repair, "guards" | "backends" | "ski
 /** @param all the diagnoses of `facts`, if the caller already has them */
 export function planRepair(
   facts: InClusterFacts,
-  { targets, validitySeconds, suspendsWebhooks }: RepairRequest,
+  { targets, validitySeconds, suspendsWebhooks, namedWorkloads = [] }: RepairRequest,
   all: readonly BackendDiagnosis[] = diagnoseBackends(facts),
 ): PlannedRepair | { readonly refusals: readonly RepairRefusal[] } {
   const csrs = planCsrs(
@@ -57,9 +62,11 @@ export function planRepair(
   const groups = planned.map((group) => ({ ...group, ...classifyBlockers(group, { planned, all, facts }) }));
   const refusals = [
     ...results.filter((one) => "code" in one).map((one) => withDeadlock(one, all, facts)),
-    ...groups.flatMap(({ target, suspended, others }): readonly RepairRefusal[] => {
+    ...groups.flatMap(({ target, suspended, others, reloaded }): readonly RepairRefusal[] => {
       if (others.length > 0)
         return [{ target, code: "blocked-by-other", webhooks: others.map(({ ref }) => ref) }];
+      const workloads = findUnnamed(reloaded, namedWorkloads);
+      if (workloads.length > 0) return [{ target, code: "needs-naming", workloads }];
       if (suspended.length === 0 || suspendsWebhooks) return [];
       return [{ target, code: "blocks-itself", webhooks: suspended.map(({ ref }) => ref) }];
     }),
@@ -73,6 +80,15 @@ export function planRepair(
     skippedCsrs: csrs.skippedCsrs,
     steps: [...orderSteps(groups, edits), ...csrs.steps],
   };
+}
+
+/** Returns the workloads that the repair may have to restart, and that the operator must name first. */
+function findUnnamed(reloaded: readonly BackendDiagnosis[], named: readonly ObjectName[]) {
+  const members = reloaded.flatMap(({ backend }) => [...backend.workloads, ...backend.pods]);
+  return groupByWorkload(members).flatMap(({ workload }) => {
+    const reason = findNamingReason(workload);
+    return reason === null || isNamedWorkload(workload, named) ? [] : [{ workload, reason }];
+  });
 }
 
 interface Blockers {

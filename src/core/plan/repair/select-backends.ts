@@ -1,6 +1,6 @@
 // Resolves the name of a webhook, CRD or APIService to the backends that a repair changes.
-import { distinct, distinctBy } from "../../model/distinct.ts";
-import { formatWorkload, type Workload } from "../../model/ca-copies.ts";
+import { distinct } from "../../model/distinct.ts";
+import { groupByWorkload, type Workload } from "../../model/cluster/workload.ts";
 import { type RepairTarget, repairTargetFor } from "../../model/in-cluster.ts";
 import type { RepairRefusal } from "../../model/repair.ts";
 import type { BackendDiagnosis } from "../../policy/in-cluster/diagnosis.ts";
@@ -64,8 +64,5 @@ export function refuseUnread(
 }
 
 export function listWorkloads({ pods, workloads }: Backend): readonly Workload[] {
-  return distinctBy(
-    [...workloads, ...pods].map(({ workload }) => workload),
-    formatWorkload,
-  );
+  return groupByWorkload([...workloads, ...pods]).map(({ workload }) => workload);
 }

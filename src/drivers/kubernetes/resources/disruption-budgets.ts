@@ -1,8 +1,11 @@
-// Parses and reads pod disruption budgets.
+// Parses and reads pod disruption budgets, and requests the evictions that they limit.
 import type { IPodDisruptionBudget } from "kubernetes-models/policy/v1/PodDisruptionBudget";
-import type { KubeClient, KubeListOptions } from "../client/client.ts";
+import type { Pod } from "../../../core/model/cluster/pod.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import type { KubeClient, KubeListOptions, KubeWriteOptions } from "../client/client.ts";
 import { readStableOrBeta } from "./read-all.ts";
 import * as s from "./schema.ts";
+import { podPath } from "./pods.ts";
 
 const parseBudget = s.parser<IPodDisruptionBudget>()(
   s.object({
@@ -19,4 +22,30 @@ export function listDisruptionBudgets(
 ): Promise<readonly ReturnType<typeof parseBudget>[]> {
   const collection = { group: "policy", namespace, resource: "poddisruptionbudgets" };
   return readStableOrBeta(client, collection, parseBudget, options);
+}
+
+/** Returns true if the pod is evicted or gone, and false if the request has to be repeated. A replacement is never evicted. */
+export async function requestEviction(
+  client: KubeClient,
+  pod: Pod,
+  options: KubeWriteOptions = {},
+  version = "v1",
+): Promise<boolean> {
+  const { name, namespace, uid } = pod;
+  const eviction = {
+    apiVersion: `policy/${version}`,
+    kind: "Eviction",
+    metadata: { name, namespace },
+    deleteOptions: { preconditions: { uid } },
+  };
+  try {
+    await client.create(`${podPath(pod)}/eviction`, eviction, options);
+    return true;
+  } catch (error) {
+    const status = isAppError(error, "api-refused") ? error.params.status : 0;
+    // Before 1.22, the API supports only v1beta1.
+    if (status === 400 && version === "v1") return requestEviction(client, pod, options, "v1beta1");
+    if (status === 404 || status === 409 || status === 429) return status === 404;
+    throw error;
+  }
 }

@@ -32,6 +32,8 @@ export interface Node {
   /** Without the leading `v`. */
   readonly kubeletVersion: string;
   readonly isReady: boolean;
+  /** True if the kubelet has stopped reporting. */
+  readonly isUnreachable: boolean;
   /** The reason of the Ready condition. */
   readonly reason: string;
   /** When the Ready condition last changed, in ms since the epoch. */
@@ -48,6 +50,7 @@ export function parseNode(item: unknown): Node {
     addresses: status.addresses,
     kubeletVersion: status.nodeInfo.kubeletVersion.replace(/^v/, ""),
     isReady: ready?.status === "True",
+    isUnreachable: ready?.status === "Unknown",
     reason: ready?.reason ?? "",
     since: ready?.lastTransitionTime ?? null,
     heartbeat: ready?.lastHeartbeatTime ?? "",

@@ -122,7 +122,8 @@ function toContainers({ spec, status }: PodFields, isInit: boolean): readonly Po
         name,
         role: isInit ? initRole : "main",
         index,
-        image: specs[index]?.image || image,
+        image: specs[index]?.image ?? "",
+        reportedImage: image,
         // dockershim puts docker-pullable:// or docker:// in front.
         imageId: imageID.replace(/^[\w-]+:\/\//, ""),
         restarts: restartCount,

@@ -5,28 +5,26 @@
 // Every part first reads the cluster, so a handover that was interrupted is completed by running it again.
 import { isAppError } from "../../../core/model/errors.ts";
 import { makeReason, type Reason } from "../../../core/model/reason.ts";
-import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
+import type { Pod } from "../../../core/model/cluster/pod.ts";
 import { withReconnectMark } from "../../../core/plan/repair/caller-bundle.ts";
-import type { Failpoints } from "../../../engine/ports/environment.ts";
+import { countReady } from "../../../core/policy/restart/choose-restart.ts";
+import { findSchedulingFailure } from "../../../core/policy/restart/restart-progress.ts";
 import type { BackendRestart } from "../../../engine/ports/cluster-api.ts";
-import { isReady, podName, podPath, podUid } from "../pods.ts";
 import { changeBundles } from "../reconnect-mark.ts";
+import { parseReadyEndpoints } from "../resources/ready-endpoints.ts";
+import { podPath } from "../resources/pods.ts";
+import { readService } from "../resources/services.ts";
+import { listOwnPods } from "./read-state.ts";
 import {
-  listManaged,
   listRetiring,
-  readLabels,
   reinstateRetiring,
   removeLabels,
   replicaSetLabel,
+  type RetiringPods,
 } from "./retiring-pods.ts";
-import { readSchedulingFailure } from "./rollout.ts";
 import { waitUntil, type WorkloadRestart } from "./workload-restart.ts";
 
-export interface Handover extends WorkloadRestart, Pick<BackendRestart, "services" | "callers"> {
-  readonly failpoints: Failpoints;
-  /** ms since the epoch. */
-  readonly startedAt: number;
-}
+type Handover = WorkloadRestart & RetiringPods & Pick<BackendRestart, "services" | "callers">;
 
 /** kube-proxy applies changed endpoints at most once a second by default, and does not report when it has. */
 const proxyMs = 3000;
@@ -36,14 +34,11 @@ const reconnectMs = 3000;
 const noRoomMs = 30_000;
 
 /**
- * Hands over from the `stale` pods and from those that are already retiring. Returns `impossible` if new pods cannot run next to
+ * Hands over from the stale pods and from those that are already retiring. Returns `impossible` if new pods cannot run next to
  * the old ones, or the reason if they do not become Ready endpoints. In both cases, the old pods are given back to their ReplicaSet.
  */
-export async function handOver(
-  handover: Handover,
-  stale: readonly Json[],
-): Promise<Reason | "impossible" | null> {
-  const outcome = await startReplacements(handover, stale).catch(async (error: unknown) => {
+export async function handOver(handover: Handover): Promise<Reason | "impossible" | null> {
+  const outcome = await startReplacements(handover).catch(async (error: unknown) => {
     await reinstateRetiring(handover);
     throw error;
   });
@@ -55,25 +50,22 @@ export async function handOver(
   return retire({ ...handover, signal: undefined });
 }
 
-async function startReplacements(
-  handover: Handover,
-  stale: readonly Json[],
-): Promise<Reason | "impossible" | null> {
+async function startReplacements(handover: Handover): Promise<Reason | "impossible" | null> {
   const { client, timer, state, failpoints } = handover;
-  for (const pod of stale) if (!(await removeLabels(handover, pod, [replicaSetLabel]))) return "impossible";
-  await failpoints.hit("handover.after-release");
-  // Pods that are not Ready serve nothing, and may be in the way of their replacements.
+  for (const pod of state.stale)
+    if (!(await removeLabels(handover, pod, [replicaSetLabel]))) return "impossible";
+  await failpoints?.hit("handover.after-release");
+  // Pods that are not Ready serve nothing, and may be in the way of their replacements. Under a budget, they stay until those are Ready.
   for (const pod of await listRetiring(handover))
-    if (!isReady(pod)) await client.remove(podPath(state.path, pod));
+    if (!pod.isReady && !handover.isBudgeted) await client.remove(podPath(pod));
 
-  const wanted = Number(objectOrEmpty(state.object["spec"])["replicas"] ?? 1);
+  const wanted = handover.controller.replicas;
   const start = timer.elapsedMs();
   const found = { ready: 0, lacksRoom: false };
   await waitUntil(handover, async () => {
-    const pods = await listManaged(client, state.path);
-    const failures = pods.map(readSchedulingFailure).filter((message) => message !== "");
-    const isWaiting = pods.length < wanted || failures.length > 0;
-    found.ready = pods.filter(isReady).length;
+    const pods = await listManaged(handover);
+    const isWaiting = pods.length < wanted || findSchedulingFailure(pods) !== undefined;
+    found.ready = countReady(pods);
     found.lacksRoom = isWaiting && timer.elapsedMs() - start > noRoomMs;
     return found.ready >= wanted || found.lacksRoom;
   });
@@ -84,10 +76,14 @@ async function startReplacements(
   return found.lacksRoom ? "impossible" : makeReason("{} of {} pods are Ready", found.ready, wanted);
 }
 
+async function listManaged({ client, state }: Handover): Promise<readonly Pod[]> {
+  return (await listOwnPods(client, state)).filter(({ isActive }) => isActive);
+}
+
 /** Waits until the Services have new pods as endpoints. Returns false if one of them still depends on the retiring pods. */
 async function awaitNewEndpoints(handover: Handover): Promise<boolean> {
-  const fresh = new Set((await listManaged(handover.client, handover.state.path)).map(podUid));
-  const old = new Set((await listRetiring(handover)).map(podUid));
+  const fresh = new Set((await listManaged(handover)).map(({ uid }) => uid));
+  const old = new Set((await listRetiring(handover)).map(({ uid }) => uid));
   const isSafe = (uids: readonly string[]): boolean =>
     uids.some((uid) => fresh.has(uid)) || !uids.some((uid) => old.has(uid));
   // A Service without any endpoint is waited for, but loses nothing with the old pods.
@@ -98,45 +94,44 @@ async function awaitNewEndpoints(handover: Handover): Promise<boolean> {
 }
 
 async function retire(handover: Handover): Promise<Reason | null> {
-  const { client, timer, state, callers, failpoints, startedAt } = handover;
+  const { client, timer, request, callers, failpoints } = handover;
   const old = await listRetiring(handover);
-  const isOld = (uid: string): boolean => old.some((pod) => podUid(pod) === uid);
+  const isOld = (uid: string): boolean => old.some((pod) => pod.uid === uid);
   const selectors = await readSelectors(handover);
   // If a policy forbids removing the label, the pod leaves the endpoints when it is deleted, as in a rollout.
   for (const pod of old) await removeLabels(handover, pod, chooseLabels(pod, selectors));
-  await failpoints.hit("handover.after-drain");
+  await failpoints?.hit("handover.after-drain");
   await awaitEndpoints(handover, (uids) => !uids.some(isOld));
   await timer.sleep(proxyMs);
 
-  await changeBundles(client, callers, (bundle) => withReconnectMark(bundle, startedAt));
-  await failpoints.hit("handover.after-mark");
+  await changeBundles(client, callers, (bundle) => withReconnectMark(bundle, request.markedAt));
+  await failpoints?.hit("handover.after-mark");
   await timer.sleep(reconnectMs);
 
   // The new pods have had their first requests. If none is still Ready, the old ones are the quickest way back.
-  const pods = await listManaged(client, state.path);
-  if (old.some(isReady) && !pods.some(isReady)) {
+  const pods = await listManaged(handover);
+  if (countReady(old) > 0 && countReady(pods) === 0) {
     await reinstateRetiring(handover);
     return makeReason("{} of {} pods are Ready", 0, old.length);
   }
 
-  for (const pod of old) await client.remove(podPath(state.path, pod));
-  await failpoints.hit("handover.after-delete");
+  for (const pod of old) await client.remove(podPath(pod));
+  await failpoints?.hit("handover.after-delete");
   // Removing the mark brings back the API servers' previous client, whose connections must be closed by then.
   await waitUntil(handover, async () => (await listRetiring(handover)).length === 0);
   const [left] = await listRetiring(handover);
-  return left === undefined ? null : makeReason("pod {} did not terminate", podName(left));
+  return left === undefined ? null : makeReason("pod {} did not terminate", left.name);
 }
 
-async function readSelectors({ client, state, services }: Handover): Promise<readonly Json[]> {
+async function readSelectors({ client, state, services }: Handover): Promise<readonly Pod["labels"][]> {
   const found = await Promise.all(
-    services.map((name) => client.get(`/api/v1/namespaces/${state.path.namespace}/services/${name}`)),
+    services.map((name) => readService(client, { namespace: state.workload.namespace, name })),
   );
-  return found.map((service) => objectOrEmpty(objectOrEmpty(service?.["spec"])["selector"]));
+  return found.map((service) => service?.spec.selector ?? {});
 }
 
 /** Returns one label of each selector that matches the pod. Network policies may depend on the others. */
-function chooseLabels(pod: Json, selectors: readonly Json[]): readonly string[] {
-  const labels = readLabels(pod);
+function chooseLabels({ labels }: Pod, selectors: readonly Pod["labels"][]): readonly string[] {
   return selectors
     .filter((selector) => Object.entries(selector).every(([name, value]) => labels[name] === value))
     .flatMap((selector) => Object.keys(selector).slice(0, 1));
@@ -151,12 +146,11 @@ async function awaitEndpoints(
   accepts: (uids: readonly string[]) => boolean,
 ): Promise<boolean> {
   const { client, timer, state, services } = handover;
-  const path = `/apis/discovery.k8s.io/v1/namespaces/${state.path.namespace}/endpointslices`;
+  const path = `/apis/discovery.k8s.io/v1/namespaces/${state.workload.namespace}/endpointslices`;
   const readUids = async (service: string): Promise<readonly string[]> =>
-    (await client.list(path, { labelSelector: `kubernetes.io/service-name=${service}` })).items
-      .flatMap(({ endpoints }) => arrayOrEmpty(endpoints).map(objectOrEmpty))
-      .filter(({ conditions }) => objectOrEmpty(conditions)["ready"] !== false)
-      .map(({ targetRef }) => stringOrEmpty(objectOrEmpty(targetRef)["uid"]));
+    (await client.list(path, { labelSelector: `kubernetes.io/service-name=${service}` })).items.flatMap(
+      parseReadyEndpoints,
+    );
   try {
     return await waitUntil({ ...handover, timeoutMs: 15_000 }, async () =>
       (await Promise.all(services.map(readUids))).every(accepts),

@@ -2,17 +2,11 @@
 // records the labels that it lost, so any later process can continue.
 import { isAppError } from "../../../core/model/errors.ts";
 import { retiringLabel } from "../../../core/model/repair.ts";
-import {
-  type Json,
-  objectOrEmpty,
-  stringOrEmpty,
-  tryParseJsonBytes,
-} from "../../../core/model/untrusted-json.ts";
+import type { Controller } from "../../../core/model/cluster/controller.ts";
+import type { Pod } from "../../../core/model/cluster/pod.ts";
+import { isObject, type Json, tryParseJsonBytes } from "../../../core/model/untrusted-json.ts";
 import type { KubeClient } from "../client/client.ts";
-import type { ObjectPath } from "../paths.ts";
-import { findWorkload } from "../pod-inputs.ts";
-import { isActive, listWorkloadPods, podPath, podUid } from "../pods.ts";
-import type { WorkloadState } from "./restart-method.ts";
+import { listPods, podPath } from "../resources/pods.ts";
 
 const removedLabels = "perennial/removed-labels";
 
@@ -21,42 +15,24 @@ export const replicaSetLabel = "pod-template-hash";
 
 export interface RetiringPods {
   readonly client: KubeClient;
-  readonly state: WorkloadState;
+  readonly controller: Controller;
 }
 
-export function readLabels({ metadata }: Json): Json {
-  return objectOrEmpty(objectOrEmpty(metadata)["labels"]);
+function readRemovedLabels({ marks }: Pod): Json {
+  const labels = tryParseJsonBytes(Buffer.from(marks[removedLabels] ?? ""));
+  return isObject(labels) ? labels : {};
 }
 
-function isRetiring(pod: Json): boolean {
-  return retiringLabel in readLabels(pod);
-}
-
-function readRemovedLabels({ metadata }: Json): Json {
-  const text = stringOrEmpty(objectOrEmpty(objectOrEmpty(metadata)["annotations"])[removedLabels]);
-  return objectOrEmpty(tryParseJsonBytes(Buffer.from(text)));
-}
-
-/** Returns the active pods that a workload manages. Its selector may also match the pods of other workloads. */
-export async function listManaged(client: KubeClient, path: ObjectPath): Promise<readonly Json[]> {
-  return (await listWorkloadPods(client, path)).filter((pod) => {
-    const { kind, name } = findWorkload(pod);
-    // A pod that was just reinstated has no owner until its ReplicaSet adopts it.
-    const isOwn =
-      kind === "pod" ? replicaSetLabel in readLabels(pod) : `${kind}s` === path.kind && name === path.name;
-    return isOwn && isActive(pod) && !isRetiring(pod);
+export function listRetiring({ client, controller }: RetiringPods): Promise<readonly Pod[]> {
+  return listPods(client, controller.workload.namespace, {
+    labelSelector: `${retiringLabel}=${controller.uid}`,
   });
 }
 
-export async function listRetiring({ client, state }: RetiringPods): Promise<readonly Json[]> {
-  const labelSelector = `${retiringLabel}=${podUid(state.object)}`;
-  return (await client.list(`/api/v1/namespaces/${state.path.namespace}/pods`, { labelSelector })).items;
-}
-
 /** Returns false if the API server rejects the change. A pod that no longer exists counts as changed. */
-async function patchPod({ client, state }: RetiringPods, pod: Json, metadata: Json): Promise<boolean> {
+async function patchPod({ client }: RetiringPods, pod: Pod, metadata: Json): Promise<boolean> {
   try {
-    await client.patch(podPath(state.path, pod), { metadata: { uid: podUid(pod), ...metadata } });
+    await client.patch(podPath(pod), { metadata: { uid: pod.uid, ...metadata } });
     return true;
   } catch (error) {
     if (!isAppError(error, "api-refused") || error.params.status === 401) throw error;
@@ -65,12 +41,12 @@ async function patchPod({ client, state }: RetiringPods, pod: Json, metadata: Js
 }
 
 /** Marks a pod as retiring and removes some of its labels. Returns false if the API server rejects that. */
-export function removeLabels(pods: RetiringPods, pod: Json, names: readonly string[]): Promise<boolean> {
-  const removed = Object.entries(readLabels(pod)).filter(([name]) => names.includes(name));
+export function removeLabels(pods: RetiringPods, pod: Pod, names: readonly string[]): Promise<boolean> {
+  const removed = Object.entries(pod.labels).filter(([name]) => names.includes(name));
   return patchPod(pods, pod, {
     labels: {
       ...Object.fromEntries(removed.map(([name]) => [name, null])),
-      [retiringLabel]: podUid(pods.state.object),
+      [retiringLabel]: pods.controller.uid,
     },
     annotations: {
       [removedLabels]: JSON.stringify({ ...readRemovedLabels(pod), ...Object.fromEntries(removed) }),

@@ -1,23 +1,43 @@
-// The context shared by the three methods of restarting a workload.
-import type { AppError } from "../../../core/model/errors.ts";
-import type { Reason } from "../../../core/model/reason.ts";
+// The context that all methods of restarting a workload share, and their waits.
+import type { Pod } from "../../../core/model/cluster/pod.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import type { ReasonOrText } from "../../../core/model/reason.ts";
+import type { WorkloadState } from "../../../core/policy/restart/choose-restart.ts";
+import { findSchedulingFailure, patienceSeconds } from "../../../core/policy/restart/restart-progress.ts";
+import type { RestartRequest } from "../../../engine/ports/cluster-api.ts";
+import type { Failpoints } from "../../../engine/ports/environment.ts";
 import type { Timer } from "../../../engine/ports/live.ts";
 import type { KubeClient } from "../client/client.ts";
-import type { WorkloadState } from "./restart-method.ts";
+import { restartedAtAnnotation } from "../resources/pod-template.ts";
+import { listOwnPods } from "./read-state.ts";
 
-export interface WorkloadRestart {
+export interface RestartOptions {
   readonly client: KubeClient;
   readonly timer: Timer;
-  readonly pollMs: number;
+  readonly signal?: AbortSignal | undefined;
+  readonly failpoints?: Failpoints;
+  readonly pollMs?: number;
+  /** The timeout of each wait, in addition to the time that the workload's own settings allow. */
+  readonly timeoutMs?: number;
+}
+
+/** A method reports its failure as a `ReasonError`. */
+export interface WorkloadRestart extends RestartOptions {
+  readonly request: RestartRequest;
   /** The workload as it was when the restart began. */
   readonly state: WorkloadState;
-  /** The annotation that marks this restart. */
-  readonly annotations: Readonly<Record<string, string>>;
-  /** The timeout of each wait. */
+  readonly isBudgeted: boolean;
+  readonly pollMs: number;
+  /** The whole timeout of each wait. */
   readonly timeoutMs: number;
-  readonly signal: AbortSignal | undefined;
-  failure(reason: Reason): AppError;
 }
+
+export function restartAnnotations({ markedAt }: RestartRequest): Readonly<Record<string, string>> {
+  return { [restartedAtAnnotation]: new Date(markedAt).toISOString() };
+}
+
+/** A wait can take minutes, so a few failed polls in a row do not end it. */
+const maxFailedPolls = 3;
 
 /** Polls until `isDone` returns true. Returns false on timeout. @throws the signal's reason */
 export async function waitUntil(
@@ -25,10 +45,39 @@ export async function waitUntil(
   isDone: () => Promise<boolean>,
 ): Promise<boolean> {
   const deadline = timer.elapsedMs() + timeoutMs;
-  while (!(await isDone())) {
+  for (let failures = 0; ;) {
+    try {
+      if (await isDone()) return true;
+      failures = 0;
+    } catch (error) {
+      const isTransient =
+        isAppError(error, "endpoint-unreachable") ||
+        (isAppError(error, "api-refused") && error.params.status >= 500);
+      if (!isTransient || ++failures > maxFailedPolls) throw error;
+    }
     if (timer.elapsedMs() >= deadline) return false;
     await timer.sleep(pollMs, signal);
     signal?.throwIfAborted();
   }
-  return true;
+}
+
+/** Waits until `describe` finds nothing missing. Each new answer is progress, and restarts the timeout. Returns what is missing. */
+export async function awaitPods(
+  restart: WorkloadRestart,
+  describe: (pods: readonly Pod[]) => Promise<ReasonOrText | null> | ReasonOrText | null,
+): Promise<ReasonOrText | null> {
+  const { client, timer, state, timeoutMs } = restart;
+  const seen = new Set<string>();
+  let missing: ReasonOrText | null = null;
+  let progressedAt = timer.elapsedMs();
+  await waitUntil({ ...restart, timeoutMs: Number.POSITIVE_INFINITY }, async () => {
+    const pods = await listOwnPods(client, state);
+    const answer = await describe(pods);
+    missing = answer && (findSchedulingFailure(pods) ?? answer);
+    if (!seen.has(String(answer))) progressedAt = timer.elapsedMs();
+    seen.add(String(answer));
+    const allowedMs = Math.max(timeoutMs, patienceSeconds(state.controller, pods) * 1000);
+    return answer === null || timer.elapsedMs() - progressedAt >= allowedMs;
+  });
+  return missing;
 }

@@ -1,23 +1,27 @@
-// Reads the state of processes that run in a workload's pods, and restarts them.
+// Presents the workloads of a hosted control plane as processes that the engine can observe and restart.
 import { AppError, isAppError } from "../../../core/model/errors.ts";
-import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
+import type { Controller } from "../../../core/model/cluster/controller.ts";
+import { isRunning, type Pod } from "../../../core/model/cluster/pod.ts";
 import type { Startability } from "../../../core/model/live.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import type { Reason, ReasonOrText } from "../../../core/model/reason.ts";
 import type { Timer } from "../../../engine/ports/live.ts";
 import type { NodeProcesses, ProcessInstance, ReviveOptions } from "../../../engine/ports/node-processes.ts";
-import type { Access, KubeRequestOptions, KubeClient } from "../client/client.ts";
-import { parseHostedPath, type ObjectPath, formatHostedPath, objectApiPath } from "../paths.ts";
-import { readContainerStatuses, isRunning, podName, listWorkloadPods, readTemplateSpec } from "../pods.ts";
 import {
-  chooseRestartMethod,
+  chooseRestart,
   findUnrestartable,
-  type RestartMethod,
-  type WorkloadState,
-} from "./restart-method.ts";
-import { deletePods, restartContainers } from "./restart-pods.ts";
-import { readRolloutStatus, readSchedulingFailure, restoreStrategy, rollOut } from "./rollout.ts";
-import type { WorkloadRestart } from "./workload-restart.ts";
+  hasOnlyUnrestartable,
+  isBudgeted,
+} from "../../../core/policy/restart/choose-restart.ts";
+import { describeRollout, findSchedulingFailure } from "../../../core/policy/restart/restart-progress.ts";
+import type { RestartRequest } from "../../../engine/ports/cluster-api.ts";
+import type { KubeRequestOptions, KubeClient } from "../client/client.ts";
+import { parseHostedPath, type ObjectPath, formatHostedPath } from "../paths.ts";
+import { oldestStart } from "../resources/pods.ts";
+import { listSelectedPods, readController, toWorkloadName } from "../resources/workloads.ts";
+import { mayChangePods, readWorkloadState } from "./read-state.ts";
+import { refusalReasons, restartWorkload, toRequirements } from "./restart-workload.ts";
+import { restoreStrategy } from "./rollout.ts";
 
 /** A process that loads certificates, and the Kubernetes workload whose pods run it. One workload can run several such processes. */
 export interface WorkloadConsumer {
@@ -34,26 +38,27 @@ export interface WorkloadsOptions {
   readonly pollMs?: number;
 }
 
-const workloadGone: Reason = "its workload no longer exists";
+interface Hosted {
+  readonly path: ObjectPath;
+  readonly controller: Controller | null;
+  readonly pods: readonly Pod[];
+}
 
 export function openWorkloads(options: WorkloadsOptions): NodeProcesses {
   const { client, consumers, now } = options;
-  const read = (consumer: string, requestOptions: KubeRequestOptions = {}): Promise<WorkloadState> => {
+  const read = (consumer: string, requestOptions: KubeRequestOptions = {}): Promise<Hosted> => {
     const path = parseHostedPath(consumers.find(({ name }) => name === consumer)?.manifest ?? "");
     if (path === null) throw new TypeError(`unknown consumer ${consumer}`);
     return query(consumer, async () => {
-      const [object, pods] = await Promise.all([
-        client.get(objectApiPath(path), requestOptions),
-        listWorkloadPods(client, path, requestOptions),
-      ]);
-      return { path, object: object ?? {}, pods };
+      const controller = await readController(client, toWorkloadName(path), requestOptions);
+      return { path, controller, pods: await listSelectedPods(client, controller, requestOptions) };
     });
   };
   return {
     restartsAutomatically: () => false,
     observe: async (consumer, requestOptions) => {
       const state = await read(consumer, requestOptions);
-      const isOff = state.pods.length === 0 && objectOrEmpty(state.object["spec"])["replicas"] === 0;
+      const isOff = state.pods.length === 0 && state.controller?.isScaledDown === true;
       return {
         consumer,
         through: describeWorkload(state.path),
@@ -63,18 +68,16 @@ export function openWorkloads(options: WorkloadsOptions): NodeProcesses {
     },
     startability: async (consumer) => {
       const state = await read(consumer);
-      return query(consumer, () => checkRestart(client, consumer, state));
+      return query(consumer, () => checkRestart(options, consumer, state));
     },
     stop: async (consumer) => {
       throw new TypeError(`${consumer} is restarted, never stopped`);
     },
-    revive: async (consumer, wanted) =>
-      restartWorkload(options, await read(consumer), { ...wanted, consumer }),
+    revive: async (consumer, wanted) => revive(options, await read(consumer), { ...wanted, consumer }),
     describeWait: async (consumer, requestOptions) => {
-      const { path, object, pods } = await read(consumer, requestOptions);
-      if (!("spec" in object)) return workloadGone;
-      const status = readRolloutStatus(path, object);
-      if (status !== null) return pods.map(readSchedulingFailure).find((message) => message !== "") ?? status;
+      const { controller, pods } = await read(consumer, requestOptions);
+      const status = describeRollout(controller);
+      if (status !== null) return findSchedulingFailure(pods) ?? status;
       return pods.some((pod) => terminatesSoon(pod, now()))
         ? ("an old pod is still terminating" satisfies Reason)
         : null;
@@ -83,7 +86,10 @@ export function openWorkloads(options: WorkloadsOptions): NodeProcesses {
       const restored: string[] = [];
       for (const { name, manifest } of consumers) {
         const path = parseHostedPath(manifest);
-        if (path?.kind === "deployments" && (await query(name, () => restoreStrategy(client, path))))
+        if (
+          path?.kind === "deployments" &&
+          (await query(name, () => restoreStrategy(client, toWorkloadName(path))))
+        )
           restored.push(manifest);
       }
       return restored;
@@ -108,103 +114,89 @@ async function query<T>(consumer: string, request: () => Promise<T>): Promise<T>
  * Describes a pod as a process instance. A container restart makes it a new instance, because the container has reloaded its
  * files.
  */
-function toInstance(pod: Json, consumer: string, state: WorkloadState): ProcessInstance {
-  const all = readContainerStatuses(pod["status"]);
-  const restarts = all.reduce((sum, { restartCount }) => sum + Number(restartCount ?? 0), 0);
+function toInstance(pod: Pod, consumer: string, state: Hosted): ProcessInstance {
+  const all = pod.containers.filter(({ role }) => role === "main");
+  const restarts = all.reduce((sum, one) => sum + one.restarts, 0);
   // Ignore an etcd that is never restarted: its start time is unrelated to that of the pod's other containers.
   const ignored = isReloadOnly(consumer, state) ? new Set() : findUnrestartable(state);
-  const containers = all.filter(({ name }) => !ignored.has(stringOrEmpty(name)));
-  const starts = containers
-    .map((status) =>
-      Date.parse(stringOrEmpty(objectOrEmpty(objectOrEmpty(status["state"])["running"])["startedAt"])),
-    )
-    .filter((at) => !Number.isNaN(at));
+  const containers = all.filter(({ name }) => !ignored.has(name));
   // The replacement of a StatefulSet's pod has the same name.
-  const uid =
-    state.path.kind === "statefulsets" ? `/${stringOrEmpty(objectOrEmpty(pod["metadata"])["uid"])}` : "";
+  const uid = state.path.kind === "statefulsets" ? `/${pod.uid}` : "";
   return {
-    id: `${podName(pod)}${uid}@${restarts}`,
+    id: `${pod.name}${uid}@${restarts}`,
     state: isRunning(pod) ? "running" : "exited",
-    startedAt: starts.length === 0 ? null : Math.min(...starts),
-    image: stringOrEmpty(containers[0]?.["image"]) || null,
+    startedAt: oldestStart(containers),
+    image: containers[0]?.reportedImage || null,
     pid: null,
   };
 }
 
 /** Checks whether the consumer is an etcd that would lose its data in any kind of restart. */
-function isReloadOnly(consumer: string, state: WorkloadState): boolean {
-  const unrestartable = findUnrestartable(state);
-  const containers = arrayOrEmpty(readTemplateSpec(state.object)["containers"]).map(objectOrEmpty);
-  const isAlone = containers.every(({ name }) => unrestartable.has(stringOrEmpty(name)));
-  return unrestartable.size > 0 && (consumer === "etcd" || isAlone);
+function isReloadOnly(consumer: string, state: Hosted): boolean {
+  return consumer === "etcd" ? findUnrestartable(state).size > 0 : hasOnlyUnrestartable(state);
 }
+
+/** The profile names the workload, which approves the loss of its emptyDir volumes. Those of etcd are always kept. */
+function toRequest({ path }: Hosted, markedAt: number): RestartRequest {
+  return {
+    workload: { ...toWorkloadName(path), hasEmptyDir: true },
+    pods: null,
+    markedAt,
+    isControlPlane: true,
+  };
+}
+
+const podVerbs = { eviction: "evict", deletion: "delete", "in-place": "patch" } as const;
 
 async function checkRestart(
-  client: KubeClient,
+  { client, now }: WorkloadsOptions,
   consumer: string,
-  state: WorkloadState,
+  hosted: Hosted,
 ): Promise<Startability> {
-  if (isReloadOnly(consumer, state)) return { state: "reload-only" };
-  const method = await chooseRestartMethod(client, state);
-  const { namespace, kind, name } = state.path;
-  const pods = { group: "", resource: "pods", namespace };
-  const needed: Readonly<Record<RestartMethod, Access>> = {
-    rollout: { verb: "patch", group: "apps", resource: kind, namespace, name },
-    "delete-pods": { ...pods, verb: "delete" },
-    "in-place": { ...pods, verb: "patch" },
-  };
-  if (!(await client.isAllowed(needed[method])))
-    return { state: "cannot", why: method === "rollout" ? "forbidden" : "pods-forbidden" };
-  if (method !== "rollout") return { state: "can", method };
-  return objectOrEmpty(state.object["spec"])["paused"] === true
-    ? { state: "cannot", why: "paused" }
-    : { state: "can" };
+  if (isReloadOnly(consumer, hosted)) return { state: "reload-only" };
+  if (hosted.controller === null) return { state: "can" };
+  const { namespace, kind: resource, name } = hosted.path;
+  const request = toRequest(hosted, now());
+  const state = await readWorkloadState(client, request, hosted.controller);
+  const choice = chooseRestart(state, toRequirements(request));
+  if ("refusal" in choice) throw restartFailure(consumer, hosted, refusalReasons[choice.refusal]);
+  const { method } = choice;
+  // The health check of a control plane waits for a complete rollout.
+  if (hosted.controller.isPaused && method !== "in-place") return { state: "cannot", why: "paused" };
+  const can = { state: "can", ...(state.hasBudget && { hasBudget: true as const }) } as const;
+  if (method === "rollout" || method === "handover") {
+    const isAllowed = await client.isAllowed({ verb: "patch", group: "apps", resource, namespace, name });
+    return isAllowed ? can : { state: "cannot", why: "forbidden" };
+  }
+  const verbs = new Set([podVerbs[method]]);
+  if (isBudgeted(state, toRequirements(request))) verbs.add("evict");
+  for (const verb of verbs)
+    if (!(await mayChangePods(client, namespace, verb))) return { state: "cannot", why: "pods-forbidden" };
+  return { ...can, method: method === "in-place" ? method : "delete-pods" };
 }
 
-const methods: Readonly<Record<RestartMethod, (restart: WorkloadRestart) => Promise<void>>> = {
-  rollout: rollOut,
-  "delete-pods": deletePods,
-  "in-place": restartContainers,
-};
-
-/**
- * Restarts a workload. The method is chosen from its current state, never from a plan, so that resume and rollback also protect
- * the data.
- */
-async function restartWorkload(
+async function revive(
   { client, timer, now, pollMs = 250 }: WorkloadsOptions,
-  state: WorkloadState,
+  hosted: Hosted,
   { consumer, timeoutSeconds, signal }: ReviveOptions & { readonly consumer: string },
 ): Promise<void> {
-  const failure = (reason: ReasonOrText): AppError =>
-    new AppError("bounce-failed", {
-      consumer,
-      stage: "return",
-      where: describeWorkload(state.path),
-      reason,
-      workload: formatHostedPath(state.path),
-    });
-  if (!("spec" in state.object)) throw failure(workloadGone);
-  if (isReloadOnly(consumer, state))
-    throw failure("a restart would delete its data, which is not on a volume" satisfies Reason);
-  const annotations = { "kubectl.kubernetes.io/restartedAt": new Date(now()).toISOString() };
-  signal?.throwIfAborted();
-  try {
-    const restart = methods[await chooseRestartMethod(client, state)];
-    await restart({
-      client,
-      timer,
-      pollMs,
-      state,
-      annotations,
-      timeoutMs: timeoutSeconds * 1000,
-      signal,
-      failure,
-    });
-  } catch (error) {
-    if (isAppError(error, "api-refused")) throw failure(toFailureReason(error));
-    throw error;
-  }
+  const reason = isReloadOnly(consumer, hosted)
+    ? refusalReasons["data-in-container"]
+    : await restartWorkload(
+        { client, timer, pollMs, signal, timeoutMs: timeoutSeconds * 1000 },
+        toRequest(hosted, now()),
+      );
+  if (reason !== null) throw restartFailure(consumer, hosted, reason);
+}
+
+function restartFailure(consumer: string, { path }: Hosted, reason: ReasonOrText): AppError {
+  return new AppError("bounce-failed", {
+    consumer,
+    stage: "return",
+    where: describeWorkload(path),
+    reason,
+    workload: formatHostedPath(path),
+  });
 }
 
 /** A pod with a longer grace period is not waited for. */
@@ -214,7 +206,6 @@ const maxTerminationMs = 60_000;
  * Checks whether a deleted pod will be killed soon, by its `deletionTimestamp`. It keeps using its old certificates until then.
  * A pod that is long overdue is not waited for, because a pod on an offline node stays Terminating until the node returns.
  */
-function terminatesSoon({ metadata }: Json, now: number): boolean {
-  const killedAt = Date.parse(stringOrEmpty(objectOrEmpty(metadata)["deletionTimestamp"]));
-  return Math.abs(killedAt - now) < maxTerminationMs;
+function terminatesSoon({ deletedAt }: Pod, now: number): boolean {
+  return deletedAt !== null && Math.abs(deletedAt - now) < maxTerminationMs;
 }

@@ -1,11 +1,19 @@
 // Step kind `restart-workload`: replaces pods that hold an outdated certificate in memory.
-import { groupByRestartOrder } from "../../../core/model/ca-copies.ts";
+import type { Workload } from "../../../core/model/cluster/workload.ts";
+import { distinct } from "../../../core/model/distinct.ts";
+import { isComposedReason, makeReason, type ReasonOrText } from "../../../core/model/reason.ts";
 import type { RestartWorkloadStep } from "../../../core/model/stage.ts";
-import { mapInParallel, splitIntoBatches } from "../../run/batches.ts";
-import { checkSignal, type RunContext, currentRunView } from "../../run/run-context.ts";
-import { currentStage } from "../../stages/stage-context.ts";
+import { findCurrentPods } from "../../../core/policy/restart/owned-pods.ts";
+import {
+  mayBeReplicas,
+  orderRestarts,
+  type RestartUnit,
+} from "../../../core/policy/restart/restart-order.ts";
 import { updateCopies } from "../../journal/update-copies.ts";
+import { mapInParallel } from "../../run/batches.ts";
+import { checkSignal, type RunContext, currentRunView } from "../../run/run-context.ts";
 import type { PreparedUndo, StepHandler } from "../step-handler.ts";
+import { currentApi } from "./current-api.ts";
 
 export const restartWorkload: StepHandler<RestartWorkloadStep> = {
   changesLive: true,
@@ -14,44 +22,61 @@ export const restartWorkload: StepHandler<RestartWorkloadStep> = {
   prepareUndo,
 };
 
-const atOnce = 8;
-
-/** Single pods restart one after the other, because they can be the replicas of an operator. */
-function inOrder(steps: readonly RestartWorkloadStep[]): readonly (readonly RestartWorkloadStep[])[] {
-  return groupByRestartOrder(steps).flatMap((group) => [
-    ...splitIntoBatches(
-      group.filter(({ workload }) => workload.kind !== "pod"),
-      atOnce,
-    ),
-    ...group.filter(({ workload }) => workload.kind === "pod").map((step) => [step]),
-  ]);
-}
-
 async function restartAll(context: RunContext, steps: readonly RestartWorkloadStep[]): Promise<void> {
-  const { ports, journal, lock, emit: tell } = context;
+  const { ports, journal, lock } = context;
   const isDone = (id: string): boolean => currentRunView(context).steps.get(id)?.proof != null;
   const due = steps.filter(
     ({ id, isUnconditional, after }) => !isDone(id) && (isUnconditional || after.some(isDone)),
   );
-  for (const batch of inOrder(due)) {
+  const restart = createRestarter(context);
+  for (const batch of orderRestarts(due)) {
     checkSignal(context);
-    await journal.append(...batch.map(({ id }) => ({ type: "intent", step: id }) as const));
+    await journal.append(
+      ...batch.flatMap(({ items }) => items).map(({ id }) => ({ type: "intent", step: id }) as const),
+    );
     await updateCopies(context);
     await ports.failpoints.hit("workload.before-restart");
     await lock.fence();
-    await mapInParallel(batch, async ({ id, workload, pods, markedAt }) => {
-      tell({ type: "workload", workload, state: "restarting" });
-      const reason = await currentStage(context).api.restart({ workload, pods, markedAt });
+    await mapInParallel(batch, async (unit) => {
+      const reason = await restart(unit);
       await ports.failpoints.hit("workload.after-restart");
-      if (reason === null) await journal.append({ type: "proof", step: id, sha256: "ready" });
-      else await journal.append({ type: "left", step: id, reason: String(reason) });
-      tell({
-        type: "workload",
-        workload,
-        ...(reason === null ? { state: "ready" } : { state: "not-ready", reason }),
-      });
+      const result =
+        reason === null
+          ? ({ type: "proof", sha256: "ready" } as const)
+          : ({ type: "left", reason: String(reason) } as const);
+      await journal.append(...unit.items.map(({ id }) => ({ ...result, step: id })));
     });
   }
+}
+
+/** Returns a function that restarts a unit and reports it. After an operator's pod has not come back, its other pods keep running. */
+function createRestarter(
+  context: RunContext,
+): (unit: RestartUnit<RestartWorkloadStep>) => Promise<ReasonOrText | null> {
+  const down: Workload[] = [];
+  return async ({ workload, items }) => {
+    let reason: ReasonOrText | null;
+    if (down.some((other) => mayBeReplicas(other, workload))) {
+      reason = makeReason("pod {} was left running because another pod is not Ready", workload.name);
+    } else {
+      for (const step of items)
+        context.emit({ type: "workload", workload: step.workload, state: "restarting" });
+      reason = await currentApi(context).restart({
+        workload,
+        pods: distinct(items.flatMap(({ pods }) => pods)),
+        markedAt: Math.max(...items.map(({ markedAt }) => markedAt)),
+        skippedNodes: items[0]?.skippedNodes,
+      });
+      // The budget may be waiting for an unready pod that comes later.
+      const isBlocked =
+        isComposedReason(reason) && reason.id === "a disruption budget forbids evicting pod {}";
+      if (reason !== null && !isBlocked) down.push(workload);
+    }
+    const result =
+      reason === null ? ({ state: "ready" } as const) : ({ state: "not-ready", reason } as const);
+    for (const step of items) context.emit({ type: "workload", workload: step.workload, ...result });
+    return reason;
+  };
 }
 
 /**
@@ -63,36 +88,60 @@ async function prepareUndo(
   context: RunContext,
   steps: readonly RestartWorkloadStep[],
 ): Promise<PreparedUndo> {
-  const { ports, journal, lock, emit: tell } = context;
   const { steps: records } = currentRunView(context);
   const begun = steps.filter(
     ({ id, after }) =>
       after.length > 0 && records.get(id)?.intent === true && records.get(id)?.undone !== true,
   );
-  const afterwards = async (): Promise<void> => {
-    for (const batch of inOrder(begun)) {
-      checkSignal(context);
-      await lock.fence();
-      await mapInParallel(batch, async ({ id, workload, restoredUntil }) => {
-        const markedAt = ports.clock.now();
-        if (restoredUntil > markedAt) {
-          tell({ type: "workload", workload, state: "restarting" });
-          const reason = await currentStage(context).api.restart({ workload, pods: null, markedAt });
-          tell({
-            type: "workload",
-            workload,
-            ...(reason === null ? { state: "ready" } : { state: "not-ready", reason }),
-          });
-        }
-        await journal.append({ type: "undone", step: id, sha256: "restarted" });
-      });
-    }
-  };
   return {
     restored: [],
     leftAlone: [],
     run: async () => {},
-    afterRestore: afterwards,
+    afterRestore: () => restartRestored(context, begun),
     discard: async () => {},
   };
+}
+
+async function restartRestored(context: RunContext, steps: readonly RestartWorkloadStep[]): Promise<void> {
+  const { ports, journal, lock } = context;
+  const markUndone = async (done: readonly RestartWorkloadStep[]): Promise<void> => {
+    for (const { id } of done) await journal.append({ type: "undone", step: id, sha256: "restarted" });
+  };
+  const now = ports.clock.now();
+  await markUndone(steps.filter(({ restoredUntil }) => restoredUntil <= now));
+  const due = await toUndoSteps(
+    context,
+    steps.filter(({ restoredUntil }) => restoredUntil > now),
+  );
+  const restart = createRestarter(context);
+  for (const batch of orderRestarts(due)) {
+    checkSignal(context);
+    await lock.fence();
+    await mapInParallel(batch, async (unit) => {
+      await restart(unit);
+      await markUndone(unit.items);
+    });
+  }
+}
+
+/** Journals the pods that a rollback restarts, so that a repeated rollback sends the same requests. */
+async function toUndoSteps(
+  context: RunContext,
+  steps: readonly RestartWorkloadStep[],
+): Promise<readonly RestartWorkloadStep[]> {
+  const recorded = (id: string): readonly string[] | null =>
+    currentRunView(context).steps.get(id)?.instances ?? null;
+  const unrecorded = steps.filter(({ id }) => recorded(id) === null);
+  if (unrecorded.length > 0) {
+    const { pods } = await currentApi(context).listPods();
+    await context.journal.append(
+      ...unrecorded.map(({ id, workload, pods: old }) => {
+        const current = findCurrentPods(workload, pods);
+        // The replacement of an evicted pod is still waited for.
+        return { type: "bounce-begun", step: id, instances: current.length > 0 ? current : old } as const;
+      }),
+    );
+  }
+  // The mark only has to differ from that of the first restart.
+  return steps.map((step) => ({ ...step, pods: recorded(step.id) ?? [], markedAt: step.markedAt + 1 }));
 }

@@ -153,13 +153,16 @@ async function reload(
     };
     await context.ports.failpoints.hit("repair.before-restart");
     await context.lock.fence();
-    const reason = await api.restartBackend({
-      ...listRoutes(context, step),
+    const reason = await api.restart({
       workload,
       pods,
-      keepsReadyPod: step.keepsReadyPod === true,
-      onStart,
-      signal: context.signal,
+      markedAt: context.ports.clock.now(),
+      backend: {
+        ...listRoutes(context, step),
+        keepsReadyPod: step.keepsReadyPod === true,
+        onStart,
+        signal: context.signal,
+      },
     });
     if (reason !== null) return makeReason("{} failed to restart: {}", name, reason);
     await context.ports.failpoints.hit("repair.after-restart");

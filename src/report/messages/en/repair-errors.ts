@@ -9,6 +9,7 @@ import { messageForCode } from "../../message-for-code.ts";
 import { formatDate } from "../../time.ts";
 import type { ErrorMessages, MessagesOf, Texts } from "../types.ts";
 import { inClusterTerms as terms } from "./in-cluster-terms.ts";
+import { restartRisks } from "./restart-risks.ts";
 
 function webhooks(callers: readonly CallerRef[]): string {
   return terms.list([...new Set(callers.map(terms.caller))]);
@@ -41,6 +42,13 @@ const refusals: MessagesOf<RepairRefusal> = {
     `the certificate is not valid before ${formatDate(notBefore)}, which indicates a wrong clock`,
   "bare-pod": ({ workload }) =>
     `${formatWorkload(workload)} has to be restarted, but no Deployment, DaemonSet or StatefulSet would recreate it`,
+  "needs-naming": ({ workloads }) =>
+    workloads
+      .map(
+        ({ workload, reason }) =>
+          `${formatWorkload(workload)} may need a restart, but ${restartRisks[reason]}`,
+      )
+      .join("; "),
   "blocks-itself": (p) =>
     p.webhooks.every(({ object }) => formatRepairTarget(p.target) === `webhook/${object.name}`)
       ? `the webhook would reject the requests of its own repair while it cannot be called, now or during its restart (${webhooks(p.webhooks)})`
@@ -96,6 +104,8 @@ export const repairActions = {
   "repair-use-controller": "run the pod in a Deployment. To show its definition",
   "repair-suspension":
     "Perennial can suspend the webhook during the repair: it sets failurePolicy to Ignore, so matching requests are admitted without the webhook, and restores it afterwards, or with resume or rollback after a crash",
+  "repair-name-workloads": "if that is acceptable, allow the restart",
+  "repair-review-workload": "review the workload and its volumes first",
   "repair-suspend": "to allow the suspension",
   "repair-other-first": "repair that webhook first",
   "repair-then-verify": "then verify the result",

@@ -79,8 +79,7 @@ export const repair = {
       `${secret} does not contain the certificate that ${backend} serves, but appears to be its source. Make sure that it has no other purpose, because its certificate and key are replaced.`,
     adoptedCa: (p: Readonly<Record<"subject" | "fingerprint" | "secret" | "backend", string>>) =>
       `this plan adds ${p.subject} (SHA-256 fingerprint ${p.fingerprint}) to the caBundle. No caller of ${p.backend} trusted this certificate before, and Perennial did not create it, but found it in ${p.secret}. Anyone who can write that Secret then controls this webhook or API. Make sure that the certificate is yours.`,
-    emptyDir: (workloads: string) =>
-      `a restart deletes the contents of the emptyDir volumes of ${workloads}.`,
+    risk: (workload: string, risk: string) => `${workload}: ${risk}.`,
     installer: ({ product, instance }: CertificateOwner) =>
       `${product}${instance === null ? "" : ` (${instance})`} installed this certificate, and may restore the old certificate or caBundle at its next upgrade or sync. Verify the cluster again afterwards.`,
     review:

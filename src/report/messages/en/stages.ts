@@ -2,6 +2,7 @@
 import type { ObjectOwner } from "../../../core/model/api-object.ts";
 import type { CopyStage, StaleCopy, StaleWorkload, Stage } from "../../../core/model/stage.ts";
 import { formatDate } from "../../time.ts";
+import { restartRisks } from "./restart-risks.ts";
 
 const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? "" : "s"}`;
 
@@ -42,12 +43,13 @@ export const stages = {
     loaders: "restart the workloads that load an updated object",
     oldCa: {
       "kube-system": "restart the DaemonSets and Deployments in kube-system that hold the old CA certificate",
-      all: "restart the Deployments, DaemonSets and StatefulSets that hold the old CA certificate",
+      all: "restart the Deployments, DaemonSets, StatefulSets and operators' pods that hold the old CA certificate",
     },
     loopback: (namespace: string) =>
       `restart the API servers in namespace ${namespace} whose in-memory certificate is due for renewal`,
     namedWorkloads: (workloads: string) => `restart ${workloads}`,
-    exceptions: "leave bare pods, Jobs and pods with an emptyDir running, unless --restart names them",
+    exceptions:
+      "leave bare pods, Jobs, storage plugins, OnDelete workloads and pods with data in an emptyDir running, unless --restart names them",
     nothing: "No certificate copy is outdated at present.",
     again: "The Kubernetes API is searched again before any object is updated.",
   },
@@ -74,12 +76,13 @@ export const stages = {
   workloads: {
     restart: "Workloads to restart, within their disruption budgets:",
     "not-selected": "Workloads that keep the old CA certificate until they are restarted:",
-    "needs-naming":
-      "Pods that are restarted only when named with --restart, because they have an emptyDir, the update strategy OnDelete, or no controller that replaces them:",
+    "needs-naming": "Pods that are restarted only when named with --restart:",
     "not-published":
       "Workloads that are not restarted, because their namespace does not have the new CA certificate yet:",
   } satisfies Record<StaleWorkload["verdict"], string>,
   loads: (objects: string) => `loads ${objects}`,
+  risks: restartRisks,
+  replacedBy: (owner: string) => `${owner} replaces it after an eviction`,
   holdsOldCa: "holds the old CA certificate",
   hasOldLoopback: "its in-memory certificate is due for renewal",
   named: "named with --restart",

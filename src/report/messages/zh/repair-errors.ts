@@ -10,6 +10,7 @@ import { formatDateIso } from "../../time.ts";
 import type { repairActions as english } from "../en/repair-errors.ts";
 import type { ErrorMessages, MessagesOf } from "../types.ts";
 import { inClusterTerms as terms } from "./in-cluster-terms.ts";
+import { restartRisks } from "./restart-risks.ts";
 
 function webhooks(callers: readonly CallerRef[]): string {
   return terms.list([...new Set(callers.map(terms.caller))]);
@@ -40,6 +41,10 @@ const refusals: MessagesOf<RepairRefusal> = {
   "clock-behind": ({ notBefore }) => `证书要到 ${formatDateIso(notBefore)} 才生效，说明时钟有误`,
   "bare-pod": ({ workload }) =>
     `需要重启 ${formatWorkload(workload)}，但没有 Deployment、DaemonSet 或 StatefulSet 会重建它`,
+  "needs-naming": ({ workloads }) =>
+    workloads
+      .map(({ workload, reason }) => `可能需要重启 ${formatWorkload(workload)}，但${restartRisks[reason]}`)
+      .join("；"),
   "blocks-itself": (p) =>
     p.webhooks.every(({ object }) => formatRepairTarget(p.target) === `webhook/${object.name}`)
       ? `该 Webhook 无法调用时（当前或重启期间），会拒绝修复它自身所需的请求（${webhooks(p.webhooks)}）`
@@ -86,6 +91,8 @@ export const repairActions: typeof english = {
   "repair-use-controller": "请改用 Deployment 运行该 Pod。查看其定义",
   "repair-suspension":
     "Perennial 可以在修复期间暂停该 Webhook：把 failurePolicy 设为 Ignore，匹配的请求将不经该 Webhook 直接放行；修复后会恢复原设置，进程崩溃时由 resume 或 rollback 恢复",
+  "repair-name-workloads": "如果可以接受，请允许重启",
+  "repair-review-workload": "请先检查该工作负载及其卷",
   "repair-suspend": "如需允许暂停",
   "repair-other-first": "请先修复那个 Webhook",
   "repair-then-verify": "然后验证结果",

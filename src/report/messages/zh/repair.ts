@@ -49,7 +49,7 @@ export const repair: typeof english = {
       `${secret} 中没有 ${backend} 正在使用的证书，但该证书很可能来自这个 Secret。其中的证书和私钥将被替换，请确认它没有其他用途。`,
     adoptedCa: (p) =>
       `此计划会把 ${p.subject}（SHA-256 指纹 ${p.fingerprint}）加入 caBundle。${p.backend} 的调用方此前都不信任该证书；它并非由 Perennial 创建，而是取自 ${p.secret}。此后，任何能写入该 Secret 的人都能控制这个 Webhook 或 API。请确认该证书确实属于你。`,
-    emptyDir: (workloads) => `重启会清空 ${workloads} 的 emptyDir 卷。`,
+    risk: (workload, risk) => `${workload}：${risk}。`,
     installer: ({ product, instance }) =>
       `此证书由 ${product}${instance === null ? " " : `（${instance}）`}安装，下次升级或同步时旧证书或旧 caBundle 可能被写回。届时请再次验证集群。`,
     review: "节点地址由 kubelet 自行上报，请确认每个名称确实属于对应的节点。批准后无法回滚。",

@@ -1,6 +1,7 @@
 // Chinese: the stages of a run in the cluster's API.
 import { formatDateIso } from "../../time.ts";
 import type { stages as english } from "../en/stages.ts";
+import { restartRisks } from "./restart-risks.ts";
 
 const tools = { helm: "Helm release", "argo-cd": "Argo CD 应用", flux: "Flux 资源", operator: "控制器" };
 
@@ -25,11 +26,12 @@ export const stages: typeof english = {
     loaders: "重启加载了已更新对象的工作负载",
     oldCa: {
       "kube-system": "重启 kube-system 中持有旧 CA 证书的 DaemonSet 和 Deployment",
-      all: "重启持有旧 CA 证书的 Deployment、DaemonSet 和 StatefulSet",
+      all: "重启持有旧 CA 证书的 Deployment、DaemonSet、StatefulSet 和 Operator 的 Pod",
     },
     loopback: (namespace) => `重启命名空间 ${namespace} 中内存证书即将或已经过期的 API 服务器`,
     namedWorkloads: (workloads) => `重启 ${workloads}`,
-    exceptions: "不重启裸 Pod、Job 和使用 emptyDir 的 Pod，除非用 --restart 指定",
+    exceptions:
+      "不重启裸 Pod、Job、存储插件、OnDelete 工作负载和在 emptyDir 中存有数据的 Pod，除非用 --restart 指定",
     nothing: "目前没有过时的证书副本。",
     again: "更新任何对象之前，会重新搜索 Kubernetes API。",
   },
@@ -50,11 +52,12 @@ export const stages: typeof english = {
   workloads: {
     restart: "将在干扰预算范围内重启的工作负载：",
     "not-selected": "重启前一直持有旧 CA 证书的工作负载：",
-    "needs-naming":
-      "使用 emptyDir、更新策略为 OnDelete 或没有控制器重建、只有用 --restart 指定后才会重启的 Pod：",
+    "needs-naming": "只有用 --restart 指定后才会重启的 Pod：",
     "not-published": "所在命名空间还没有新 CA 证书、因而不会重启的工作负载：",
   },
   loads: (objects) => `加载 ${objects}`,
+  risks: restartRisks,
+  replacedBy: (owner) => `驱逐后由 ${owner} 重建`,
   holdsOldCa: "持有旧 CA 证书",
   hasOldLoopback: "内存中的证书即将或已经过期",
   named: "由 --restart 指定",

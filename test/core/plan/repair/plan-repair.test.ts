@@ -21,6 +21,7 @@ import {
   policyAddress,
   policyWorkload,
 } from "../../../support/in-cluster-facts.ts";
+import { workloadObject } from "../../../../src/core/model/cluster/workload.ts";
 
 const ca = makeCa();
 const [leaf, expired] = [makeLeaf(ca), makeLeaf(ca, { to: -1 })];
@@ -225,6 +226,21 @@ describe("a repair", () => {
     ["clock-behind", { backends: [makeBackend([makePod(makeLeaf(ca, { from: 2 }))])] }],
   ])("is refused with %s", (code, changes) => {
     expect(attempt(makeWebhookFacts(ca, expired, changes))).toMatchObject({ refusals: [{ code }] });
+  });
+
+  it.each([
+    ["empty-dir", { hasEmptyDir: true }],
+    ["on-delete", { isOnDelete: true }],
+    ["storage-plugin", { isStoragePlugin: true }],
+  ] as const)("restarts a workload with the risk %s only if it is named", (reason, risk) => {
+    const workload = { ...policyWorkload, ...risk };
+    const facts = makeWebhookFacts(ca, expired, {
+      backends: [makeBackend([makePod(expired, { workload })])],
+    });
+    expect(attempt(facts)).toMatchObject({ refusals: [{ code: "needs-naming", workloads: [{ reason }] }] });
+    expect(plan(facts, { namedWorkloads: [workloadObject(workload)] }).steps).toContainEqual(
+      expect.objectContaining({ kind: "reload-backend", workloads: [workload] }),
+    );
   });
 });
 

@@ -1,0 +1,150 @@
+// Chooses how the pods of a workload are restarted. Every operation uses this policy.
+import type { Controller } from "../../model/cluster/controller.ts";
+import type { EtcdContainer, Pod } from "../../model/cluster/pod.ts";
+import { holdsData, type Workload } from "../../model/cluster/workload.ts";
+import { allowsHandover, countStopped } from "./restart-gap.ts";
+
+/** A workload just before its restart. The method is never taken from a plan, so that resume and rollback are safe too. */
+export interface WorkloadState {
+  /** The workload as the operator approved it. */
+  readonly workload: Workload;
+  /** null for a workload of kind `pod`. */
+  readonly controller: Controller | null;
+  /** Its active pods. For an operator's pod, these are all pods of the same owner. */
+  readonly pods: readonly Pod[];
+  /** Those of `pods` that have to be restarted. */
+  readonly stale: readonly Pod[];
+  /** True if a disruption budget may cover a stale pod. */
+  readonly hasBudget: boolean;
+  /** The nodes of its pods that are unreachable or that the operator has excluded. */
+  readonly offlineNodes: readonly string[];
+  /** True if a new pod can only run on the old pod's node. */
+  readonly staysOnNode: boolean;
+  readonly mayDeletePods: boolean;
+  /** Which new pods the API server rejects while no pod of this workload is Ready to serve its webhook. */
+  readonly admits: "no-pods" | "other-pods" | "own-pods";
+}
+
+export interface RestartRequirements {
+  /** Identifies the restart. ms since the epoch. */
+  readonly markedAt: number;
+  /** True if the API server calls the pods, and a handover is permitted. */
+  readonly prefersHandover: boolean;
+  /** True if the restart gives a server the certificate without which it cannot work. */
+  readonly restoresService: boolean;
+}
+
+/**
+ * - `rollout`: change the pod template, as `kubectl rollout restart` does. The controller ignores disruption budgets.
+ * - `eviction`, `deletion`: remove one pod at a time and wait for its replacement.
+ * - `in-place`: restart the containers and keep the pods.
+ * - `handover`: start new pods, and move the API server's connections to them before the old pods stop.
+ */
+export type RestartMethod = "rollout" | "eviction" | "deletion" | "in-place" | "handover";
+
+/**
+ * - `data-in-container`: etcd would lose its data in any kind of restart.
+ * - `data-in-pod`: the pods have data in an emptyDir, which the approved plan did not show.
+ * - `last-webhook-pod`: without the only Ready pod, its own replacement would be rejected.
+ */
+export type RestartRefusal = "data-in-container" | "data-in-pod" | "last-webhook-pod";
+
+export type RestartChoice = { readonly method: RestartMethod } | { readonly refusal: RestartRefusal };
+
+export function chooseRestart(state: WorkloadState, requirements: RestartRequirements): RestartChoice {
+  const { workload, controller, pods, stale, admits } = state;
+  if (hasOnlyUnrestartable(state)) return { refusal: "data-in-container" };
+  if (mustKeepPods(state)) return { method: "in-place" };
+  if (!holdsData(workload) && stale.some((pod) => holdsData(pod.workload))) return { refusal: "data-in-pod" };
+  const stopsReadyPod = stale.some(({ isReady }) => isReady);
+  if (requirements.prefersHandover && stopsReadyPod && controller !== null && allowsHandover(controller))
+    return { method: "handover" };
+  if (admits === "own-pods" && wouldStopAll(state) && countReady(pods) === 1)
+    return { refusal: "last-webhook-pod" };
+  // An operator may also guard its pods with a webhook for evictions.
+  if (controller === null) return { method: "eviction" };
+  if (canRollOut(controller, state, requirements)) return { method: "rollout" };
+  return { method: isBudgeted(state, requirements) ? "eviction" : "deletion" };
+}
+
+/**
+ * Checks whether disruption budgets limit a restart. They do not for a workload that is completely down and needs the restart:
+ * nothing is left to disrupt, and the budget would forbid every eviction forever.
+ */
+export function isBudgeted(
+  { hasBudget, controller, pods }: WorkloadState,
+  { restoresService }: Pick<RestartRequirements, "restoresService">,
+): boolean {
+  const isDown = ({ isReady, containers }: Pod): boolean =>
+    !isReady && (restoresService || containers.some((one) => one.isCrashLooping));
+  return hasBudget && (controller === null || !pods.every(isDown));
+}
+
+function canRollOut(
+  controller: Controller,
+  state: WorkloadState,
+  requirements: RestartRequirements,
+): boolean {
+  const { workload, isPaused, partition, template, replicas } = controller;
+  const { pods, stale, offlineNodes, admits, mayDeletePods } = state;
+  if (workload.isOnDelete || isPaused || partition > 0) return false;
+  // These controllers wait forever for the pod of an offline node.
+  if (workload.kind !== "deployment" && offlineNodes.length > 0) return false;
+  // Removing pods next to a rollout that an earlier attempt has started would stop two at once.
+  if (template.restartedAt === requirements.markedAt) return true;
+  if (pods.length === 0 || countStopped(controller) === 0) return true;
+  // A rolling update waits forever for a pod that is not Ready.
+  if (workload.kind === "statefulset" && countReady(pods) < pods.length) return false;
+  if (admits !== "no-pods" && wouldStopAll(state) && countReady(pods) > 1) return false;
+  // A rollout would also stop the pods that are already replaced.
+  if (stale.length < replicas && mayDeletePods) return false;
+  return !isBudgeted(state, requirements);
+}
+
+/** Checks whether a rollout, or the eviction of a single pod, can leave the workload without a Ready pod. */
+export function wouldStopAll({
+  controller,
+  pods,
+  stale,
+}: Pick<WorkloadState, "controller" | "pods" | "stale">): boolean {
+  return countReady(stale) > 0 && (controller === null ? 1 : countStopped(controller)) >= countReady(pods);
+}
+
+export function countReady(pods: readonly Pod[]): number {
+  return pods.filter(({ isReady, isActive }) => isReady && isActive).length;
+}
+
+function mustKeepPods(state: WorkloadState): boolean {
+  const { workload, pods, staysOnNode } = state;
+  if (workload.kind === "pod" && workload.owner === undefined) return true;
+  const etcd = findEtcd(state);
+  if (etcd.some(({ lifetime }) => (lifetime === "node" ? !staysOnNode : lifetime !== "persistent")))
+    return true;
+  // A StatefulSet recreates a pod only when the lower ordinals are Ready, and an etcd member is Ready only with a quorum.
+  return workload.kind === "statefulset" && etcd.length > 0 && pods.length - countReady(pods) > 1;
+}
+
+type Members = Pick<WorkloadState, "controller" | "pods">;
+
+/** Finds the etcd containers in the template and in the pods, which may have been created from an older template. */
+export function findEtcd({ controller, pods }: Members): readonly EtcdContainer[] {
+  return [
+    ...(controller?.template.etcd ?? []),
+    ...pods.flatMap(({ etcd, isActive }) => (isActive ? etcd : [])),
+  ];
+}
+
+/** Returns the etcd containers that must never be restarted, because their data is not on a volume. */
+export function findUnrestartable(members: Members): ReadonlySet<string> {
+  return new Set(findEtcd(members).flatMap(({ name, lifetime }) => (lifetime === "container" ? [name] : [])));
+}
+
+export function hasOnlyUnrestartable(members: Members): boolean {
+  const unrestartable = findUnrestartable(members);
+  const names =
+    members.controller?.containerNames ??
+    members.pods.flatMap(({ containers }) =>
+      containers.flatMap(({ name, role }) => (role === "main" ? name : [])),
+    );
+  return unrestartable.size > 0 && names.every((name) => unrestartable.has(name));
+}

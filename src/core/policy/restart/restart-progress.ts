@@ -1,0 +1,72 @@
+// Decides what a restart still waits for, and how long it may wait.
+import type { Controller } from "../../model/cluster/controller.ts";
+import type { Pod } from "../../model/cluster/pod.ts";
+import { makeReason, type ReasonOrText } from "../../model/reason.ts";
+import type { WorkloadState } from "./choose-restart.ts";
+
+/** Returns what a rollout still waits for, or null when it is complete (kubectl pkg/polymorphichelpers/rollout_status.go). */
+export function describeRollout(controller: Controller | null): ReasonOrText | null {
+  if (controller === null) return "its workload no longer exists";
+  const { workload, replicas, partition, status } = controller;
+  if (!status.isObserved) return "its controller has not started the rollout";
+  if (status.stalled !== null) return status.stalled;
+  const toUpdate = workload.isOnDelete ? 0 : replicas - partition;
+  if (status.updated < toUpdate) return makeReason("{} of {} pods are updated", status.updated, toUpdate);
+  const old = workload.kind === "deployment" ? status.total - status.updated : 0;
+  if (old > 0) return makeReason("{} old pods are still running", old);
+  return status.available < replicas
+    ? makeReason("{} of {} pods are Ready", status.available, replicas)
+    : null;
+}
+
+/** Checks whether the controller is still stopping pods for another restart, such as that of a run which is being rolled back. */
+export function hasEarlierRollout({ controller, offlineNodes }: WorkloadState, markedAt: number): boolean {
+  if (controller === null || offlineNodes.length > 0) return false;
+  const { workload, template, isPaused, status, replicas, partition } = controller;
+  if (template.restartedAt === null || template.restartedAt === markedAt) return false;
+  return !workload.isOnDelete && !isPaused && status.updated < replicas - partition;
+}
+
+export function findSchedulingFailure(pods: readonly Pod[]): string | undefined {
+  return pods.find(({ schedulingFailure }) => schedulingFailure !== "")?.schedulingFailure;
+}
+
+/** The kubelet's longest back-off. A crash-looping container then loads the new files without being replaced. */
+const backOffSeconds = 300;
+
+/** Returns the time that a workload's own settings allow for stopping one pod and starting another. */
+export function replacementSeconds({ controller, pods, hasBudget }: WorkloadState): number {
+  const specs = controller === null ? pods : [controller.template, ...pods];
+  const awaitsBackOff =
+    hasBudget && pods.some(({ containers }) => containers.some((one) => one.isCrashLooping));
+  return (
+    Math.max(0, ...specs.map(({ graceSeconds, startupSeconds }) => graceSeconds + startupSeconds)) +
+    (controller?.minReadySeconds ?? 0) +
+    (awaitsBackOff ? backOffSeconds : 0)
+  );
+}
+
+/**
+ * Returns how long the current pods may go without progress. One that starts without a sign of failure gets the progress
+ * deadline, which is ten minutes by default and can be unlimited.
+ */
+export function patienceSeconds(controller: Controller | null, pods: readonly Pod[]): number {
+  const deadline = Math.min(controller?.progressDeadlineSeconds ?? 600, 3600);
+  const allowed = (pod: Pod): number => {
+    if (pod.deletedAt !== null) return pod.graceSeconds;
+    return isStarting(pod) ? Math.max(deadline, pod.startupSeconds) : 0;
+  };
+  return Math.max(0, ...pods.map(allowed));
+}
+
+function isStarting({ isActive, isReady, containers }: Pod): boolean {
+  return (
+    isActive &&
+    !isReady &&
+    containers.length > 0 &&
+    containers.every(
+      ({ restarts, waitingReason }) =>
+        restarts === 0 && ["", "ContainerCreating", "PodInitializing"].includes(waitingReason),
+    )
+  );
+}

@@ -1,0 +1,105 @@
+// Restarts containers without deleting their pods, so that emptyDir volumes are preserved. Setting a container's `image` to another
+// name of the same image makes the kubelet restart it, and needs no shell in the image.
+import type { Pod, PodContainer } from "../../../core/model/cluster/pod.ts";
+import { makeReason, ReasonError } from "../../../core/model/reason.ts";
+import type { Json } from "../../../core/model/untrusted-json.ts";
+import { findUnrestartable } from "../../../core/policy/restart/choose-restart.ts";
+import { podPath, readPod } from "../resources/pods.ts";
+import { awaitEviction, restartInTurn } from "./replace-pods.ts";
+import { restartAnnotations, waitUntil, type WorkloadRestart } from "./workload-restart.ts";
+
+/** The kubelet syncs a pod whose annotations change, and refreshes its Secret volumes a moment later. */
+const volumeRefreshMs = 3000;
+
+/** Records a restart in the write that causes it, because the pod keeps its UID: `MARKED_AT NAME,RESTARTS,IMAGE ...`. */
+const restartMark = "perennial/restarted-containers";
+
+type Previous = Pick<PodContainer, "name" | "restarts" | "image">;
+
+export async function restartInPlace(restart: WorkloadRestart): Promise<void> {
+  const { client, timer, state, request, signal } = restart;
+  // The kubelet's periodic sync can take a minute and a half.
+  for (const pod of state.stale)
+    await client.patch(podPath(pod), { metadata: { annotations: restartAnnotations(request) } });
+  await timer.sleep(volumeRefreshMs, signal);
+  signal?.throwIfAborted();
+  await restartInTurn(restart, async (stale) => {
+    const previous = readMark(stale, request.markedAt) ?? (await changeImages(restart, stale));
+    await awaitContainers(restart, stale, previous);
+  });
+}
+
+function readMark({ marks }: Pod, markedAt: number): readonly Previous[] | null {
+  const [at, ...entries] = (marks[restartMark] ?? "").split(" ");
+  if (at !== String(markedAt)) return null;
+  return entries.map((entry) => {
+    const [name = "", restarts, image = ""] = entry.split(",");
+    return { name, restarts: Number(restarts), image };
+  });
+}
+
+/** Returns the containers that will restart. One that has never started is skipped: it will read the current Secrets. */
+async function changeImages(restart: WorkloadRestart, stale: Pod): Promise<readonly Previous[]> {
+  const { client, state, request } = restart;
+  if (restart.isBudgeted) await awaitEviction(restart, stale, { dryRun: true });
+  const pod = await readPod(client, stale);
+  if (pod?.uid !== stale.uid) return [];
+  const unrestartable = findUnrestartable(state);
+  const containers = pod.containers.filter(
+    ({ name, role, imageId }) => role !== "init" && imageId !== "" && !unrestartable.has(name),
+  );
+  if (containers.length === 0) return [];
+  const value = [
+    request.markedAt,
+    ...containers.map(({ name, restarts, image }) => `${name},${restarts},${image}`),
+  ].join(" ");
+  await client.patch(podPath(pod), [
+    { op: "add", path: `/metadata/annotations/${restartMark.replace("/", "~1")}`, value },
+    ...containers.flatMap((one) => setImage(one, chooseOtherName(one.image, one.imageId))),
+  ]);
+  return containers;
+}
+
+/** Waiting reasons that mean the container runtime cannot use the new image name. */
+const imageFailure = /Image|CreateContainerError|RegistryUnavailable/;
+
+async function awaitContainers(
+  restart: WorkloadRestart,
+  stale: Pod,
+  previous: readonly Previous[],
+): Promise<void> {
+  const { client } = restart;
+  const reverted = new Set<string>();
+  const isRestarted = await waitUntil(restart, async () => {
+    const pod = await readPod(client, stale);
+    if (pod?.uid !== stale.uid) return true;
+    const pending = previous
+      .map((before) => ({ before, now: pod.containers.find(({ name }) => name === before.name) }))
+      .filter(({ before, now }) => (now?.restarts ?? 0) <= before.restarts);
+    for (const { before, now } of pending) {
+      if (now === undefined || !imageFailure.test(now.waitingReason) || reverted.has(now.name)) continue;
+      // The old container has already stopped, so restoring the previous image name also starts a new container.
+      await client.patch(podPath(pod), setImage(now, before.image));
+      reverted.add(now.name);
+    }
+    return pending.length === 0;
+  });
+  if (!isRestarted) throw new ReasonError(makeReason("the containers of pod {} did not restart", stale.name));
+}
+
+function setImage({ role, index, image }: PodContainer, value: string): readonly Json[] {
+  const path = `/spec/${role === "main" ? "containers" : "initContainers"}/${index}/image`;
+  return [
+    { op: "test", path, value: image },
+    { op: "replace", path, value },
+  ];
+}
+
+/**
+ * Returns another reference to the running image. `imageId` is `REPOSITORY@DIGEST`, or `sha256:HEX` for an image that was
+ * imported without a registry. Runtimes ignore a tag in front of a digest, and resolve an abbreviated ID.
+ */
+function chooseOtherName(current: string, imageId: string): string {
+  if (current !== imageId) return imageId;
+  return imageId.includes("@") ? imageId.replace("@", ":restarted@") : imageId.slice(0, -1);
+}

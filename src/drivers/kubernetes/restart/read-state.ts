@@ -1,0 +1,129 @@
+// Reads what `chooseRestart` has to know about a workload.
+import type { Controller } from "../../../core/model/cluster/controller.ts";
+import type { Pod } from "../../../core/model/cluster/pod.ts";
+import { formatWorkload } from "../../../core/model/cluster/workload.ts";
+import { distinct } from "../../../core/model/distinct.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import { retiringLabel } from "../../../core/model/repair.ts";
+import { findEtcd, type WorkloadState, wouldStopAll } from "../../../core/policy/restart/choose-restart.ts";
+import { matchesSelector } from "../../../core/policy/in-cluster/admission.ts";
+import { replicaKey } from "../../../core/policy/restart/owned-pods.ts";
+import type { RestartRequest } from "../../../engine/ports/cluster-api.ts";
+import type { KubeClient } from "../client/client.ts";
+import { listDisruptionBudgets } from "../resources/disruption-budgets.ts";
+import { listPods, readPod } from "../resources/pods.ts";
+import { listSelectedPods } from "../resources/workloads.ts";
+import { findAdmittedPods } from "./admitted-pods.ts";
+import { replicaSetLabel } from "./retiring-pods.ts";
+import { parseNode } from "../resources/nodes.ts";
+
+/** Returns the pods of a workload, including terminating ones. A selector may also match the pods of other workloads. */
+export async function listOwnPods(
+  client: KubeClient,
+  { workload, controller }: Pick<WorkloadState, "workload" | "controller">,
+): Promise<readonly Pod[]> {
+  if (controller !== null)
+    return (await listSelectedPods(client, controller)).filter((pod) => belongsTo(pod, controller));
+  if (workload.owner === undefined) return [(await readPod(client, workload)) ?? []].flat();
+  return (await listPods(client, workload.namespace)).filter(
+    (pod) => replicaKey(pod.workload) === replicaKey(workload),
+  );
+}
+
+function belongsTo({ workload, labels }: Pod, controller: Controller): boolean {
+  if (retiringLabel in labels) return false;
+  // A pod that was just reinstated has no owner until its ReplicaSet adopts it.
+  if (workload.kind === "pod")
+    return (
+      workload.owner === undefined && (controller.workload.kind !== "deployment" || replicaSetLabel in labels)
+    );
+  return formatWorkload(workload) === formatWorkload(controller.workload);
+}
+
+export async function readWorkloadState(
+  client: KubeClient,
+  request: RestartRequest,
+  controller: Controller | null,
+): Promise<WorkloadState> {
+  const { workload, skippedNodes = [] } = request;
+  const { namespace } = workload;
+  const all = await listOwnPods(client, { workload, controller });
+  const pods = all.filter(({ isActive }) => isActive);
+  const stale = pods.filter(
+    ({ uid, node }) => (request.pods?.includes(uid) ?? true) && !skippedNodes.includes(node),
+  );
+  const members = { workload, controller, pods, stale };
+  const [budgets, offlineNodes, staysOnNode, mayDeletePods, admits] = await Promise.all([
+    unlessForbidden(listDisruptionBudgets(client, namespace)),
+    findOfflineNodes(client, all, skippedNodes),
+    findEtcd(members).some(({ lifetime }) => lifetime === "node") && hasOneNode(client, members),
+    mayChangePods(client, namespace, "delete"),
+    readAdmits(client, request, members),
+  ]);
+  const isCovered = budgets?.some(
+    ({ spec: { selector } }) =>
+      selector !== null && stale.some(({ labels }) => matchesSelector(selector, labels)),
+  );
+  // An eviction applies the budgets that this user cannot list.
+  const hasBudget = isCovered ?? (await mayChangePods(client, namespace, "evict"));
+  return { ...members, hasBudget, offlineNodes, staysOnNode, mayDeletePods, admits };
+}
+
+export function mayChangePods(
+  client: KubeClient,
+  namespace: string,
+  verb: "patch" | "delete" | "evict",
+): Promise<boolean> {
+  const action =
+    verb === "evict" ? { verb: "create", resource: "pods/eviction" } : { verb, resource: "pods" };
+  return client.isAllowed({ ...action, group: "", namespace });
+}
+
+type Members = Pick<WorkloadState, "controller" | "pods" | "stale">;
+
+async function readAdmits(
+  client: KubeClient,
+  { backend }: RestartRequest,
+  members: Members,
+): Promise<WorkloadState["admits"]> {
+  // The plan of a repair has evaluated the webhooks, and may have suspended them.
+  if (backend !== undefined) return backend.keepsReadyPod ? "own-pods" : "no-pods";
+  if (!wouldStopAll(members)) return "no-pods";
+  return (await unlessForbidden(findAdmittedPods(client, members.pods))) ?? "no-pods";
+}
+
+/** The node controller marks the pods of an unreachable node as not Ready, so only the nodes of such pods are read. */
+async function findOfflineNodes(
+  client: KubeClient,
+  pods: readonly Pod[],
+  skipped: readonly string[],
+): Promise<readonly string[]> {
+  const offline = skipped.filter((name) => pods.some(({ node }) => node === name));
+  for (const name of distinct(pods.flatMap(({ isReady, node }) => (isReady || node === "" ? [] : node)))) {
+    const node = await unlessForbidden(client.get(`/api/v1/nodes/${name}`));
+    if (node !== null && parseNode(node).isUnreachable) offline.push(name);
+  }
+  return distinct(offline);
+}
+
+/** Checks whether a new pod can only run on the old pod's node. Without permission to list nodes, only the template can show that. */
+async function hasOneNode(client: KubeClient, { controller, pods }: Members): Promise<boolean> {
+  if (controller === null) return false;
+  const { workload, template, nodeSelector: labelSelector } = controller;
+  if (workload.kind === "daemonset") return true;
+  const isOnlyNode = (name: string): boolean => pods.every(({ node }) => node === "" || node === name);
+  if (template.node !== "") return isOnlyNode(template.node);
+  const nodes = await unlessForbidden(
+    client.list("/api/v1/nodes", labelSelector === "" ? {} : { labelSelector }),
+  );
+  return nodes?.items.length === 1 && nodes.items.every((one) => isOnlyNode(parseNode(one).name));
+}
+
+async function unlessForbidden<T>(response: Promise<T>): Promise<T | null> {
+  try {
+    return await response;
+  } catch (error) {
+    if (isAppError(error, "api-refused") && error.params.status === 403) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,154 @@
+// Restarts a workload with the method that `chooseRestart` returns. Every part first reads the cluster, so an interrupted restart
+// is completed by repeating its request.
+import type { Controller } from "../../../core/model/cluster/controller.ts";
+import type { Workload } from "../../../core/model/cluster/workload.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import type { CallerRef } from "../../../core/model/in-cluster.ts";
+import { type Reason, ReasonError, type ReasonOrText } from "../../../core/model/reason.ts";
+import { withoutReconnectMark } from "../../../core/plan/repair/caller-bundle.ts";
+import {
+  chooseRestart,
+  isBudgeted,
+  type RestartRefusal,
+  type RestartRequirements,
+} from "../../../core/policy/restart/choose-restart.ts";
+import { hasEarlierRollout, replacementSeconds } from "../../../core/policy/restart/restart-progress.ts";
+import type { BackendRestart, RestartRequest } from "../../../engine/ports/cluster-api.ts";
+import type { KubeClient } from "../client/client.ts";
+import { changeBundles } from "../reconnect-mark.ts";
+import { readController } from "../resources/workloads.ts";
+import { handOver } from "./hand-over.ts";
+import { restartInPlace } from "./in-place.ts";
+import { mayChangePods, readWorkloadState } from "./read-state.ts";
+import { awaitReplacements, deletePods, evictPods } from "./replace-pods.ts";
+import { listRetiring, reinstateRetiring } from "./retiring-pods.ts";
+import { awaitRollout, markTemplate, restoreStrategy, rollOut } from "./rollout.ts";
+import type { RestartOptions, WorkloadRestart } from "./workload-restart.ts";
+
+export const refusalReasons: Readonly<Record<RestartRefusal, Reason>> = {
+  "data-in-container": "a restart would delete its data, which is not on a volume",
+  "data-in-pod": "its pods now have an emptyDir that may hold data; name it with --restart",
+  "last-webhook-pod":
+    "its new pods cannot start next to the old ones, and its webhook would reject them once no pod is Ready; add a replica, or make room for one more pod",
+};
+
+/**
+ * Implements `ClusterApi.restart`.
+ * @throws AppError `endpoint-unreachable`, `api-refused` for rejected credentials, or the signal's reason
+ */
+export async function restartWorkload(
+  options: RestartOptions,
+  request: RestartRequest,
+): Promise<ReasonOrText | null> {
+  const { client } = options;
+  const { workload, backend } = request;
+  const reason = await orFailure(async () => {
+    // An interrupted rollout may have changed the strategy.
+    await restoreStrategy(client, workload);
+    const controller = await readController(client, workload);
+    if (controller === null && workload.kind !== "pod")
+      return restoresService(request) ? "its workload no longer exists" : null;
+    let restart = await prepare(options, request, controller);
+    if (!restoresService(request) && hasEarlierRollout(restart.state, request.markedAt)) {
+      // If that rollout is stuck, this restart may be what it needs.
+      await awaitRollout(restart);
+      restart = await prepare(options, request, (await readController(client, workload)) ?? controller);
+    }
+    return backend && controller
+      ? restartBackend(options, restart, { ...backend, controller })
+      : execute(restart);
+  });
+  await changeBundles(client, backend?.callers ?? [], withoutReconnectMark);
+  return reason;
+}
+
+/** Implements `ClusterApi.reinstate`. */
+export async function reinstateBackend(
+  client: KubeClient,
+  { workload, callers }: { readonly workload: Workload; readonly callers: readonly CallerRef[] },
+): Promise<void> {
+  await restoreStrategy(client, workload);
+  const controller = workload.kind === "deployment" ? await readController(client, workload) : null;
+  if (controller !== null) await reinstateRetiring({ client, controller });
+  await changeBundles(client, callers, withoutReconnectMark);
+}
+
+async function orFailure(action: () => Promise<ReasonOrText | null>): Promise<ReasonOrText | null> {
+  try {
+    return await action();
+  } catch (error) {
+    if (error instanceof ReasonError) return error.reason;
+    if (isAppError(error, "api-refused") && error.params.status !== 401) return toFailureReason(error);
+    throw error;
+  }
+}
+
+function restoresService({ backend, isControlPlane }: RestartRequest): boolean {
+  return backend !== undefined || isControlPlane === true;
+}
+
+export function toRequirements(request: RestartRequest, prefersHandover = false): RestartRequirements {
+  return { markedAt: request.markedAt, prefersHandover, restoresService: restoresService(request) };
+}
+
+async function prepare(
+  options: RestartOptions,
+  request: RestartRequest,
+  controller: Controller | null,
+): Promise<WorkloadRestart> {
+  const { client, timeoutMs = 180_000, pollMs = request.backend ? 250 : 500 } = options;
+  const state = await readWorkloadState(client, request, controller);
+  return {
+    ...options,
+    request,
+    state,
+    signal: request.backend?.signal ?? options.signal,
+    isBudgeted: isBudgeted(state, toRequirements(request)),
+    // Most polls list all pods of the workload.
+    pollMs: Math.max(pollMs, state.pods.length * 10),
+    timeoutMs: timeoutMs + replacementSeconds(state) * 1000,
+  };
+}
+
+const methods = { rollout: rollOut, eviction: evictPods, deletion: deletePods, "in-place": restartInPlace };
+
+async function execute(restart: WorkloadRestart): Promise<ReasonOrText | null> {
+  const { state, request, signal } = restart;
+  // A pod that has completed, or that nothing recreates, is not replaced.
+  const { kind, owner, runsOnce } = state.workload;
+  if (kind === "pod" && (owner === undefined || runsOnce) && state.stale.length === 0) return null;
+  const choice = chooseRestart(state, toRequirements(request));
+  if ("refusal" in choice) return refusalReasons[choice.refusal];
+  if (choice.method === "handover") throw new TypeError("a handover was not requested");
+  signal?.throwIfAborted();
+  if (state.stale.length > 0 || request.pods === null) await methods[choice.method](restart);
+  if (request.isControlPlane) return null;
+  return choice.method === "rollout" ? awaitRollout(restart) : awaitReplacements(restart);
+}
+
+/** Completes or tries a handover. If new pods cannot run next to the old ones, the backend is restarted like any workload. */
+async function restartBackend(
+  options: RestartOptions,
+  restart: WorkloadRestart,
+  backend: BackendRestart & { readonly controller: Controller },
+): Promise<ReasonOrText | null> {
+  const { client, state, request } = restart;
+  const { controller } = backend;
+  const retiring = await listRetiring({ client, controller });
+  const lacksPods = state.pods.length === 0 && !controller.isScaledDown;
+  if (state.stale.length === 0 && retiring.length === 0 && !lacksPods) return null;
+  backend.onStart();
+
+  const isPermitted = state.mayDeletePods && (await mayChangePods(client, state.workload.namespace, "patch"));
+  const choice = chooseRestart(state, toRequirements(request, isPermitted));
+  if (retiring.length > 0 || ("method" in choice && choice.method === "handover")) {
+    const outcome = await handOver({ ...backend, ...restart });
+    if (outcome !== "impossible") return outcome;
+    const pods = [...state.stale, ...retiring].map(({ uid }) => uid);
+    return execute(await prepare(options, { ...request, pods }, controller));
+  }
+  // After many rejected pods, a controller waits for minutes before it tries again. A new template makes it try at once.
+  if (lacksPods) await markTemplate(restart);
+  return execute(restart);
+}

@@ -1,0 +1,100 @@
+// The executor of restarts. test/e2e covers it with real controllers and a real kubelet.
+import { describe, expect, it } from "vitest";
+import { countReady } from "../../../src/core/policy/restart/choose-restart.ts";
+import { refusalReasons } from "../../../src/drivers/kubernetes/restart/restart-workload.ts";
+import { restartCluster, type RestartSetup } from "../../support/restart-cluster.ts";
+
+const each = (verb: string, order = [0, 1, 2]) => order.map((uid) => `${verb} ${uid}`);
+const forbidden = { id: "a disruption budget forbids evicting pod {}" };
+
+it.each<readonly [RestartSetup, readonly string[]]>([
+  [{ kind: "operator" }, each("evict")],
+  [{ kind: "statefulset", minAvailable: 2 }, each("evict")],
+  [{ kind: "statefulset", ready: [true, false, true] }, each("delete", [1, 0, 2])],
+  [{ kind: "daemonset", spec: { updateStrategy: { type: "OnDelete" } } }, each("delete")],
+  [{ kind: "bare", ready: [true] }, ["set /spec/initContainers/0/image", "set /spec/containers/0/image"]],
+])("restarts each pod once and alone, wherever the first attempt is killed: %j", async (setup, events) => {
+  for (let killedAt = 0, first: unknown = "killed"; first === "killed"; killedAt++) {
+    const { restart, seen, pods } = restartCluster(setup);
+    const replicas = pods().length;
+    first = await restart({}, killedAt);
+    expect(await restart()).toBeNull();
+    expect(seen.events).toEqual(events);
+    expect(seen.fewestReady).toBeGreaterThanOrEqual(replicas - 1);
+    expect(countReady(pods())).toBe(replicas);
+  }
+});
+
+it.each<RestartSetup>([
+  { kind: "statefulset", ready: [true, false, false], minAvailable: 2 },
+  { kind: "operator", minAvailable: 3 },
+  { kind: "bare", ready: [true], minAvailable: 1 },
+])("touches no pod that a budget protects: %j", async (setup) => {
+  const { restart, seen } = restartCluster(setup);
+  expect(await restart()).toMatchObject(forbidden);
+  expect(seen.events).toEqual([]);
+});
+
+it.each<Partial<RestartSetup>>([
+  { stopSeconds: 900, podSpec: { terminationGracePeriodSeconds: 3600 } },
+  { startSeconds: 500 },
+  { startSeconds: 900, podSpec: { containers: [{ name: "main", startupProbe: { failureThreshold: 100 } }] } },
+])("waits for a slow pod: %j", async (setup) => {
+  const { restart, seen } = restartCluster({ kind: "operator", ...setup });
+  expect([await restart(), seen.events]).toEqual([null, each("evict")]);
+});
+
+it("leaves an operator's other pods running if a replacement never becomes Ready", async () => {
+  const { restart, seen } = restartCluster({ kind: "operator", startSeconds: Infinity });
+  expect(await restart()).toMatchObject({ args: ["web-1"] });
+  expect(await restart()).toMatchObject({ args: ["web-1"] });
+  expect(seen.events).toEqual(["evict 0"]);
+});
+
+it.each([
+  [[], [1, 0, 2]],
+  [["n1"], [0, 2]],
+])("does not wait for a DaemonSet's offline node, and skips %j", async (skippedNodes, order) => {
+  const { restart, seen } = restartCluster({
+    kind: "daemonset",
+    ready: [true, false, true],
+    offlineNode: "n1",
+  });
+  expect([await restart({ skippedNodes }), seen.events]).toEqual([null, each("delete", order)]);
+  expect(seen.fewestReady).toBe(1);
+});
+
+it("removes no pod while the rollout of an earlier restart may still continue", async () => {
+  const annotations = { "kubectl.kubernetes.io/restartedAt": new Date(0).toISOString() };
+  const { restart, seen } = restartCluster({
+    kind: "statefulset",
+    ready: [true, true, false],
+    spec: { template: { metadata: { annotations } } },
+  });
+  expect([await restart({}, 10), seen.events]).toEqual(["killed", []]);
+  expect([await restart(), seen.events]).toEqual([null, each("delete", [2, 0, 1])]);
+});
+
+describe("a webhook for its own pods, with the strategy Recreate", () => {
+  function setUp(ready: readonly boolean[]) {
+    const cluster = restartCluster({ kind: "deployment", ready, spec: { strategy: { type: "Recreate" } } });
+    const rules = [{ apiGroups: [""], operations: ["CREATE"], resources: ["pods"] }];
+    const clientConfig = { service: { namespace: "shop", name: "web" } };
+    cluster.objects
+      .set("/api/v1/namespaces/shop/services/web", { spec: { selector: { app: "web" } } })
+      .set("/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/web", {
+        webhooks: [{ name: "web", failurePolicy: "Fail", rules, clientConfig }],
+      });
+    return cluster;
+  }
+
+  it("keeps one of two pods Ready", async () => {
+    const { restart, seen } = setUp([true, true]);
+    expect([await restart(), seen.events, seen.fewestReady]).toEqual([null, each("delete", [0, 1]), 1]);
+  });
+
+  it("keeps its only pod", async () => {
+    const { restart, seen } = setUp([true]);
+    expect([await restart(), seen.events]).toEqual([refusalReasons["last-webhook-pod"], []]);
+  });
+});
