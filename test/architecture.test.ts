@@ -243,3 +243,48 @@ describe("the layering of imports", () => {
     expect(offences).toEqual([]);
   });
 });
+
+/** Returns the files below the directories whose text matches, except those below `except`. */
+function grep(pattern: RegExp, directories: readonly string[], except = "none"): readonly string[] {
+  return directories
+    .flatMap((directory) => sources(join(src, directory)))
+    .filter((file) => pattern.test(readFileSync(file, "utf8")))
+    .map((file) => relative(src, file))
+    .filter((file) => !file.startsWith(`${except}/`));
+}
+
+describe("the Kubernetes driver", () => {
+  it("has one client and one port", () => {
+    expect(grep(/RepairApi|createApiClient/, ["."])).toEqual([]);
+  });
+
+  it("is the only code that knows the API's paths and the status of pods", () => {
+    expect(grep(/\/api\/v1\/|containerStatuses/, ["app", "drivers"], "drivers/kubernetes")).toEqual([]);
+  });
+
+  it("parses resources with schemas", () => {
+    expect(grep(/objectOrEmpty/, ["drivers/kubernetes/resources", "drivers/kubernetes/restart"])).toEqual([]);
+  });
+});
+
+describe("the run driver", () => {
+  it("does not branch on the operation outside the steps", () => {
+    expect(grep(/plan\.(?:repair|rotation)/, ["engine", "cli"], "engine/steps")).toEqual([]);
+  });
+
+  it("is started only by the loop of the operations", () => {
+    expect(grep(/(?:await|return|=>)\s+(?:applyPlan|resume|rollback)\(session/, ["."])).toEqual([
+      "app/operations/run-operation.ts",
+    ]);
+  });
+
+  it("has one writer of API objects", () => {
+    expect(grep(/\bapi\.write\(|Api\(context\)\.write\(/, ["engine", "app"])).toEqual([
+      "engine/steps/api/write-objects.ts",
+    ]);
+  });
+
+  it("is the only way for an operation to reach a driver", () => {
+    expect(grep(/\/drivers\//, ["app/operations"])).toEqual([]);
+  });
+});
