@@ -20,7 +20,7 @@ const labs = ["test/lab/**/*.test.ts", "test/drivers/{exec,process}/**/*.test.ts
 const release = [
   "test/{crash,release}/**/*.test.ts",
   "test/lab/{faults,member-faults,one-host,rotate}.test.ts",
-  "test/cli/next-step.test.ts",
+  "test/cli/{next-step,reissue-secret}.test.ts",
 ];
 
 /** Checks whether the command line names a tier that runs only on request: with `--project NAME`, or a path in test/NAME. */

@@ -116,6 +116,10 @@ export const errorMeanings: Descriptions<ErrorCode> = {
   },
   "plan-done": { en: "An earlier run has already applied the plan.", zh: "该计划已由先前的运行执行。" },
   "plan-invalid": { en: "The file is not a plan that can be applied.", zh: "该文件不是可执行的计划。" },
+  "reissue-refused": {
+    en: "The certificate in a named Secret cannot be reissued.",
+    zh: "无法重新签发指定 Secret 中的证书。",
+  },
   "lifetime-too-short": {
     en: "New certificates would be due for renewal as soon as they are issued.",
     zh: "新证书一经签发就需要续期。",

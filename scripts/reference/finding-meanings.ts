@@ -311,8 +311,12 @@ export const findingMeanings: Descriptions<FindingCode> = {
     en: "An API object contains an outdated copy of a certificate.",
     zh: "API 对象中含有过时的证书副本。",
   },
+  "pod-trust-broken": {
+    en: "Pods have loaded a CA that cannot verify the API servers or etcd, or a client certificate that these servers reject.",
+    zh: "Pod 加载的 CA 无法验证 API 服务器或 etcd，或其客户端证书被这些服务器拒绝。",
+  },
   "api-leaf-expiring": {
-    en: "An API object contains a certificate that is signed by a cluster CA and is due for renewal. Perennial does not renew it, because it is not a copy of a node's certificate.",
+    en: "An API object contains a certificate that is signed by a cluster CA and is due for renewal. It is not a copy of a node's certificate, so it is reissued only by `renew secret/NAMESPACE/NAME`.",
     zh: "API 对象中含有由集群 CA 签发、即将或已经过期、但不是节点证书副本的证书。",
   },
   ...storedFindingMeanings,

@@ -29,7 +29,7 @@ export function addRenewCommands(program: Command, { io, messages: words, done }
       await done((await load()).runPlanCommand(names, options, io));
     });
   addChangeOptions(addPlanningOptions(renewCommand(program, "renew", words), words), words)
-    .argument("[name...]", words.args.names)
+    .argument("[name...]", words.args.renewed)
     // The released spellings of `csr generate`, `csr install` and `repair`.
     .addOption(new Option("--csr-dir <dir>").hideHelp())
     .addOption(new Option("--signed <dir>").hideHelp())

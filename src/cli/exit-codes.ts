@@ -30,6 +30,7 @@ const special: Partial<Record<ErrorCode, number>> = {
   "plan-invalid": exitCodes.refused,
   "digest-differs": exitCodes.refused,
   "outside-window": exitCodes.refused,
+  "reissue-refused": exitCodes.refused,
   "lifetime-too-short": exitCodes.refused,
   "clock-stepped": exitCodes.refused,
   refused: exitCodes.refused,

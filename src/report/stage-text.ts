@@ -285,10 +285,11 @@ function section(heading: string, lines: readonly string[]): readonly string[] {
 
 function copyLine(copy: StaleCopy, { lang, at }: Omit<StageTextOptions, "targetArgs">): string {
   const { stages: words, check, plan } = messagesFor(lang);
-  const { object, sources, hasKey, notAfter, owner } = safeData(copy);
+  const { object, sources, hasKey, notAfter, owner, reissued } = safeData(copy);
   const details = [
-    words.copy(sources.join(check.comma), hasKey),
+    ...(sources.length > 0 ? [words.copy(sources.join(check.comma), hasKey && !reissued)] : []),
     words.expiry(notAfter, at),
+    ...(reissued ?? []).map((leaf) => words.reissued(leaf, hasKey)),
     ...(owner ? [words.owner(owner)] : []),
   ];
   return `${formatObjectName(object)}${check.colon}${details.join(plan.joiner)}`;

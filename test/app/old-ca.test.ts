@@ -145,7 +145,9 @@ describe("after a renewal of the cluster CA", needs("api-server"), () => {
 
   it("reports a search without permission as not checked", async () => {
     const surveys = await search(made.server.strangerKubeconfig);
-    expect(surveys.map(copyProof)).toMatchObject([{ outcome: "skipped", evidence: { code: "reason" } }]);
+    expect(surveys.map((one) => copyProof(one))).toMatchObject([
+      { outcome: "skipped", evidence: { code: "reason" } },
+    ]);
     const secrets = uncheckedFindings(surveys, context).find(
       (one) => one.code === "sweep-incomplete" && one.params.resource === "secrets",
     );

@@ -6,6 +6,7 @@ import { expectNoRequestLost, initOnM1 } from "./cluster/planned-change.ts";
 import { expectReplaced, storedFiles } from "./cluster/stored-files.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { onAllPlatforms } from "./tags.ts";
+import { testReissuedSecret } from "./reissue-secret-case.ts";
 
 export interface ProductionLayout {
   readonly layout: NonNullable<ClusterOptions["layout"]>;
@@ -47,6 +48,8 @@ export function testProductionCluster({ layout, leaves, cas }: ProductionLayout)
 
     await cluster.prove();
   });
+
+  testReissuedSecret(getCluster);
 
   it("gets its expiring CAs renewed by the advised commands", onAllPlatforms, async () => {
     const cluster = await getCluster();

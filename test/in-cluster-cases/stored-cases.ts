@@ -25,7 +25,7 @@ const expired = { code: "stored-certificate-expired", severity: "critical" } as 
 const expiring = { code: "stored-certificate-expiring", severity: "warning" } as const;
 
 function etcdAdvice(id: string): readonly string[] {
-  return [`perennial renew --copy secret/${id}`, "reissue-etcd-client"];
+  return [`perennial renew secret/${id}`];
 }
 
 const etcdClients: Case = {
@@ -63,11 +63,7 @@ const etcdClients: Case = {
       name: "secrets/kube-system/calico-etcd-secrets",
       owner: "calico",
       sentence: /in etcd-cert expired.*pod network.*used by daemonset\/kube-system\/calico-node/,
-      advice: [
-        "issued-once",
-        ...etcdAdvice("kube-system/calico-etcd-secrets"),
-        "kubectl -n kube-system rollout restart daemonset/calico-node",
-      ],
+      advice: ["issued-once", ...etcdAdvice("kube-system/calico-etcd-secrets")],
     },
     {
       ...expired,

@@ -7,13 +7,15 @@ import type { ReasonOrText } from "../../core/model/reason.ts";
 import { unreachedSurvey } from "../../core/plan/copies/stage-plan.ts";
 import { describeGate } from "../../engine/stages/gate.ts";
 import type { CopyStage, Survey } from "../../core/model/stage.ts";
-import { draftStages, replacedSlots, withStages } from "../../core/plan/copies/stages.ts";
+import { draftStages, replacedSlots, withStages, listNamedObjects } from "../../core/plan/copies/stages.ts";
 import { allSteps } from "../../core/plan/steps.ts";
 import type { Facts } from "../../core/policy/facts.ts";
 import type { Store } from "../../engine/ports/store.ts";
-import { previewStage } from "../../engine/stages/survey.ts";
+import { previewStage, type SearchObserver } from "../../engine/stages/survey.ts";
 import { openClusterApis } from "../session/cluster-apis.ts";
 import type { Session } from "../session/session.ts";
+import { readTrustHistory } from "../read/trust-history.ts";
+import { formatObjectName, isSameObject } from "../../core/model/api-object.ts";
 
 export interface ReadNodes {
   readonly facts: Facts;
@@ -25,7 +27,7 @@ export interface ReadNodes {
  * Adds to `plan` the stages that update Kubernetes API objects and restart workloads, and a preview of their changes. If
  * `isByHand` is true, the plan is for a shell script or runbook, which cannot run these stages, so only the preview is added.
  * @throws AppError `usage` if an option such as `--copy` is given but the session has no running control-plane node with
- *   admin.conf
+ *   admin.conf; `reissue-refused`
  */
 export async function planStages(
   session: Session,
@@ -35,7 +37,12 @@ export async function planStages(
 ): Promise<Plan> {
   if (plan.refusals.length > 0) return plan;
   const { request } = plan;
-  const stages = stagesFor(session, nodes, { request, replaced: replacedSlots(plan) });
+  const pastRotations =
+    listNamedObjects(request).length === 0 ? [] : (await readTrustHistory(session)).rotations;
+  const stages = stagesFor(session, nodes, { request, pastRotations, replaced: replacedSlots(plan) });
+  const [object] = request.namedSecrets ?? [];
+  if (object !== undefined && (isByHand || stages.length === 0))
+    throw new AppError("reissue-refused", { object, why: stages.length === 0 ? "no-node" : "by-hand" });
   if (stages.length === 0 && asksForStages(request)) {
     const reason =
       "--copies all, --copy, --restart and --restart-workloads need a running control-plane node with admin.conf";
@@ -43,6 +50,7 @@ export async function planStages(
   }
   if (stages.length === 0) return plan;
   const preview = await previewStages(session, nodes, stages);
+  requireReissued(request, preview[0]);
   if (isByHand) return { ...plan, preview };
   if (preview[0]?.isReached === true || restoresApi(plan)) return withStages(plan, stages, preview);
   // Add no stages, because the API may stay down, for example on the first of several nodes that are renewed separately.
@@ -54,6 +62,16 @@ export async function planStages(
       unchecked: one.unchecked.map((entry) => ({ ...entry, ...isRequired })),
     })),
   };
+}
+
+/** Refuses a named Secret that the preview does not list, because the operator has to see each identity that is signed. */
+function requireReissued({ namedSecrets = [] }: RenewRequest, survey: Survey | undefined): void {
+  const { copies = [], refusals = [], unchecked = [] } = survey ?? {};
+  const object = namedSecrets.find((one) => !copies.some((copy) => isSameObject(copy.object, one)));
+  if (object === undefined) return;
+  const { reason = "" } =
+    unchecked.find(({ what }) => what === formatObjectName(object)) ?? unchecked[0] ?? {};
+  throw new AppError("reissue-refused", refusals[0] ?? { object, why: "unread", reason });
 }
 
 /** Checks whether the node steps verify that the API accepts a write, so that it is available for the later stages. */
@@ -72,7 +90,7 @@ function asksForStages({ copies, namedCopies, restartsWorkloads, namedWorkloads 
 export function stagesFor(
   { cluster, places }: Session,
   { facts, live }: ReadNodes,
-  selection: Pick<Parameters<typeof draftStages>[0], "request" | "replaced">,
+  selection: Pick<Parameters<typeof draftStages>[0], "request" | "replaced" | "pastRotations">,
 ): readonly CopyStage[] {
   if (places.some(({ keepsRuns }) => keepsRuns)) return [];
   return draftStages({
@@ -88,11 +106,15 @@ export function previewStages(
   session: Session,
   { facts, live, store }: ReadNodes,
   stages: readonly CopyStage[],
-  signal?: AbortSignal,
+  { signal, observer }: { readonly signal?: AbortSignal; readonly observer?: SearchObserver } = {},
 ): Promise<readonly Survey[]> {
   const apis = openClusterApis(session, store);
   const preview = (stage: CopyStage): Promise<Survey> =>
-    previewStage({ apis, store }, stage, { at: facts.at, ...(signal && { signal }) });
+    previewStage({ apis, store }, stage, {
+      at: facts.at,
+      ...(stage.id === "copies" && { observer }),
+      ...(signal && { signal }),
+    });
   return Promise.all(
     stages.map(async (stage) => {
       const { place } = stage;

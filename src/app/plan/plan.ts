@@ -7,7 +7,7 @@ import type { MemberReading } from "../../core/model/quorum.ts";
 import type { BatchSize, MinReady } from "../../core/model/readiness.ts";
 import type { ClusterPlanInput } from "../../core/plan/arrange.ts";
 import { type PlanFrame, buildPlan } from "../../core/plan/build.ts";
-import { withPathsResolved } from "../../core/plan/named.ts";
+import { withPathsResolved, withNamedSecrets } from "../../core/plan/named.ts";
 import {
   type SignedMatchResult,
   matchSignedCertificates,
@@ -73,7 +73,8 @@ export async function planFor(session: Session, planRequest: PlanRequest): Promi
   const { request } = planRequest;
   const found = await readPlanInputs(session, planRequest);
   planRequest.onNextStep?.(await nextStepOfPlan(session, found, planRequest));
-  return planFrom(session, { ...planRequest, request: withPathsResolved(found.facts, request) }, found);
+  const resolved = withNamedSecrets(found.facts, withPathsResolved(found.facts, request));
+  return planFrom(session, { ...planRequest, request: resolved }, found);
 }
 
 /** Reads the files, processes, clocks and etcd members of the session's nodes. */

@@ -115,6 +115,8 @@ export interface ApiObject {
   /** True if a Kubernetes controller keeps the CA certificates in this object up to date. */
   readonly isPublished: boolean;
   readonly owner: ObjectOwner | null;
+  /** Set for a Secret whose label or field manager names a controller. */
+  readonly operator?: string;
   /** Set for a Secret that cert-manager issues: the name of its Certificate. */
   readonly certManagerName?: string;
   /** Set for a CustomResourceDefinition. */
@@ -125,4 +127,9 @@ export interface ApiObject {
 export interface ObjectOwner {
   readonly tool: "helm" | "argo-cd" | "flux" | "operator";
   readonly name: string;
+}
+
+/** Checks whether a controller or a GitOps tool would revert a change. Helm writes an object only during an upgrade. */
+export function isReconciled({ owner, operator }: ApiObject): boolean {
+  return operator !== undefined || (owner !== null && owner.tool !== "helm");
 }

@@ -31,6 +31,7 @@ import type { RunState } from "./run.ts";
 import type { UnsupportedFormat } from "./unreadable-input.ts";
 import type { NamedCluster } from "./named-cluster.ts";
 import type { LifetimeSource } from "./plan.ts";
+import type { ReissueRefusal } from "./reissue.ts";
 
 export interface ManualSshArgs {
   /** The `ssh` arguments with which the operator can connect to the host in the same way. */
@@ -160,6 +161,8 @@ export interface ErrorParams {
     readonly thresholdSeconds: number;
     readonly source: LifetimeSource;
   };
+  /** The certificate in a Secret that the operator named cannot be reissued. */
+  "reissue-refused": ReissueRefusal;
   /** The check at time `at` was outside the maintenance window. Timestamps are ms since the epoch. */
   "outside-window": {
     readonly fromAt: number;

@@ -17,6 +17,7 @@ import type { StoredFindingParams } from "./stored-finding.ts";
 import type { Workload } from "./ca-copies.ts";
 import type { Refusal } from "./refusal.ts";
 import type { ReasonOrText } from "./reason.ts";
+import type { BrokenTrust } from "./pod-trust.ts";
 
 export type Severity = "info" | "warning" | "critical";
 
@@ -389,6 +390,7 @@ export interface FindingParams extends StoredFindingParams, BackendFindingParams
     readonly managedBy: ObjectOwner | null;
     readonly others: number;
   };
+  "pod-trust-broken": BrokenTrust;
   /** Further objects with this verdict, which have no finding of their own. */
   "api-copies-omitted": Pick<StaleCopy, "verdict"> & { readonly count: number };
   "log-unauthorized": QuerySource & {

@@ -79,6 +79,8 @@ export interface RenewRequest {
   readonly copies?: CopiesMode;
   /** The API objects specified with `--copy`. */
   readonly namedCopies?: readonly ObjectName[];
+  /** The Secrets among `names`, whose certificates are reissued. */
+  readonly namedSecrets?: readonly ObjectName[];
   /** Set by `--restart-workloads`. */
   readonly restartsWorkloads?: true;
   /** The workloads specified with `--restart`. */

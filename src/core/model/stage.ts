@@ -6,6 +6,7 @@ import type { SlotId } from "./inventory.ts";
 import type { ApiAccess } from "./live-step.ts";
 import type { Template } from "./certificate-step.ts";
 import type { ReasonOrText } from "./reason.ts";
+import type { ReissuedLeaf, ReissueRefusal, ReissueRule } from "./reissue.ts";
 
 export const copiesModes = ["known", "all", "none"] as const;
 export type CopiesMode = (typeof copiesModes)[number];
@@ -44,6 +45,10 @@ export interface RuleAuthority {
    * not updated.
    */
   readonly isSource: boolean;
+  /** Set if no node has the CA's private key. */
+  readonly isExternal?: true;
+  /** The PEM of the CAs that key rotations have removed. This CA replaces them, but only in `objects`, which the operator named. */
+  readonly retired?: { readonly pem: string; readonly objects: readonly ObjectName[] };
   readonly replaces?: ReplacedCertificate;
 }
 
@@ -78,6 +83,8 @@ export interface CopyRule {
    * all certificates.
    */
   readonly dueWithinSeconds?: number;
+  /** Set if the operator named Secrets whose certificates are reissued. */
+  readonly reissue?: ReissueRule;
   /** null if the stage restarts nothing. */
   readonly workloads: WorkloadRule | null;
 }
@@ -153,11 +160,13 @@ export interface StaleCopy {
   readonly verdict: "update" | "not-named" | "published" | "no-key" | "immutable";
   /** Other outdated certificates in the object, which are not replaced because the object lacks their keys. */
   readonly keyless?: Pick<StaleCopy, "sources" | "notAfter">;
+  /** Set if the update signs new certificates. `sources` then names only the outdated CA certificates. */
+  readonly reissued?: readonly ReissuedLeaf[];
 }
 
 /**
- * A leaf certificate in a Kubernetes API object that was signed by a cluster CA and is due for renewal. Perennial does not
- * replace it, because it is not a copy of a certificate on a node.
+ * A leaf certificate in a Kubernetes API object that was signed by a cluster CA and is due for renewal. It is not a copy of a
+ * certificate on a node, so it is reissued only on request.
  */
 export interface DueLeaf {
   readonly object: ObjectRef;
@@ -170,6 +179,8 @@ export interface DueLeaf {
   readonly owner: ObjectOwner | null;
   /** The cert-manager Certificate that issues it. */
   readonly certManagerName: string | null;
+  /** Set if `renew secret/NAMESPACE/NAME` can reissue it. */
+  readonly isReissuable?: true;
   /** True if the operator named the object. */
   readonly isNamed: boolean;
 }
@@ -220,6 +231,8 @@ export interface Survey {
   readonly unchecked: readonly UncheckedItem[];
   /** Absent if there are none. */
   readonly dueLeaves?: readonly DueLeaf[];
+  /** The named Secrets that cannot be reissued. Set only in a preview, which is then refused. */
+  readonly refusals?: readonly ReissueRefusal[];
   /** The number of additional outdated objects and workloads. They exceed the limit for this record, and are not changed. */
   readonly omitted?: number;
 }

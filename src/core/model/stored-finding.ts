@@ -37,6 +37,8 @@ export type ImplicitUse =
 
 export interface StoredCertificate {
   readonly object: ObjectName;
+  /** Set if a cluster CA appears to have signed it, and `renew secret/NAMESPACE/NAME` may write the Secret. */
+  readonly isReissuable?: true;
   readonly key: string;
   readonly subject: string;
   readonly notAfter: number;

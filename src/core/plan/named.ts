@@ -2,6 +2,7 @@
 import type { CertificateSlot } from "../model/inventory.ts";
 import type { RenewRequest } from "../model/plan.ts";
 import type { Facts } from "../policy/facts.ts";
+import { tryParseObjectName, formatResource, isSameObject } from "../model/api-object.ts";
 
 /** Checks whether the operator selected this certificate by its kubeadm name or by its ID. */
 export function isNamed(slot: CertificateSlot, request: Pick<RenewRequest, "names">): boolean {
@@ -33,4 +34,21 @@ export function sansFor(slot: CertificateSlot, request: RenewRequest): RenewRequ
  */
 export function isDefaultSelection({ names, all, addSans }: RenewRequest): boolean {
   return !all && names.length === 0 && addSans.length === 0;
+}
+
+/** Sets `namedSecrets` to the names of the form `secret/NAMESPACE/NAME`. A certificate with such an ID takes precedence. */
+export function withNamedSecrets({ slots }: Facts, request: RenewRequest): RenewRequest {
+  const namedSecrets = request.names
+    .filter((name) => ![...slots.values()].some(({ slot }) => isNamed(slot, { names: [name] })))
+    .flatMap((name) => tryParseObjectName(name) ?? [])
+    .filter((object) => formatResource(object) === "secrets");
+  return namedSecrets.length === 0 ? request : { ...request, namedSecrets };
+}
+
+/** Returns the names that select certificates on the nodes. */
+export function namesOnNodes({ names, namedSecrets = [] }: RenewRequest): readonly string[] {
+  return names.filter((name) => {
+    const object = tryParseObjectName(name);
+    return object === null || !namedSecrets.some((one) => isSameObject(one, object));
+  });
 }

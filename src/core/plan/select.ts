@@ -11,7 +11,7 @@ import { isKubeletServer } from "../policy/kubelet-serving.ts";
 import { findOtherNode } from "../policy/other-node.ts";
 import { isRotationOverdue, isRotatingAutomatically } from "../policy/rotation.ts";
 import { type Original, findUnreadableOriginal, findOriginalSlot } from "../policy/originals.ts";
-import { isNamed, sansFor } from "./named.ts";
+import { isNamed, sansFor, namesOnNodes } from "./named.ts";
 import { describeCertificateDamage } from "./damage.ts";
 import { decideMissing, isMissing, oldAuthorityPath, recreatedOriginal } from "./recreate/decide.ts";
 import { findTemplateDefect, findReissueObstacle } from "./template-obstacles.ts";
@@ -78,7 +78,7 @@ function assertNamesKnown(facts: Facts, request: RenewRequest): void {
   const pairs = facts.keyPairs.map(({ slot }) => slot.name);
   const known = [...new Set([...slots.map((slot) => slot.name), ...authorities, ...pairs])];
   const named = [
-    ...request.names,
+    ...namesOnNodes(request),
     ...request.addSans.flatMap((san) => (san.slot === null ? [] : [san.slot])),
   ];
   const unknown = named.find((name) => !known.includes(name) && !slots.some((slot) => slot.id === name));

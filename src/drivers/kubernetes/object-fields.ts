@@ -9,6 +9,7 @@ import {
   stringOrEmpty,
 } from "../../core/model/untrusted-json.ts";
 import { readDefinition } from "./custom-resources.ts";
+import { findOperator } from "../../core/policy/in-cluster/object-pattern.ts";
 
 export function toApiObject(kind: Pick<ObjectRef, "group" | "version" | "resource">, item: Json): ApiObject {
   const { metadata: rawMetadata, status: _status, ...content } = item;
@@ -25,6 +26,7 @@ export function toApiObject(kind: Pick<ObjectRef, "group" | "version" | "resourc
   // Validate the name: anyone can write the annotation, and its value becomes an argument of a suggested command.
   const isIssued =
     group === "" && resource === "secrets" && /^[a-z\d][a-z\d.-]{0,252}$/.test(certManagerName);
+  const operator = resource === "secrets" && fields.length > 0 ? findSecretOperator(metadata) : null;
   return {
     ref,
     uid: stringOrEmpty(metadata["uid"]),
@@ -33,9 +35,17 @@ export function toApiObject(kind: Pick<ObjectRef, "group" | "version" | "resourc
     isImmutable: item["immutable"] === true,
     isPublished: isPublished(ref, item),
     owner: findOwner(metadata),
+    ...(operator !== null && { operator }),
     ...(isIssued && { certManagerName }),
     ...(defines !== null && { defines }),
   };
+}
+
+function findSecretOperator({ labels, managedFields }: Json): string | null {
+  const writers = arrayOrEmpty(managedFields)
+    .map(objectOrEmpty)
+    .flatMap(({ manager, fieldsV1 }) => ("f:data" in objectOrEmpty(fieldsV1) ? stringOrEmpty(manager) : []));
+  return findOperator({ labels: { [ownLabel]: stringOrEmpty(objectOrEmpty(labels)[ownLabel]) }, writers });
 }
 
 function collectFields(value: unknown, pointer: string, fields: Field[]): void {

@@ -41,12 +41,12 @@ export async function readSources(store: Reader, rule: CopyRule, at: number): Pr
 
 async function readAuthority(
   store: Reader,
-  { name, certificate: address, identity, replaces, isSource }: RuleAuthority,
+  { name, certificate: address, identity, replaces, ...rest }: RuleAuthority,
 ): Promise<readonly (CopySource & { readonly isSource: boolean })[]> {
   const [certificate] = ((await parse(store, address, certificatesIn)) ?? [])
     .filter((one) => authorityIdentity(one) === identity)
     .toSorted((a, b) => b.notAfter - a.notAfter);
-  return certificate === undefined ? [] : [{ id: name, name, certificate, replaces, isSource }];
+  return certificate === undefined ? [] : [{ id: name, name, certificate, replaces, ...rest }];
 }
 
 async function readLeaf(
@@ -72,7 +72,19 @@ export async function readSourceKey(
   const address = template?.form === "kubeconfig" ? template.file : (template?.key ?? null);
   const read = (bytes: Uint8Array): PrivateKey =>
     readPrivateKey((template?.form === "kubeconfig" ? embeddedKey(bytes, template.user) : null) ?? bytes);
-  const key = address === null ? null : await parse(store, address, read);
+  return requireKey(source, address === null ? null : await parse(store, address, read));
+}
+
+/** Reads the private key of a CA. @throws AppError `step-failed` if the key is missing or does not match the certificate */
+export async function readAuthorityKey(
+  store: Reader,
+  address: string | null,
+  source: CopySource,
+): Promise<PrivateKey> {
+  return requireKey(source, address === null ? null : await parse(store, address, readPrivateKey));
+}
+
+function requireKey(source: CopySource, key: PrivateKey | null): PrivateKey {
   if (key !== null && keyMatches(source.certificate, key)) return key;
   const reason = "the original's key does not match its certificate";
   throw new AppError("step-failed", { step: source.id, reason });

@@ -35,6 +35,9 @@ import type { ClusterApi, ClusterApis, ObjectQuery } from "../ports/cluster-api.
 import type { Store } from "../ports/store.ts";
 import { describeGate, isApiLost } from "./gate.ts";
 import { readSources } from "./sources.ts";
+import { findReissueRule, selectReissue } from "../../core/plan/copies/named-secret.ts";
+import type { ReissueRefusal } from "../../core/model/reissue.ts";
+import type { Pod } from "../../core/model/cluster/pod.ts";
 
 const missing = { isRequired: true, isMissing: true } as const;
 
@@ -46,7 +49,14 @@ const searchedResources = certificateResources.map((one): ObjectQuery => ({
   ...(one.resource === "secrets" && { fieldSelector: "type!=helm.sh/release.v1" }),
 }));
 
+/** Receives what a search reads, so that another check need not list it again. An object may be passed twice. */
+export interface SearchObserver {
+  onObject(object: ApiObject): void;
+  onPods(pods: readonly Pod[]): void;
+}
+
 export interface ApiSearch {
+  readonly observer?: SearchObserver | undefined;
   readonly api: ClusterApi;
   readonly rule: CopyRule;
   readonly sources: CopySources;
@@ -64,18 +74,19 @@ export interface ApiSearch {
 export async function searchApi(request: ApiSearch): Promise<StageSearchResult> {
   const { rule, sources } = request;
   const unchecked: UncheckedItem[] = [];
-  const { stale, dueLeaves } = await findObjects(request, unchecked);
+  const { stale, ...leaves } = await findObjects(request, unchecked);
   const copies = await withApproval(stale, request);
-  if (rule.workloads === null) return { copies, dueLeaves, workloads: [], unchecked };
+  if (rule.workloads === null) return { copies, ...leaves, workloads: [], unchecked };
   const running = await readRunning(request, rule.workloads, unchecked);
-  if (running === null) return { copies, dueLeaves, workloads: [], unchecked };
+  if (running === null) return { copies, ...leaves, workloads: [], unchecked };
+  request.observer?.onPods(running.pods);
   const input = { rule: rule.workloads, sources, running, copies: copies.map(({ copy }) => copy) };
   const workloads = selectWorkloads(input);
   for (const name of rule.workloads.named) {
     if (!workloads.some(({ workload }) => isSameObject(workloadObject(workload), name)))
       unchecked.push({ what: formatObjectName(name), reason: "it has no pods", ...missing });
   }
-  return { copies, dueLeaves, workloads, unchecked };
+  return { copies, ...leaves, workloads, unchecked };
 }
 
 /**
@@ -83,15 +94,24 @@ export async function searchApi(request: ApiSearch): Promise<StageSearchResult> 
  * for renewal. Both lists are sorted by object name.
  */
 export async function findObjects(
-  { api, rule: { named, others, dueWithinSeconds: withinSeconds }, sources, at }: Omit<ApiSearch, "approve">,
+  { api, rule, sources, at, observer }: Omit<ApiSearch, "approve">,
   unchecked: UncheckedItem[],
-): Promise<{ readonly stale: readonly FoundCopy[]; readonly dueLeaves: readonly DueLeaf[] }> {
+): Promise<{
+  readonly stale: readonly FoundCopy[];
+  readonly dueLeaves: readonly DueLeaf[];
+  readonly refusals: readonly ReissueRefusal[];
+}> {
+  const { named, others, dueWithinSeconds: withinSeconds } = rule;
+  const requested = new Map<string, FoundCopy | ReissueRefusal>();
   const stale = new Map<string, FoundCopy>();
   const dueLeaves = new Map<string, DueLeaf>();
   const custom = new Map<string, CustomResource>();
   const visit = (object: ApiObject, selector?: ObjectSelector): void => {
     const name = formatObjectName(object.ref);
     if (object.defines !== undefined) custom.set(formatResource(object.defines), object.defines);
+    observer?.onObject(object);
+    const reissue = findReissueRule(rule, object);
+    if (reissue !== undefined) return void requested.set(name, selectReissue(object, reissue, sources, at));
     const copy = selectCopy(object, sources, { isNamed: selector !== undefined, others });
     if (copy !== null) stale.set(name, copy);
     if (withinSeconds === undefined) return;
@@ -123,7 +143,28 @@ export async function findObjects(
     if (count === 0 && selector.isRequired === true)
       unchecked.push({ what, reason: "it does not exist", ...missing });
   });
-  return { stale: sortByName(stale), dueLeaves: sortByName(dueLeaves) };
+  const { reissued, refusals } = sortRequested(requested, rule, unchecked);
+  return { stale: [...reissued, ...sortByName(stale)], dueLeaves: sortByName(dueLeaves), refusals };
+}
+
+/** Separates the named Secrets that are reissued from the refused ones. A run skips a Secret that differs from its preview. */
+function sortRequested(
+  requested: ReadonlyMap<string, FoundCopy | ReissueRefusal>,
+  { reissue }: CopyRule,
+  unchecked: UncheckedItem[],
+): { readonly reissued: readonly FoundCopy[]; readonly refusals: readonly ReissueRefusal[] } {
+  const approved = reissue?.approved;
+  const kept = sortByName(requested).filter((one) => {
+    if (
+      approved === undefined ||
+      ("copy" in one && one.copy.reissued?.every(({ id }) => approved.includes(id)))
+    )
+      return true;
+    const what = formatObjectName("copy" in one ? one.copy.object : one.object);
+    unchecked.push({ what, reason: "another writer changed it during the run", isRequired: true });
+    return false;
+  });
+  return { reissued: kept.filter((one) => "copy" in one), refusals: kept.filter((one) => "why" in one) };
 }
 
 function sortByName<T>(found: ReadonlyMap<string, T>): readonly T[] {
@@ -181,13 +222,20 @@ async function unlessDenied<T>(
 export async function previewStage(
   { apis, store }: { readonly apis: ClusterApis; readonly store: Pick<Store, "read"> },
   stage: CopyStage,
-  { at, signal }: { readonly at: number; readonly signal?: AbortSignal },
+  { at, signal, observer }: Pick<ApiSearch, "at" | "observer"> & { readonly signal?: AbortSignal },
 ): Promise<Survey> {
   let api: ClusterApi | undefined;
   try {
     api = await apis.connect(stage.place, stage.gate.path, signal);
     const sources = await readSources(store, stage.rule, at);
-    const found = await searchApi({ api, rule: stage.rule, sources, at, approve: async () => true });
+    const found = await searchApi({
+      api,
+      rule: stage.rule,
+      sources,
+      at,
+      observer,
+      approve: async () => true,
+    });
     // In a preview, a failed request is reported but does not mark the result as incomplete.
     const unchecked = found.unchecked.map((one) =>
       one.isMissing ? one : { what: one.what, reason: one.reason },

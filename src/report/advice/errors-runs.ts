@@ -24,6 +24,7 @@ import {
 } from "./common.ts";
 import type { ErrorAdvisers } from "./errors.ts";
 import { adviseShortLifetime } from "./lifetimes.ts";
+import { adviseReissueRefusal } from "./reissue.ts";
 
 export function awaitHolder({
   holder,
@@ -100,6 +101,7 @@ export const runAdvisers = {
   ],
   "plan-invalid": (_, tool) => [newPlan(tool)],
   "outside-window": adviseWindow,
+  "reissue-refused": adviseReissueRefusal,
   "lifetime-too-short": adviseShortLifetime,
   "clock-stepped": () => [
     note("no-live-file-changed"),

@@ -8,6 +8,8 @@ import type { Tool } from "../tool-command.ts";
 import { type Action, note, run, when } from "./action.ts";
 import { adviseDueLeaf, updateImmutable } from "./stages.ts";
 import type { FindingAdvisers, Subject } from "./subject.ts";
+import { reissueSecret } from "./reissue.ts";
+import type { BrokenTrust } from "../../core/model/pod-trust.ts";
 
 /** Up to this number, each object is reported with its own certificates and dates. */
 const maxSeparate = 5;
@@ -68,9 +70,26 @@ function restartOldCaHolders(workloads: readonly Workload[], tool: Tool): readon
   ];
 }
 
+function adviseBrokenTrust(
+  { object, fault, workloads, writer, isRotating }: BrokenTrust,
+  tool: Tool,
+): readonly Action[] {
+  if (fault === "not-reloaded") return [restartNamed(workloads, tool)];
+  if (writer === "kubernetes") return [run("await-published-ca", tool("verify"))];
+  if (writer === "owner" || (fault === "client" && object.startsWith("configmaps/")))
+    return [note("update-at-source"), restartNamed(workloads, tool)];
+  if (fault === "client") return [reissueSecret(object, tool)];
+  return [
+    isRotating
+      ? run("show-open-rotation", tool("rotate status"))
+      : run("update-known-copy", tool(`renew ${flags.copy} ${shellQuote(object)}`)),
+  ];
+}
+
 export const apiAdvisers = {
   "api-copy-outdated": ({ params, tool }) => adviseCopies(params.verdict, params.object, tool),
-  "api-leaf-expiring": ({ params }) => [adviseDueLeaf(params)],
+  "api-leaf-expiring": ({ params, tool }) => [adviseDueLeaf(params, tool)],
+  "pod-trust-broken": ({ params, tool }) => adviseBrokenTrust(params, tool),
   "api-copies-omitted": ({ tool }) => [run("list-api-copies", tool("plan -o json"))],
   "api-backend-expiring": ({ params, tool }) => [restartNamed([params.backend], tool)],
   "cluster-info-old-ca": ({ tool }) => [run("update-cluster-info", tool("renew"))],

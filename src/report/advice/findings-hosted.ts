@@ -98,6 +98,7 @@ const stageCodes: ReadonlySet<FindingCode> = new Set([
   "api-copies-omitted",
   "api-copy-outdated",
   "api-leaf-expiring",
+  "pod-trust-broken",
   "cluster-info-old-ca",
   "pods-old-ca",
 ] as const);

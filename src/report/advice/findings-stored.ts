@@ -4,8 +4,10 @@ import type { AccessFailure, AccessRole, StoredCertificate } from "../../core/mo
 import { remoteTool, type Tool } from "../tool-command.ts";
 import { type Action, note, onControlPlane, run, when } from "./action.ts";
 import { kubectlCommand, restartWorkloadCommands } from "./commands/kubectl-in-cluster.ts";
-import { etcdClientActions, ownerActions } from "./owner-procedures.ts";
+import { ownerActions } from "./owner-procedures.ts";
 import type { FindingAdvisers } from "./subject.ts";
+import { reissueSecret } from "./reissue.ts";
+import { formatObjectName } from "../../core/model/api-object.ts";
 
 function adviseAccess(role: AccessRole): readonly Action[] {
   const onNode = onControlPlane(run("check-control-plane", remoteTool("check")));
@@ -38,7 +40,8 @@ function adviseStored(params: StoredCertificate, tool: Tool): readonly Action[] 
   const certificate = { secret: object, workloads, address: null, isCa };
   const own = owner === null ? [] : ownerActions({ ...certificate, owner }, tool);
   if (owner?.role === "controller" || (use === "mesh" && own.length > 0)) return own;
-  if (use === "etcd-client") return [...own, ...etcdClientActions(certificate, tool)];
+  if (params.isReissuable)
+    return [...own, onControlPlane(reissueSecret(formatObjectName(object), remoteTool))];
   const { resource, namespace, name } = object;
   const get = kubectlCommand(tool, namespace, ["get", `${resource}/${name}`, "-o", "yaml"]);
   return [

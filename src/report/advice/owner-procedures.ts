@@ -189,19 +189,6 @@ const linkerdIssuer: Procedure = ({ tool, kubectl }) => {
   ];
 };
 
-/** Advises how to replace a client certificate that etcd's CA signed. */
-export function etcdClientActions(
-  { secret, workloads }: Pick<OwnedCertificate, "secret" | "workloads">,
-  tool: Tool,
-): readonly Action[] {
-  const object = shellQuote(`secret/${secret?.namespace ?? ""}/${secret?.name ?? ""}`);
-  return [
-    onControlPlane(run("update-etcd-copy", remoteTool(`renew ${flags.copy} ${object}`))),
-    note("reissue-etcd-client"),
-    ...restartWorkloadCommands(workloads, tool).map((command) => run("restart-to-load", command)),
-  ];
-}
-
 /** A new CA key would lock out the nodes of the cluster that the CA belongs to. */
 const renewTenantCa: Procedure = () => [note("renew-tenant-ca")];
 

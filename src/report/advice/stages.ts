@@ -1,13 +1,14 @@
 // Advice for the API objects and workloads that the stages of a run did not update or restart.
 import { formatObjectName, tryParseObjectName } from "../../core/model/api-object.ts";
 import { formatWorkload } from "../../core/model/ca-copies.ts";
-import type { StageOutcome, Survey } from "../../core/model/stage.ts";
+import type { StageOutcome, Survey, DueLeaf } from "../../core/model/stage.ts";
 import { maxCopyFindings } from "../../core/policy/verify/api-copies.ts";
 import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
 import { type Action, note, onControlPlane, run, when } from "./action.ts";
 import { recreateAsMutable } from "./commands/kubectl-object.ts";
+import { reissueElsewhere, reissueSecret } from "./reissue.ts";
 
 /** The maximum number of immutable objects whose commands are printed. The rest are printed after these have been updated. */
 const maxImmutable = 5;
@@ -33,22 +34,27 @@ export function isIncomplete({ survey, failedObjects, failedWorkloads }: StageOu
   );
 }
 
-/** Returns the advice for reissuing a leaf certificate that is stored in the Kubernetes API and that Perennial does not renew. */
-export function adviseDueLeaf(leaf: {
-  readonly namespace: string | null;
-  readonly certManagerName: string | null;
-}): Action {
-  const { namespace, certManagerName: name } = leaf;
-  if (namespace === null || name === null) return note("reissue-api-leaf");
-  return run("renew-with-cert-manager", `cmctl renew -n ${shellQuote(namespace)} ${shellQuote(name)}`);
+/** Returns the advice for reissuing a leaf certificate that exists only in the Kubernetes API. */
+export function adviseDueLeaf(
+  leaf: Pick<DueLeaf, "certManagerName" | "isReissuable"> & {
+    readonly object: string;
+    readonly namespace: string | null;
+  },
+  tool: Tool,
+): Action {
+  return leaf.isReissuable
+    ? reissueSecret(leaf.object, tool)
+    : reissueElsewhere(leaf.namespace, leaf.certManagerName);
 }
 
-/** Each cert-manager Certificate has its own command. All other certificates share one note. */
-function adviseDueLeaves(outcomes: readonly StageOutcome[]): readonly Action[] {
+/** The certificates without a command share one note. */
+function adviseDueLeaves(outcomes: readonly StageOutcome[], tool: Tool): readonly Action[] {
   const actions = outcomes
     .flatMap(({ survey }) => survey.dueLeaves ?? [])
     .slice(0, maxCopyFindings)
-    .map(({ object: { namespace }, certManagerName }) => adviseDueLeaf({ namespace, certManagerName }));
+    .map(({ object, ...leaf }) =>
+      adviseDueLeaf({ ...leaf, object: formatObjectName(object), namespace: object.namespace }, tool),
+    );
   return [...new Map(actions.map((action) => [action.command, action])).values()];
 }
 
@@ -68,9 +74,14 @@ export function adviseStages(outcomes: readonly StageOutcome[], tool: Tool): rea
       ].join(" "),
     );
   const unnamed = workloads.filter(({ verdict }) => verdict === "needs-naming");
+  const failedObjects = outcomes
+    .flatMap((one) => one.failedObjects)
+    .map(({ object }) => formatObjectName(object));
+  const notReissued = copies
+    .flatMap(({ object, reissued }) => (reissued ? formatObjectName(object) : []))
+    .filter((name) => failedObjects.includes(name));
   const hasOthers =
-    copies.some(({ verdict }) => verdict === "not-named") ||
-    outcomes.some(({ failedObjects }) => failedObjects.length > 0);
+    copies.some(({ verdict }) => verdict === "not-named") || failedObjects.length > notReissued.length;
   const options = [
     ...(hasOthers ? [`${flags.copies} all`] : []),
     ...(workloads.some(({ verdict }) => verdict === "not-selected") ? [flags.restartWorkloads] : []),
@@ -82,7 +93,7 @@ export function adviseStages(outcomes: readonly StageOutcome[], tool: Tool): rea
   );
   const immutable = copies.filter(({ verdict }) => verdict === "immutable").slice(0, maxImmutable);
   return [
-    ...adviseDueLeaves(outcomes),
+    ...adviseDueLeaves(outcomes, tool),
     ...immutable.flatMap(({ object }) => updateImmutable(formatObjectName(object), tool)),
     ...when(unnamed.length > 0, run("restart-named-pods", restart(unnamed))),
     ...failed.map(({ workload: { kind, namespace, name } }) =>
@@ -91,6 +102,7 @@ export function adviseStages(outcomes: readonly StageOutcome[], tool: Tool): rea
       ),
     ),
     ...when(failed.length > 0, run("restart-workloads-again", restart(failed))),
+    ...notReissued.map((name) => reissueSecret(name, tool)),
     ...when(options.length > 0 || isRepeated, run("next", tool(["renew", ...options].join(" ")))),
   ];
 }

@@ -7,7 +7,11 @@ import type { FindingMessages, ManyMessage } from "./types.ts";
 import { stages as stagesZh } from "./zh/stages.ts";
 
 type Messages = FindingMessages<
-  "api-copy-outdated" | "api-copies-omitted" | "api-backend-expiring" | "api-leaf-expiring"
+  | "api-copy-outdated"
+  | "api-copies-omitted"
+  | "api-backend-expiring"
+  | "api-leaf-expiring"
+  | "pod-trust-broken"
 >;
 type Remarks = Readonly<Record<StaleCopy["verdict"], readonly string[]>>;
 
@@ -20,11 +24,19 @@ const remarksEn: Remarks = {
 };
 
 export const apiCopyFindingsEn: Messages = {
+  "pod-trust-broken": ({ params: { fault, authority, workloads } }) => {
+    const pods = `the pods of ${workloads.map(formatWorkload).join(", ")}`;
+    return {
+      ca: `${pods} load a certificate of ${authority} from this object that cannot verify the servers`,
+      client: `${pods} load a client certificate from this object that has expired or that a previous key of ${authority} signed`,
+      "not-reloaded": `${pods} started before this object was updated; unless they reload it, they cannot connect to the servers that use ${authority}`,
+    }[fault];
+  },
   "api-leaf-expiring": ({ params: p, at }) =>
     [
       `the object contains the certificate ${stagesEn.dueLeaf(p.commonName, p.authority)}`,
       stagesEn.expiry(p.notAfter, at),
-      "Perennial does not renew the certificate, because it is not a copy of a certificate on any node",
+      "it is not a copy of a certificate on any node, so it is not renewed with them",
       ...(p.hasKey ? [] : remarksEn["no-key"]),
       ...(p.managedBy === null ? [] : [stagesEn.managedBy(p.managedBy)]),
       ...(p.others === 0 ? [] : [`perennial plan -o json lists ${p.others} more`]),
@@ -64,11 +76,19 @@ const remarksZh: Remarks = {
 };
 
 export const apiCopyFindingsZh: Messages = {
+  "pod-trust-broken": ({ params: { fault, authority, workloads } }) => {
+    const pods = `${workloads.map(formatWorkload).join("、")} 的 Pod`;
+    return {
+      ca: `${pods} 从该对象加载的 ${authority} 证书无法验证服务器`,
+      client: `${pods} 从该对象加载的客户端证书已过期，或由 ${authority} 的旧密钥签发`,
+      "not-reloaded": `${pods} 在该对象更新之前启动；除非重新加载，否则无法连接使用 ${authority} 的服务器`,
+    }[fault];
+  },
   "api-leaf-expiring": ({ params: p, at }) =>
     [
       `该对象包含证书 ${stagesZh.dueLeaf(p.commonName, p.authority)}`,
       stagesZh.expiry(p.notAfter, at),
-      "该证书不是节点证书的副本，Perennial 不会为它续期",
+      "该证书不是节点证书的副本，不会随节点证书一起续期",
       ...(p.hasKey ? [] : remarksZh["no-key"]),
       ...(p.managedBy === null ? [] : [stagesZh.managedBy(p.managedBy)]),
       ...(p.others === 0 ? [] : [`另有 ${p.others} 个，见 perennial plan -o json`]),

@@ -93,6 +93,8 @@ export const cliHelpEn = {
     clusterFolder:
       "Directory of cluster files (default: the directory of --web-config, or the current directory)",
     rotatedKeys: "Keys to replace: ca, etcd-ca, front-proxy-ca, sa, or all",
+    renewed:
+      "Certificates as NAME (apiserver), NODE/NAME, a path or secret/NAMESPACE/NAME, or all (default: those that are due for renewal)",
     planned: "The arguments of renew or repair; csr/NAME or kubelet-csrs for csr approve",
     repaired: "webhook/NAME, crd/NAME or apiservice/NAME, as check prints them",
     csrs: "Names of CSRs (default: the newest CSR of each kubelet)",

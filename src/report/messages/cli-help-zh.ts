@@ -89,6 +89,7 @@ export const cliHelpZh: typeof cliHelpEn = {
     shell: "bash、zsh 或 fish",
     clusterFolder: "集群文件所在目录（默认：--web-config 文件所在目录，否则为当前目录）",
     rotatedKeys: "要更换的密钥：ca、etcd-ca、front-proxy-ca、sa 或 all",
+    renewed: "证书的名称（apiserver）、NODE/NAME、路径、secret/NAMESPACE/NAME 或 all（默认：需要续期的证书）",
     planned: "renew 或 repair 的参数；csr approve 对应 csr/NAME 或 kubelet-csrs",
     repaired: "check 输出的 webhook/NAME、crd/NAME 或 apiservice/NAME",
     csrs: "CSR 的名称（默认：每个 kubelet 最新的 CSR）",

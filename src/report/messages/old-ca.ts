@@ -9,7 +9,7 @@ export const oldCaFindingsEn: OldCaMessages = {
     `the ConfigMap cluster-info in kube-public contains the old CA certificate${notAfter < at ? `, which expired on ${formatDate(notAfter)}: kubeadm join fails` : `: kubeadm join will fail from ${formatDate(notAfter)}`}`,
   "pods-old-ca": ({ params: { pods, notAfter, isRotating }, at }) => {
     if (isRotating)
-      return `${pods === 1 ? "1 running pod" : `${pods} running pods`} started before the key rotation and may trust only the old cluster CA: such pods cannot connect to an API server that uses the new CA, unless it sends the cross-signed certificate of --revoke-now`;
+      return `${pods === 1 ? "1 running pod" : `${pods} running pods`} started before the key rotation and may trust only the old cluster CA: such pods cannot connect to an API server that uses the new CA, unless it sends the cross-signed certificate`;
     const when =
       notAfter === null
         ? "once the old certificate has expired"
@@ -23,7 +23,7 @@ export const oldCaFindingsZh: OldCaMessages = {
     `kube-public 中的 ConfigMap cluster-info 仍是旧的 CA 证书${notAfter < at ? `，已于 ${formatDateIso(notAfter)} 过期：kubeadm join 会失败` : `：从 ${formatDateIso(notAfter)} 起 kubeadm join 将失败`}`,
   "pods-old-ca": ({ params: { pods, notAfter, isRotating } }) =>
     isRotating
-      ? `${pods} 个运行中的 Pod 在密钥轮换之前启动，可能只信任旧的集群 CA：这类 Pod 无法连接使用新 CA 的 API 服务器，除非该服务器发送 --revoke-now 的交叉签名证书`
+      ? `${pods} 个运行中的 Pod 在密钥轮换之前启动，可能只信任旧的集群 CA：这类 Pod 无法连接使用新 CA 的 API 服务器，除非该服务器发送交叉签名证书`
       : `${pods} 个运行中的 Pod 挂载了集群 CA，且在 CA 续期之前启动：${notAfter === null ? "旧证书过期后" : `从 ${formatDateIso(notAfter)} 起`}，其中访问 API 的 Pod 无法连接 API`,
 };
 

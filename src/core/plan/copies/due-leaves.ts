@@ -8,6 +8,7 @@ import { equalBytes } from "../../pki/der.ts";
 import { commonName, parseName } from "../../pki/names.ts";
 import { isAuthority, isSignedBy } from "../../pki/verify.ts";
 import { findKey, grantsNoMore, matchObject, readCandidate, type CopySources } from "./match.ts";
+import { findReissuable } from "./reissue.ts";
 
 interface Options {
   /** The current time, in ms since the epoch. */
@@ -37,6 +38,11 @@ export function findDueLeaf(object: ApiObject, sources: CopySources, options: Op
     );
     if (issuer === undefined || hasCounterpart) return [];
     if (matchObject(object, sources).some(({ old }) => equalBytes(old.der, leaf.der))) return [];
+    const isReissuable =
+      issuer.isExternal !== true &&
+      findReissuable(object, issuer.certificate).leaves.some(({ certificate }) =>
+        equalBytes(certificate.der, leaf.der),
+      );
     return [
       {
         object: object.ref,
@@ -46,6 +52,7 @@ export function findDueLeaf(object: ApiObject, sources: CopySources, options: Op
         hasKey: findKey(leaf, pemBlocks) !== "absent",
         owner: object.owner,
         certManagerName: object.certManagerName ?? null,
+        ...(isReissuable && { isReissuable }),
         isNamed: options.isNamed,
       },
     ];

@@ -1,12 +1,12 @@
 // Finds the outdated certificates in an API object, and the certificates on the nodes that replace them.
 import { blocksInField, changeField } from "../../codec/object-field.ts";
-import type { ApiObject, Field } from "../../model/api-object.ts";
+import { type ApiObject, type Field, isSameObject } from "../../model/api-object.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
-import type { ReplacedCertificate } from "../../model/stage.ts";
+import type { ReplacedCertificate, RuleAuthority } from "../../model/stage.ts";
 import { type Certificate, parseCertificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { extendedKeyUsages, subjectAltNames } from "../../pki/extensions.ts";
-import { sha256Hex } from "../../pki/fingerprints.ts";
+import { sha256Hex, authorityIdentity } from "../../pki/fingerprints.ts";
 import {
   encodePrivateKey,
   formatFor,
@@ -18,9 +18,10 @@ import { commonName, organizations, parseName } from "../../pki/names.ts";
 import { encodePem, type PemBlock } from "../../pki/pem.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { canSignFor, isSignedBy } from "../../pki/verify.ts";
+import { readPem } from "../../policy/key-rotation/ca-history.ts";
 
 /** A certificate on the nodes from which copies in Kubernetes API objects are updated. */
-export interface CopySource {
+export interface CopySource extends Pick<RuleAuthority, "isExternal" | "retired"> {
   /** The slot of a leaf certificate, or the name of a CA. */
   readonly id: string;
   readonly name: string;
@@ -70,14 +71,26 @@ interface FieldPemBlock {
 }
 
 /** Returns the outdated certificates in a Kubernetes API object, each with the certificate on the nodes that replaces it. */
-export function matchObject({ fields }: ApiObject, sources: CopySources): readonly CopyMatch[] {
+export function matchObject({ ref, fields }: ApiObject, sources: CopySources): readonly CopyMatch[] {
+  const retired = sources.authorities.flatMap((source) =>
+    source.retired?.objects.some((one) => isSameObject(one, ref)) === true
+      ? readPem(source.retired.pem).map((certificate) => ({ source, certificate }))
+      : [],
+  );
+  const candidates = { leaves: sources.leaves, authorities: [...sources.authorities, ...retired] };
   const pemBlocks = fields.flatMap((field) =>
     blocksInField(field).map((block) => ({ pointer: field.pointer, block })),
   );
   return pemBlocks.flatMap(({ pointer, block }): readonly CopyMatch[] => {
-    const old = readCandidate(block, sources);
+    const old = readCandidate(block, candidates);
     if (old === null) return [];
-    const authority = sources.authorities.find((source) => isOlderAuthority(old, source));
+    const authority =
+      sources.authorities.find((source) => isOlderAuthority(old, source)) ??
+      // A CA next to its private key is an issuer, and must keep matching that key.
+      retired.find(
+        ({ certificate }) =>
+          authorityIdentity(certificate) === authorityIdentity(old) && findKey(old, pemBlocks) === "absent",
+      )?.source;
     if (authority !== undefined) {
       const hasCurrent = pemBlocks.some(
         (one) => one.pointer === pointer && isCurrent(one.block.der, authority),
@@ -95,10 +108,14 @@ export function matchObject({ fields }: ApiObject, sources: CopySources): readon
  * Parses a PEM block if it is a certificate that contains the issuer name of a certificate on the nodes. Otherwise returns null.
  * Most blocks contain no such name, and searching for the name is much cheaper than parsing.
  */
-export function readCandidate({ label, der }: PemBlock, { authorities, leaves }: Stored): Certificate | null {
+export function readCandidate(
+  { label, der }: PemBlock,
+  { authorities, leaves }: Readonly<Record<keyof Stored, readonly Pick<CopySource, "certificate">[]>>,
+): Certificate | null {
   if (label !== "CERTIFICATE") return null;
   const bytes = Buffer.from(der.buffer, der.byteOffset, der.byteLength);
-  const names = ({ certificate }: CopySource): boolean => bytes.includes(Buffer.from(certificate.issuerDer));
+  const names = ({ certificate }: Pick<CopySource, "certificate">): boolean =>
+    bytes.includes(Buffer.from(certificate.issuerDer));
   if (!authorities.some(names) && !leaves.some(names)) return null;
   const certificate = attempt(() => parseCertificate(der));
   return isAppError(certificate) ? null : certificate;

@@ -1,6 +1,6 @@
 // Reissues the leaf certificates that a cluster CA signed and that a Secret holds together with their private keys.
 import { blocksInField, changeField } from "../../codec/object-field.ts";
-import type { ApiObject, Field } from "../../model/api-object.ts";
+import { type ApiObject, type Field, isReconciled } from "../../model/api-object.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
 import type { ReissueObstacle } from "../../model/stage.ts";
 import { type Certificate, parseCertificate } from "../../pki/certificate.ts";
@@ -78,9 +78,9 @@ export function findReissuable(object: ApiObject, issuer: Certificate): Reissuab
   return { leaves, obstacle: signed.some(isAuthority) ? "intermediate" : "no-key" };
 }
 
-/** Helm writes an object only during an upgrade, whereas the other tools revert a change. */
-function findWriteObstacle({ ref, owner, isPublished, isImmutable }: ApiObject): ReissueObstacle | null {
-  if (isPublished || (owner !== null && owner.tool !== "helm")) return "managed";
+function findWriteObstacle(object: ApiObject): ReissueObstacle | null {
+  const { ref, isPublished, isImmutable } = object;
+  if (isPublished || isReconciled(object)) return "managed";
   if (ref.group !== "" || ref.resource !== "secrets") return "not-secret";
   return isImmutable ? "immutable" : null;
 }

@@ -17,7 +17,7 @@ export type Remedy = "renew" | "copies-all" | "restart-workloads" | "restart" | 
 export function findRemedies({ code, params }: AnyFinding): readonly Remedy[] {
   if (code === "cluster-info-old-ca") return ["renew"];
   if (code === "api-copy-outdated" || code === "api-copies-omitted") return [copyRemedy(params.verdict)];
-  if (code === "api-leaf-expiring") return ["other"];
+  if (code === "api-leaf-expiring" || code === "pod-trust-broken") return ["other"];
   if (code === "api-backend-expiring") return [workloadRemedy(params.backend, "loopback")];
   if (code !== "pods-old-ca") return [];
   return params.isPublished && params.isRotating !== true

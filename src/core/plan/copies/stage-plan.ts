@@ -11,6 +11,7 @@ export interface StageSearchResult {
   readonly workloads: readonly FoundWorkload[];
   readonly unchecked: readonly UncheckedItem[];
   readonly dueLeaves?: readonly DueLeaf[];
+  readonly refusals?: Survey["refusals"];
 }
 
 /**
@@ -88,6 +89,7 @@ export function toSurvey({ id }: Pick<CopyStage, "id">, found: StageSearchResult
     workloads,
     unchecked: found.unchecked,
     ...(dueLeaves.length > 0 && { dueLeaves }),
+    ...(found.refusals?.length ? { refusals: found.refusals } : {}),
     ...(omitted > 0 && { omitted }),
   };
 }

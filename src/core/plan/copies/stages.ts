@@ -24,6 +24,9 @@ import { isNamed } from "../named.ts";
 import { allSteps } from "../steps.ts";
 import { buildSlotTemplate } from "../slot-template.ts";
 import { hasWork } from "./stage-plan.ts";
+import type { RotationRecord } from "../../model/key-rotation.ts";
+import { draftReissueRule, findKeyHolder } from "./reissue-rule.ts";
+import { findOpenKey, findRetiredPem } from "../../policy/key-rotation/ca-history.ts";
 
 const clusterInfo = { group: "", resource: "configmaps", namespace: "kube-public", name: "cluster-info" };
 /** TKEStack's ClusterCredential resource, whose objects the `platform-copies` stage updates. */
@@ -33,10 +36,15 @@ const gateSeconds = 120;
 export interface StageInput {
   readonly facts: Facts;
   readonly live: readonly LiveFacts[];
-  readonly request: Pick<
-    RenewRequest,
-    "names" | "all" | "withinSeconds" | "copies" | "namedCopies" | "restartsWorkloads" | "namedWorkloads"
-  >;
+  /** `verify` has no complete request. */
+  readonly request:
+    | RenewRequest
+    | Pick<
+        RenewRequest,
+        "names" | "all" | "withinSeconds" | "copies" | "namedCopies" | "restartsWorkloads" | "namedWorkloads"
+      >;
+  /** The rotations in the stored runs. */
+  readonly pastRotations?: readonly RotationRecord[];
   /** The slots that the first stage replaces, including CAs. */
   readonly replaced: ReadonlySet<string>;
   /** The API objects named in the cluster file. */
@@ -58,7 +66,7 @@ export function draftStages(input: StageInput): readonly CopyStage[] {
   const sources = { authorities: listAuthorities(input), leaves: listLeaves(input) };
   const { platform, apiCopies = [] } = facts.inventory.nodes.find(({ node }) => node === first.node) ?? {};
   const configMaps = apiCopies.flatMap(toConfigMap);
-  const byOperator = [...(input.namedCopies ?? []), ...(request.namedCopies ?? [])];
+  const byOperator = [...(input.namedCopies ?? []), ...listNamedObjects(request)];
   const namespace = isGeneral(request) ? configMaps[0]?.namespace : undefined;
   const copies: CopyStage = {
     id: "copies",
@@ -74,6 +82,7 @@ export function draftStages(input: StageInput): readonly CopyStage[] {
       ],
       others: request.copies === "all" ? "ask" : "list",
       ...(isGeneral(request) && { dueWithinSeconds: request.withinSeconds }),
+      ...("namedSecrets" in request && { reissue: draftReissueRule(input, request, sources.authorities) }),
       workloads: {
         oldCa: request.restartsWorkloads === true ? "all" : "kube-system",
         named: request.namedWorkloads ?? [],
@@ -98,6 +107,14 @@ export function draftStages(input: StageInput): readonly CopyStage[] {
       rule: { ...sources, named, others: "ignore", workloads: null },
     },
   ];
+}
+
+/** Returns the objects on the command line. */
+export function listNamedObjects({
+  namedCopies = [],
+  namedSecrets = [],
+}: Pick<RenewRequest, "namedCopies" | "namedSecrets">): readonly ObjectName[] {
+  return [...namedCopies, ...namedSecrets];
 }
 
 function toConfigMap({ store, namespace, object }: ApiCopy): readonly ObjectSelector[] {
@@ -132,18 +149,31 @@ function describeReplaced(certificate: Certificate): { readonly replaces: Replac
   return { replaces: { sha256: sha256Hex(certificate.der), notAfter: certificate.notAfter } };
 }
 
-function listAuthorities({ facts, request, replaced }: StageInput): readonly RuleAuthority[] {
+function listAuthorities({
+  facts,
+  request,
+  replaced,
+  pastRotations = [],
+}: StageInput): readonly RuleAuthority[] {
   const found = new Map<string, RuleAuthority>();
   for (const { slot, signing, signingAt } of facts.authorities.values()) {
     if (signing === null || !isControlPlane(facts, slot.node)) continue;
     const identity = authorityIdentity(signing);
     if (found.has(identity)) continue;
     const isReplaced = replaced.has(slot.id);
+    // While the servers send the cross-signed chain, the old CA is not outdated. The rotation restarts its pods.
+    const isChained = findOpenKey(facts, slot.name)?.crossPem !== undefined;
+    const retired = {
+      pem: findRetiredPem(facts, pastRotations, slot.name),
+      objects: listNamedObjects(request),
+    };
     found.set(identity, {
       name: slot.name,
       certificate: formatAddress(signingAt?.address ?? slot.certificate),
       identity,
-      isSource: isReplaced || isGeneral(request),
+      isSource: isReplaced || (isGeneral(request) && !isChained),
+      ...(findKeyHolder(facts, identity) === undefined && { isExternal: true }),
+      ...(retired.pem !== "" && { retired }),
       ...(isReplaced && describeReplaced(signing)),
     });
   }
@@ -172,19 +202,26 @@ export function replacedSlots(plan: Plan): ReadonlySet<string> {
 
 /**
  * Adds to a plan the stages that update Kubernetes API objects, and a preview of the changes that those stages make. The
- * stages are omitted if there is nothing to change on the nodes or in the API. If the API was searched, `--copies all` is
- * limited to the objects that the preview lists.
+ * stages are omitted if there is nothing to change on the nodes or in the API. If the API was searched, `--copies all` and
+ * reissuing are limited to what the preview lists.
  */
 export function withStages(plan: Plan, stages: readonly CopyStage[], preview: readonly Survey[]): Plan {
   if (allSteps(plan).length === 0 && !preview.some(hasWork)) return { ...plan, preview };
   const limited = stages.map((stage): CopyStage => {
     const survey = preview.find((one) => one.stage === stage.id);
-    if (stage.rule.others !== "ask" || survey?.isReached !== true) return stage;
-    const uids = survey.copies.filter(({ verdict }) => verdict === "update").map(({ uid }) => uid);
-    const rule: CopyRule = { ...stage.rule, others: { uids: uids.toSorted() } };
-    return { ...stage, rule };
+    return survey?.isReached === true ? { ...stage, rule: limitToPreview(stage.rule, survey) } : stage;
   });
   const notices = plan.notices.filter(({ code }) => code !== "authority-in-api");
   const staged = { ...plan, notices, stages: limited, preview };
   return { ...staged, digest: digestOfPlan(staged) };
+}
+
+function limitToPreview(rule: CopyRule, { copies }: Survey): CopyRule {
+  const updated = copies.filter(({ verdict }) => verdict === "update");
+  const approved = updated.flatMap(({ reissued = [] }) => reissued.map(({ id }) => id));
+  return {
+    ...rule,
+    ...(rule.others === "ask" && { others: { uids: updated.map(({ uid }) => uid).toSorted() } }),
+    ...(rule.reissue && { reissue: { ...rule.reissue, approved } }),
+  };
 }

@@ -40,7 +40,7 @@ export function findImplicitUse(object: StoredObject, owner: CertificateOwner | 
   return isEtcdClient(object) ? "etcd-client" : null;
 }
 
-/** The name of etcd's CA with kubeadm and kubespray. */
+/** The name of etcd's CA with kubeadm and kubespray. A rotation appends `@` and a timestamp. */
 const etcdCaName = Buffer.from("etcd-ca");
 
 /** Matches by issuer, because an old copy has the fingerprint of no certificate on the nodes. */
@@ -51,7 +51,7 @@ function isEtcdClient({ fields }: StoredObject): boolean {
       ({ certificates: [leaf] }) =>
         leaf !== undefined &&
         Buffer.from(leaf.issuerDer).includes(etcdCaName) &&
-        commonName(parseName(leaf.issuerDer)) === "etcd-ca" &&
+        commonName(parseName(leaf.issuerDer))?.split("@")[0] === "etcd-ca" &&
         !isAuthority(leaf),
     )
   );

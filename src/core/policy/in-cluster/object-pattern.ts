@@ -57,7 +57,7 @@ const controllerName = /(?:^|[-_.])(?:operator|controller|manager)(?:$|[-_.])/i;
 const installerName = /^(?:helm|kustomize|argocd|kapp)-/;
 
 /** Returns the controller that an object's label or field managers name. Many controllers set no owner reference. */
-export function findOperator({ labels, writers }: ObjectMetadata): string | null {
+export function findOperator({ labels, writers }: Pick<ObjectMetadata, "labels" | "writers">): string | null {
   const names = [labels["app.kubernetes.io/managed-by"] ?? "", ...writers];
   return names.find((name) => controllerName.test(name) && !installerName.test(name)) ?? null;
 }

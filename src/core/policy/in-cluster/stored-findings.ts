@@ -5,11 +5,12 @@ import type { InClusterCertificateRow } from "../../model/in-cluster-result.ts";
 import type { ImplicitUse, StoredCertificate } from "../../model/stored-finding.ts";
 import { expiresWithin, isExpired } from "../../model/validity.ts";
 import type { Certificate } from "../../pki/certificate.ts";
-import { isAuthority } from "../../pki/verify.ts";
+import { isAuthority, isSignedBy } from "../../pki/verify.ts";
 import { createFindingFactory } from "../finding-factory.ts";
 import { alarmingCertificates, groupCopies, type StoredAssessment } from "./assess-stored.ts";
 import { certificateRow, formatBoundedName } from "./certificate-row.ts";
 import type { InClusterFacts } from "./facts.ts";
+import { commonName, parseName } from "../../pki/names.ts";
 
 /** The number of findings is limited, because any tenant can create Secrets. */
 const maxFindings = 50;
@@ -38,7 +39,7 @@ export function storedFindings(
   { withinMs }: { readonly withinMs: number },
 ): readonly AnyFinding[] {
   const due = groupCopies(assessments)
-    .flatMap((group) => findDue(group, facts.at, withinMs) ?? [])
+    .flatMap((group) => findDue(group, facts, withinMs) ?? [])
     .toSorted(
       (a, b) =>
         Number(b.isCritical) - Number(a.isCritical) ||
@@ -102,7 +103,11 @@ function listObjects(objects: readonly { readonly name: string }[]) {
   return { objects: objects.slice(0, maxNames).map(({ name }) => name), count: objects.length };
 }
 
-function findDue(group: readonly StoredAssessment[], at: number, withinMs: number): Due | null {
+function findDue(
+  group: readonly StoredAssessment[],
+  { at, clusterCa }: InClusterFacts,
+  withinMs: number,
+): Due | null {
   const [original] = group;
   if (original === undefined) return null;
   // An estimate proves nothing outside the threshold, because the owner may be configured to renew later.
@@ -135,8 +140,23 @@ function findDue(group: readonly StoredAssessment[], at: number, withinMs: numbe
       copies: group.length - 1,
       owner,
       isOverdue: renewal !== "manual",
+      ...(isPresented && !isCa && mayReissue(original, certificate, clusterCa) && { isReissuable: true }),
     },
   };
+}
+
+/** The API does not publish the etcd CA, so only the issuer's name shows it. `renew` verifies the signature. */
+function mayReissue(
+  { object: { metadata }, owner }: StoredAssessment,
+  leaf: Certificate,
+  clusterCa: readonly Certificate[],
+): boolean {
+  const isManaged = owner?.role === "controller" || (metadata.managedBy?.tool ?? "helm") !== "helm";
+  if (isManaged || metadata.ref.resource !== "secrets") return false;
+  return (
+    /^(?:etcd|front-proxy)-ca(?:@|$)/.test(commonName(parseName(leaf.issuerDer)) ?? "") ||
+    clusterCa.some((ca) => isSignedBy(leaf, ca))
+  );
 }
 
 function parseWorkload(user: string): StoredCertificate["workloads"] {

@@ -6,6 +6,8 @@ import type { AnyFinding, Severity } from "../../model/finding.ts";
 import type { DueLeaf, StaleCopy, StaleWorkload, Survey } from "../../model/stage.ts";
 import type { VerificationResult } from "../../model/verification.ts";
 import { createFindingFactory } from "../finding-factory.ts";
+import type { BrokenTrust } from "../../model/pod-trust.ts";
+import { formatWorkload } from "../../model/cluster/workload.ts";
 
 /**
  * The maximum number of findings in each category for Kubernetes API objects that a run does not update. The number is limited
@@ -86,6 +88,32 @@ export function oldCaFindings(surveys: readonly Survey[], context: SearchContext
   return findings;
 }
 
+/** Reports the pods that cannot connect, unless the finding about an outdated object or the old cluster CA already covers them. */
+export function brokenTrustFindings(
+  broken: readonly BrokenTrust[],
+  surveys: readonly Survey[],
+  { node, at }: SearchContext,
+): readonly AnyFinding[] {
+  const expired = new Set(
+    surveys
+      .flatMap(({ copies, dueLeaves = [] }) => [...copies, ...dueLeaves])
+      .flatMap(({ object, notAfter }) => (notAfter < at ? formatObjectName(object) : [])),
+  );
+  const holders = new Set(
+    surveys
+      .flatMap(({ workloads }) => workloads)
+      .flatMap(({ workload, holdsOldCa }) => (holdsOldCa ? formatWorkload(workload) : [])),
+  );
+  return broken
+    .filter(
+      ({ object, writer, workloads }) =>
+        !expired.has(object) &&
+        !(writer === "kubernetes" && workloads.every((one) => holders.has(formatWorkload(one)))),
+    )
+    .slice(0, maxCopyFindings)
+    .map((one) => findingFactoryFor(node, one.object)("pod-trust-broken", "critical", one));
+}
+
 export function uncheckedFindings(
   surveys: readonly Survey[],
   { node, path }: SearchContext,
@@ -106,12 +134,16 @@ export function uncheckedFindings(
  * Converts the result of a search for outdated copies in the Kubernetes API to a verification result. An incomplete search that
  * found nothing is reported as skipped.
  */
-export function copyProof({ stage, copies, workloads, unchecked }: Survey): VerificationResult {
+export function copyProof(
+  { stage, copies, workloads, unchecked }: Survey,
+  broken: readonly BrokenTrust[] = [],
+): VerificationResult {
+  const affected = [...workloads.map(({ workload }) => workload), ...broken.flatMap((one) => one.workloads)];
   const proof = { kind: "copies", subject: stage } as const;
   const evidence = {
     code: "outdated",
     objects: copies.filter(({ verdict }) => verdict !== "no-key").length,
-    workloads: workloads.length,
+    workloads: new Set(affected.map(formatWorkload)).size,
   } as const;
   if (evidence.objects + evidence.workloads > 0) return { ...proof, outcome: "failed", evidence };
   const [gap] = unchecked;

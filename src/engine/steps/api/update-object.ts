@@ -14,6 +14,8 @@ import type { PreparedUndo, StepHandler } from "../step-handler.ts";
 import { currentApi } from "./current-api.ts";
 import { forecastRestores, listAddresses, refuseChanged, restoreFields } from "./restore-objects.ts";
 import { editFields, type EditTarget, type FoundFields } from "./write-objects.ts";
+import { findReissueRule } from "../../../core/plan/copies/named-secret.ts";
+import { reissueSecret } from "../../stages/reissue-secret.ts";
 
 export const updateObject: StepHandler<UpdateObjectStep> = {
   changesLive: true,
@@ -72,6 +74,8 @@ async function compose(
   object: ApiObject,
   sources: CopySources,
 ): Promise<readonly Field[]> {
+  const reissue = findReissueRule(currentCopyRule(context), object);
+  if (reissue !== undefined) return reissueSecret(context.ports, object, reissue, sources);
   const matches = matchObject(object, sources);
   const keys = new Map<string, PrivateKey>();
   for (const { source, key } of matches) {

@@ -226,6 +226,9 @@ export const findingActions = {
     "Perennial never adds a private key to an object that has none; if a client uses this certificate, replace the certificate and its key yourself",
   "renew-with-cert-manager":
     "have cert-manager reissue the certificate, then restart the pods that do not reload it",
+  "reissue-secret": "reissue the certificate with the cluster's CA, and restart the pods that load it",
+  "list-due-secrets": "check the API, and list the certificates that are due with the command for each",
+  "update-at-source": "replace the certificates through the tool that created this object",
   "reissue-api-leaf":
     "the tool or person that created the certificate has to reissue it; then restart the pods that load the certificate",
   "recreate-immutable":

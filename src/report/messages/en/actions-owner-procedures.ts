@@ -48,9 +48,6 @@ export const ownerProcedureActions = {
     `sign a new client certificate with the CA in the Secret ${p.ca}, and write it into the kubeconfig. Do not delete the kubeconfig Secret, because it may not be regenerated`,
   "renew-tenant-ca":
     "renew that cluster's CA with its existing key, and update it both on the cluster's nodes and in its Secrets here. Do not delete the CA's Secret, because the nodes would not trust a new key",
-  "update-etcd-copy": "if the certificate is a copy of one on the node, update it",
-  "reissue-etcd-client":
-    "otherwise, sign a new client certificate with etcd's CA, which is on the control-plane nodes, and write it to the Secret",
   "certgen-keeps-secret":
     "the chart's kube-webhook-certgen Jobs keep an existing Secret, and copy its CA into the caBundle at each Helm upgrade",
   "issued-once": (p: Texts<"product">) =>

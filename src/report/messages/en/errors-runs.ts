@@ -4,6 +4,7 @@ import { formatDate } from "../../time.ts";
 import { staleFiles } from "../stale-files.ts";
 import type { ErrorMessages, StateFaultWords } from "../types.ts";
 import { lifetimes } from "./lifetimes.ts";
+import { reissueRefusedEn } from "../reissue.ts";
 
 const archiveProblems = {
   missing: "the directory does not exist",
@@ -57,6 +58,7 @@ export const errorsRuns = {
   "plan-stale": (p) => `the plan is stale:${staleFiles(p.differences, stale)}`,
   "plan-done": (p) => `run ${p.run} has already applied this plan; nothing was changed`,
   "plan-invalid": (p) => `${p.path} is not a valid plan: ${p.reason}`,
+  "reissue-refused": reissueRefusedEn,
   "lifetime-too-short": lifetimes.tooShort,
   "outside-window": (p) =>
     `the current time is ${formatDate(p.at)}, ${p.at < p.fromAt ? "before" : "after"} the maintenance window from ${formatDate(p.fromAt)} to ${formatDate(p.toAt)}`,

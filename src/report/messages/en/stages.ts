@@ -3,6 +3,7 @@ import type { ObjectOwner } from "../../../core/model/api-object.ts";
 import type { CopyStage, StaleCopy, StaleWorkload, Stage } from "../../../core/model/stage.ts";
 import { formatDate } from "../../time.ts";
 import { restartRisks } from "./restart-risks.ts";
+import type { ReissuedLeaf } from "../../../core/model/reissue.ts";
 
 const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? "" : "s"}`;
 
@@ -65,6 +66,8 @@ export const stages = {
   publishedLater:
     "Kubernetes updates its own copies of the CA, such as kube-root-ca.crt. Pods are restarted after that.",
   copy: (sources: string, hasKey: boolean) => `${sources}${hasKey ? ", with its private key" : ""}`,
+  reissued: ({ subject, names, authority, until }: ReissuedLeaf, hasNewKey: boolean) =>
+    `reissue ${subject}${names.length === 0 ? "" : ` (${names.join(", ")})`} with ${hasNewKey ? "a new" : "the same"} key, signed by ${authority}, valid until ${formatDate(until)}`,
   expiry: (notAfter: number, at: number) =>
     `${notAfter < at ? "expired" : "expires"} on ${formatDate(notAfter)}`,
   owner: ({ tool, name }: ObjectOwner) =>

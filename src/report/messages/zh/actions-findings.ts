@@ -186,6 +186,9 @@ export const findingActions: typeof english = {
   "copy-without-key":
     "Perennial 不会向原本没有私钥的对象写入私钥；如果有客户端使用该证书，请自行替换证书及其私钥",
   "renew-with-cert-manager": "让 cert-manager 重新签发该证书，然后重启不会自动重新加载证书的 Pod",
+  "reissue-secret": "用集群的 CA 重新签发该证书，并重启加载它的 Pod",
+  "list-due-secrets": "检查 API，并列出需要续期的证书及各自的命令",
+  "update-at-source": "通过创建该对象的工具替换其中的证书",
   "reissue-api-leaf": "该证书需要由创建它的工具或人员重新签发，然后重启加载它的 Pod",
   "recreate-immutable":
     "先把不可变对象保存到私有文件，再重建为可变对象（只要节点上还有 Pod 挂载它，该节点就会沿用旧数据）",

@@ -40,8 +40,6 @@ export const ownerProcedureActions: typeof english = {
     `用 Secret ${p.ca} 中的 CA 签发新的客户端证书，并写入 kubeconfig。不要删除 kubeconfig Secret，它可能不会被重新生成`,
   "renew-tenant-ca":
     "用原有私钥为该集群的 CA 续期，并同时更新该集群的节点和这里的 Secret。不要删除 CA 的 Secret，节点不会信任新的私钥",
-  "update-etcd-copy": "如果该证书是节点证书的副本，请更新它",
-  "reissue-etcd-client": "否则，用控制平面节点上的 etcd CA 签发新的客户端证书，并写入该 Secret",
   "certgen-keeps-secret":
     "Chart 的 kube-webhook-certgen Job 会保留已有的 Secret，并在每次 Helm 升级时把其中的 CA 写入 caBundle",
   "issued-once": (p) => `${p.product} 不会为该证书续期，重启后仍会沿用。重新安装该产品可能会恢复旧证书`,

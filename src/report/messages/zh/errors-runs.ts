@@ -6,6 +6,7 @@ import { staleFiles } from "../stale-files.ts";
 import { runs } from "./runs.ts";
 import { kib } from "../en/errors-runs.ts";
 import { lifetimes } from "./lifetimes.ts";
+import { reissueRefusedZh } from "../reissue.ts";
 
 const whats = {
   bytes: "内容",
@@ -64,6 +65,7 @@ export const errorsRuns = {
   "plan-stale": (p) => `计划已过时：${staleFiles(p.differences, stale)}`,
   "plan-done": (p) => `运行 ${p.run} 已执行过这份计划；本次未做任何改动`,
   "plan-invalid": (p) => `${p.path} 不是可执行的计划：${p.reason}`,
+  "reissue-refused": reissueRefusedZh,
   "lifetime-too-short": lifetimes.tooShort,
   "outside-window": (p) =>
     `现在是 ${formatDateIso(p.at)}，${p.at < p.fromAt ? "早于" : "晚于"}允许的维护窗口（${formatDateIso(p.fromAt)} 至 ${formatDateIso(p.toAt)}）`,

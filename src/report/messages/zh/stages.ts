@@ -44,6 +44,8 @@ export const stages: typeof english = {
   },
   publishedLater: "Kubernetes 会自动更新 kube-root-ca.crt 等自己维护的 CA 副本，之后才重启 Pod。",
   copy: (sources, hasKey) => `${sources}${hasKey ? "，含私钥" : ""}`,
+  reissued: ({ subject, names, authority, until }, hasNewKey) =>
+    `由 ${authority} 用${hasNewKey ? "新" : "原"}密钥重新签发 ${subject}${names.length === 0 ? "" : `（${names.join("、")}）`}，有效期至 ${formatDateIso(until)}`,
   expiry: (notAfter, at) => `${notAfter < at ? "已" : "将"}于 ${formatDateIso(notAfter)} 过期`,
   owner: ({ tool, name }) => `${tools[tool]} ${name} 管理该对象，可能还原此更改：请同时更新其源配置中的证书`,
   dueLeaves: "即将或已经过期、但不是节点证书的副本、因而不会续期的证书：",
