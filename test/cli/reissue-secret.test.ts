@@ -220,6 +220,28 @@ describe.sequential(
       },
     );
 
+    it("is left to the controller that wrote it, and otherwise check advises reissuing it", async () => {
+      const advice = async () => {
+        const { out } = await runCli(["check", "--root", root, "--kubeconfig", kubeconfig, "-o", "json"]);
+        const { findings } = JSON.parse(out) as {
+          readonly findings: readonly {
+            readonly name: string;
+            readonly actions: readonly { readonly code: string }[];
+          }[];
+        };
+        return findings
+          .find(({ name }) => name === "secrets/default/reader")
+          ?.actions.map(({ code }) => code);
+      };
+      await made.kube.patch(`${core}/secrets/reader?fieldManager=acme-operator`, {
+        data: await clientData(5),
+      });
+      expect(await advice()).toEqual(["renew-through-operator", "release-from-operator"]);
+      expect(await runCli(["plan", reader, ...onNode])).toMatchObject({ code: 4 });
+      await made.kube.patch(`${core}/secrets/reader`, { metadata: { managedFields: [{}] } });
+      expect(await advice()).toEqual(["reissue-secret"]);
+    });
+
     it("signs no identity that the approved plan did not show", async () => {
       const plan = join(freshFolder(), "plan.json");
       await perennial(["plan", reader, "--out", plan]);
