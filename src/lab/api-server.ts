@@ -10,7 +10,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { TLSSocket, createSecureContext } from "node:tls";
 import { isAppError, errorMessage } from "../core/model/errors.ts";
 import type { ReasonOrText } from "../core/model/reason.ts";
-import { objectOrEmpty } from "../core/model/untrusted-json.ts";
+import { objectOrEmpty, stringOrEmpty, arrayOrEmpty } from "../core/model/untrusted-json.ts";
 import { isFromFrontProxy, readPemBlocks, reviewToken } from "./authentication.ts";
 import { type EtcdStore, openStore } from "./etcd-store.ts";
 import { type Flags, requireFlag, readFlags } from "./flags.ts";
@@ -269,21 +269,19 @@ async function readObject(store: EtcdStore, path: string): Promise<string | null
 }
 
 async function patchObject(store: EtcdStore, request: IncomingMessage, path: string): Promise<Reply> {
-  const patch: unknown = JSON.parse(await bodyOf(request));
-  const body = JSON.stringify(applyMergePatch(JSON.parse((await readObject(store, path)) ?? "{}"), patch));
+  let object: unknown = JSON.parse((await readObject(store, path)) ?? "{}");
+  for (const { path: pointer, value } of arrayOrEmpty(JSON.parse(await bodyOf(request))).map(objectOrEmpty))
+    object = withValue(object, stringOrEmpty(pointer).split("/").slice(1), value);
+  const body = JSON.stringify(object);
   await store.put(`/registry${path}`, body);
   return { status: 200, body };
 }
 
-/** Applies a JSON merge patch (RFC 7386). */
-function applyMergePatch(target: unknown, patch: unknown): unknown {
-  if (typeof patch !== "object" || patch === null || Array.isArray(patch)) return patch;
-  const merged = new Map(Object.entries(objectOrEmpty(target)));
-  for (const [name, value] of Object.entries(patch)) {
-    if (value === null) merged.delete(name);
-    else merged.set(name, applyMergePatch(merged.get(name), value));
-  }
-  return Object.fromEntries(merged);
+/** Applies the JSON patch operation `add`, `replace` or `remove` (RFC 6902) to nested objects. */
+function withValue(target: unknown, [token, ...rest]: readonly string[], value: unknown): unknown {
+  if (token === undefined) return value;
+  const name = token.replaceAll("~1", "/").replaceAll("~0", "~");
+  return { ...objectOrEmpty(target), [name]: withValue(objectOrEmpty(target)[name], rest, value) };
 }
 
 async function bodyOf(request: IncomingMessage): Promise<string> {
