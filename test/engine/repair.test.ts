@@ -14,6 +14,7 @@ import { toPem } from "../../src/core/plan/repair/values.ts";
 import { checkPlan } from "../../src/engine/run/check-plan.ts";
 import { closeRun } from "../../src/engine/run/close-run.ts";
 import type { Failpoint } from "../../src/engine/failpoints.ts";
+import type { RunEvent } from "../../src/engine/run/events.ts";
 import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
@@ -342,6 +343,20 @@ describe("a suspended webhook", () => {
     expect(suspension(cluster)).toEqual(["Fail", undefined]);
   });
 
+  it("is given time to take effect before the Secret is written, and before it is restored", async () => {
+    const cluster = new MemoryRepair(blocksItself);
+    const waits: number[] = [];
+    let editedAt = 0;
+    const onEvent = (event: RunEvent): void => {
+      if (!("purpose" in event)) return;
+      if (event.purpose === "write-secret") waits.push(cluster.world.now - editedAt);
+      editedAt = cluster.world.now;
+    };
+    await runPlan(cluster.spawn().ports, cluster.plan(), { onEvent });
+    await rollbackRun(cluster.spawn().ports, "last", { acceptExpired: true, onEvent });
+    expect(waits.map((ms) => ms >= 2000)).toEqual([true, true]);
+  });
+
   it("fails closed again after a signal", async () => {
     const cluster = new MemoryRepair(blocksItself);
     const controller = new AbortController();
@@ -447,7 +462,14 @@ describe("a crashed repair", () => {
     expect([suspension(cluster), cluster.reinstatements]).toEqual([["Fail", undefined], 1]);
   });
 
-  it("releases them when it is resumed outside its window", async () => {
+  it("releases its webhook when its rollback is refused", async () => {
+    const { cluster } = await crash();
+    cluster.patch(configuration, otherBundle);
+    const { code } = await errorOf(rollBack(cluster, true));
+    expect([code, suspension(cluster)]).toEqual(["rollback-refused", ["Fail", undefined]]);
+  });
+
+  it("releases its webhook and pods when it is resumed outside its window", async () => {
     const { cluster, run } = await crash();
     const { code } = await errorOf(resumeRun(cluster.spawn().ports, run, { window: { fromAt: 0, toAt: 1 } }));
     expect([code, suspension(cluster), cluster.reinstatements]).toEqual([
