@@ -120,7 +120,6 @@ export const objectFailpoints = [
 export const repairFailpoints = [
   "repair.after-issue",
   "repair.after-policy",
-  "repair.before-restart",
   "repair.after-restart",
   "repair.after-approval",
 ] as const;

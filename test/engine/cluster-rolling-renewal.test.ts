@@ -3,6 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { AppError, isAppError } from "../../src/core/model/errors.ts";
 import type { MemberStatus } from "../../src/core/model/quorum.ts";
+import { digestOfPlan } from "../../src/core/plan/digest.ts";
 import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import type { RunResult } from "../../src/engine/run/run-result.ts";
@@ -205,6 +206,18 @@ describe("a node that fails during a rolling renewal", () => {
     scene.many.live("m3").behaviour("kube-apiserver").wellAfterMs = null;
     return scene;
   }
+
+  it("keeps its files if they replace a lost key", async () => {
+    const scene = spoiled();
+    const keys = [{ name: "sa", oldPem: "", newPem: "", isLost: true }] as const;
+    const record = { format: "perennial/rotation/v1", id: "r1", startedAt: 0, keys } as const;
+    const plan = { ...scene.plan, rotation: { id: "r1", stage: "trust", keys: ["sa"], record } } as const;
+    expect(await run({ ...scene, plan: { ...plan, digest: digestOfPlan(plan) } })).toMatchObject({
+      outcome: "interrupted",
+      error: { code: "node-failed", params: { node: "m3", outcome: "kept" } },
+    });
+    expect(scene.many.trees()["m3"]?.[paths.apiserver]).not.toEqual(scene.before["m3"]?.[paths.apiserver]);
+  });
 
   it("is rolled back alone and stops the run; a resume continues there, and a rollback undoes all nodes in reverse", async () => {
     const scene = spoiled();

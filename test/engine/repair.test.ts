@@ -115,7 +115,7 @@ describe("a repair", () => {
       cluster,
       spawnWith(
         cluster,
-        "repair.before-restart",
+        "workload.before-restart",
         1,
         () => (whileRestarting = filesWith(cluster, "PRIVATE KEY")),
       ),
@@ -326,7 +326,7 @@ describe("a suspended webhook", () => {
     let during: readonly unknown[] = [];
     const { run, outcome } = await repair(
       cluster,
-      spawnWith(cluster, "repair.before-restart", 1, () => (during = suspension(cluster))),
+      spawnWith(cluster, "workload.before-restart", 1, () => (during = suspension(cluster))),
     );
     expect(outcome).toBe("succeeded");
     expect(during).toEqual(["Ignore", JSON.stringify({ run, webhooks: ["policy.example.com"] })]);
@@ -447,7 +447,7 @@ describe("a crashed repair", () => {
   /** Kills a repair while its webhook is suspended. */
   async function crash(): Promise<{ readonly cluster: MemoryRepair; readonly run: string }> {
     const cluster = new MemoryRepair(blocksItself);
-    const process: MemoryProcess = spawnWith(cluster, "repair.before-restart", 1, () =>
+    const process: MemoryProcess = spawnWith(cluster, "workload.before-restart", 1, () =>
       cluster.world.kill(process),
     );
     await repair(cluster, process).catch(() => null);

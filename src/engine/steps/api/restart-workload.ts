@@ -10,6 +10,7 @@ import {
   type RestartUnit,
 } from "../../../core/policy/restart/restart-order.ts";
 import { updateCopies } from "../../journal/update-copies.ts";
+import type { RestartRequest } from "../../ports/cluster-api.ts";
 import { mapInParallel } from "../../run/batches.ts";
 import { checkSignal, type RunContext, currentRunView } from "../../run/run-context.ts";
 import type { PreparedUndo, StepHandler } from "../step-handler.ts";
@@ -22,8 +23,24 @@ export const restartWorkload: StepHandler<RestartWorkloadStep> = {
   prepareUndo,
 };
 
+/**
+ * Fences and performs a restart whose intent is in the journal. Every step kind that restarts a workload calls this. Returns null
+ * when the new pods are Ready, and otherwise the reason why they are not.
+ */
+export async function restartPods(
+  context: RunContext,
+  request: RestartRequest,
+): Promise<ReasonOrText | null> {
+  const { ports, lock } = context;
+  await ports.failpoints.hit("workload.before-restart");
+  await lock.fence();
+  const reason = await currentApi(context).restart(request);
+  await ports.failpoints.hit("workload.after-restart");
+  return reason;
+}
+
 async function restartAll(context: RunContext, steps: readonly RestartWorkloadStep[]): Promise<void> {
-  const { ports, journal, lock } = context;
+  const { journal } = context;
   const isDone = (id: string): boolean => currentRunView(context).steps.get(id)?.proof != null;
   const due = steps.filter(
     ({ id, isUnconditional, after }) => !isDone(id) && (isUnconditional || after.some(isDone)),
@@ -35,11 +52,8 @@ async function restartAll(context: RunContext, steps: readonly RestartWorkloadSt
       ...batch.flatMap(({ items }) => items).map(({ id }) => ({ type: "intent", step: id }) as const),
     );
     await updateCopies(context);
-    await ports.failpoints.hit("workload.before-restart");
-    await lock.fence();
     await mapInParallel(batch, async (unit) => {
       const reason = await restart(unit);
-      await ports.failpoints.hit("workload.after-restart");
       const result =
         reason === null
           ? ({ type: "proof", sha256: "ready" } as const)
@@ -61,7 +75,7 @@ function createRestarter(
     } else {
       for (const step of items)
         context.emit({ type: "workload", workload: step.workload, state: "restarting" });
-      reason = await currentApi(context).restart({
+      reason = await restartPods(context, {
         workload,
         pods: distinct(items.flatMap(({ pods }) => pods)),
         markedAt: Math.max(...items.map(({ markedAt }) => markedAt)),
@@ -103,7 +117,7 @@ async function prepareUndo(
 }
 
 async function restartRestored(context: RunContext, steps: readonly RestartWorkloadStep[]): Promise<void> {
-  const { ports, journal, lock } = context;
+  const { ports, journal } = context;
   const markUndone = async (done: readonly RestartWorkloadStep[]): Promise<void> => {
     for (const { id } of done) await journal.append({ type: "undone", step: id, sha256: "restarted" });
   };
@@ -116,7 +130,6 @@ async function restartRestored(context: RunContext, steps: readonly RestartWorkl
   const restart = createRestarter(context);
   for (const batch of orderRestarts(due)) {
     checkSignal(context);
-    await lock.fence();
     await mapInParallel(batch, async (unit) => {
       await restart(unit);
       await markUndone(unit.items);

@@ -16,6 +16,7 @@ import type { BackendRestart, ProbedPod } from "../../ports/cluster-api.ts";
 import type { RunContext } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
 import { isBegun } from "../api/object-backups.ts";
+import { restartPods } from "../api/restart-workload.ts";
 import { nothingToUndo, type PreparedUndo } from "../step-handler.ts";
 import { requireWritten } from "./edit-values.ts";
 import { findRecord, poll, report, stepFailed, readObject, listSecretWrites } from "./repair-context.ts";
@@ -151,9 +152,7 @@ async function reload(
       restarted.add(name);
       report(context, { what: "restarting", workload });
     };
-    await context.ports.failpoints.hit("repair.before-restart");
-    await context.lock.fence();
-    const reason = await api.restart({
+    const reason = await restartPods(context, {
       workload,
       pods,
       markedAt: context.ports.clock.now(),
