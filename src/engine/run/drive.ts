@@ -21,7 +21,7 @@ import type { DriveMode } from "../steps/step-handler.ts";
 import { wouldRestoreExpired } from "../rollback/roll-back-node.ts";
 import { undoRun } from "../rollback/undo-run.ts";
 import { updateCopies } from "../journal/update-copies.ts";
-import { callHooks, isRollbackVetoed, listHooks, worksOnApi } from "./step-hooks.ts";
+import { callHooks, isRollbackVetoed, listHooks, worksOnApi, withCleanUp } from "./step-hooks.ts";
 
 /** Executes a run to its end. Failures are reported in the result instead of being thrown. */
 export async function drive(context: RunContext, mode: DriveMode): Promise<RunResult> {
@@ -83,7 +83,7 @@ async function settle(context: RunContext, error: AppError): Promise<RunResult> 
   context.emit({ type: "step-failed", step: findFailedStep(context.plan, view, error), code: error.code });
   if (await hasNothingToKeep(context)) return abandon(context, error);
   try {
-    return await endFailed(context, error).finally(() => callHooks(context, "cleanUp"));
+    return await withCleanUp(context, () => endFailed(context, error));
   } catch (second) {
     return buildRunResult(currentRunView(context), "interrupted", describeFailedRollback(error, second));
   }

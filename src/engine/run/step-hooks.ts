@@ -56,9 +56,18 @@ export async function isRollbackVetoed(context: RunContext, error: AppError): Pr
   return false;
 }
 
+/** Runs `action`, and then the `cleanUp` hooks whatever its outcome. */
+export async function withCleanUp<T>(context: RunContext, action: () => Promise<T>): Promise<T> {
+  try {
+    return await action();
+  } finally {
+    await callHooks(context, "cleanUp");
+  }
+}
+
 /** Cleans up a run that an earlier process left open, and that this process does not continue. */
 export async function cleanUpStopped(context: RunContext): Promise<void> {
   if (await lacksApi(context)) return;
   await callHooks(context, "checkReopened");
-  await callHooks(context, "cleanUpAfterCrash").finally(() => callHooks(context, "cleanUp"));
+  await withCleanUp(context, () => callHooks(context, "cleanUpAfterCrash"));
 }
