@@ -222,7 +222,7 @@ describe.sequential(
 
     it("is left to the controller that wrote it, and otherwise check advises reissuing it", async () => {
       const advice = async () => {
-        const { out } = await runCli(["check", "--root", root, "--kubeconfig", kubeconfig, "-o", "json"]);
+        const { out } = await runCli(["check", "--kubeconfig", kubeconfig, "-o", "json"]);
         const { findings } = JSON.parse(out) as {
           readonly findings: readonly {
             readonly name: string;
