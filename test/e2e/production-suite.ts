@@ -61,11 +61,9 @@ export function testProductionCluster({ layout, leaves, cas }: ProductionLayout)
 
     expect(steps.at(-1)?.command, transcript(steps)).toContain("--restart-workloads");
     for (const file of cas) expectReplaced(cluster, before, file, "/etc");
-    // The last hint names the pods that only the operator may restart. This one leaves the storage plugin running.
+    // Only the storage plugin is left for the operator to restart.
     const [, named = ""] = /: (perennial renew --restart .*)$/m.exec(steps.at(-1)?.output ?? "") ?? [];
-    const plugin = " --restart daemonset/kube-system/csi-fuse";
-    expect(named, transcript(steps)).toContain(plugin);
-    await cluster.exec("m1", `${enter} && ${named.replace(plugin, "")} --yes`);
+    expect(named.match(/(?<=--restart )\S+/g), transcript(steps)).toEqual(["daemonset/kube-system/csi-fuse"]);
     await cluster.prove();
   });
 

@@ -7,16 +7,22 @@ import { byDefaultAndOnAllPlatforms, onAllPlatforms } from "./tags.ts";
 
 const renew = "perennial renew etcd-healthcheck-client --copy secret/apps/etcd --yes";
 
-function podSpec(cluster: Cluster, volumes: readonly object[] = []): object {
+function podSpec(cluster: Cluster, emptyDirPath?: string): object {
   const container = {
     name: "main",
     image: cluster.image("tool"),
-    volumeMounts: [{ name: "etcd", mountPath: "/etcd" }],
+    volumeMounts: [
+      { name: "etcd", mountPath: "/etcd" },
+      ...(emptyDirPath ? [{ name: "files", mountPath: emptyDirPath }] : []),
+    ],
   };
   return {
     terminationGracePeriodSeconds: 1,
     containers: [container],
-    volumes: [{ name: "etcd", secret: { secretName: "etcd" } }, ...volumes],
+    volumes: [
+      { name: "etcd", secret: { secretName: "etcd" } },
+      ...(emptyDirPath ? [{ name: "files", emptyDir: {} }] : []),
+    ],
   };
 }
 
@@ -107,11 +113,17 @@ describe("workloads that load an updated Secret", needs("cluster"), () => {
         // An eviction would never be allowed.
         deployment("single", spec),
         budget(cluster, "single", 1),
-        deployment("scratch", podSpec(cluster, [{ name: "data", emptyDir: {} }])),
+        deployment("data", podSpec(cluster, "/data")),
+        deployment("scratch", podSpec(cluster, "/tmp")),
+        // Like an operator, a ReplicaSet replaces its pods but has no rollout.
+        { ...deployment("owned", spec, { replicas: 2 }), kind: "ReplicaSet" },
+        budget(cluster, "owned", 1),
         { apiVersion: "v1", kind: "Pod", metadata: { name: "bare", labels: { app: "bare" } }, spec },
       ]);
       const read = async () =>
-        Promise.all(["budgeted", "single", "scratch", "bare"].map((app) => instances(cluster, app)));
+        Promise.all(
+          ["budgeted", "single", "scratch", "owned", "data", "bare"].map((app) => instances(cluster, app)),
+        );
       const before = await read();
       const version = await cluster.kubectl([
         "-n",
@@ -128,19 +140,19 @@ describe("workloads that load an updated Secret", needs("cluster"), () => {
       const after = await read();
       expect(
         after
-          .slice(0, 2)
+          .slice(0, 4)
           .flat()
           .filter((pod) => before.flat().includes(pod)),
         output,
       ).toEqual([]);
       expect(new Set(await readyReplicasSince(cluster, "budgeted", version))).toEqual(new Set([1, 2]));
-      expect(after.slice(2)).toEqual(before.slice(2));
+      expect(after.slice(4)).toEqual(before.slice(4));
 
       const [advised = ""] = /perennial renew --restart .*/.exec(output.slice(output.indexOf("Done:"))) ?? [];
       await cluster.exec("m1", `${advised} --yes`);
 
-      expect(await instances(cluster, "scratch")).not.toEqual(before[2]);
-      expect(await instances(cluster, "bare")).toEqual([before[3]?.[0]?.replace(/ 0$/, " 1")]);
+      expect(await instances(cluster, "data")).not.toEqual(before[4]);
+      expect(await instances(cluster, "bare")).toEqual([before[5]?.[0]?.replace(/ 0$/, " 1")]);
     },
   );
 

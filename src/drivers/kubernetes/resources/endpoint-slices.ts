@@ -11,7 +11,7 @@ const parseFields = s.parser<IEndpointSlice>()(
       s.object({
         addresses: s.texts,
         conditions: s.object({ ready: s.flagOr(true) }),
-        targetRef: s.object({ kind: s.text, namespace: s.text, name: s.text }),
+        targetRef: s.object({ kind: s.text, namespace: s.text, name: s.text, uid: s.text }),
       }),
     ),
   }),
@@ -22,6 +22,13 @@ export interface ServiceEndpoint {
   /** The pod as `NAMESPACE/NAME`, or else the address. */
   readonly target: string;
   readonly isReady: boolean;
+}
+
+/** Returns the UIDs of the ready endpoints of a slice. */
+export function parseReadyEndpoints(slice: unknown): readonly string[] {
+  return parseFields(slice).endpoints.flatMap(({ conditions, targetRef }) =>
+    conditions.ready ? targetRef.uid : [],
+  );
 }
 
 /** Lists the endpoints of the Services in a namespace. A pod repeats for each of its address families. */

@@ -11,7 +11,7 @@ import { countReady } from "../../../core/policy/restart/choose-restart.ts";
 import { findSchedulingFailure } from "../../../core/policy/restart/restart-progress.ts";
 import type { BackendRestart } from "../../../engine/ports/cluster-api.ts";
 import { changeBundles } from "../reconnect-mark.ts";
-import { parseReadyEndpoints } from "../resources/ready-endpoints.ts";
+import { parseReadyEndpoints } from "../resources/endpoint-slices.ts";
 import { podPath } from "../resources/pods.ts";
 import { readService } from "../resources/services.ts";
 import { listOwnPods } from "./read-state.ts";
