@@ -1,6 +1,6 @@
 // Renders the progress events of a repair inside the cluster.
 import { formatObjectName, type ObjectName } from "../core/model/api-object.ts";
-import { formatWorkload } from "../core/model/ca-copies.ts";
+import { formatWorkload } from "../core/model/cluster/workload.ts";
 import { assertNever } from "../core/model/errors.ts";
 import { formatBackend, formatRepairTarget, repairTargetFor } from "../core/model/in-cluster.ts";
 import type { RepairProgress } from "../core/model/repair-event.ts";

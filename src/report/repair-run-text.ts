@@ -1,5 +1,5 @@
 // Renders the result of a repair inside the cluster, and the preview and the result of its rollback.
-import { formatWorkload } from "../core/model/ca-copies.ts";
+import { formatWorkload } from "../core/model/cluster/workload.ts";
 import { distinct } from "../core/model/distinct.ts";
 import { formatBackend } from "../core/model/in-cluster.ts";
 import type { Plan } from "../core/model/plan.ts";

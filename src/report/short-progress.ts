@@ -2,7 +2,7 @@
 // Unexpected events are printed at once, as `--verbose` prints them (events-text.ts).
 import { parseAddress } from "../core/model/address.ts";
 import type { RunEvent } from "../core/model/event.ts";
-import { formatWorkload } from "../core/model/ca-copies.ts";
+import { formatWorkload } from "../core/model/cluster/workload.ts";
 import { safeData } from "./escape.ts";
 import { createProgress, type Progress, type ProgressLine, type ProgressOptions } from "./events-text.ts";
 import { type Messages, messagesFor } from "./messages.ts";

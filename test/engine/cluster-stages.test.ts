@@ -1,6 +1,6 @@
 // A rolling renewal of several nodes that is followed by a stage in the API.
 import { expect, it } from "vitest";
-import { type Workload, workloadObject } from "../../src/core/model/ca-copies.ts";
+import { type Workload, workloadObject } from "../../src/core/model/cluster/workload.ts";
 import type { CopyStage } from "../../src/core/model/stage.ts";
 import { withStages } from "../../src/core/plan/copies/stages.ts";
 import { parsePod } from "../../src/drivers/kubernetes/resources/pods.ts";

@@ -1,7 +1,7 @@
 // Builds the facts of a cluster with webhooks, using real certificates.
 import { randomBytes } from "node:crypto";
 import type { ObjectRef } from "../../src/core/model/api-object.ts";
-import type { Workload } from "../../src/core/model/ca-copies.ts";
+import type { Workload } from "../../src/core/model/cluster/workload.ts";
 import { type BackendAddress, type CallerRef, wholeCluster } from "../../src/core/model/in-cluster.ts";
 import { type Certificate, parseCertificate } from "../../src/core/pki/certificate.ts";
 import { sha256Hex } from "../../src/core/pki/fingerprints.ts";

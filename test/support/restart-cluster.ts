@@ -17,6 +17,7 @@ export interface RestartSetup {
   readonly minAvailable?: number;
   readonly stopSeconds?: number;
   readonly startSeconds?: number;
+  readonly keepsSidecars?: true;
   readonly offlineNode?: string;
 }
 
@@ -47,7 +48,9 @@ export function restartCluster(setup: RestartSetup) {
     const container = { imageID: "web@sha256:abc", restartCount, state: { running: {} } };
     return {
       conditions: [{ type: "Ready", status: isReady ? "True" : "False" }],
-      initContainerStatuses: [{ name: "proxy", ...container }],
+      initContainerStatuses: [
+        { name: "proxy", ...container, ...(setup.keepsSidecars && { restartCount: 0 }) },
+      ],
       containerStatuses: [{ name: "main", ...container }],
     };
   };

@@ -1,6 +1,6 @@
 // The parameters of findings about webhooks, aggregated APIs and the CSRs of kubelets. Times are ms since the epoch.
 import type { ObjectRef } from "./api-object.ts";
-import type { Workload } from "./ca-copies.ts";
+import type { Workload } from "./cluster/workload.ts";
 import type {
   BackendAddress,
   CallEffect,

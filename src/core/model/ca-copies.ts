@@ -1,5 +1,4 @@
 // Describes the copies of the cluster CA certificate in ConfigMaps.
-export { formatWorkload, groupByRestartOrder, type Workload, workloadObject } from "./cluster/workload.ts";
 
 /** The ConfigMap `kube-root-ca.crt` of one namespace. Times are ms since the epoch. */
 export interface PublishedCa {

@@ -2,7 +2,7 @@
 import type { NodeName } from "./address.ts";
 import type { ObjectRef } from "./api-object.ts";
 import type { AvailabilityWarning } from "./availability.ts";
-import type { Workload } from "./ca-copies.ts";
+import type { Workload } from "./cluster/workload.ts";
 import type { ReasonOrText } from "./reason.ts";
 import type { Stage } from "./stage.ts";
 import type { NodeFailureOutcome } from "./faults.ts";

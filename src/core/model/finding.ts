@@ -14,7 +14,7 @@ import type { NamedCluster } from "./named-cluster.ts";
 import type { ObjectOwner } from "./api-object.ts";
 import type { DueLeaf, StaleCopy } from "./stage.ts";
 import type { StoredFindingParams } from "./stored-finding.ts";
-import type { Workload } from "./ca-copies.ts";
+import type { Workload } from "./cluster/workload.ts";
 import type { Refusal } from "./refusal.ts";
 import type { ReasonOrText } from "./reason.ts";
 import type { BrokenTrust } from "./pod-trust.ts";

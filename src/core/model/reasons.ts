@@ -465,6 +465,7 @@ export const reasonTemplates = [
   "{} old pods are still running",
   "an old pod is still terminating",
   "pod {} did not terminate",
+  "the kubelet does not restart the sidecars of pod {} in place; recreate the pod",
   "its pods now have an emptyDir that may hold data; name it with --restart",
   "--copies",
   "--copy",

@@ -1,6 +1,6 @@
 // Progress events of a repair inside the cluster (ADR 0033).
 import type { ObjectRef } from "./api-object.ts";
-import type { Workload } from "./ca-copies.ts";
+import type { Workload } from "./cluster/workload.ts";
 import type { BackendAddress, CallerRef } from "./in-cluster.ts";
 import type { EditObjectStep } from "./repair.ts";
 

@@ -1,7 +1,7 @@
 // The stages of a run that follow the renewal of the nodes and update the Kubernetes API: their plans and their results (ADR 0030).
 import type { NodeName } from "./address.ts";
 import type { FieldRef, ObjectName, ObjectOwner, ObjectRef, Resource } from "./api-object.ts";
-import type { Workload } from "./ca-copies.ts";
+import type { Workload } from "./cluster/workload.ts";
 import type { SlotId } from "./inventory.ts";
 import type { ApiAccess } from "./live-step.ts";
 import type { Template } from "./certificate-step.ts";

@@ -1,6 +1,6 @@
 // The findings about a kubeconfig, its API server, and the certificates in Secrets and ConfigMaps. Times are ms since the epoch.
 import type { ObjectName } from "./api-object.ts";
-import type { Workload } from "./ca-copies.ts";
+import type { Workload } from "./cluster/workload.ts";
 import type { CertificateOwner } from "./in-cluster.ts";
 import type { ReasonOrText } from "./reason.ts";
 

@@ -1,6 +1,6 @@
 // The state of a running node as `verify` observed it. Problems are reported separately, as findings.
 import type { NodeName } from "./address.ts";
-import type { Workload } from "./ca-copies.ts";
+import type { Workload } from "./cluster/workload.ts";
 import type { SlotId } from "./inventory.ts";
 import type { LiveFacts, RestartDecision } from "./live.ts";
 import type { EtcdClient } from "./quorum.ts";

@@ -1,6 +1,7 @@
 // The interface through which every run reads and changes a Kubernetes API.
 import type { ApiObject, CustomResource, ObjectRef } from "../../core/model/api-object.ts";
-import type { PublishedCa, Workload } from "../../core/model/ca-copies.ts";
+import type { PublishedCa } from "../../core/model/ca-copies.ts";
+import type { Workload } from "../../core/model/cluster/workload.ts";
 import type { BackendAddress, CallerRef } from "../../core/model/in-cluster.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import type { ApiPlace, ObjectSelector, UncheckedItem } from "../../core/model/stage.ts";

@@ -1,6 +1,6 @@
 // Predicts the effect of a rollback: which restored certificates have expired, and which processes would fail with them.
 import { fileAddress, formatAddress, type NodeName } from "../../core/model/address.ts";
-import { formatWorkload } from "../../core/model/ca-copies.ts";
+import { formatWorkload } from "../../core/model/cluster/workload.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { SlotId } from "../../core/model/inventory.ts";
 import type {

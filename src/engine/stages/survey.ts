@@ -8,7 +8,7 @@ import {
   formatResource,
   isSameObject,
 } from "../../core/model/api-object.ts";
-import { workloadObject } from "../../core/model/ca-copies.ts";
+import { workloadObject } from "../../core/model/cluster/workload.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type {

@@ -1,6 +1,6 @@
 // Advice for the API objects and workloads that the stages of a run did not update or restart.
 import { formatObjectName, tryParseObjectName } from "../../core/model/api-object.ts";
-import { formatWorkload } from "../../core/model/ca-copies.ts";
+import { formatWorkload } from "../../core/model/cluster/workload.ts";
 import type { StageOutcome, Survey, DueLeaf } from "../../core/model/stage.ts";
 import { maxCopyFindings } from "../../core/policy/verify/api-copies.ts";
 import { flags } from "../flags.ts";

@@ -1,5 +1,5 @@
 // English and Chinese: findings about outdated copies in the cluster's API.
-import { formatWorkload } from "../../core/model/ca-copies.ts";
+import { formatWorkload } from "../../core/model/cluster/workload.ts";
 import type { StaleCopy } from "../../core/model/stage.ts";
 import { formatDate, formatDateIso } from "../time.ts";
 import { stages as stagesEn } from "./en/stages.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { groupByRestartOrder, type Workload } from "../../../src/core/model/ca-copies.ts";
+import { groupByRestartOrder, type Workload } from "../../../src/core/model/cluster/workload.ts";
 import { parsePod } from "../../../src/drivers/kubernetes/resources/pods.ts";
 
 function makeItem(kind: string, namespace: string, name: string, spec: object = {}): { workload: Workload } {

@@ -2,7 +2,7 @@
 import { createPrivateKey, createPublicKey } from "node:crypto";
 import { beforeAll, describe, expect, it } from "vitest";
 import { tryParseObjectName } from "../../../src/core/model/api-object.ts";
-import type { Workload } from "../../../src/core/model/ca-copies.ts";
+import type { Workload } from "../../../src/core/model/cluster/workload.ts";
 import type { Json } from "../../../src/core/model/untrusted-json.ts";
 import type { StaleCopy, WorkloadRule } from "../../../src/core/model/stage.ts";
 import { parseCertificate } from "../../../src/core/pki/certificate.ts";

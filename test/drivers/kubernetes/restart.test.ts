@@ -75,6 +75,13 @@ it("removes no pod while the rollout of an earlier restart may still continue", 
   expect([await restart(), seen.events]).toEqual([null, each("delete", [2, 0, 1])]);
 });
 
+it("reports at once that a kubelet has kept a sidecar running", async () => {
+  const { restart, seen } = restartCluster({ kind: "bare", ready: [true], keepsSidecars: true });
+  expect(await restart()).toMatchObject({ args: ["web-0"] });
+  expect(seen.elapsedMs).toBeLessThan(30_000);
+  expect(await restart({ isControlPlane: true })).toBeNull();
+});
+
 describe("a webhook for its own pods, with the strategy Recreate", () => {
   function setUp(ready: readonly boolean[]) {
     const cluster = restartCluster({ kind: "deployment", ready, spec: { strategy: { type: "Recreate" } } });

@@ -1,6 +1,6 @@
 // Builds the phases of a stage from the stale objects and workloads that it found.
 import { formatObjectName } from "../../model/api-object.ts";
-import { formatWorkload } from "../../model/ca-copies.ts";
+import { formatWorkload } from "../../model/cluster/workload.ts";
 import type { AnyStep, Phase, StagePlan } from "../../model/plan.ts";
 import type { DueLeaf, CopyStage, Survey, UncheckedItem } from "../../model/stage.ts";
 import { byUrgency } from "./due-leaves.ts";

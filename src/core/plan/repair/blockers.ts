@@ -1,5 +1,5 @@
 // Finds the webhooks that would reject a write that a repair needs, because they fail now or during their own restart.
-import { formatWorkload } from "../../model/ca-copies.ts";
+import { formatWorkload } from "../../model/cluster/workload.ts";
 import { distinct } from "../../model/distinct.ts";
 import { type AdmissionRequest, mayIntercept } from "../../policy/in-cluster/admission.ts";
 import { findOutage } from "../../policy/in-cluster/backend-state.ts";

@@ -1,5 +1,5 @@
 // Adds to a refusal what an operator needs to end a deadlock without Perennial.
-import { formatWorkload } from "../../model/ca-copies.ts";
+import { formatWorkload } from "../../model/cluster/workload.ts";
 import { distinctBy } from "../../model/distinct.ts";
 import type { RepairRefusal } from "../../model/repair.ts";
 import type { AdmissionRequest } from "../../policy/in-cluster/admission.ts";

@@ -1,6 +1,6 @@
 // Lists the permissions without which a repair would stop halfway.
 import type { ObjectName } from "../../model/api-object.ts";
-import { workloadObject } from "../../model/ca-copies.ts";
+import { workloadObject } from "../../model/cluster/workload.ts";
 import { distinctBy } from "../../model/distinct.ts";
 import type { RepairStep } from "../../model/repair.ts";
 

@@ -1,6 +1,6 @@
 // Converts the diagnoses of backends into findings: one for each backend and problem, however many webhooks call it. Pure.
 import type { AffectedBackend, RejectedBackend } from "../../model/backend-findings.ts";
-import { formatWorkload } from "../../model/ca-copies.ts";
+import { formatWorkload } from "../../model/cluster/workload.ts";
 import { distinct, distinctBy } from "../../model/distinct.ts";
 import type { AnyFinding } from "../../model/finding.ts";
 import { formatRepairTarget, repairTargetFor, type TlsFault } from "../../model/in-cluster.ts";

@@ -1,6 +1,6 @@
 // Lists the callers of each backend, and the certificates in their bundles, in its Secret and on its pods. Pure.
 import { formatObjectName } from "../../model/api-object.ts";
-import { formatWorkload } from "../../model/ca-copies.ts";
+import { formatWorkload } from "../../model/cluster/workload.ts";
 import { distinctBy } from "../../model/distinct.ts";
 import type { CallerRow, InClusterCertificateRow } from "../../model/in-cluster-result.ts";
 import type { UncheckedItem } from "../../model/stage.ts";

@@ -1,6 +1,6 @@
 // The facts that are read from a cluster's API. They contain certificates and public keys, and never a private key.
 import type { ObjectOwner, ObjectRef } from "../../model/api-object.ts";
-import type { Workload } from "../../model/ca-copies.ts";
+import type { Workload } from "../../model/cluster/workload.ts";
 import type { BackendAddress, CallerRef, InClusterScope } from "../../model/in-cluster.ts";
 import type { ReasonOrText } from "../../model/reason.ts";
 import type { UncheckedItem } from "../../model/stage.ts";

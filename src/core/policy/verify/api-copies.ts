@@ -1,7 +1,7 @@
 // Converts the search for outdated copies in the cluster's API into findings and verification results. Pure.
 import { fileAddress } from "../../model/address.ts";
 import { formatObjectName } from "../../model/api-object.ts";
-import { groupByRestartOrder, type Workload } from "../../model/ca-copies.ts";
+import { groupByRestartOrder, type Workload } from "../../model/cluster/workload.ts";
 import type { AnyFinding, Severity } from "../../model/finding.ts";
 import type { DueLeaf, StaleCopy, StaleWorkload, Survey } from "../../model/stage.ts";
 import type { VerificationResult } from "../../model/verification.ts";

@@ -82,7 +82,20 @@ async function awaitContainers(
       await client.patch(podPath(pod), setImage(now, before.image));
       reverted.add(now.name);
     }
-    return pending.length === 0;
+    // The kubelet stops all changed containers before it starts one. That of 1.29, for example, ignores the change of a sidecar.
+    const keepsSidecars =
+      pending.length > 0 &&
+      pending.length < previous.length &&
+      pending.every(({ now }) => now?.role === "sidecar" && now.isRunning);
+    // The processes of a control plane run in the main containers.
+    if (keepsSidecars && !restart.request.isControlPlane)
+      throw new ReasonError(
+        makeReason(
+          "the kubelet does not restart the sidecars of pod {} in place; recreate the pod",
+          pod.name,
+        ),
+      );
+    return pending.length === 0 || keepsSidecars;
   });
   if (!isRestarted) throw new ReasonError(makeReason("the containers of pod {} did not restart", stale.name));
 }

@@ -1,7 +1,7 @@
 // Step kind `reload-backend`: makes the pods of a backend serve the certificate that its Secret has now. A rollback runs the same
 // code after it has restored the Secret.
 import { isSameObject } from "../../../core/model/api-object.ts";
-import { formatWorkload } from "../../../core/model/ca-copies.ts";
+import { formatWorkload } from "../../../core/model/cluster/workload.ts";
 import { makeReason, type Reason } from "../../../core/model/reason.ts";
 import type { ReloadBackendStep } from "../../../core/model/repair.ts";
 import { isExpired } from "../../../core/model/validity.ts";

@@ -1,5 +1,5 @@
 // Builds kubectl commands for the cluster that was checked, with every argument quoted.
-import type { Workload } from "../../../core/model/ca-copies.ts";
+import type { Workload } from "../../../core/model/cluster/workload.ts";
 import { shellQuote } from "../../shell.ts";
 import type { Tool } from "../../tool-command.ts";
 import { kubectlForTool } from "./kubectl-query.ts";

@@ -1,6 +1,6 @@
 // The selection of workloads during a key rotation.
 import { describe, expect, it } from "vitest";
-import { workloadObject } from "../../../../src/core/model/ca-copies.ts";
+import { workloadObject } from "../../../../src/core/model/cluster/workload.ts";
 import {
   beginChanges,
   completeChanges,
