@@ -483,9 +483,9 @@ export const reasons: Readonly<Record<ReasonTemplate, string>> = {
   "--restart": "--restart",
   "known, all or none": "known、all 或 none",
   "its pods now have an emptyDir that may hold data; name it with --restart":
-    "其 Pod 现在带有可能存有数据的 emptyDir；请用 --restart 指定它",
+    "其 Pod 现在带有可能存有数据的临时卷；请用 --restart 指定它",
   "the kubelet does not restart the sidecars of pod {} in place; recreate the pod":
-    "kubelet 不会原地重启 Pod {} 的边车容器；请重建该 Pod",
+    "节点不支持原地重启 Pod {} 的边车容器；请重建该 Pod",
   "pod {} did not terminate": "Pod {} 未能终止",
   "pod {} was left running because another pod is not Ready": "另有 Pod 未就绪，因此未重启 Pod {}",
   "the containers of pod {} did not restart": "Pod {} 的容器未重启",
