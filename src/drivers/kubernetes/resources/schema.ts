@@ -7,7 +7,7 @@ export type Schema<T> = v.GenericSchema<unknown, T>;
 export type Parsed<S extends v.GenericSchema> = v.InferOutput<S>;
 
 function withDefault<T>(schema: Schema<T>, value: T): Schema<T> {
-  return v.fallback(schema, () => value as v.InferOutput<typeof schema>);
+  return v.fallback(schema, () => value);
 }
 
 export const textOr = (value: string): Schema<string> => withDefault<string>(v.string(), value);
@@ -139,14 +139,16 @@ type UnknownFields<T, Model, Path extends string = ""> = T extends readonly (inf
 
 type Checked<Unknown> = [Unknown] extends [never] ? unknown : { readonly unknownField: Unknown };
 
+type ParserFactory<Model> = <S extends v.GenericSchema>(
+  schema: S & NoInfer<Checked<UnknownFields<Parsed<S>, Model>>>,
+) => (item: unknown) => Parsed<S>;
+
 /**
  * Creates the parser of a resource, which never throws. `Model` is a type from `kubernetes-models`, and a field that it lacks does
  * not compile: `parser<INode>()(object({ metadata, spec: object({ unschedulable: flag }) }))`.
  */
-export function parser<Model>() {
-  return <S extends v.GenericSchema>(schema: S & NoInfer<Checked<UnknownFields<Parsed<S>, Model>>>) =>
-    (item: unknown): Parsed<S> =>
-      v.parse<S>(schema, item);
+export function parser<Model>(): ParserFactory<Model> {
+  return (schema) => (item) => v.parse(schema, item);
 }
 
 /** Creates the parser of a custom resource, for which `kubernetes-models` has no type. */
