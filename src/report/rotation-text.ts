@@ -150,11 +150,15 @@ function objectLines(
   const tokens = kept.filter(({ kind, isUsedOutside }) => kind === "token-secret" && !isUsedOutside);
   const removesTrust = stages.includes("distrust");
   return [
-    ...section(words.reissued, names(kept.filter(({ isReissuable }) => isReissuable))),
     ...section(
-      words.manualCopies,
-      names(kept.filter(({ kind, isReissuable }) => kind === "copy" && !isReissuable)),
+      words.reissued,
+      tableLines(
+        kept.flatMap(({ name, key, leaves = [] }) =>
+          leaves.map(({ subject }) => [safeText(name), key, safeText(subject)]),
+        ),
+      ),
     ),
+    ...section(words.manualCopies, names(kept.filter(({ kind, leaves }) => kind === "copy" && !leaves))),
     ...section(words.replacedTokens, removesTrust ? names(tokens) : []),
     ...section(
       words.outsideTokens[removesTrust ? "now" : "later"],

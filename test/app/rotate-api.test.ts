@@ -245,9 +245,15 @@ describe("the API during a rotation of ca and sa", { ...needs("api-server"), tim
     expect((await readData("shop/secrets/issuer"))["crt"]).toBe(toBase64(oldPem));
   });
 
-  it("reissues a certificate, restarts its pod and kube-system once, and invalidates no token before the pause", async () => {
+  it("reissues only an approved certificate, restarts its pod and kube-system once, and invalidates no token before the pause", async () => {
     settings.rootCa = newPem + oldPem;
-    expect(await align("signer")).toEqual(byDefault);
+    expect(await align("signer")).toEqual(byDefault.slice(0, 1));
+    await expectReaderSignedBy(oldPem);
+    const shown = (await survey("signer")).dependants.flatMap(({ leaves = [] }) => leaves);
+    expect(shown).toMatchObject([{ subject: "CN=reader" }]);
+    expect(await align("signer", { approvedLeaves: shown.map(({ sha256 }) => sha256) })).toEqual(
+      byDefault.slice(1),
+    );
     expect(await align("signer")).toEqual([]);
     await expectReaderSignedBy(newPem);
     expect([...changed].filter((name) => name.includes("token"))).toEqual([]);

@@ -64,6 +64,8 @@ export interface StageOptions {
   readonly ignored: readonly string[];
   readonly acceptOutage: boolean;
   readonly noSnapshot: boolean;
+  /** The hashes of the certificates in Secrets that the preview showed. Any other may have been forged with a leaked key. */
+  readonly approvedLeaves?: readonly string[] | undefined;
 }
 
 export type WorkloadSelection = Pick<StageOptions, "restartsWorkloads" | "namedWorkloads">;
@@ -134,8 +136,8 @@ export interface Dependant {
   readonly keepsToken?: true;
   /** Set for a token that is in use although no pod loads it. */
   readonly isUsedOutside?: true;
-  /** Set for a Secret whose certificates the rotation reissues. */
-  readonly isReissuable?: true;
+  /** The certificates in this Secret that the rotation can reissue. Absent if there are none. */
+  readonly leaves?: readonly { readonly subject: string; readonly sha256: string }[];
   /** Set if this workload already rejects the certificates of the API servers. */
   readonly isDisconnected?: true;
 }

@@ -90,10 +90,15 @@ function withFlag(command: string, flag: string): string {
 }
 
 /** Operators tend to run the last line, so the general override is never last. It is omitted if the added options are enough. */
-function adviseDependants(dependants: readonly Dependant[], retry: string): readonly Action[] {
+function adviseDependants(dependants: readonly Dependant[], retry: string, tool: Tool): readonly Action[] {
   const resolved = resolveDependants(retry, dependants);
   const rest = resolved === retry ? dependants : dependants.filter((one) => !isResolvable(one));
   const has = (kind: Dependant["kind"]): boolean => rest.some((one) => one.kind === kind);
+  const secrets = distinct(
+    rest.flatMap(({ kind, name, why }) =>
+      kind === "copy" && why === "signed-by-old-key" && name.startsWith("secret/") ? shellQuote(name) : [],
+    ),
+  );
   const effects = listRestartEffects(dependants).map((effect) => note(`rotation-${effect}`));
   const last = dependants.some(({ isUsedOutside }) => isUsedOutside)
     ? "rotation-give-up-tokens"
@@ -102,6 +107,7 @@ function adviseDependants(dependants: readonly Dependant[], retry: string): read
     ...when(effects.length === 0 || rest.length > 0, run("rotation-ignore", `${retry} ${flags.ignore} NAME`)),
     ...when(has("node"), note("rotation-reach-nodes")),
     ...when(has("certificate") || has("token-secret") || has("copy"), note("rotation-replace-copies")),
+    ...secrets.map((name) => run("rotation-reissue", tool(`renew ${name}`))),
     ...when(has("workload"), note("rotation-restart-yourself")),
     ...effects,
     run(resolved === retry ? "rotation-retry" : last, resolved),
@@ -194,7 +200,7 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
     case "dependants":
       return (
         adviseVerifiers(refusal.dependants, tool("resume")) ??
-        adviseDependants(refusal.dependants, retry("rotate finish"))
+        adviseDependants(refusal.dependants, retry("rotate finish"), tool)
       );
     case "renew-first":
       return [run("rotation-renew-first", tool("renew"))];
@@ -214,7 +220,7 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
         run("rotation-retry", retry()),
       ];
     case "new-dependants":
-      return adviseDependants(refusal.dependants, retry("rollback"));
+      return adviseDependants(refusal.dependants, retry("rollback"), tool);
     case "forward-only":
     case "run-closed":
     case "run-missing":

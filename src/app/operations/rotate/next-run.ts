@@ -23,13 +23,18 @@ export type Rotation = Omit<StageTask, "stage" | "missedRestarts">;
 /** @throws AppError `rotation-refused` if the next stage would break something, and the errors of planning */
 export async function findNextRun(
   snapshot: Snapshot,
-  rotation: Rotation,
+  requested: Rotation,
   { done, needsApproval }: { readonly done: readonly ExecutedRun[]; readonly needsApproval: boolean },
 ): Promise<Next<RotationPreview, RotationStatus>> {
-  const { record, options } = rotation;
+  const { record } = requested;
   refuseOtherRotation(snapshot, record);
-  if (needsApproval) refuseUnavailable(snapshot, rotation);
-  const status = await surveyRotation(snapshot, record, options);
+  if (needsApproval) refuseUnavailable(snapshot, requested);
+  const status = await surveyRotation(snapshot, record, requested.options);
+  const approvedLeaves = needsApproval
+    ? status.dependants.flatMap(({ leaves = [] }) => leaves.map(({ sha256 }) => sha256))
+    : (done.at(-1)?.plan.rotation?.options ?? requested.options).approvedLeaves;
+  const options = { ...requested.options, approvedLeaves };
+  const rotation = { ...requested, options };
   const applied = done.flatMap(({ action, plan }) => (action === "apply" ? (findOwnStage(plan) ?? []) : []));
   // The files do not show that a closed run has left processes with the previous keys. No gate would pass until they restart.
   const missed = applied.length === 0 ? await findMissedRestarts(snapshot.session, record.id) : null;
@@ -97,7 +102,10 @@ async function previewAhead(
   status: RotationSurvey,
 ): Promise<RotationPreview | undefined> {
   const preview = buildPreview(snapshot, rotation, status);
-  if (preview.stages.length === 0) return preview.restarted.length > 0 ? preview : undefined;
+  if (preview.stages.length === 0)
+    return preview.restarted.length > 0 || status.dependants.some(({ leaves }) => leaves)
+      ? preview
+      : undefined;
   // Other dependants may still be resolved by the restarts that the operator is about to approve.
   refuseDependants(
     { ...status, dependants: status.dependants.filter(({ kind }) => kind === "node") },

@@ -127,10 +127,13 @@ async function openRotation(snapshot: Snapshot, options: RotationTask): Promise<
 
 function buildRunOptions(session: Session, { rotation }: Plan, options: RotateOptions): ResumeOptions {
   const { record, follows } = rotation ?? {};
+  const approvedLeaves = rotation?.options?.approvedLeaves;
   let keys: Promise<RotatedKeys | null> | undefined;
   return {
     ignored: options.ignored,
-    ...(record && { readKeys: () => (keys ??= readRotatedKeys(session, record, options)) }),
+    ...(record && {
+      readKeys: () => (keys ??= readRotatedKeys(session, record, { ...options, approvedLeaves })),
+    }),
     // A rollback does not depend on the clock.
     ...(follows === "rollback" && { acceptClock: true }),
     onEvent(event) {

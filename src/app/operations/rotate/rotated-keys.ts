@@ -17,7 +17,13 @@ import { refuseOtherRotation, type Snapshot, withSnapshot } from "./snapshot.ts"
 export function readKeyPolicy(
   { facts, files, places }: Snapshot,
   record: RotationRecord,
-  { finishes = false, restartsWorkloads = false, namedWorkloads = [], ignored = [] }: Partial<StageOptions>,
+  {
+    finishes = false,
+    restartsWorkloads = false,
+    namedWorkloads = [],
+    ignored = [],
+    approvedLeaves,
+  }: Partial<StageOptions>,
 ): KeyPolicy {
   return {
     record,
@@ -25,6 +31,7 @@ export function readKeyPolicy(
     finishes,
     restartsWorkloads,
     namedWorkloads,
+    approvedLeaves,
     // `resume` inherits `--ignore node/NAME`, but the pods of a node that has returned must be restarted like all others.
     ignored: ignored.filter((item) => !places.read.some(({ name }) => item === `node/${name}`)),
   };

@@ -11,8 +11,9 @@ import type {
 
 /** Copies only the stage options, because `options` may have other fields. */
 export function pickStageOptions(options: StageOptions): StageOptions {
-  const { finishes, restartsWorkloads, namedWorkloads, ignored, acceptOutage, noSnapshot } = options;
-  return { finishes, restartsWorkloads, namedWorkloads, ignored, acceptOutage, noSnapshot };
+  const { finishes, restartsWorkloads, namedWorkloads, ignored, acceptOutage, noSnapshot, approvedLeaves } =
+    options;
+  return { finishes, restartsWorkloads, namedWorkloads, ignored, acceptOutage, noSnapshot, approvedLeaves };
 }
 
 /** Returns the mark of a stage's plan. */
@@ -43,6 +44,7 @@ export function inheritOptions(own: Omit<StageOptions, "finishes">, mark: Rotati
     ignored: [...new Set([...(options?.ignored ?? []), ...own.ignored])],
     acceptOutage: own.acceptOutage || options?.acceptOutage === true,
     noSnapshot: own.noSnapshot || options?.noSnapshot === true,
+    approvedLeaves: options?.approvedLeaves,
   };
 }
 

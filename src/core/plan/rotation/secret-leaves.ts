@@ -1,6 +1,8 @@
 // Decides which certificates in Secrets a key rotation reissues. Pure.
 import type { ApiObject } from "../../model/api-object.ts";
 import type { Dependant } from "../../model/key-rotation.ts";
+import { sha256Hex } from "../../pki/fingerprints.ts";
+import { formatName, parseName } from "../../pki/names.ts";
 import {
   describeHeld,
   findCopyDependants,
@@ -40,9 +42,12 @@ export function selectLeaves(object: ApiObject, scope: Omit<LeafScope, "signs">)
   const { policy, ca } = scope;
   // A certificate of a CA that is no longer trusted is revoked.
   if (ca.trusted.length < 2) return [];
-  const canServe = ca.signs === "old" || ca.cross !== undefined || isEnding(policy);
-  return listReissuableLeaves(object, { ...scope, signs: ca.signs }).filter(
-    ({ isServing }) => canServe || !isServing,
+  const leaves = listReissuableLeaves(object, { ...scope, signs: ca.signs });
+  if (ca.signs === "old") return leaves;
+  const canServe = ca.cross !== undefined || isEnding(policy);
+  return leaves.filter(
+    ({ certificate, isServing }) =>
+      (canServe || !isServing) && policy.approvedLeaves?.includes(sha256Hex(certificate.der)),
   );
 }
 
@@ -52,16 +57,18 @@ export function assessCopy(
   scope: Omit<LeafScope, "signs">,
 ): { readonly dependants: readonly Dependant[]; readonly held: readonly HeldCa[] } {
   const { policy, ca } = scope;
-  const dependants = findCopyDependants(object, [ca]).map((one): Dependant =>
-    listReissuableLeaves(object, { ...scope, signs: "new" }).length > 0
-      ? { ...one, isReissuable: true }
-      : one,
+  const leaves = listReissuableLeaves(object, { ...scope, signs: "new" }).map(({ certificate }) => ({
+    subject: formatName(parseName(certificate.subjectDer)),
+    sha256: sha256Hex(certificate.der),
+  }));
+  const dependants = findCopyDependants(object, [ca]).map((one) =>
+    leaves.length > 0 ? { ...one, leaves } : one,
   );
   if (object.isPublished || policy.ignored.includes(formatCopyName(object.ref)))
     return { dependants, held: [] };
   // A restart does not help while the operator still has to change the object.
   const isManual = (why: Dependant["why"]): boolean =>
-    dependants.some((one) => one.why === why && !one.isReissuable);
+    dependants.some((one) => one.why === why && !one.leaves);
   const held = describeHeld(object, [ca]).map(({ key, trusts, signedBy }) => ({
     key,
     trusts: isManual("trusts-only-old-ca") ? [] : trusts,

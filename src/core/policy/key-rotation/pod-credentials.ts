@@ -8,7 +8,7 @@ import type { TokenSigner } from "./api-tokens.ts";
 /** What the files on the nodes say, and what the operator has approved. */
 export interface KeyPolicy extends Pick<
   StageOptions,
-  "finishes" | "restartsWorkloads" | "namedWorkloads" | "ignored"
+  "finishes" | "restartsWorkloads" | "namedWorkloads" | "ignored" | "approvedLeaves"
 > {
   readonly record: Pick<RotationRecord, "id" | "startedAt" | "revokesNow">;
   readonly states: readonly KeyState[];

@@ -199,6 +199,7 @@ export const rotationErrorActions = {
   "rotation-on-delete": restartEffects["on-delete"],
   "rotation-outside-token": restartEffects["outside-token"],
   "rotation-give-up-tokens": "to accept these effects and continue",
+  "rotation-reissue": "if you trust the certificate in this Secret, reissue it",
   "rotation-skip-object": "to continue without it, although it may stop working",
   "rotation-restart": "to restart the workloads and continue",
   "rotation-retry": "after you have fixed the cause, continue",

@@ -187,6 +187,7 @@ export const rotationErrorActions: typeof english = {
   "rotation-on-delete": restartEffects["on-delete"],
   "rotation-outside-token": restartEffects["outside-token"],
   "rotation-give-up-tokens": "接受以上影响并继续",
+  "rotation-reissue": "如果该 Secret 中的证书可信，请重新签发",
   "rotation-skip-object": "跳过该对象并继续（它可能停止工作）",
   "rotation-restart": "重启工作负载并继续",
   "rotation-retry": "排除原因后继续",
