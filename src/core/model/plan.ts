@@ -336,3 +336,8 @@ export function findOperationKind({ repair, rotation }: Plan): OperationKind {
   if (repair !== undefined) return "repair";
   return rotation === undefined ? "renewal" : "rotation";
 }
+
+/** Checks whether a plan is applied as part of a rollback. Its run is then listed as rolled back, like the runs that it follows. */
+export function isPartOfRollback({ rotation }: Plan): boolean {
+  return rotation?.follows === "rollback";
+}

@@ -6,7 +6,9 @@
 //   rollback.
 // - Whatever the outcome, the step kinds clean up while the lock is held.
 import { AppError, isAppError } from "../../core/model/errors.ts";
+import { isPartOfRollback } from "../../core/model/plan.ts";
 import { listRestartSteps } from "../../core/plan/steps.ts";
+import { isOpen } from "../journal/derive-run.ts";
 import { findFailedStep } from "./failed-step.ts";
 import { openJournal } from "../journal/journal.ts";
 import { checkWorkers } from "./roll.ts";
@@ -53,9 +55,9 @@ async function runNodes(context: RunContext, mode: DriveMode): Promise<void> {
   checkWorkers(context);
 }
 
-async function endSucceeded({ ports, journal, run, emit: tell }: RunContext): Promise<void> {
+async function endSucceeded({ ports, plan, journal, run, emit: tell }: RunContext): Promise<void> {
   await ports.failpoints.hit("run.before-ended");
-  await journal.append({ type: "run-ended", outcome: "succeeded" });
+  await journal.append({ type: "run-ended", outcome: isPartOfRollback(plan) ? "rolled-back" : "succeeded" });
   await ports.failpoints.hit("run.after-ended");
   tell({ type: "run-ended", run, outcome: "succeeded" });
 }
@@ -76,7 +78,7 @@ function findLockLoss({ lock }: RunContext): Promise<AppError | null> {
 
 async function settle(context: RunContext, error: AppError): Promise<RunResult> {
   const view = currentRunView(context);
-  if (view.state === "succeeded") return buildRunResult(view, "succeeded");
+  if (!isOpen(view)) return buildRunResult(view, "succeeded");
   // Another process holds the lock now, so nothing more may be written.
   const lost = isAppError(error, "lock-lost") ? error : await findLockLoss(context);
   if (lost !== null) return buildRunResult(view, "interrupted", { error: lost });

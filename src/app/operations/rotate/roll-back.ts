@@ -39,8 +39,13 @@ export async function listStagesToUndo(undoing: Undoing): Promise<readonly Rotat
   const stored = mergePlaceFacts(session, await readStoredFacts(session, systemPorts().clock.now()));
   const progress = pending.map(({ plan, view }) => readStageProgress(plan, view));
   if (stored !== null) refuseDamagedRollback(stored, { ...record, ignored: options.ignored }, progress);
-  // A run that changed no file has nothing to undo, but must end before another one can be undone.
-  return [...own.filter(({ mark, view }) => mark.follows !== undefined && isOpen(view)), ...pending];
+  // Undoing a run that changed no file only marks it. An open one must end before any other run can be undone.
+  const others = own.filter(({ mark, view }) => mark.follows !== undefined && canBeUndone(view));
+  return [
+    ...others.filter(({ view }) => isOpen(view)),
+    ...pending,
+    ...others.filter(({ view }) => !isOpen(view)),
+  ];
 }
 
 function refuseUndo({ record, options }: Undoing, runs: readonly RotationRun[]): void {
@@ -63,11 +68,14 @@ function refuseUndo({ record, options }: Undoing, runs: readonly RotationRun[]):
  */
 export async function prepareUndo(
   undoing: Undoing,
-  pending: readonly OperationRun[],
-  last: ExecutedRun | undefined,
+  remaining: readonly OperationRun[],
+  done: readonly ExecutedRun[],
 ): Promise<PlannedRun | null> {
   const { session, record, options } = undoing;
-  if (pending.some(({ view }) => isOpen(view))) return null;
+  const pending = remaining.filter(({ plan }) => findOwnStage(plan) !== null);
+  const last = done.findLast(({ action, plan }) => action === "apply" || findOwnStage(plan) !== null);
+  if (remaining.some(({ view }) => isOpen(view)) || (pending.length === 0 && last?.action === "apply"))
+    return null;
   const runs = (await listRotationRuns(session)).filter(
     ({ mark }) => mark.id === record.id && mark.follows === undefined,
   );

@@ -85,7 +85,7 @@ async function runRotation(session: Session, task: RotationTask): Promise<Rotati
         : { type: "end" };
     },
     listRunsToUndo: async () => (undoing ? listStagesToUndo(undoing) : []),
-    beforeUndo: async (pending, done) => (undoing ? prepareUndo(undoing, pending, done.at(-1)) : null),
+    beforeUndo: async (pending, done) => (undoing ? prepareUndo(undoing, pending, done) : null),
     beforeRun({ action, plan }) {
       const stage = findOwnStage(plan);
       if (action === "apply" && stage !== null) onEvent({ type: "stage-started", stage });

@@ -95,6 +95,16 @@ export async function patchFields(
   return api.write(object, resourceVersion, [...parents, ...toFieldPatch(fields)]);
 }
 
+/** Fences and writes a patch of a failure policy. An unreachable node must not leave a webhook suspended. */
+export async function patchEvenIfNodesAreLost(
+  context: RunContext,
+  { object, resourceVersion }: Pick<ObjectEdit, "object" | "resourceVersion">,
+  patch: readonly Json[],
+): Promise<boolean> {
+  await context.lock.fence(undefined, { allowUnreachable: true });
+  return currentApi(context).write(object, resourceVersion, patch);
+}
+
 export interface FoundFields {
   readonly resourceVersion: string;
   /** False if the object was recreated, or the pointers now refer to other entries. */

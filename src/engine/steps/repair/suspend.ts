@@ -13,9 +13,8 @@ import {
 import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
 import { findUnsuspend } from "../../../core/plan/repair/validate-repair.ts";
 import type { RunContext } from "../../run/run-context.ts";
-import { currentApi } from "../api/current-api.ts";
 import { isBegun, recordIntents } from "../api/object-backups.ts";
-import { maxAttempts } from "../api/write-objects.ts";
+import { maxAttempts, patchEvenIfNodesAreLost } from "../api/write-objects.ts";
 import { identifyWrite } from "./backups.ts";
 import { changedByOthers } from "./edit-values.ts";
 import { isDone, listEdits, report, readObject, readVersion } from "./repair-context.ts";
@@ -31,14 +30,13 @@ async function converge(
   toChange: (object: Json | null) => Promise<readonly Json[] | null>,
   onWritten?: (previous: Json) => void,
 ): Promise<boolean> {
-  const api = currentApi(context);
   for (let attempt = 0; attempt <= maxAttempts; attempt++) {
     const object = await readObject(context, step.object);
     const patch = await toChange(object);
     if (patch?.length === 0) return attempt > 0;
     if (patch === null || object === null) break;
-    await context.lock.fence(undefined, { allowUnreachable: true });
-    if (!(await api.write(step.object, readVersion(object), patch))) continue;
+    const target = { object: step.object, resourceVersion: readVersion(object) };
+    if (!(await patchEvenIfNodesAreLost(context, target, patch))) continue;
     onWritten?.(object);
     await context.ports.failpoints.hit("repair.after-policy");
   }
