@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import type { RunEvent } from "../../src/core/model/event.ts";
 import { type Cluster, type ClusterOptions, startCluster } from "./cluster/cluster.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
-import { perennial, startPerennial } from "./cluster/workstation.ts";
+import { perennial, startPerennial, tryPerennial } from "./cluster/workstation.ts";
 
 const rotate = "rotate all --restart-workloads --yes";
 /** The checks of the workloads. Those of the files do not expect two CAs. */
@@ -25,7 +25,7 @@ async function killDuringRestarts(cluster: Cluster): Promise<void> {
 
 /** Returns the arguments of the command in the last line, without those that select the cluster. */
 function readAdvice(output: string): string {
-  return (/: perennial (.*)\n$/.exec(output)?.[1] ?? "").replaceAll(/ (?:-f|--state-dir) \S+/g, "");
+  return (/: \S*perennial (.*)\n$/.exec(output)?.[1] ?? "").replaceAll(/ (?:-f|--state-dir) \S+/g, "");
 }
 
 /** Defines the tests. Call it inside `describe`. */
@@ -52,7 +52,8 @@ export function testProductionRotation(layout: NonNullable<ClusterOptions["layou
 
       const finish = readAdvice(await perennial(cluster, "resume"));
 
-      await perennial(cluster, "verify");
+      // The open rotation is a warning, so the exit code is 3.
+      expect((await tryPerennial(cluster, "verify")).out).toMatch(/ 0 failed.*\n0 critical, 1 warning/);
       await cluster.prove({ only: workloadChecks });
       expect(finish).toBe(
         "rotate finish --restart-workloads --restart daemonset/kube-system/csi-fuse --ignore secret/kube-system/deployer",
