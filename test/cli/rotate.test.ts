@@ -283,6 +283,7 @@ const approved: StageOptions = {
 interface FakeRun extends Partial<RunView> {
   readonly stage?: RotationStage;
   readonly options?: StageOptions;
+  readonly follows?: "stage";
 }
 
 const undone = { state: "rolled-back", rollback: "operator", endedAt: 100 } as const;
@@ -290,7 +291,7 @@ const failed = { state: "rolled-back", rollback: "failure", endedAt: 100 } as co
 
 /** Replaces the journals and plans with those of `history`, oldest first. A run without a stage is a renewal. */
 function fakeHistory(history: readonly FakeRun[], marked = record) {
-  const listed = history.map(({ stage, options, ...rest }, index) => {
+  const listed = history.map(({ stage, options, follows, ...rest }, index) => {
     const run = `run${index}`;
     const issued = new Map(stage === undefined ? [["slot", {}]] : []);
     const view = {
@@ -308,6 +309,7 @@ function fakeHistory(history: readonly FakeRun[], marked = record) {
       keys: ["ca"] as const,
       record: marked,
       ...(options && { options }),
+      ...(follows && { follows }),
     };
     return { run, view, error: null, plan: { ...renewal.plan, ...(rotation && { rotation }) } };
   });
@@ -386,6 +388,21 @@ describe("resume during a rotation", () => {
     expect(lastLine((await cli(["resume"])).out)).toContain("perennial rotate finish");
     expect(forward.mock.calls[0]?.[1]).toMatchObject(noOptions);
   });
+
+  it.each([
+    ["succeeded", false],
+    ["running-or-crashed", true],
+  ] as const)(
+    "after a rotate finish whose first run is %s, passes the pause: %s",
+    async (state, finishes) => {
+      const { forward } = fakeHistory([
+        { stage: "servers", options: noOptions },
+        { stage: "servers", options: approved, follows: "stage", state },
+      ]).resumeNewest();
+      await cli(["resume"]);
+      expect(forward.mock.calls[0]?.[1]).toMatchObject({ finishes, restartsWorkloads: true });
+    },
+  );
 
   it("does not pass the recorded options to rotate finish", async () => {
     const { forward } = fakeHistory([{ stage: "servers", options: approved }]);

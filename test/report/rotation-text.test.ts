@@ -96,6 +96,14 @@ describe("with a cross-signed chain and a token that is used outside the cluster
     );
   });
 
+  it("the command at the pause repeats the restarts and the excluded Secrets, but no ignored node", () => {
+    const forged: Dependant = { kind: "copy", name: "secret/a/forged", key: "ca", why: "signed-by-old-key" };
+    const approved = { namedWorkloads: [parseWorkload("ds/a/csi")], ignored: [forged.name, "node/w1"] };
+    expect(nextRotationCommand({ ...chained, dependants: [forged], approved }, tool)).toBe(
+      "perennial rotate finish --restart daemonset/a/csi --ignore secret/a/forged",
+    );
+  });
+
   it("the command at the pause and the last hint of a refusal resolve every dependant", () => {
     const command = `perennial rotate finish ${options} --ignore secret/ci/deployer`;
     expect(nextRotationCommand(chained, tool)).toBe(command);

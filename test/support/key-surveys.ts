@@ -13,7 +13,13 @@ export function keyState(name: RotatedKeyName, more: Partial<KeyState> = {}): Ke
 
 export function keyPolicy(more: Partial<KeyPolicy> = {}): KeyPolicy {
   const options = { finishes: false, restartsWorkloads: false, namedWorkloads: [], ignored: [] };
-  return { record: { id: "r1", startedAt: 1 }, states: [keyState("ca")], ...options, ...more };
+  return {
+    record: { id: "r1", startedAt: 1 },
+    states: [keyState("ca")],
+    areServersReplaced: true,
+    ...options,
+    ...more,
+  };
 }
 
 export function credentialPod(workload: Workload, more: Partial<CredentialPod> = {}): CredentialPod {

@@ -112,6 +112,8 @@ export interface ApiObject {
   readonly resourceVersion: string;
   readonly fields: readonly Field[];
   readonly isImmutable: boolean;
+  /** When the data of a Secret or ConfigMap last changed, if the API server has recorded it. ms since the epoch. */
+  readonly writtenAt?: number | undefined;
   /** True if a Kubernetes controller keeps the CA certificates in this object up to date. */
   readonly isPublished: boolean;
   readonly owner: ObjectOwner | null;

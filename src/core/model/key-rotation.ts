@@ -189,8 +189,8 @@ export interface RotationStatus {
   readonly isPaused: boolean;
   /** Set if the operator has started a rollback, which `resume` continues. */
   readonly isRollingBack?: true;
-  /** True if the previous stages were approved with `--restart-workloads`. */
-  readonly restartsWorkloads?: boolean;
+  /** The options of the previous stages, some of which the next command repeats. */
+  readonly approved?: Partial<StageOptions> | undefined;
   readonly dependants: readonly Dependant[];
   readonly blindSpots: readonly BlindSpot[];
   readonly notices?: readonly RotationNotice[];

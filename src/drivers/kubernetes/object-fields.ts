@@ -10,6 +10,7 @@ import {
 } from "../../core/model/untrusted-json.ts";
 import { readDefinition } from "./custom-resources.ts";
 import { findOperator } from "../../core/policy/in-cluster/object-pattern.ts";
+import { findLastWrite, parseDataObject } from "./resources/data-objects.ts";
 
 export function toApiObject(kind: Pick<ObjectRef, "group" | "version" | "resource">, item: Json): ApiObject {
   const { metadata: rawMetadata, status: _status, ...content } = item;
@@ -33,6 +34,8 @@ export function toApiObject(kind: Pick<ObjectRef, "group" | "version" | "resourc
     resourceVersion: stringOrEmpty(metadata["resourceVersion"]),
     fields,
     isImmutable: item["immutable"] === true,
+    ...(group === "" &&
+      fields.length > 0 && { writtenAt: findLastWrite(parseDataObject({ metadata })) ?? undefined }),
     isPublished: isPublished(ref, item),
     owner: findOwner(metadata),
     ...(operator !== null && { operator }),

@@ -9,6 +9,7 @@ import {
   type RotationStatus,
 } from "../../core/model/key-rotation.ts";
 import { listStages, selectBlocking } from "../../core/plan/rotation/sequence.ts";
+import { formatCopyName } from "../../core/policy/key-rotation/api-bundles.ts";
 import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import { plainTool, type Tool } from "../tool-command.ts";
@@ -24,13 +25,16 @@ export function nextRotationCommand(status: RotationStatus, tool: Tool): string 
   if (!isPaused) return tool(resolveDependants("resume", blocking));
   if (dependants.some(({ isDisconnected }) => isDisconnected))
     return tool(resolveDependants(`rotate ${record.keys.map(({ name }) => name).join(" ")}`, blocking));
-  // The restarted pods trust the old CA too, until they restart again.
-  return tool(
-    resolveDependants(
-      status.restartsWorkloads ? `rotate finish ${flags.restartWorkloads}` : "rotate finish",
-      blocking,
+  // The restarted pods trust the old CA too, until they restart again. An excluded Secret must stay excluded.
+  const { restartsWorkloads, namedWorkloads = [], ignored = [] } = status.approved ?? {};
+  const repeated = [
+    ...(restartsWorkloads ? [flags.restartWorkloads] : []),
+    ...namedWorkloads.map((name) => restartOption(formatCopyName(name))),
+    ...dependants.flatMap(({ kind, name }) =>
+      kind === "copy" && ignored.includes(name) ? `${flags.ignore} ${shellQuote(name)}` : [],
     ),
-  );
+  ];
+  return tool(resolveDependants(repeated.reduce(withFlag, "rotate finish"), blocking));
 }
 
 /** Returns the dependants that the next command must resolve. The others keep working until a later one. */

@@ -9,6 +9,7 @@ import { encodePem } from "../../../src/core/pki/pem.ts";
 import { keyMatches } from "../../../src/core/pki/verify.ts";
 import { findReissuable, reissueFields } from "../../../src/core/plan/copies/reissue.ts";
 import { crossSign } from "../../../src/core/plan/rotation/new-ca.ts";
+import { planChainRemoval } from "../../../src/core/plan/rotation/secret-leaves.ts";
 import {
   findBrokenTrust,
   findHeldTrust,
@@ -86,9 +87,7 @@ describe("reissuing", () => {
       ],
     ],
   ])("replaces only the client's certificate and key in %s", (_, layout) => {
-    const { key, leaf, texts } = reissue(secret([...layout(client), pem(oldCa.certificate)]), {
-      chain: cross,
-    });
+    const { key, leaf, texts } = reissue(secret([...layout(client), pem(oldCa.certificate)]));
     expect(texts).toEqual(layout({ certificate: leaf, key }));
     expect(Buffer.from(leaf.subjectDer)).toEqual(Buffer.from(client.certificate.subjectDer));
     expect(subjectAltNames(leaf)).toMatchObject([{ value: "policy.shop.svc" }]);
@@ -103,6 +102,15 @@ describe("reissuing", () => {
     expect(first.texts[0]).toBe(pem(first.leaf, cross, newCa.certificate, other));
     const second = reissue(secret(first.texts), { from: newCa, chain: cross });
     expect(blocksInField(second.fields[0]!)).toHaveLength(4);
+  });
+
+  it("gives a client the cross-signed certificate, until the old CA is no longer trusted", () => {
+    const { leaf, texts } = reissue(secret([pem(client.certificate), pem(client.key)]), { chain: cross });
+    expect(texts[0]).toBe(pem(leaf, cross));
+    expect(planChainRemoval(secret(texts), { cross, trusted: ["new", "old"] })).toEqual([]);
+    expect(planChainRemoval(secret(texts), { cross, trusted: ["new"] })).toMatchObject([
+      { value: base64(pem(leaf)) },
+    ]);
   });
 
   it("keeps a key that a certificate of another CA shares", () => {

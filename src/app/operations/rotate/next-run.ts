@@ -31,7 +31,7 @@ export async function findNextRun(
   if (needsApproval) refuseUnavailable(snapshot, requested);
   const status = await surveyRotation(snapshot, record, requested.options);
   const approvedLeaves = needsApproval
-    ? status.dependants.flatMap(({ leaves = [] }) => leaves.map(({ sha256 }) => sha256))
+    ? [...status.dependants, ...status.later].flatMap(({ leaves = [] }) => leaves.map(({ sha256 }) => sha256))
     : (done.at(-1)?.plan.rotation?.options ?? requested.options).approvedLeaves;
   const options = { ...requested.options, approvedLeaves };
   const rotation = { ...requested, options };
@@ -87,7 +87,7 @@ function buildPreview(
     stages: listStages(record, status.next, options.finishes),
     restarted,
     notSelected,
-    dependants,
+    dependants: [...dependants, ...status.later],
     notices,
     ignored: options.ignored,
     skippedKeyFiles: record.keys.flatMap((key) => listSkippedKeyFiles(snapshot.facts, snapshot.files, key)),

@@ -1,8 +1,9 @@
 // Derives from the files on the nodes the state that the API and the running processes must follow.
+import { isAppError } from "../../../core/model/errors.ts";
 import type { RotationRecord, StageOptions } from "../../../core/model/key-rotation.ts";
 import { doNodesDisagree } from "../../../core/plan/rotation/agreement.ts";
 import { awaitsClients, listExpiredLeaves } from "../../../core/plan/rotation/outage.ts";
-import { findPrivateKey, readKeyStates } from "../../../core/plan/rotation/progress.ts";
+import { findPrivateKey, readKeyStates, listOldLeaves } from "../../../core/plan/rotation/progress.ts";
 import { unreadApiName } from "../../../core/plan/rotation/sequence.ts";
 import type { KeyPolicy } from "../../../core/policy/key-rotation/pod-credentials.ts";
 import type { RotatedKeys } from "../../../engine/ports/key-objects.ts";
@@ -10,6 +11,7 @@ import { storeOfNodes } from "../../session/node-ports.ts";
 import { withStores } from "../../session/session-ports.ts";
 import type { Session } from "../../session/session.ts";
 import { awaitListeners } from "../../verify/key-listeners.ts";
+import { findApi } from "./api.ts";
 import { isOutage } from "./plan-stage.ts";
 import type { RotateOptions } from "./request.ts";
 import { refuseOtherRotation, type Snapshot, withSnapshot } from "./snapshot.ts";
@@ -28,6 +30,7 @@ export function readKeyPolicy(
   return {
     record,
     states: readKeyStates(facts, files, record),
+    areServersReplaced: !listOldLeaves(facts, record).some(({ isRenewable }) => isRenewable),
     finishes,
     restartsWorkloads,
     namedWorkloads,
@@ -60,11 +63,11 @@ export function readRotatedKeys(
       ]),
     );
     const privateKey: RotatedKeys["privateKey"] = (name, which) => privateKeys.get(name)?.[which] ?? null;
+    const isSkipped = policy.ignored.includes(unreadApiName) && !(await canConnect(snapshot));
     return {
       policy,
       privateKey,
-      usesApi:
-        !policy.ignored.includes(unreadApiName) && !awaitsClients(record, listExpiredLeaves(facts, record)),
+      usesApi: !isSkipped && !awaitsClients(record, listExpiredLeaves(facts, record)),
       testListeners: () =>
         withStores(places.read, async (stores) => {
           const probes = await awaitListeners({
@@ -79,4 +82,15 @@ export function readRotatedKeys(
         }),
     };
   });
+}
+
+async function canConnect(snapshot: Snapshot): Promise<boolean> {
+  try {
+    const api = await findApi(snapshot)?.();
+    api?.close();
+    return api !== undefined;
+  } catch (error) {
+    if (isAppError(error)) return false;
+    throw error;
+  }
 }

@@ -5,6 +5,7 @@ import type { Plan } from "../../../core/model/plan.ts";
 import { inheritWorkloads } from "../../../core/plan/rotation/approval.ts";
 import type { StageChanges } from "../../../core/plan/rotation/changes.ts";
 import { readStageProgress } from "../../../core/plan/rotation/stage-progress.ts";
+import { isOpen } from "../../../engine/journal/derive-run.ts";
 import { readRunPlan, runPlaces } from "../../run/run-copies.ts";
 import type { Session } from "../../session/session.ts";
 import { isBeingRolledBack, listRunViews, listStoredRuns, type OperationRun } from "../stored-runs.ts";
@@ -59,7 +60,14 @@ export async function readRotationProgress(session: Session, id: string): Promis
     ({ mark }) => mark.id === id && mark.follows !== "rollback",
   );
   const [newest] = runs;
-  return newest === undefined ? null : { newest, isRollingBack: isBeingRolledBack(runs) };
+  if (newest === undefined) return null;
+  // A `rotate finish` that stopped before it changed a file has left the rotation paused, so `resume` must not finish it.
+  const finishes =
+    runs.find(({ mark, view }) => mark.follows === undefined || isOpen(view))?.mark.options?.finishes ===
+    true;
+  const { options } = newest.mark;
+  const mark = { ...newest.mark, ...(options && { options: { ...options, finishes } }) };
+  return { newest: { ...newest, mark }, isRollingBack: isBeingRolledBack(runs) };
 }
 
 /** Returns the progress of the rotation to which a run belongs. */

@@ -28,13 +28,16 @@ export function readRotationStatus(session: Session): Promise<RotationStatus | n
       if (isAppError(error)) return null;
       throw error;
     });
-    const restartsWorkloads = progress?.newest.mark.options?.restartsWorkloads === true;
-    const status = await surveyRotation(snapshot, record, { restartsWorkloads });
+    const status = { ...(await surveyRotation(snapshot, record)), approved: progress?.newest.mark.options };
     return progress?.isRollingBack === true ? { ...status, isPaused: false, isRollingBack: true } : status;
   });
 }
 
-export type RotationSurvey = RotationStatus & Pick<ApiSurvey, "restarted" | "notSelected">;
+export type RotationSurvey = RotationStatus &
+  Pick<ApiSurvey, "restarted" | "notSelected"> & {
+    /** The dependants in the API that matter only after a lagging node has caught up. */
+    readonly later: readonly Dependant[];
+  };
 
 export async function surveyRotation(
   snapshot: Snapshot,
@@ -50,7 +53,8 @@ export async function surveyRotation(
     record,
     next,
     isPaused: needsFinish(record, next),
-    restartsWorkloads: policy.restartsWorkloads,
+    approved: policy,
+    later: isCatchingUp ? dependants : [],
     notices: listRotationNotices(snapshot.facts, record),
     dependants: [
       ...listAbsentNodes(snapshot, record, nodes),

@@ -5,7 +5,6 @@ import { attempt, isAppError } from "../../model/errors.ts";
 import type { ReissueObstacle } from "../../model/stage.ts";
 import { type Certificate, parseCertificate } from "../../pki/certificate.ts";
 import { concatBytes, equalBytes } from "../../pki/der.ts";
-import { extendedKeyUsages, subjectAltNames } from "../../pki/extensions.ts";
 import { renewCertificate } from "../../pki/issue.ts";
 import { encodePrivateKey, formatFor, type KeySpec, type PrivateKey, readKeySpec } from "../../pki/keys.ts";
 import { encodePem, type PemBlock } from "../../pki/pem.ts";
@@ -17,8 +16,6 @@ export interface ReissuableLeaf {
   readonly certificate: Certificate;
   /** The algorithm of its key. */
   readonly keySpec: KeySpec;
-  /** True if a server can present it. */
-  readonly isServing: boolean;
   /** The JSON pointers of the fields that hold the certificate or its key. */
   readonly pointers: readonly string[];
 }
@@ -44,7 +41,7 @@ export interface Reissue {
   readonly notBefore: number;
   /** The expiry date, in ms since the epoch. It is limited to that of the issuer. */
   readonly notAfter: number;
-  /** Appended to serving certificates, such as the issuer cross-signed by the previous CA. */
+  /** Appended to each certificate: the issuer cross-signed by the previous CA, for peers that trust only that CA. */
   readonly chain?: Certificate | undefined;
 }
 
@@ -72,7 +69,7 @@ export function findReissuable(object: ApiObject, issuer: Certificate): Reissuab
     const holders = [...blocks.filter(({ block }) => equalBytes(block.der, certificate.der)), ...key.blocks];
     const pointers = [...new Set(holders.map(({ pointer }) => pointer))];
     const keySpec = readKeySpec(certificate.spkiDer);
-    return [{ certificate, keySpec, isServing: canServe(certificate), pointers }];
+    return [{ certificate, keySpec, pointers }];
   });
   if (leaves.length === signed.length) return { leaves, obstacle: null };
   return { leaves, obstacle: signed.some(isAuthority) ? "intermediate" : "no-key" };
@@ -83,14 +80,6 @@ function findWriteObstacle(object: ApiObject): ReissueObstacle | null {
   if (isPublished || isReconciled(object)) return "managed";
   if (ref.group !== "" || ref.resource !== "secrets") return "not-secret";
   return isImmutable ? "immutable" : null;
-}
-
-function canServe(certificate: Certificate): boolean {
-  const usages = extendedKeyUsages(certificate)?.usages;
-  return (
-    subjectAltNames(certificate).length > 0 &&
-    (usages?.some((one) => one === "serverAuth" || one === "any") ?? true)
-  );
 }
 
 /**
@@ -123,7 +112,7 @@ function signLeaves(object: ApiObject, request: Reissue): readonly Replacement[]
   const kept = blocks
     .filter(({ block }) => !leaves.some(({ leaf }) => equalBytes(leaf.certificate.der, block.der)))
     .flatMap(({ block }) => readCertificate(block));
-  return leaves.map(({ leaf: { certificate: old, isServing }, serial }) => {
+  return leaves.map(({ leaf: { certificate: old }, serial }) => {
     // Certificates that share a key must still share one afterwards, including those that are not reissued.
     const first = leaves.find(({ leaf }) => keyMatches(leaf.certificate, old.spkiDer));
     const key = kept.some((one) => keyMatches(one, old.spkiDer)) ? null : (first?.key ?? null);
@@ -143,7 +132,7 @@ function signLeaves(object: ApiObject, request: Reissue): readonly Replacement[]
     const keys = held.blocks.flatMap(({ der, format }) =>
       key === null ? [] : [{ der, pem: encodePrivateKey(key.keyObject, formatFor(key.spec, format)) }],
     );
-    return { old, certificate, keys, chain: isServing && chain !== undefined ? [chain] : [] };
+    return { old, certificate, keys, chain: chain === undefined ? [] : [chain] };
   });
 }
 

@@ -1,16 +1,19 @@
 // Decides which certificates in Secrets a key rotation reissues. Pure.
-import type { ApiObject } from "../../model/api-object.ts";
+import { blocksInField, changeField } from "../../codec/object-field.ts";
+import type { ApiObject, Field } from "../../model/api-object.ts";
 import type { Dependant } from "../../model/key-rotation.ts";
+import { equalBytes } from "../../pki/der.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
 import { formatName, parseName } from "../../pki/names.ts";
+import type { PemBlock } from "../../pki/pem.ts";
 import {
   describeHeld,
   findCopyDependants,
   formatCopyName,
   type HeldCa,
   type RotatedCa,
+  planCopyUpdate,
 } from "../../policy/key-rotation/api-bundles.ts";
-import { isEnding } from "../../policy/key-rotation/api-workloads.ts";
 import type { KeyPolicy } from "../../policy/key-rotation/pod-credentials.ts";
 import { findReissuable, type ReissuableLeaf } from "../copies/reissue.ts";
 import type { KeyAge } from "./bundle.ts";
@@ -37,18 +40,30 @@ export function listReissuableLeaves(
   return leaves.filter(({ certificate }) => certificate.notAfter > at);
 }
 
-/** Returns the certificates to reissue now. Without a cross-signed chain, clients that have only the old CA would reject a server. */
+/** Returns the certificates to reissue now. Without a cross-signed chain, they wait for `servers`, which requires that all peers trust the new CA. */
 export function selectLeaves(object: ApiObject, scope: Omit<LeafScope, "signs">): readonly ReissuableLeaf[] {
   const { policy, ca } = scope;
   // A certificate of a CA that is no longer trusted is revoked.
   if (ca.trusted.length < 2) return [];
   const leaves = listReissuableLeaves(object, { ...scope, signs: ca.signs });
   if (ca.signs === "old") return leaves;
-  const canServe = ca.cross !== undefined || isEnding(policy);
-  return leaves.filter(
-    ({ certificate, isServing }) =>
-      (canServe || !isServing) && policy.approvedLeaves?.includes(sha256Hex(certificate.der)),
-  );
+  if (ca.cross === undefined && !policy.areServersReplaced) return [];
+  return leaves.filter(({ certificate }) => policy.approvedLeaves?.includes(sha256Hex(certificate.der)));
+}
+
+/** Returns the fields of a reissued Secret without the cross-signed certificate, once every peer trusts the new CA. */
+export function planChainRemoval(
+  { fields }: ApiObject,
+  { cross, trusted }: Pick<RotatedCa, "cross" | "trusted">,
+): readonly Field[] {
+  if (cross === undefined || trusted.includes("old")) return [];
+  const isCross = ({ der }: PemBlock): boolean => equalBytes(der, cross.der);
+  return fields
+    .filter((field) => blocksInField(field).some(isCross))
+    .map((field) => ({
+      ...field,
+      value: changeField(field, (block) => (isCross(block) ? new Uint8Array() : null)),
+    }));
 }
 
 /** Returns why an object depends on an old CA, and the part of its content that its pods must follow. */
@@ -71,7 +86,8 @@ export function assessCopy(
     dependants.some((one) => one.why === why && !one.leaves);
   const held = describeHeld(object, [ca]).map(({ key, trusts, signedBy }) => ({
     key,
-    trusts: isManual("trusts-only-old-ca") ? [] : trusts,
+    writtenAt: object.writtenAt,
+    trusts: isManual("trusts-only-old-ca") && planCopyUpdate(object, [ca]).length === 0 ? [] : trusts,
     signedBy: isManual("signed-by-old-key") ? [] : signedBy,
   }));
   return { dependants, held };

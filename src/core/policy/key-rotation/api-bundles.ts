@@ -124,7 +124,7 @@ function isIssuedBy(certificate: Certificate, ca: RotatedCa, age: KeyAge): boole
 }
 
 /** What an object holds of one rotated CA. */
-export interface HeldCa {
+export interface HeldCa extends Pick<ApiObject, "writtenAt"> {
   readonly key: RotatedKeyName;
   readonly trusts: readonly KeyAge[];
   /** The CAs that signed its other certificates. */

@@ -12,6 +12,8 @@ export interface KeyPolicy extends Pick<
 > {
   readonly record: Pick<RotationRecord, "id" | "startedAt" | "revokesNow">;
   readonly states: readonly KeyState[];
+  /** True once the stage `servers` is complete. */
+  readonly areServersReplaced: boolean;
 }
 
 export type CredentialPod = Pick<
@@ -119,10 +121,19 @@ function describePublishedCa({ pod: whole, survey: { timeline }, state }: PodCon
 function describeCopy({ pod, survey, state, startedAt }: PodContext, name: string): Described {
   const held = survey.copies.get(name)?.find(({ key }) => key === state.key.name);
   if (held === undefined) return [];
-  // This also covers the changes that the operator or an earlier version made, which the timeline lacks.
   const predates = loadedBefore(pod, startedAt);
-  const missed = (change: ObjectChange, content: readonly KeyAge[]): boolean =>
-    predates ? content.includes("new") : loadedBefore(pod, findChange(survey.timeline, change, name));
+  const missed = (change: ObjectChange, content: readonly KeyAge[]): boolean => {
+    if (predates) return content.includes("new");
+    const recorded = findChange(survey.timeline, change, name);
+    // The timeline lacks the changes that the operator or an earlier version made.
+    const isUnrecorded =
+      recorded === undefined &&
+      change !== "pruned" &&
+      state.signs === "new" &&
+      state.trustsOld &&
+      content.includes("new");
+    return loadedBefore(pod, isUnrecorded ? held.writtenAt : recorded);
+  };
   const describe = (
     kind: Credential["kind"],
     content: readonly KeyAge[],

@@ -1,4 +1,5 @@
 // Decides which token Secrets a key rotation has signed again. The API server rejects the previous token at once.
+import { formatWorkload } from "../../model/cluster/workload.ts";
 import type { Dependant } from "../../model/key-rotation.ts";
 import type { KeyAge } from "./api-bundles.ts";
 import { isEnding, isSelected } from "./api-workloads.ts";
@@ -21,19 +22,22 @@ function mapLoaders({ pods, tokens }: TokenSurvey): ReadonlyMap<string, readonly
 
 /**
  * Returns the names of the Secrets to sign again now. A token that still works is replaced only when its key is about to be
- * withdrawn, if all pods that load it are restarted, and never if it may be used outside the cluster.
+ * withdrawn, if all pods that load it are restarted or ignored, and never if it may be used outside the cluster.
  */
 export function selectTokenSecrets(survey: TokenSurvey, policy: KeyPolicy): readonly string[] {
   const sa = policy.states.find(({ key }) => key.name === "sa");
   if (sa === undefined) return [];
   const isRollback = sa.signs === "old";
   const loaders = mapLoaders(survey);
+  const isAgreed = ({ workload, node }: CredentialPod): boolean =>
+    isSelected(workload, "token", policy) ||
+    [formatWorkload(workload), `node/${node}`].some((name) => policy.ignored.includes(name));
   const isDue = ([name, { signer, isInUse }]: readonly [string, TokenState]): boolean => {
     if (signer !== (isRollback ? "new" : "old")) return false;
     if (!(isRollback ? sa.trustsNew : sa.trustsOld)) return true;
     if (policy.ignored.includes(name) || !(isRollback || isEnding(policy))) return false;
     const pods = loaders.get(name) ?? [];
-    if (pods.length > 0) return pods.every(({ workload }) => isSelected(workload, "token", policy));
+    if (pods.length > 0) return pods.every(isAgreed);
     return !isInUse && (isRollback || policy.restartsWorkloads || name.startsWith("secret/kube-system/"));
   };
   return [...survey.tokens].filter(isDue).map(([name]) => name);

@@ -6,8 +6,7 @@ import type { StoredField, StoredObject } from "../../../core/policy/in-cluster/
 import { isPublished, isOwn } from "../object-fields.ts";
 import { toObjectMetadata } from "./parse-metadata.ts";
 import { decodeText, type PemValue, parsePemValue } from "./parse-pem-value.ts";
-import type { DataObject } from "../resources/data-objects.ts";
-import { parseTime } from "../resources/schema.ts";
+import { type DataObject, findLastWrite } from "../resources/data-objects.ts";
 import { isObject, type Json } from "../../../core/model/untrusted-json.ts";
 
 export const helmReleaseType = "helm.sh/release.v1";
@@ -75,15 +74,6 @@ function listEmptyFields(data: DataObject["data"]): readonly StoredField[] {
     const sha256 = sha256Hex(Buffer.from(value));
     return [{ key, form: "pem", sha256, certificates: [], hasPrivateKey: false, publicKeys: [] }];
   });
-}
-
-/** Returns the last write by a manager of the data. That write may have changed only another field of the same manager. */
-function findLastWrite(item: DataObject): number | null {
-  const times = item.metadata.managedFields.flatMap(({ fieldsV1, time }) => {
-    const owned = fieldsV1 ?? {};
-    return "f:data" in owned || "f:stringData" in owned ? (parseTime(time) ?? []) : [];
-  });
-  return times.length === 0 ? null : Math.max(...times);
 }
 
 function parseFields(

@@ -66,3 +66,12 @@ function fieldsOf(
 function isText(bytes: Uint8Array): boolean {
   return Buffer.compare(Buffer.from(Buffer.from(bytes).toString("utf8")), bytes) === 0;
 }
+
+/** Returns the last write by a manager of the data. That write may have changed only another field of the same manager. */
+export function findLastWrite(item: DataObject): number | null {
+  const times = item.metadata.managedFields.flatMap(({ fieldsV1, time }) => {
+    const owned = fieldsV1 ?? {};
+    return "f:data" in owned || "f:stringData" in owned ? (s.parseTime(time) ?? []) : [];
+  });
+  return times.length === 0 ? null : Math.max(...times);
+}

@@ -1,7 +1,7 @@
 // Writes the trusted CAs to the bundles of applications, and reissues the certificates in their Secrets.
 import type { ApiObject, Field } from "../../../core/model/api-object.ts";
 import { reissueFields } from "../../../core/plan/copies/reissue.ts";
-import { selectLeaves } from "../../../core/plan/rotation/secret-leaves.ts";
+import { selectLeaves, planChainRemoval } from "../../../core/plan/rotation/secret-leaves.ts";
 import {
   describeHeld,
   formatCopyName,
@@ -96,6 +96,8 @@ async function composeUpdate(
   };
   for (const ca of cas) {
     apply(ca.trusted.length > 1 ? "extended" : "pruned", planCopyUpdate(next, [ca]));
+    // With `--revoke-now`, pods may trust only the old CA after `distrust`.
+    if (!context.keys.policy.record.revokesNow) apply("pruned", planChainRemoval(next, ca));
     apply("reissued", await reissue(context, next, ca));
   }
   const fields = next.fields.filter((field) => !object.fields.includes(field));

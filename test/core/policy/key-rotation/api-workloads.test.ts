@@ -1,6 +1,6 @@
 // The selection of workloads during a key rotation.
 import { describe, expect, it } from "vitest";
-import { workloadObject } from "../../../../src/core/model/cluster/workload.ts";
+import { workloadObject, formatWorkload } from "../../../../src/core/model/cluster/workload.ts";
 import {
   beginChanges,
   completeChanges,
@@ -11,6 +11,7 @@ import {
 } from "../../../../src/core/policy/key-rotation/api-timeline.ts";
 import { listPodDependants, selectRestarts } from "../../../../src/core/policy/key-rotation/api-workloads.ts";
 import type { CredentialPod, KeyPolicy } from "../../../../src/core/policy/key-rotation/pod-credentials.ts";
+import { selectTokenSecrets } from "../../../../src/core/policy/key-rotation/token-secrets.ts";
 import { credentialPod, keyPolicy, keyState, podSurvey } from "../../../support/key-surveys.ts";
 
 const minute = 60_000;
@@ -111,17 +112,34 @@ describe("a pod that loads the etcd CA from a Secret", () => {
   it.each([
     ["before the Secret changed", since - minute, { "secret/a/etcd": since }, ["trusts-only-old-ca"]],
     ["after the Secret changed", since, { "secret/a/etcd": since }, []],
+    ["before the operator changed the Secret", since - minute, {}, ["trusts-only-old-ca"]],
+    ["after the operator changed the Secret", since, {}, []],
     ["before a rotation that recorded no change", 0, {}, ["trusts-only-old-ca"]],
   ])("and started %s", (_, at, extended, reasons) => {
     const survey = podSurvey({
       pods: [credentialPod(workload, { objects: ["secrets/a/etcd"], createdAt: at, startedAt: at })],
-      copies: new Map([["secret/a/etcd", [{ key: "etcd-ca", trusts: ["old", "new"], signedBy: [] }]]]),
+      copies: new Map([
+        ["secret/a/etcd", [{ key: "etcd-ca", trusts: ["old", "new"], signedBy: [], writtenAt: since }]],
+      ]),
       timeline: { id: "r1", extended },
     });
     const policy = keyPolicy({ states: [keyState("etcd-ca")] });
     expect(listPodDependants(survey, policy).map(({ why }) => why)).toEqual(reasons);
     expect(selectRestarts(survey, policy)).toHaveLength(reasons.length);
   });
+});
+
+it("signs a shared token again only if each of its workloads is restarted or ignored", () => {
+  const plugin = { ...workload, name: "plugin", isOnDelete: true } as const;
+  const survey = podSurvey({
+    pods: [workload, plugin].map((one) => credentialPod(one, { objects: ["secrets/a/token"] })),
+    tokens: new Map([["secret/a/token", { signer: "old", isInUse: false }]]),
+  });
+  const policy = keyPolicy({ states: [keyState("sa")], finishes: true });
+  expect(selectTokenSecrets(survey, policy)).toEqual([]);
+  expect(selectTokenSecrets(survey, { ...policy, ignored: [formatWorkload(plugin)] })).toEqual([
+    "secret/a/token",
+  ]);
 });
 
 describe("the timeline", () => {
