@@ -536,4 +536,50 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
       expect(await csrsThatAre("Approved")).toEqual(["good", "saved"]);
     });
   });
+
+  it("restarts an OnDelete workload only with --restart", async () => {
+    const { kube } = made;
+    const pods = "/api/v1/namespaces/store/pods";
+    const labels = { app: "store" };
+    const spec = podSpec("store");
+    await createWebhook(kube, "store", { without: ["deployment"] });
+    await kube.create("/api/v1/namespaces/store/serviceaccounts", { metadata: { name: "default" } });
+    await kube.create("/apis/apps/v1/namespaces/store/statefulsets", {
+      metadata: { name: "store" },
+      spec: {
+        selector: { matchLabels: labels },
+        updateStrategy: { type: "OnDelete" },
+        template: { metadata: { labels }, spec },
+      },
+    });
+    const ownerReferences = [
+      { apiVersion: "apps/v1", kind: "StatefulSet", name: "store", uid: "1", controller: true },
+    ];
+    const pod = { metadata: { name: "store-0", labels, ownerReferences }, spec };
+    await kube.create(pods, pod);
+
+    const refused = await cli(["repair", "webhook/store", "--yes"]);
+    expect(refused.code, refused.err).toBe(4);
+    expect(refused.err).toContain("--restart statefulset/store/store");
+
+    const replacePod = async (): Promise<void> => {
+      await expect.poll(() => kube.get(`${pods}/store-0`), { timeout: 45_000, interval: 500 }).toBeNull();
+      await kube.create(pods, pod);
+      await kube.patch(`${pods}/store-0/status`, {
+        status: { conditions: [{ type: "Ready", status: "True" }] },
+      });
+    };
+    // Without a kubelet, the webhook cannot be verified after the restart.
+    await Promise.all([
+      crash("repair.after-restart", [
+        "repair",
+        "webhook/store",
+        "--restart",
+        "statefulset/store/store",
+        "--yes",
+      ]),
+      replacePod(),
+    ]);
+    expect((await cli(["runs", "close", "last", "--yes"])).code).toBe(0);
+  });
 });

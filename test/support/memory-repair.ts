@@ -295,6 +295,7 @@ export class MemoryRepair {
     const { world } = this;
     return partialApi({
       timer: { elapsedMs: () => world.now, sleep: async (ms) => void (world.now += ms) },
+      listRestartAccess: async () => [],
       requireAccess: async (actions) => {
         if (actions.some(({ resource }) => resource === this.forbiddenResource)) throw refusal(403, "");
       },

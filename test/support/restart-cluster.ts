@@ -15,6 +15,8 @@ export interface RestartSetup {
   /** The readiness of the pods web-0, web-1 and so on, which run on the nodes n0, n1 and so on. */
   readonly ready?: readonly boolean[];
   readonly minAvailable?: number;
+  /** The name of a pod whose budget allows no disruption. */
+  readonly primary?: string;
   readonly stopSeconds?: number;
   readonly startSeconds?: number;
   readonly keepsSidecars?: true;
@@ -94,6 +96,7 @@ export function restartCluster(setup: RestartSetup) {
     remove: (path, options) => stop(options?.graceSeconds === undefined ? "delete" : "kill", path),
     create: async (eviction, _, options) => {
       const path = eviction.replace(/\/eviction$/, "");
+      if (path === `${podsPath}/${setup.primary}`) throw refusal(429, path);
       if (countReady(pods()) - countReady([parsePod(objects.get(path))]) < minAvailable)
         throw refusal(429, path);
       if (!options?.dryRun) await stop("evict", path);
@@ -125,5 +128,5 @@ export function restartCluster(setup: RestartSetup) {
       const timer = { elapsedMs: () => seen.elapsedMs, sleep };
       restartWorkload({ client, timer, pollMs: 10_000 }, { ...request, ...change }).then(resolve, reject);
     });
-  return { objects, seen, pods, restart };
+  return { objects, client, seen, pods, restart };
 }

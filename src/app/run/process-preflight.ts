@@ -18,7 +18,7 @@ export async function preflightProcesses(plan: Plan, { live }: EnginePorts): Pro
     const node = nodes.get(id) ?? "";
     const startability = await live(node).processes.startability(consumer);
     const isRefused = startability.state === "cannot";
-    return isRefused ? [notStartable({ node, consumer, why: startability.why })] : [];
+    return isRefused ? [notStartable({ node, consumer, ...startability })] : [];
   });
   const refusals: readonly Refusal[] = results.flat();
   if (refusals.length > 0) throw new AppError("refused", { refusals });

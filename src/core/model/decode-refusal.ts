@@ -54,6 +54,7 @@ const startProblems: readonly NotStartable[] = [
   "forbidden",
   "pods-forbidden",
   "data-in-container",
+  "budget",
   "paused",
 ];
 

@@ -10,6 +10,7 @@ import {
   refusedNames,
 } from "./refusal.ts";
 import type { ReasonOrText } from "./reason.ts";
+import type { BudgetName } from "./live.ts";
 
 /**
  * A refusal in the stable format of plan files and JSON output. The meaning of `slot`, `address` and `detail` depends on the
@@ -20,6 +21,7 @@ export interface StoredRefusal {
   readonly slot: string;
   readonly address: string;
   readonly detail: string;
+  readonly budget?: BudgetName;
   readonly atMostDays?: number;
   readonly bundle?: Extract<Notice, { readonly code: "signing-bundle" }>;
   readonly authorities?: readonly string[];
@@ -36,6 +38,7 @@ export interface StoredRefusal {
 const optionalFields = [
   "atMostDays",
   "bundle",
+  "budget",
   "authorities",
   "members",
   "isWorker",

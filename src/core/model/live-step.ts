@@ -79,6 +79,8 @@ export interface RestartStep {
    * restarted one node at a time.
    */
   readonly isOutOfService?: true;
+  /** Set for a workload whose pods have loaded a certificate that their peers reject, such as an expired one. */
+  readonly hasExpired?: true;
 }
 
 /** Verifies the running node: checks every served certificate, reads from etcd and writes to the API. */

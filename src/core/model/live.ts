@@ -147,6 +147,7 @@ export type NotStartable =
   | "forbidden"
   | "pods-forbidden"
   | "data-in-container"
+  | "budget"
   | "paused";
 
 /**
@@ -162,7 +163,13 @@ export type Startability =
   | { readonly state: "manual" }
   /** It is not running, but an earlier run recorded its command line. */
   | { readonly state: "recorded"; readonly command: string; readonly recordedAt: number }
-  | { readonly state: "cannot"; readonly why: NotStartable };
+  | { readonly state: "cannot"; readonly why: NotStartable; readonly budget?: BudgetName };
+
+/** A PodDisruptionBudget that never allows a restart. */
+export interface BudgetName {
+  readonly namespace: string;
+  readonly name: string;
+}
 
 /** A container as its runtime reports it. */
 export interface Container {

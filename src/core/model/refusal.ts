@@ -3,7 +3,7 @@
 import type { StoredCapabilities } from "./capabilities.ts";
 import type { NodeName } from "./address.ts";
 import type { CodedError } from "./errors.ts";
-import type { NotStartable, ProcessFacts } from "./live.ts";
+import type { BudgetName, NotStartable, ProcessFacts } from "./live.ts";
 import type { Notice } from "./notice.ts";
 import type { ReasonOrText } from "./reason.ts";
 
@@ -132,7 +132,11 @@ interface RefusalFields {
   // --- processes
   "signing-bundle": ForSlots & { readonly bundle?: Extract<Notice, { readonly code: "signing-bundle" }> };
   /** `subject` is the name of the process, or the path of its workload. */
-  "process-not-startable": ForSlots & { readonly subject: string; readonly because: NotStartable };
+  "process-not-startable": ForSlots & {
+    readonly subject: string;
+    readonly because: NotStartable;
+    readonly budget?: BudgetName;
+  };
   /**
    * etcd is running, but there is no usable client certificate for a snapshot. `slots` has the ID of that certificate,
    * `address` is the key of its CA, and `process` runs etcd.

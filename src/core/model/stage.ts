@@ -258,6 +258,8 @@ export interface RestartWorkloadStep {
   readonly workload: Workload;
   /** The UIDs of the pods that have to be restarted. */
   readonly pods: readonly string[];
+  /** True if the pods hold a certificate that has expired. */
+  readonly hasExpired?: boolean;
   /** The pods on these nodes are left running. */
   readonly skippedNodes?: readonly string[];
   /** Marks this restart in the pod template, so that repeating the step starts no second rollout. ms since the epoch. */

@@ -279,6 +279,7 @@ function buildRestartStep(
     access: consumer === "etcd" ? access : null,
     ...((commands ?? declared.commands) && { commands: { ...declared.commands, ...commands } }),
     ...(isOutOfService && { isOutOfService }),
+    ...(isInPod && hasExpired && { hasExpired }),
   };
 }
 

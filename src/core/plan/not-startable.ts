@@ -1,6 +1,6 @@
 // Refuses a plan that would stop a process that Perennial cannot start again. Pure.
 import type { Refusal } from "../model/refusal.ts";
-import type { LiveFacts, NotStartable } from "../model/live.ts";
+import type { BudgetName, LiveFacts, NotStartable } from "../model/live.ts";
 import type { Notice } from "../model/notice.ts";
 import { formatAddress } from "../model/address.ts";
 import { findSigningAuthority, isExternallyManaged } from "../policy/facts.ts";
@@ -22,7 +22,7 @@ export function startRefusals(
     if (startability?.state === "reload-only")
       return [notStartable({ node: inventory.node, consumer, workload, why: "data-in-container" })];
     if (startability?.state !== "cannot") return [];
-    return [notStartable({ node: inventory.node, consumer, workload, why: startability.why })];
+    return [notStartable({ node: inventory.node, consumer, workload, ...startability })];
   });
 }
 
@@ -57,14 +57,22 @@ export function notStartable({
   consumer,
   workload = consumer,
   why,
+  budget,
 }: {
   readonly node: string;
   readonly consumer: string;
   /** The path of the workload whose pods run the process. */
   readonly workload?: string | undefined;
   readonly why: NotStartable;
+  readonly budget?: BudgetName;
 }): Refusal {
-  return { code: "process-not-startable", slots: [`${node}/${consumer}`], subject: workload, because: why };
+  return {
+    code: "process-not-startable",
+    slots: [`${node}/${consumer}`],
+    subject: workload,
+    because: why,
+    ...(budget && { budget }),
+  };
 }
 
 /**

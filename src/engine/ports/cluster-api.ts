@@ -23,6 +23,8 @@ export interface RestartRequest {
   readonly workload: Workload;
   /** The UIDs of the pods to restart; null for all of them. For an operator's pod, they include those of the same owner. */
   readonly pods: readonly string[] | null;
+  /** Those of `pods` that hold an expired certificate. Disruption budgets do not protect them while they are not Ready. */
+  readonly expiredPods?: readonly string[];
   /** The restart timestamp, in ms since the epoch. Repeating a restart with the same timestamp does not start a second rollout. */
   readonly markedAt: number;
   /** The pods on these nodes are left running. */
@@ -95,6 +97,11 @@ interface WorkloadApi {
    * why they are not. Repeating a request completes an interrupted restart.
    */
   restart(request: RestartRequest): Promise<ReasonOrText | null>;
+  /** Returns the permissions on pods that the restart of a backend needs if a handover is impossible. */
+  listRestartAccess(
+    workload: Workload,
+    backend: Pick<BackendRestart, "keepsReadyPod">,
+  ): Promise<readonly RequiredAccess[]>;
   /** Undoes what an interrupted `restart` has left: gives retiring pods back to their ReplicaSet, and removes its marks. */
   reinstate(request: Pick<RestartRequest, "workload"> & Pick<BackendRestart, "callers">): Promise<void>;
 }

@@ -44,6 +44,8 @@ export interface StopOptions {
 export interface ReviveOptions {
   /** Timeout for the whole operation. Afterwards nothing is left moved away or half stopped. */
   readonly timeoutSeconds: number;
+  /** For a workload: the IDs of the instances that hold an expired certificate. */
+  readonly expiredInstances?: readonly string[];
   readonly signal?: AbortSignal;
 }
 
@@ -82,6 +84,8 @@ export interface NodeProcesses {
   isAboutToStart?(consumer: string): Promise<boolean>;
   /** Describes what the consumer's supervisor is still waiting for; null if all is ready. Absent if it does not report this. */
   describeWait?(consumer: string, options?: ProcessQueryOptions): Promise<ReasonOrText | null>;
+  /** Returns the time that the grace period and the probes of a workload allow for replacing all its pods. */
+  restartSeconds?(consumer: string): Promise<number>;
   /** Restores the files that an interrupted `revive` moved away, and returns their paths. */
   restore(): Promise<readonly string[]>;
 }

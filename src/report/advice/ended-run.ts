@@ -25,6 +25,7 @@ const needOpenRun: ReadonlySet<ActionCode> = new Set<ActionCode>([
 export function forEndedRun(actions: readonly Action[]): readonly Action[] {
   return actions.flatMap((action) => {
     if (action.code === "resume-when-healthy") return note("restore-etcd-health");
+    if (action.code === "restart-protected-pod") return note("relax-budget-first");
     return needOpenRun.has(action.code) ? [] : action;
   });
 }

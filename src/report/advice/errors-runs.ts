@@ -1,5 +1,6 @@
 // Advice for errors of locks, plans and runs.
 import type { ErrorParams } from "../../core/model/errors.ts";
+import { isBlockedByBudget } from "../../core/policy/restart/restart-progress.ts";
 import { flags } from "../flags.ts";
 import { lockingPodCommands } from "./commands/kubectl-query.ts";
 import { setRunAsideCommand } from "./commands/files.ts";
@@ -138,10 +139,14 @@ export const runAdvisers = {
     run("roll-back-if-down", tool(`rollback ${id}`)),
     run("then-renew-files", tool(`renew ${flags.noProbe}`)),
   ],
-  "step-failed": (_, tool) => resumeOrRollBack(tool),
+  "step-failed": ({ reason }, tool) => [
+    ...when(isBlockedByBudget(reason), note("restart-protected-pod")),
+    ...resumeOrRollBack(tool),
+  ],
   "bounce-failed": (params, tool) => [
-    readProcessLog(params, tool),
-    run("explain-logs", tool("diagnose")),
+    ...(isBlockedByBudget(params.reason)
+      ? [note("relax-budget-first")]
+      : [readProcessLog(params, tool), run("explain-logs", tool("diagnose"))]),
     ...resumeOrRollBack(tool),
   ],
   "rebounce-failed": ({ failures }, tool) => [

@@ -9,8 +9,10 @@ import {
   refusedNames,
   type SlotsAt,
 } from "../../core/model/refusal.ts";
+import type { BudgetName } from "../../core/model/live.ts";
 import { bundleBelow } from "../below-root.ts";
 import { flags } from "../flags.ts";
+import { kubectlCommand } from "./commands/kubectl-in-cluster.ts";
 import { objectCommands } from "./commands/kubectl-object.ts";
 import { renewCasCommand } from "./commands/ca-renewal.ts";
 import { restoreCaCommands } from "./commands/restore-ca.ts";
@@ -141,6 +143,14 @@ const restoreOrRecreate: Adviser<"certificate-not-usable" | "missing-not-recreat
   ];
 };
 
+function relaxBudget({ namespace, name }: BudgetName, tool: Tool): Action {
+  const patch = JSON.stringify({ spec: { minAvailable: null, maxUnavailable: 1 } });
+  return run(
+    "relax-budget",
+    kubectlCommand(tool, namespace, ["patch", `pdb/${name}`, "--type=merge", "-p", patch]),
+  );
+}
+
 function adviseStart({ subject, because }: Refusal<"process-not-startable">, tool: Tool): readonly Action[] {
   const resume = because === "paused" ? objectCommands(parseObjectPath(subject), tool)?.resume : undefined;
   if (resume !== undefined) return [run("resume-rollout", resume)];
@@ -170,10 +180,10 @@ const adviseSnapshot: Adviser<"snapshot-impossible"> = (refusal, tool) => {
 export const refusalAdvisers: RefusalTable<readonly Action[], [tool: Tool]> = {
   "platform-too-old": (_, tool) => adviseOldPlatform("plan", tool),
   "platform-not-here": (_, tool) => [useKubeadmProfile(tool(`plan ${flags.profile} kubeadm`))],
-  "process-not-startable": (refusal, tool) => [
-    ...adviseStart(refusal, tool),
-    run("renew-files-only", tool(`renew ${flags.noProbe}`)),
-  ],
+  "process-not-startable": (refusal, tool) =>
+    refusal.budget
+      ? [relaxBudget(refusal.budget, tool)]
+      : [...adviseStart(refusal, tool), run("renew-files-only", tool(`renew ${flags.noProbe}`))],
   "signing-bundle": ({ bundle }, tool) =>
     bundle === undefined ? [] : [splitSigningBundle(bundleBelow(tool.root, bundle))],
   "outlives-authority": ({ atMostDays = 365 }) => [

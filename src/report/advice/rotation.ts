@@ -10,6 +10,7 @@ import {
 } from "../../core/model/key-rotation.ts";
 import { listStages, selectBlocking } from "../../core/plan/rotation/sequence.ts";
 import { formatCopyName } from "../../core/policy/key-rotation/api-bundles.ts";
+import { isBlockedByBudget } from "../../core/policy/restart/restart-progress.ts";
 import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import { plainTool, type Tool } from "../tool-command.ts";
@@ -237,7 +238,9 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
           /^[a-z]+\/.+\/.+$/.test(refusal.what),
           run("rotation-skip-object", `${retry()} ${flags.ignore} ${shellQuote(refusal.what)}`),
         ),
-        run("rotation-diagnose", tool("diagnose")),
+        isBlockedByBudget(refusal.reason)
+          ? note("restart-protected-pod")
+          : run("rotation-diagnose", tool("diagnose")),
         run("rotation-retry", retry()),
       ];
     case "gate":

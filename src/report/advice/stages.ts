@@ -3,6 +3,7 @@ import { formatObjectName, tryParseObjectName } from "../../core/model/api-objec
 import { formatWorkload } from "../../core/model/cluster/workload.ts";
 import type { StageOutcome, Survey, DueLeaf } from "../../core/model/stage.ts";
 import { maxCopyFindings } from "../../core/policy/verify/api-copies.ts";
+import { isBlockedByBudget } from "../../core/policy/restart/restart-progress.ts";
 import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
@@ -65,7 +66,9 @@ function adviseDueLeaves(outcomes: readonly StageOutcome[], tool: Tool): readonl
 export function adviseStages(outcomes: readonly StageOutcome[], tool: Tool): readonly Action[] {
   const copies = outcomes.flatMap(({ survey }) => survey.copies);
   const workloads = outcomes.flatMap(({ survey }) => survey.workloads);
-  const failed = outcomes.flatMap(({ failedWorkloads }) => failedWorkloads);
+  const left = outcomes.flatMap(({ failedWorkloads }) => failedWorkloads);
+  const blocked = left.filter(({ reason }) => isBlockedByBudget(reason));
+  const failed = left.filter((one) => !blocked.includes(one));
   const restart = (all: readonly Pick<(typeof failed)[number], "workload">[]): string =>
     tool(
       [
@@ -96,6 +99,11 @@ export function adviseStages(outcomes: readonly StageOutcome[], tool: Tool): rea
     ...adviseDueLeaves(outcomes, tool),
     ...immutable.flatMap(({ object }) => updateImmutable(formatObjectName(object), tool)),
     ...when(unnamed.length > 0, run("restart-named-pods", restart(unnamed))),
+    ...when(
+      blocked.length > 0,
+      run("restart-after-relaxing", restart(blocked)),
+      note("restart-protected-pod"),
+    ),
     ...failed.map(({ workload: { kind, namespace, name } }) =>
       onControlPlane(
         run("describe-workload", `kubectl -n ${shellQuote(namespace)} describe ${kind} ${shellQuote(name)}`),

@@ -344,6 +344,22 @@ describe("the port of a repair", needs("api-server"), () => {
       expect(await observe()).toEqual([managed("new")]);
     });
 
+    it("to a pod that needs minutes to start", async () => {
+      const { request, reconcile, observe } = await createBackend("slow");
+      let polls = 0;
+      const onSleep = async (): Promise<void> => {
+        await reconcile("False");
+        await made.kube.patch("/api/v1/namespaces/slow/pods/new/status", {
+          status: {
+            conditions: [{ type: "Ready", status: ++polls > 30 ? "True" : "False" }],
+            containerStatuses: [{ name: "server", state: { running: {} } }],
+          },
+        });
+      };
+      expect(await open({ onSleep }).restart(request)).toBeNull();
+      expect(await observe()).toEqual([managed("new")]);
+    });
+
     it("only to Ready pods, and otherwise gives the old pod back", async () => {
       const { request, reconcile, observe } = await createBackend("unready");
       expect(String(await open({ onSleep: () => reconcile("False") }).restart(request))).toBe(

@@ -1,7 +1,14 @@
 // The executor of restarts. test/e2e covers it with real controllers and a real kubelet.
 import { describe, expect, it } from "vitest";
+import { AppError } from "../../../src/core/model/errors.ts";
+import { makeReason } from "../../../src/core/model/reason.ts";
 import { countReady } from "../../../src/core/policy/restart/choose-restart.ts";
-import { refusalReasons } from "../../../src/drivers/kubernetes/restart/restart-workload.ts";
+import {
+  listRestartAccess,
+  refusalReasons,
+} from "../../../src/drivers/kubernetes/restart/restart-workload.ts";
+import { adviseError } from "../../../src/report/advice/errors.ts";
+import { toolCommand } from "../../../src/report/tool-command.ts";
 import { restartCluster, type RestartSetup } from "../../support/restart-cluster.ts";
 
 const each = (verb: string, order = [0, 1, 2]) => order.map((uid) => `${verb} ${uid}`);
@@ -33,6 +40,70 @@ it.each<RestartSetup>([
   const { restart, seen } = restartCluster(setup);
   expect(await restart()).toMatchObject(forbidden);
   expect(seen.events).toEqual([]);
+});
+
+it.each<readonly [RestartSetup, readonly string[]]>([
+  [{ kind: "statefulset", ready: [false, false, false], minAvailable: 2 }, each("delete")],
+  [
+    { kind: "statefulset", ready: [true, false, false], minAvailable: 2 },
+    ["delete 1", "delete 2", "evict 0"],
+  ],
+  [
+    { kind: "bare", ready: [false], minAvailable: 1 },
+    ["set /spec/initContainers/0/image", "set /spec/containers/0/image"],
+  ],
+  [{ kind: "statefulset", minAvailable: 3 }, []],
+])("exempts only unready pods with an expired certificate from a budget: %j", async (setup, events) => {
+  const { restart, seen } = restartCluster(setup);
+  expect([await restart(), seen.events]).toMatchObject([forbidden, []]);
+  const reason = await restart({ expiredPods: ["0", "1", "2"] });
+  expect([reason, seen.events]).toMatchObject([events.length > 0 ? null : forbidden, events]);
+});
+
+it("has advice for a protected pod in a repair, a rotation and a hosted renewal", () => {
+  const reason = makeReason("a disruption budget forbids evicting pod {}", "web-0");
+  const errors = [
+    new AppError("step-failed", {
+      step: "reload",
+      reason: makeReason("{} failed to restart: {}", "web", reason),
+    }),
+    new AppError("rotation-refused", { why: "api", what: "web", reason }),
+    new AppError("bounce-failed", { consumer: "web", stage: "return", where: "web", reason }),
+  ];
+  expect(errors.map((error) => adviseError(error, toolCommand([]))[0]?.code)).toEqual([
+    "restart-protected-pod",
+    "restart-protected-pod",
+    "relax-budget-first",
+  ]);
+});
+
+it("restarts the replicas of a primary that its budget protects", async () => {
+  const { restart, seen } = restartCluster({ kind: "operator", primary: "web-0" });
+  expect(await restart()).toMatchObject({ ...forbidden, args: ["web-0"] });
+  expect([seen.events, seen.fewestReady]).toEqual([each("evict", [1, 2]), 2]);
+});
+
+it.each([
+  [7, 7],
+  [6, 0],
+])("with %i of a Deployment's 8 replicas, replaces %i", async (length, replaced) => {
+  const ready = Array.from({ length }, () => true);
+  const { restart, seen } = restartCluster({ kind: "deployment", ready, spec: { replicas: 8 } });
+  expect([(await restart()) === null, seen.events.length, seen.fewestReady]).toEqual([
+    replaced > 0,
+    replaced,
+    6,
+  ]);
+});
+
+it.each<readonly [RestartSetup, readonly string[]]>([
+  [{ kind: "deployment" }, []],
+  [{ kind: "statefulset", minAvailable: 2 }, ["create pods/eviction"]],
+  [{ kind: "statefulset", ready: [true, false] }, ["delete pods"]],
+])("lists the permissions for the repair of %j", async (setup, expected) => {
+  const { client, pods } = restartCluster(setup);
+  const access = await listRestartAccess(client, pods()[0]!.workload, { keepsReadyPod: false });
+  expect(access.map(({ verb, resource }) => `${verb} ${resource}`)).toEqual(expected);
 });
 
 it.each<Partial<RestartSetup>>([

@@ -3,6 +3,11 @@
 import { describe, expect, it } from "vitest";
 import { arrayOrEmpty, type Json, objectOrEmpty } from "../../../src/core/model/untrusted-json.ts";
 import { openWorkloads } from "../../../src/drivers/kubernetes/restart/workloads.ts";
+import { decodeRefusal } from "../../../src/core/model/decode-refusal.ts";
+import { encodeRefusal } from "../../../src/core/model/encode-refusal.ts";
+import { notStartable } from "../../../src/core/plan/not-startable.ts";
+import { adviseRefusal } from "../../../src/report/advice/refusals.ts";
+import { toolCommand } from "../../../src/report/tool-command.ts";
 import { memoryCluster, refusal } from "../../support/memory-cluster.ts";
 
 const pods = "/api/v1/namespaces/mesh/pods";
@@ -322,3 +327,57 @@ it.each([
     expect(await processes.describeWait?.("web")).toBe(reason);
   },
 );
+
+it("allows each replica its grace period", async () => {
+  const { processes } = setUp({
+    ready: [true, true],
+    podSpec: { ...webPod, terminationGracePeriodSeconds: 600 },
+  });
+  expect(await processes.restartSeconds?.("web")).toBe(1200);
+});
+
+describe("under a disruption budget", () => {
+  function withBudget(desiredHealthy: number, setup: Setup) {
+    const made = setUp(setup);
+    made.cluster.objects.set("/apis/policy/v1/namespaces/mesh/poddisruptionbudgets/keep", {
+      metadata: { name: "keep" },
+      spec: { selector: { matchLabels: { "pod-template-hash": "1" } } },
+      status: { desiredHealthy, expectedPods: setup.ready?.length ?? 1 },
+    });
+    return made;
+  }
+  const refused = { state: "cannot", why: "budget", budget: { namespace: "mesh", name: "keep" } } as const;
+
+  it.each<readonly [Setup, object]>([
+    [{}, refused],
+    [{ podSpec: etcdPod({ emptyDir: {} }) }, refused],
+    [{ kind: "deployments", spec: { strategy: { type: "Recreate" } } }, refused],
+    [{ kind: "deployments" }, { state: "can" }],
+    [{ ready: [false] }, { state: "can" }],
+    [{ ready: [true, false] }, { state: "can" }],
+  ])("a restart is refused only if it can never be allowed: %j", async (setup, expected) => {
+    expect(await withBudget(1, setup).processes.startability("web")).toMatchObject(expected);
+  });
+
+  it("a stored refusal ends with the command that relaxes the budget", () => {
+    const stored = encodeRefusal(notStartable({ node: "mesh", consumer: "web", ...refused }));
+    expect(adviseRefusal(decodeRefusal(stored), toolCommand([])).at(-1)?.command).toContain(
+      "-n mesh patch pdb/keep",
+    );
+  });
+
+  it("only the unready members with an expired certificate are exempt", async () => {
+    const { cluster, processes, events } = withBudget(2, {
+      ready: [true, false, false],
+      podSpec: etcdPod({ emptyDir: {} }),
+    });
+    cluster.fail = (_, path) => {
+      if (path.includes("/eviction")) throw refusal(429, path);
+    };
+    const expiredInstances = (await processes.observe("web")).instances.slice(0, 2).map(({ id }) => id);
+    await expect(processes.revive("web", { ...minute, expiredInstances })).rejects.toMatchObject({
+      code: "bounce-failed",
+    });
+    expect(events).toEqual([inPlace("web-1")]);
+  });
+});

@@ -33,11 +33,12 @@ export function planStage(stage: CopyStage, found: StageSearchResult, at: number
     });
   const restarts = found.workloads
     .filter(({ verdict }) => verdict === "restart")
-    .map(({ workload, pods, loads, holdsOldCa, hasOldLoopback, isNamed }): AnyStep => ({
+    .map(({ workload, pods, loads, holdsOldCa, hasOldLoopback, isNamed, failsAt }): AnyStep => ({
       kind: "restart-workload",
       id: `${stage.place.id}/restart/${formatWorkload(workload)}`,
       workload,
       pods,
+      ...(failsAt !== null && failsAt <= at && { hasExpired: true }),
       markedAt: at,
       after: loads.map((object) => updateId(stage, object)),
       restoredUntil: earliestExpiry(found.copies, loads),

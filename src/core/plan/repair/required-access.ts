@@ -1,4 +1,5 @@
-// Lists the permissions without which a repair would stop halfway.
+// Lists the permissions without which a repair would stop halfway. Those on single pods depend on the restart method: see
+// `ClusterApi.listRestartAccess`.
 import type { ObjectName } from "../../model/api-object.ts";
 import { workloadObject } from "../../model/cluster/workload.ts";
 import { distinctBy } from "../../model/distinct.ts";

@@ -80,6 +80,17 @@ export function isBudgeted(
   return hasBudget && (controller === null || !pods.every(isDown));
 }
 
+/** Returns what a restart without a handover does to single pods. In place, it checks the budgets with a dry run of an eviction. */
+export function listPodVerbs(
+  state: WorkloadState,
+  requirements: RestartRequirements,
+): readonly ("patch" | "delete" | "evict")[] {
+  const choice = chooseRestart(state, { ...requirements, prefersHandover: false });
+  if ("refusal" in choice || choice.method === "rollout") return [];
+  if (choice.method === "in-place") return isBudgeted(state, requirements) ? ["patch", "evict"] : ["patch"];
+  return [choice.method === "eviction" ? "evict" : "delete"];
+}
+
 function canRollOut(
   controller: Controller,
   state: WorkloadState,

@@ -20,3 +20,16 @@ export function findCurrentPods(workload: Workload, all: readonly Pod[]): readon
       : local.filter((pod) => replicaKey(pod.workload) === replicaKey(workload));
   return found.map(({ uid }) => uid);
 }
+
+/**
+ * Checks whether an operator's pod has a Ready replacement. One with another name cannot be attributed to it, so that counts only
+ * if `isSettled`: the restart has not failed for a missing pod.
+ */
+export function isReplaced(
+  { workload, pods }: { readonly workload: Workload; readonly pods: readonly string[] },
+  all: readonly Pod[],
+  isSettled: boolean,
+): boolean {
+  const same = all.find((pod) => formatWorkload(pod.workload) === formatWorkload(workload));
+  return same === undefined ? isSettled : same.isReady && !pods.includes(same.uid);
+}

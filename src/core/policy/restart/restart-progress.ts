@@ -1,8 +1,9 @@
 // Decides what a restart still waits for, and how long it may wait.
 import type { Controller } from "../../model/cluster/controller.ts";
 import type { Pod } from "../../model/cluster/pod.ts";
-import { makeReason, type ReasonOrText } from "../../model/reason.ts";
+import { hasReason, makeReason, type ReasonOrText } from "../../model/reason.ts";
 import type { WorkloadState } from "./choose-restart.ts";
+import { countStopped } from "./restart-gap.ts";
 
 /** Returns what a rollout still waits for, or null when it is complete (kubectl pkg/polymorphichelpers/rollout_status.go). */
 export function describeRollout(controller: Controller | null): ReasonOrText | null {
@@ -27,6 +28,26 @@ export function hasEarlierRollout({ controller, offlineNodes }: WorkloadState, m
   return !workload.isOnDelete && !isPaused && status.updated < replicas - partition;
 }
 
+/**
+ * Returns how many Ready pods a Deployment needs before the next one is removed. Replicas that it already lacked, for example
+ * because of a quota, are not waited for while its strategy allows one more unavailable pod.
+ */
+export function countExpected(
+  { controller, pods, admits }: WorkloadState,
+  replicas: number,
+  requested: readonly string[] | null,
+): number {
+  if (controller === null || requested === null || admits !== "no-pods") return replicas;
+  return Math.min(
+    replicas,
+    Math.max(1, pods.length, requested.length, replicas - countStopped(controller) + 1),
+  );
+}
+
+export function isBlockedByBudget(reason: ReasonOrText): boolean {
+  return hasReason(reason, "a disruption budget forbids evicting pod {}");
+}
+
 export function findSchedulingFailure(pods: readonly Pod[]): string | undefined {
   return pods.find(({ schedulingFailure }) => schedulingFailure !== "")?.schedulingFailure;
 }
@@ -35,7 +56,11 @@ export function findSchedulingFailure(pods: readonly Pod[]): string | undefined 
 const backOffSeconds = 300;
 
 /** Returns the time that a workload's own settings allow for stopping one pod and starting another. */
-export function replacementSeconds({ controller, pods, hasBudget }: WorkloadState): number {
+export function replacementSeconds({
+  controller,
+  pods,
+  hasBudget,
+}: Pick<WorkloadState, "controller" | "pods" | "hasBudget">): number {
   const specs = controller === null ? pods : [controller.template, ...pods];
   const awaitsBackOff =
     hasBudget && pods.some(({ containers }) => containers.some((one) => one.isCrashLooping));

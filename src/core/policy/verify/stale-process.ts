@@ -76,7 +76,9 @@ export function checkStaleProcess(
 function allowsRollout(startability: Startability | undefined): boolean {
   return startability?.state === "can"
     ? startability.method === undefined
-    : startability?.state === "cannot" && startability.why !== "pods-forbidden";
+    : startability?.state === "cannot" &&
+        startability.why !== "pods-forbidden" &&
+        startability.why !== "budget";
 }
 
 /** Returns the unit, workload or container that runs a process, for the commands that its findings advise. */

@@ -11,7 +11,7 @@ const parseBudget = s.parser<IPodDisruptionBudget>()(
   s.object({
     metadata: s.object({ name: s.text }),
     spec: s.object({ selector: s.objectOrNull(s.labelSelectorFields) }),
-    status: s.object({ disruptionsAllowed: s.count }),
+    status: s.object({ disruptionsAllowed: s.count, expectedPods: s.count, desiredHealthy: s.count }),
   }),
 );
 

@@ -22,7 +22,7 @@ import {
   replicaSetLabel,
   type RetiringPods,
 } from "./retiring-pods.ts";
-import { waitUntil, type WorkloadRestart } from "./workload-restart.ts";
+import { awaitPods, waitUntil, type WorkloadRestart } from "./workload-restart.ts";
 
 type Handover = WorkloadRestart & RetiringPods & Pick<BackendRestart, "services" | "callers">;
 
@@ -62,12 +62,14 @@ async function startReplacements(handover: Handover): Promise<Reason | "impossib
   const wanted = handover.controller.replicas;
   const start = timer.elapsedMs();
   const found = { ready: 0, lacksRoom: false };
-  await waitUntil(handover, async () => {
-    const pods = await listManaged(handover);
+  await awaitPods(handover, (all) => {
+    const pods = all.filter(({ isActive }) => isActive);
     const isWaiting = pods.length < wanted || findSchedulingFailure(pods) !== undefined;
     found.ready = countReady(pods);
     found.lacksRoom = isWaiting && timer.elapsedMs() - start > noRoomMs;
-    return found.ready >= wanted || found.lacksRoom;
+    return found.ready >= wanted || found.lacksRoom
+      ? null
+      : makeReason("{} of {} pods are Ready", found.ready, wanted);
   });
   if (found.ready >= wanted)
     return (await awaitNewEndpoints(handover))

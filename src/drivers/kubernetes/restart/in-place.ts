@@ -5,7 +5,7 @@ import { makeReason, ReasonError } from "../../../core/model/reason.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
 import { findUnrestartable } from "../../../core/policy/restart/choose-restart.ts";
 import { podPath, readPod } from "../resources/pods.ts";
-import { awaitEviction, restartInTurn } from "./replace-pods.ts";
+import { isExempt, restartInTurn, tryEviction } from "./replace-pods.ts";
 import { restartAnnotations, waitUntil, type WorkloadRestart } from "./workload-restart.ts";
 
 /** The kubelet syncs a pod whose annotations change, and refreshes its Secret volumes a moment later. */
@@ -23,9 +23,16 @@ export async function restartInPlace(restart: WorkloadRestart): Promise<void> {
     await client.patch(podPath(pod), { metadata: { annotations: restartAnnotations(request) } });
   await timer.sleep(volumeRefreshMs, signal);
   signal?.throwIfAborted();
-  await restartInTurn(restart, async (stale) => {
-    const previous = readMark(stale, request.markedAt) ?? (await changeImages(restart, stale));
-    await awaitContainers(restart, stale, previous);
+  await restartInTurn(restart, {
+    begin: async (stale) =>
+      !restart.isBudgeted ||
+      readMark(stale, request.markedAt) !== null ||
+      (await isExempt(restart, stale)) ||
+      tryEviction(restart, stale, { dryRun: true }),
+    finish: async (stale) => {
+      const previous = readMark(stale, request.markedAt) ?? (await changeImages(restart, stale));
+      await awaitContainers(restart, stale, previous);
+    },
   });
 }
 
@@ -41,7 +48,6 @@ function readMark({ marks }: Pod, markedAt: number): readonly Previous[] | null 
 /** Returns the containers that will restart. One that has never started is skipped: it will read the current Secrets. */
 async function changeImages(restart: WorkloadRestart, stale: Pod): Promise<readonly Previous[]> {
   const { client, state, request } = restart;
-  if (restart.isBudgeted) await awaitEviction(restart, stale, { dryRun: true });
   const pod = await readPod(client, stale);
   if (pod?.uid !== stale.uid) return [];
   const unrestartable = findUnrestartable(state);

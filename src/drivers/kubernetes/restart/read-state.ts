@@ -5,10 +5,11 @@ import { formatWorkload } from "../../../core/model/cluster/workload.ts";
 import { distinct } from "../../../core/model/distinct.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import { retiringLabel } from "../../../core/model/repair.ts";
+import type { RequiredAccess } from "../../../core/plan/repair/required-access.ts";
 import { findEtcd, type WorkloadState, wouldStopAll } from "../../../core/policy/restart/choose-restart.ts";
 import { matchesSelector } from "../../../core/policy/in-cluster/admission.ts";
 import { replicaKey } from "../../../core/policy/restart/owned-pods.ts";
-import type { RestartRequest } from "../../../engine/ports/cluster-api.ts";
+import type { BackendRestart, RestartRequest } from "../../../engine/ports/cluster-api.ts";
 import type { KubeClient } from "../client/client.ts";
 import { listDisruptionBudgets } from "../resources/disruption-budgets.ts";
 import { listPods, readPod } from "../resources/pods.ts";
@@ -40,9 +41,13 @@ function belongsTo({ workload, labels }: Pod, controller: Controller): boolean {
   return formatWorkload(workload) === formatWorkload(controller.workload);
 }
 
+interface StateRequest extends Pick<RestartRequest, "workload" | "pods" | "skippedNodes"> {
+  readonly backend?: Pick<BackendRestart, "keepsReadyPod">;
+}
+
 export async function readWorkloadState(
   client: KubeClient,
-  request: RestartRequest,
+  request: StateRequest,
   controller: Controller | null,
 ): Promise<WorkloadState> {
   const { workload, skippedNodes = [] } = request;
@@ -69,21 +74,38 @@ export async function readWorkloadState(
   return { ...members, hasBudget, offlineNodes, staysOnNode, mayDeletePods, admits };
 }
 
-export function mayChangePods(
-  client: KubeClient,
-  namespace: string,
-  verb: "patch" | "delete" | "evict",
-): Promise<boolean> {
+type PodVerb = "patch" | "delete" | "evict";
+
+export function podAccess(namespace: string, verb: PodVerb): RequiredAccess & { readonly namespace: string } {
   const action =
     verb === "evict" ? { verb: "create", resource: "pods/eviction" } : { verb, resource: "pods" };
-  return client.isAllowed({ ...action, group: "", namespace });
+  return { ...action, group: "", namespace, name: "" };
+}
+
+export function mayChangePods(client: KubeClient, namespace: string, verb: PodVerb): Promise<boolean> {
+  return client.isAllowed(podAccess(namespace, verb));
+}
+
+/** Returns the name of a budget that covers a Ready pod, and that allows no disruption even if all its pods are Ready. */
+export async function findStrictBudget(
+  client: KubeClient,
+  { workload, stale }: WorkloadState,
+): Promise<string | undefined> {
+  const budgets = await unlessForbidden(listDisruptionBudgets(client, workload.namespace));
+  return budgets?.find(
+    ({ spec: { selector }, status: { expectedPods, desiredHealthy } }) =>
+      expectedPods > 0 &&
+      desiredHealthy >= expectedPods &&
+      selector !== null &&
+      stale.some(({ isReady, labels }) => isReady && matchesSelector(selector, labels)),
+  )?.metadata.name;
 }
 
 type Members = Pick<WorkloadState, "controller" | "pods" | "stale">;
 
 async function readAdmits(
   client: KubeClient,
-  { backend }: RestartRequest,
+  { backend }: StateRequest,
   members: Members,
 ): Promise<WorkloadState["admits"]> {
   // The plan of a repair has evaluated the webhooks, and may have suspended them.

@@ -2,37 +2,55 @@
 import type { Pod } from "../../../core/model/cluster/pod.ts";
 import { makeReason, ReasonError, type ReasonOrText } from "../../../core/model/reason.ts";
 import { countReady } from "../../../core/policy/restart/choose-restart.ts";
+import { countExpected } from "../../../core/policy/restart/restart-progress.ts";
 import { requestEviction } from "../resources/disruption-budgets.ts";
 import { podPath, readPod } from "../resources/pods.ts";
 import { readController } from "../resources/workloads.ts";
 import { awaitPods, waitUntil, type WorkloadRestart } from "./workload-restart.ts";
 
+interface PodRestart {
+  /** Returns false, with nothing changed, if a disruption budget forbids the restart for now. */
+  readonly begin: (pod: Pod) => Promise<boolean>;
+  readonly finish: (pod: Pod) => Promise<void>;
+}
+
 export function evictPods(restart: WorkloadRestart): Promise<void> {
-  return restartInTurn(restart, async (pod) => {
-    if (isAbandoned(restart, pod)) await requestEviction(restart.client, pod);
-    else await awaitEviction(restart, pod);
-    await awaitGone(restart, pod);
+  const { client, state } = restart;
+  return restartInTurn(restart, {
+    begin: async (pod) => {
+      if ((await tryEviction(restart, pod)) || isAbandoned(restart, pod)) return true;
+      if (!state.mayDeletePods || !(await isExempt(restart, pod))) return false;
+      await client.remove(podPath(pod));
+      return true;
+    },
+    finish: (pod) => awaitGone(restart, pod),
   });
 }
 
 export function deletePods(restart: WorkloadRestart): Promise<void> {
-  return restartInTurn(restart, async (pod) => {
-    if (!(await isGone(restart, pod))) await restart.client.remove(podPath(pod));
-    await awaitGone(restart, pod);
+  return restartInTurn(restart, {
+    begin: async (pod) => {
+      if (!(await isGone(restart, pod))) await restart.client.remove(podPath(pod));
+      return true;
+    },
+    finish: (pod) => awaitGone(restart, pod),
   });
 }
 
-/** Repeats an eviction until the disruption budget allows it. */
-export async function awaitEviction(
+export async function tryEviction(
   restart: WorkloadRestart,
   pod: Pod,
   options: { readonly dryRun?: true } = {},
-): Promise<void> {
-  const isAllowed = await waitUntil(
-    restart,
-    async () => (await isGone(restart, pod)) || requestEviction(restart.client, pod, options),
-  );
-  if (!isAllowed) throw new ReasonError(makeReason("a disruption budget forbids evicting pod {}", pod.name));
+): Promise<boolean> {
+  return (await isGone(restart, pod)) || requestEviction(restart.client, pod, options);
+}
+
+/** A pod that is unready with an expired certificate does not recover, so its budget would forbid the eviction forever. */
+export async function isExempt({ client, request, state }: WorkloadRestart, pod: Pod): Promise<boolean> {
+  if (!state.hasBudget || !request.expiredPods?.includes(pod.uid) || state.offlineNodes.includes(pod.node))
+    return false;
+  const current = await readPod(client, pod);
+  return current?.uid === pod.uid && !current.isReady;
 }
 
 async function isGone({ client }: WorkloadRestart, pod: Pod): Promise<boolean> {
@@ -50,30 +68,57 @@ function isAbandoned({ state: { workload, offlineNodes } }: WorkloadRestart, { n
 }
 
 /**
- * Calls `restartPod` for each stale pod. A Ready pod is restarted only while no other pod is missing or unready, so the unready
+ * Restarts each stale pod. A Ready pod is restarted only while no other pod is missing or unready, so the unready
  * ones go first. Those of a controller are restarted together, because they may need each other to become Ready.
  */
-export async function restartInTurn(
-  restart: WorkloadRestart,
-  restartPod: (pod: Pod) => Promise<void>,
-): Promise<void> {
+export async function restartInTurn(restart: WorkloadRestart, method: PodRestart): Promise<void> {
   const { state, signal, timer } = restart;
   const unready = state.stale.filter(({ isReady }) => !isReady);
-  for (const group of state.controller === null ? unready.map((pod) => [pod]) : [unready])
-    for (const result of await Promise.allSettled(group.map(restartPod)))
-      if (result.status === "rejected") throw result.reason;
+  const queues = state.controller === null ? [new Set(unready)] : unready.map((pod) => new Set([pod]));
+  const restarts = queues.map(async (queue) => {
+    while (queue.size > 0) await restartNext(restart, queue, method);
+  });
+  for (const result of await Promise.allSettled(restarts))
+    if (result.status === "rejected") throw result.reason;
+
   const minReadyMs = (state.controller?.minReadySeconds ?? 0) * 1000;
-  for (const [index, pod] of state.stale.filter(({ isReady }) => isReady).entries()) {
+  const ready = new Set(state.stale.filter(({ isReady }) => isReady));
+  while (ready.size > 0) {
     let missing = await awaitReplacements(restart);
-    if (missing === null && minReadyMs > 0 && index + unready.length > 0) {
+    if (missing === null && minReadyMs > 0 && ready.size < state.stale.length) {
       await timer.sleep(minReadyMs, signal);
       missing = await awaitReplacements(restart);
     }
     if (missing !== null)
-      throw new ReasonError(makeReason("pod {} was left running because another pod is not Ready", pod.name));
+      throw new ReasonError(
+        makeReason("pod {} was left running because another pod is not Ready", firstName(ready)),
+      );
     signal?.throwIfAborted();
-    await restartPod(pod);
+    await restartNext(restart, ready, method);
   }
+}
+
+/** Restarts one pod and removes it from the queue. Each poll tries the next pod, because a budget may protect only a primary. */
+async function restartNext(
+  restart: WorkloadRestart,
+  queue: Set<Pod>,
+  { begin, finish }: PodRestart,
+): Promise<void> {
+  const pods = [...queue];
+  const hasBegun = await waitUntil(restart, async () => {
+    if (pods[0] === undefined || (await begin(pods[0]))) return true;
+    pods.push(...pods.splice(0, 1));
+    return false;
+  });
+  const [pod] = pods;
+  if (!hasBegun || pod === undefined)
+    throw new ReasonError(makeReason("a disruption budget forbids evicting pod {}", firstName(queue)));
+  queue.delete(pod);
+  await finish(pod);
+}
+
+function firstName([first]: ReadonlySet<Pod>): string {
+  return first?.name ?? "";
 }
 
 /** Waits until the workload has all its pods and they are Ready. Returns null, or what is still missing. */
@@ -102,7 +147,10 @@ async function countWanted(restart: WorkloadRestart, pods: readonly Pod[]): Prom
   // An autoscaler may change the number.
   const { replicas = 0 } = (await readController(client, state.workload)) ?? {};
   if (state.workload.kind === "deployment")
-    return replicas - pods.filter((pod) => pod.isActive && isAbandoned(restart, pod)).length;
+    return (
+      countExpected(state, replicas, request.pods) -
+      pods.filter((pod) => pod.isActive && isAbandoned(restart, pod)).length
+    );
   if (state.workload.kind !== "daemonset" || state.offlineNodes.length === 0) return replicas;
   // A DaemonSet counts an unreachable node only if it tolerates the node's taint.
   const online = state.pods.filter((pod) => !isAbandoned(restart, pod)).length;

@@ -7,9 +7,11 @@ import { isAppError } from "../../../core/model/errors.ts";
 import type { CallerRef } from "../../../core/model/in-cluster.ts";
 import { type Reason, ReasonError, type ReasonOrText } from "../../../core/model/reason.ts";
 import { withoutReconnectMark } from "../../../core/plan/repair/caller-bundle.ts";
+import type { RequiredAccess } from "../../../core/plan/repair/required-access.ts";
 import {
   chooseRestart,
   isBudgeted,
+  listPodVerbs,
   type RestartRefusal,
   type RestartRequirements,
 } from "../../../core/policy/restart/choose-restart.ts";
@@ -20,7 +22,7 @@ import { changeBundles } from "../reconnect-mark.ts";
 import { readController } from "../resources/workloads.ts";
 import { handOver } from "./hand-over.ts";
 import { restartInPlace } from "./in-place.ts";
-import { mayChangePods, readWorkloadState } from "./read-state.ts";
+import { mayChangePods, podAccess, readWorkloadState } from "./read-state.ts";
 import { awaitReplacements, deletePods, evictPods } from "./replace-pods.ts";
 import { listRetiring, reinstateRetiring } from "./retiring-pods.ts";
 import { awaitRollout, markTemplate, restoreStrategy, rollOut } from "./rollout.ts";
@@ -61,6 +63,19 @@ export async function restartWorkload(
   });
   await changeBundles(client, backend?.callers ?? [], withoutReconnectMark);
   return reason;
+}
+
+/** Implements `ClusterApi.listRestartAccess`. */
+export async function listRestartAccess(
+  client: KubeClient,
+  workload: Workload,
+  backend: Pick<BackendRestart, "keepsReadyPod">,
+): Promise<readonly RequiredAccess[]> {
+  const controller = await readController(client, workload);
+  const state = await readWorkloadState(client, { workload, pods: null, backend }, controller);
+  if (state.stale.length === 0) return [];
+  const verbs = listPodVerbs(state, { markedAt: 0, prefersHandover: false, restoresService: true });
+  return verbs.map((verb) => podAccess(workload.namespace, verb));
 }
 
 /** Implements `ClusterApi.reinstate`. */

@@ -11,15 +11,19 @@ import {
   chooseRestart,
   findUnrestartable,
   hasOnlyUnrestartable,
-  isBudgeted,
+  listPodVerbs,
 } from "../../../core/policy/restart/choose-restart.ts";
-import { describeRollout, findSchedulingFailure } from "../../../core/policy/restart/restart-progress.ts";
+import {
+  describeRollout,
+  findSchedulingFailure,
+  replacementSeconds,
+} from "../../../core/policy/restart/restart-progress.ts";
 import type { RestartRequest } from "../../../engine/ports/cluster-api.ts";
 import type { KubeRequestOptions, KubeClient } from "../client/client.ts";
 import { parseHostedPath, type ObjectPath, formatHostedPath } from "../paths.ts";
 import { oldestStart } from "../resources/pods.ts";
 import { listSelectedPods, readController, toWorkloadName } from "../resources/workloads.ts";
-import { mayChangePods, readWorkloadState } from "./read-state.ts";
+import { findStrictBudget, mayChangePods, readWorkloadState } from "./read-state.ts";
 import { refusalReasons, restartWorkload, toRequirements } from "./restart-workload.ts";
 import { restoreStrategy } from "./rollout.ts";
 
@@ -74,6 +78,10 @@ export function openWorkloads(options: WorkloadsOptions): NodeProcesses {
       throw new TypeError(`${consumer} is restarted, never stopped`);
     },
     revive: async (consumer, wanted) => revive(options, await read(consumer), { ...wanted, consumer }),
+    restartSeconds: async (consumer) => {
+      const state = await read(consumer);
+      return (state.controller?.replicas ?? 0) * replacementSeconds({ ...state, hasBudget: false });
+    },
     describeWait: async (consumer, requestOptions) => {
       const { controller, pods } = await read(consumer, requestOptions);
       const status = describeRollout(controller);
@@ -146,8 +154,6 @@ function toRequest({ path }: Hosted, markedAt: number): RestartRequest {
   };
 }
 
-const podVerbs = { eviction: "evict", deletion: "delete", "in-place": "patch" } as const;
-
 async function checkRestart(
   { client, now }: WorkloadsOptions,
   consumer: string,
@@ -168,23 +174,27 @@ async function checkRestart(
     const isAllowed = await client.isAllowed({ verb: "patch", group: "apps", resource, namespace, name });
     return isAllowed ? can : { state: "cannot", why: "forbidden" };
   }
-  const verbs = new Set([podVerbs[method]]);
-  if (isBudgeted(state, toRequirements(request))) verbs.add("evict");
+  const verbs = listPodVerbs(state, toRequirements(request));
   for (const verb of verbs)
     if (!(await mayChangePods(client, namespace, verb))) return { state: "cannot", why: "pods-forbidden" };
+  const budget = verbs.includes("evict") ? await findStrictBudget(client, state) : undefined;
+  if (budget !== undefined) return { state: "cannot", why: "budget", budget: { namespace, name: budget } };
   return { ...can, method: method === "in-place" ? method : "delete-pods" };
 }
 
 async function revive(
   { client, timer, now, pollMs = 250 }: WorkloadsOptions,
   hosted: Hosted,
-  { consumer, timeoutSeconds, signal }: ReviveOptions & { readonly consumer: string },
+  { consumer, timeoutSeconds, signal, expiredInstances = [] }: ReviveOptions & { readonly consumer: string },
 ): Promise<void> {
+  const expiredPods = hosted.pods
+    .filter((pod) => expiredInstances.includes(toInstance(pod, consumer, hosted).id))
+    .map(({ uid }) => uid);
   const reason = isReloadOnly(consumer, hosted)
     ? refusalReasons["data-in-container"]
     : await restartWorkload(
         { client, timer, pollMs, signal, timeoutMs: timeoutSeconds * 1000 },
-        toRequest(hosted, now()),
+        { ...toRequest(hosted, now()), expiredPods },
       );
   if (reason !== null) throw restartFailure(consumer, hosted, reason);
 }

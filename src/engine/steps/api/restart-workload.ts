@@ -1,14 +1,15 @@
 // Step kind `restart-workload`: replaces pods that hold an outdated certificate in memory.
 import type { Workload } from "../../../core/model/cluster/workload.ts";
 import { distinct } from "../../../core/model/distinct.ts";
-import { isComposedReason, makeReason, type ReasonOrText } from "../../../core/model/reason.ts";
+import { makeReason, type ReasonOrText } from "../../../core/model/reason.ts";
 import type { RestartWorkloadStep } from "../../../core/model/stage.ts";
-import { findCurrentPods } from "../../../core/policy/restart/owned-pods.ts";
+import { findCurrentPods, isReplaced, replicaKey } from "../../../core/policy/restart/owned-pods.ts";
 import {
   mayBeReplicas,
   orderRestarts,
   type RestartUnit,
 } from "../../../core/policy/restart/restart-order.ts";
+import { isBlockedByBudget } from "../../../core/policy/restart/restart-progress.ts";
 import { updateCopies } from "../../journal/update-copies.ts";
 import type { RestartRequest } from "../../ports/cluster-api.ts";
 import { mapInParallel } from "../../run/batches.ts";
@@ -42,10 +43,14 @@ export async function restartPods(
 async function restartAll(context: RunContext, steps: readonly RestartWorkloadStep[]): Promise<void> {
   const { journal } = context;
   const isDone = (id: string): boolean => currentRunView(context).steps.get(id)?.proof != null;
-  const due = steps.filter(
-    ({ id, isUnconditional, after }) => !isDone(id) && (isUnconditional || after.some(isDone)),
+  const due = steps
+    .filter(({ id, isUnconditional, after }) => !isDone(id) && (isUnconditional || after.some(isDone)))
+    // A restart does not help while an object still has the expired certificate.
+    .map((step) => (step.after.every(isDone) ? step : { ...step, hasExpired: false }));
+  const restart = createRestarter(
+    context,
+    steps.filter(({ id }) => isDone(id)),
   );
-  const restart = createRestarter(context);
   for (const batch of orderRestarts(due)) {
     checkSignal(context);
     await journal.append(
@@ -53,20 +58,26 @@ async function restartAll(context: RunContext, steps: readonly RestartWorkloadSt
     );
     await updateCopies(context);
     await mapInParallel(batch, async (unit) => {
-      const reason = await restart(unit);
-      const result =
+      const results = (await restart(unit)).map(({ step: { id }, reason }) =>
         reason === null
-          ? ({ type: "proof", sha256: "ready" } as const)
-          : ({ type: "left", reason: String(reason) } as const);
-      await journal.append(...unit.items.map(({ id }) => ({ ...result, step: id })));
+          ? ({ type: "proof", sha256: "ready", step: id } as const)
+          : ({ type: "left", reason: String(reason), step: id } as const),
+      );
+      await journal.append(...results);
     });
   }
+}
+
+interface StepResult {
+  readonly step: RestartWorkloadStep;
+  readonly reason: ReasonOrText | null;
 }
 
 /** Returns a function that restarts a unit and reports it. After an operator's pod has not come back, its other pods keep running. */
 function createRestarter(
   context: RunContext,
-): (unit: RestartUnit<RestartWorkloadStep>) => Promise<ReasonOrText | null> {
+  done: readonly RestartWorkloadStep[] = [],
+): (unit: RestartUnit<RestartWorkloadStep>) => Promise<readonly StepResult[]> {
   const down: Workload[] = [];
   return async ({ workload, items }) => {
     let reason: ReasonOrText | null;
@@ -75,22 +86,38 @@ function createRestarter(
     } else {
       for (const step of items)
         context.emit({ type: "workload", workload: step.workload, state: "restarting" });
+      // The pods that are already replaced still count towards the replicas that the owner must have.
+      const replaced = done.filter((step) => replicaKey(step.workload) === replicaKey(workload));
       reason = await restartPods(context, {
         workload,
-        pods: distinct(items.flatMap(({ pods }) => pods)),
+        pods: distinct([...replaced, ...items].flatMap(({ pods }) => pods)),
+        expiredPods: items.flatMap(({ hasExpired, pods }) => (hasExpired ? pods : [])),
         markedAt: Math.max(...items.map(({ markedAt }) => markedAt)),
         skippedNodes: items[0]?.skippedNodes,
       });
       // The budget may be waiting for an unready pod that comes later.
-      const isBlocked =
-        isComposedReason(reason) && reason.id === "a disruption budget forbids evicting pod {}";
-      if (reason !== null && !isBlocked) down.push(workload);
+      if (reason !== null && !isBlockedByBudget(reason)) down.push(workload);
     }
-    const result =
-      reason === null ? ({ state: "ready" } as const) : ({ state: "not-ready", reason } as const);
-    for (const step of items) context.emit({ type: "workload", workload: step.workload, ...result });
-    return reason;
+    const results = await toResults(context, items, reason);
+    for (const { step, reason: failure } of results) {
+      const state =
+        failure === null ? ({ state: "ready" } as const) : ({ state: "not-ready", reason: failure } as const);
+      context.emit({ type: "workload", workload: step.workload, ...state });
+    }
+    return results;
   };
+}
+
+/** Attributes a failure to those pods of an owner that have no Ready replacement, or to all if none of them explains it. */
+async function toResults(
+  context: RunContext,
+  steps: readonly RestartWorkloadStep[],
+  reason: ReasonOrText | null,
+): Promise<readonly StepResult[]> {
+  if (reason === null || steps.length === 1) return steps.map((step) => ({ step, reason }));
+  const { pods } = await currentApi(context).listPods();
+  const left = steps.filter((step) => !isReplaced(step, pods, isBlockedByBudget(reason)));
+  return steps.map((step) => ({ step, reason: left.length === 0 || left.includes(step) ? reason : null }));
 }
 
 /**
@@ -156,5 +183,10 @@ async function toUndoSteps(
     );
   }
   // The mark only has to differ from that of the first restart.
-  return steps.map((step) => ({ ...step, pods: recorded(step.id) ?? [], markedAt: step.markedAt + 1 }));
+  return steps.map((step) => ({
+    ...step,
+    pods: recorded(step.id) ?? [],
+    markedAt: step.markedAt + 1,
+    hasExpired: false,
+  }));
 }

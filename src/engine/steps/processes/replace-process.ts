@@ -50,8 +50,23 @@ interface ProcessReplacement {
   readonly instances: readonly ProcessInstance[];
   readonly before: readonly string[];
   readonly help: BackOffClearer;
+  /** The IDs of the instances that hold an expired certificate. */
+  readonly expiredInstances?: readonly string[] | undefined;
   /** Wraps the call that stops the process, to do other work during its shutdown. */
   readonly aroundStop?: AroundStop | undefined;
+}
+
+/** Returns the timeout of a wait for a restarted process. A workload also gets the time that its own settings allow. */
+export async function restartTimeoutMs(
+  { processes }: LiveNodePorts,
+  { consumer, timeoutSeconds }: ProcessReplacement["step"],
+): Promise<number> {
+  const extra = await processes.restartSeconds?.(consumer).catch((error: unknown) => {
+    // The wait itself reports a workload that cannot be read.
+    if (isAppError(error, "process-unknowable")) return 0;
+    throw error;
+  });
+  return (timeoutSeconds + (extra ?? 0)) * 1000;
 }
 
 export type AroundStop = (stop: () => Promise<void>) => Promise<void>;
@@ -88,7 +103,7 @@ export async function replaceProcess(
   await aroundStop(() => stopOrRevive(context, live, replacement));
   const first = await untilReturned(context, live, {
     ...replacement,
-    timeoutMs: returns ? returnMs : timeoutSeconds * 1000,
+    timeoutMs: returns ? returnMs : await restartTimeoutMs(live, replacement.step),
   });
   if (first) return first;
   if (returns) {
@@ -123,14 +138,15 @@ export async function restartWithoutRetry(
 async function stopOrRevive(
   context: RunContext,
   live: LiveNodePorts,
-  { step, instances }: Omit<ProcessReplacement, "help">,
+  { step, instances, expiredInstances }: Omit<ProcessReplacement, "help">,
 ): Promise<void> {
   const { consumer, timeoutSeconds } = step;
   const isStopped = instances.length > 0 && live.processes.restartsAutomatically(consumer);
   const graceSeconds = isStopped ? await gracePeriod(context, live, step) : null;
   // The lock may have been taken over during the waits and probes since the caller checked it.
   await context.lock.fence();
-  if (graceSeconds === null) await live.processes.revive(consumer, { timeoutSeconds });
+  if (graceSeconds === null)
+    await live.processes.revive(consumer, { timeoutSeconds, ...(expiredInstances && { expiredInstances }) });
   else await stopIfThere(live, consumer, graceSeconds);
   await context.ports.failpoints.hit("run.after-stop");
 }

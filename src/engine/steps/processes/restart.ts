@@ -25,7 +25,13 @@ import { type AdminLogin, adminAccessFor, asAdmin } from "./admin-api.ts";
 import { type BackOffClearer, createBackOffClearer } from "./back-off.ts";
 import { withKubeletRelease } from "./blocked-kubelet.ts";
 import { isClient, restartsSerially } from "../../../core/policy/consumers.ts";
-import { replaceProcess, isPodGone, findRunningSuccessor, reportProcessState } from "./replace-process.ts";
+import {
+  replaceProcess,
+  restartTimeoutMs,
+  isPodGone,
+  findRunningSuccessor,
+  reportProcessState,
+} from "./replace-process.ts";
 import {
   checkProcessHealth,
   type FailedLiveCheck,
@@ -136,7 +142,7 @@ async function bounceOne(context: RunContext, step: RestartStep): Promise<boolea
   reportProcessState(context, step, "returned");
   await releasePredecessorLease(context, step, instance);
   await ports.failpoints.hit("run.after-return");
-  const healthProblem = await awaitHealthy(context, step, step.timeoutSeconds * 1000, help);
+  const healthProblem = await awaitHealthy(context, step, await restartTimeoutMs(live, step), help);
   checkSignal(context);
   if (healthProblem !== null) throw await failure(context, live, step, healthProblem);
   await journal.append({
@@ -216,7 +222,15 @@ async function replace(
     // Draining can take minutes, in which another member may have failed.
     if (needsQuorum && step.drains !== undefined) await guardQuorum(context, step, node);
     reportProcessState(context, step, isUp ? "stopping" : "down");
-    return replaceProcess(context, live, { step, before, instances: found.instances, help });
+    // The instances that an earlier attempt has started have the new certificate.
+    const expiredInstances = step.hasExpired && (record?.original ?? before);
+    return replaceProcess(context, live, {
+      step,
+      before,
+      instances: found.instances,
+      help,
+      expiredInstances,
+    });
   });
 }
 

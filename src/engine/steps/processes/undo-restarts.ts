@@ -27,6 +27,7 @@ import {
   isPodGone,
   restartWithoutRetry,
   reportProcessState,
+  restartTimeoutMs,
 } from "./replace-process.ts";
 import {
   checkProcessHealth,
@@ -155,7 +156,7 @@ async function restartApiServer(
   if (failures.length === 0)
     await pollUntilPassing(
       live,
-      step.timeoutSeconds * 1000,
+      await restartTimeoutMs(live, step),
       () => checkHealth(context, step),
       context.signal,
     );

@@ -24,6 +24,9 @@ export async function readRepairGuards(ports: EnginePorts, plan: Plan): Promise<
   const api = currentApi({ ports });
   const steps = listRepairSteps(plan);
   await api.requireAccess(listRequiredAccess(steps));
+  for (const { workloads, keepsReadyPod = false } of steps.filter((one) => one.kind === "reload-backend"))
+    for (const workload of workloads)
+      await api.requireAccess(await api.listRestartAccess(workload, { keepsReadyPod }));
   const differences: PlanDifference[] = [];
   for (const guard of plan.repair?.guards ?? [])
     differences.push(...compareWithGuard(guard, await readObject({ ports }, guard.object)));

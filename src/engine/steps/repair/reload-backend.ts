@@ -144,7 +144,7 @@ async function reload(
   if ((await api.probePods(address)).some(servesOther))
     report(context, { what: "awaiting-reload", address, seconds: reloadSeconds });
   // A pod that cannot be probed is restarted too, because nothing shows that it has loaded the Secret.
-  const pods = (await awaitCurrent()).filter((pod) => !isCurrent(pod)).map(({ id }) => id);
+  const outdated = (await awaitCurrent()).filter((pod) => !isCurrent(pod));
   const restarted = new Set<string>();
   for (const workload of step.workloads) {
     const name = formatWorkload(workload);
@@ -154,7 +154,10 @@ async function reload(
     };
     const reason = await restartPods(context, {
       workload,
-      pods,
+      pods: outdated.map(({ id }) => id),
+      expiredPods: outdated
+        .filter((pod) => servesExpired(pod, context.ports.clock.now()))
+        .map(({ id }) => id),
       markedAt: context.ports.clock.now(),
       backend: {
         ...listRoutes(context, step),
@@ -172,6 +175,10 @@ async function reload(
     return makeReason("pod {} does not serve the certificate in its Secret", stale.name);
   if (restarted.size === 0) report(context, { what: "reloaded", address });
   return null;
+}
+
+function servesExpired({ served }: ProbedPod, now: number): boolean {
+  return served.state === "served" && served.chain[0] !== undefined && isExpired(served.chain[0], now);
 }
 
 /** Returns the Services and callers of all backends that share the step's Secret, because the same pods may serve them. */

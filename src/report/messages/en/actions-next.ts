@@ -6,6 +6,11 @@ export const nextActions = {
   "restart-named-pods":
     "to restart the pods (a replaced pod loses the data in its emptyDir volumes, and the restart of a storage plugin can break mounts)",
   "describe-workload": "find out why the workload is not Ready",
+  "relax-budget": "allow one unavailable pod, repeat the command, and restore the budget afterwards",
+  "relax-budget-first": "relax the PodDisruptionBudget before you try again",
+  "restart-after-relaxing": "to restart the workloads after you have relaxed their PodDisruptionBudgets",
+  "restart-protected-pod":
+    "switch over or restart the pod that the PodDisruptionBudget protects yourself, and then any other old pods of its workload",
   "restart-workloads-again": "to restart the workloads again once the cause is fixed",
   "close-without-api":
     "if the API server cannot be recovered, mark the run as closed without updating the Kubernetes API objects",

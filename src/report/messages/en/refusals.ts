@@ -4,7 +4,6 @@ import { refusalsNodes } from "./refusals-nodes.ts";
 import type { RefusalMessages } from "../types.ts";
 import { kubeletServing } from "./kubelet-serving.ts";
 import { formatDate } from "../../time.ts";
-import type { NotStartable } from "../../../core/model/live.ts";
 import type { Refusal } from "../../../core/model/refusal.ts";
 
 function notRecreatable(address: string, because: Refusal<"authority-not-recreatable">["because"]): string {
@@ -14,7 +13,8 @@ function notRecreatable(address: string, because: Refusal<"authority-not-recreat
   return `CA ${address} is never recreated, because every certificate of the cluster depends on it`;
 }
 
-function notStartable(why: NotStartable): string {
+function notStartable({ because: why, budget }: Refusal<"process-not-startable">): string {
+  if (why === "budget") return `PodDisruptionBudget ${budget?.name ?? ""} never allows its pods to restart`;
   if (why === "unit-masked") return "its systemd unit is masked, so it could not be started again";
   if (why === "paused")
     return "the rollout of its workload is paused: its pods would keep using the old certificates";
@@ -32,7 +32,7 @@ function notStartable(why: NotStartable): string {
 
 export const refusals: RefusalMessages = {
   ...platformRefusals,
-  "process-not-startable": (r) => notStartable(r.because),
+  "process-not-startable": notStartable,
   "signing-bundle": (r) =>
     `the process would fail to restart: its signing certificate file contains several certificates, but only one is allowed (${r.bundle?.flag ?? ""})`,
   "outlives-authority": (r) =>

@@ -6,6 +6,10 @@ export const nextActions: typeof english = {
   "restart-named-pods":
     "如需重启这些 Pod（被替换的 Pod 会丢失 emptyDir 中的数据；重启存储插件可能使已挂载的卷失效）",
   "describe-workload": "查看工作负载未就绪的原因",
+  "relax-budget": "请允许一个 Pod 不可用，然后重新执行，完成后恢复该预算",
+  "relax-budget-first": "请先放宽 Pod 干扰预算，然后重试",
+  "restart-after-relaxing": "放宽 Pod 干扰预算后重启这些工作负载",
+  "restart-protected-pod": "请自行对受干扰预算保护的 Pod 执行主备切换或重启，然后重启该工作负载其余的旧 Pod",
   "restart-workloads-again": "排除原因后再次重启这些工作负载",
   "close-without-api": "如果 API 服务器无法恢复，可不更新 Kubernetes API 对象，直接把该运行标记为已关闭",
   "resume-with-api": "API 服务器恢复响应后，继续该运行",

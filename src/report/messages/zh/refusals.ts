@@ -4,7 +4,6 @@ import { refusalsNodes } from "./refusals-nodes.ts";
 import type { RefusalMessages } from "../types.ts";
 import { kubeletServing } from "./kubelet-serving.ts";
 import { formatDateIso } from "../../time.ts";
-import type { NotStartable } from "../../../core/model/live.ts";
 import type { Refusal } from "../../../core/model/refusal.ts";
 
 function notRecreatable(address: string, because: Refusal<"authority-not-recreatable">["because"]): string {
@@ -13,7 +12,8 @@ function notRecreatable(address: string, because: Refusal<"authority-not-recreat
   return `CA ${address} 绝不会重新生成：集群中的所有证书都依赖它`;
 }
 
-function notStartable(why: NotStartable): string {
+function notStartable({ because: why, budget }: Refusal<"process-not-startable">): string {
+  if (why === "budget") return `Pod 干扰预算 ${budget?.name ?? ""} 始终不允许重启它的 Pod`;
   if (why === "unit-masked") return "它的 systemd 单元被屏蔽（masked），停止后无法再启动";
   if (why === "paused") return "它的工作负载已暂停发布（paused），Pod 会一直使用启动时读取的证书";
   if (why === "forbidden") return "API 不允许当前用户重启它的工作负载（缺少 patch 权限）";
@@ -28,7 +28,7 @@ function notStartable(why: NotStartable): string {
 
 export const refusals: RefusalMessages = {
   ...platformRefusals,
-  "process-not-startable": (r) => notStartable(r.because),
+  "process-not-startable": notStartable,
   "signing-bundle": (r) =>
     `重启后将无法启动：它用来签发证书的文件（${r.bundle?.flag ?? ""}）含多个证书，而它只接受一个`,
   "outlives-authority": (r) => `要求的有效期超过了 CA ${r.address}（到期时间 ${formatDateIso(r.at)}）`,
