@@ -1,4 +1,5 @@
 // `verify`, the daemon and `plan --runbook` on a lab with a real API server and controller-manager whose objects hold outdated copies.
+import { createPrivateKey, X509Certificate } from "node:crypto";
 import { mkdtempSync, readFileSync, readlinkSync, realpathSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
@@ -268,7 +269,7 @@ describe.sequential(
       });
     });
 
-    it("are recognized by their issuer with only a kubeconfig, and updated by the advised command", async () => {
+    it("are recognized by their issuer with only a kubeconfig, and reissued by the advised command", async () => {
       await createSecret("unmounted", made.old);
       const kubeconfig = join(root, "etc/kubernetes/admin.conf");
       const check = await runCli(["check", "--kubeconfig", kubeconfig, "--within", "400d", "-o", "json"]);
@@ -276,7 +277,17 @@ describe.sequential(
         only: /unmounted/,
         shell: (command) => localShell()(`${command} ${onNode.join(" ")}`),
       });
-      expect(await dataOf("unmounted")).toEqual(storedPair(root, client));
+      // Without the nodes, a copy looks like a certificate that exists only in a Secret. Reissuing renews both.
+      const data = await dataOf("unmounted");
+      const decode = (key: string): Buffer => Buffer.from(stringOrEmpty(data[key]), "base64");
+      const read = (name: string): X509Certificate =>
+        new X509Certificate(Buffer.from(storedPair(root, name)["tls.crt"], "base64"));
+      const leaf = new X509Certificate(decode("tls.crt"));
+      expect(data["tls.key"]).not.toBe(made.old["tls.key"]);
+      expect(leaf.checkPrivateKey(createPrivateKey(decode("tls.key")))).toBe(true);
+      expect(leaf.verify(read("etcd/ca").publicKey)).toBe(true);
+      expect(leaf.subject).toBe(read(client).subject);
+      expect(Date.parse(leaf.validTo)).toBeGreaterThanOrEqual(Date.parse(read(client).validTo));
       await made.kube.remove(`${core}/secrets/unmounted`);
     });
 

@@ -116,7 +116,7 @@ function obstacleOf(pods: readonly Pod[], isLate: boolean): Obstacle | null {
   const last = pods.at(-1);
   if (last === undefined) return isLate ? { ...nothing, reason: "NoPod" } : null;
   const at = { ...nothing, pod: last.name, node: last.node };
-  for (const { image, waitingReason: reason, waitingMessage: detail } of mainContainers(last))
+  for (const { reportedImage: image, waitingReason: reason, waitingMessage: detail } of mainContainers(last))
     if (fatalWaitingReasons.has(reason)) return { ...at, image, reason, detail };
   return last.node === "" && isLate
     ? { ...at, reason: "Unschedulable", detail: last.schedulingFailure }
