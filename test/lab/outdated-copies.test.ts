@@ -278,7 +278,7 @@ describe.sequential(
         shell: (command) => localShell()(`${command} ${onNode.join(" ")}`),
       });
       // Without the nodes, a copy looks like a certificate that exists only in a Secret. Reissuing renews both.
-      const data = await dataOf("unmounted");
+      const data = objectOrEmpty(await dataOf("unmounted"));
       const decode = (key: string): Buffer => Buffer.from(stringOrEmpty(data[key]), "base64");
       const read = (name: string): X509Certificate =>
         new X509Certificate(Buffer.from(storedPair(root, name)["tls.crt"], "base64"));
