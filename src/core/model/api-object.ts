@@ -135,3 +135,11 @@ export interface ObjectOwner {
 export function isReconciled({ owner, operator }: ApiObject): boolean {
   return operator !== undefined || (owner !== null && owner.tool !== "helm");
 }
+
+/** Returns the object with the `changed` fields replaced. The other fields keep their identity. */
+export function withFields(object: ApiObject, changed: readonly Field[]): ApiObject {
+  const fields = object.fields.map(
+    (field) => changed.find(({ pointer }) => pointer === field.pointer) ?? field,
+  );
+  return { ...object, fields };
+}

@@ -24,6 +24,7 @@ import {
   readIntegerBytes,
 } from "./der-values.ts";
 import { checkExtensionValue, neverCritical } from "./extension-values.ts";
+import type { PemBlock } from "./pem.ts";
 import { readPublicKey } from "./public-keys.ts";
 import { nameStringFaults, parseName } from "./names.ts";
 
@@ -192,6 +193,16 @@ function readValidity(der: Uint8Array, tlv: Tlv) {
     notAfter: decodeTime(der, to),
     hasNonDerTime: !isDerTime(der, from) || !isDerTime(der, to),
   };
+}
+
+/** Returns null for a PEM block of another type, and for a malformed certificate. */
+export function tryParseCertificate({ label, der }: PemBlock): Certificate | null {
+  try {
+    return label === "CERTIFICATE" ? parseCertificate(der) : null;
+  } catch (error) {
+    if (isAppError(error)) return null;
+    throw error;
+  }
 }
 
 function readCertificate(der: Uint8Array): Certificate {

@@ -4,6 +4,7 @@ import { distinctBy } from "../model/distinct.ts";
 import type { AnyFinding } from "../model/finding.ts";
 import type { Facts } from "./facts.ts";
 import { createFindingFactory } from "./finding-factory.ts";
+import { listOpenRecords } from "./key-rotation/ca-history.ts";
 import { listMissingChains } from "./key-rotation/chain.ts";
 
 /** Returns one finding for each open rotation, at the first node that has its record. */
@@ -21,9 +22,7 @@ export function openRotationFindings({ openRotations = [] }: Facts): readonly An
 
 /** Reports the files that lack a change of the newest open rotation, as after `kubeadm upgrade` or a control-plane join. */
 export function missingChangeFindings(facts: Facts): readonly AnyFinding[] {
-  const [record] = (facts.openRotations ?? [])
-    .flatMap((one) => one.record ?? [])
-    .toSorted((a, b) => b.startedAt - a.startedAt);
+  const [record] = listOpenRecords(facts).toSorted((a, b) => b.startedAt - a.startedAt);
   const findings = record?.keys.flatMap((key) => [
     ...(key.name === "ca" ? signingBundleFindings(facts) : []),
     ...listMissingChains(facts, record, key)

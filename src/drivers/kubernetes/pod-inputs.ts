@@ -2,9 +2,8 @@
 import type { PublishedCa } from "../../core/model/ca-copies.ts";
 import type { Pod } from "../../core/model/cluster/pod.ts";
 import { formatWorkload } from "../../core/model/cluster/workload.ts";
-import { isAppError } from "../../core/model/errors.ts";
 import { isObject, type Json } from "../../core/model/untrusted-json.ts";
-import type { KubeRequestOptions, KubeClient } from "./client/client.ts";
+import { type KubeRequestOptions, type KubeClient, refusalStatus } from "./client/client.ts";
 import { listPods, rootCa } from "./resources/pods.ts";
 import { parseController } from "./resources/workloads.ts";
 import { parseDataObject } from "./resources/data-objects.ts";
@@ -52,7 +51,7 @@ async function withUpdateStrategies(
         .filter(({ isOnDelete }) => isOnDelete)
         .map(formatWorkload);
     } catch (error) {
-      if (isAppError(error, "api-refused") && error.params.status === 403) return [];
+      if (refusalStatus(error) === 403) return [];
       throw error;
     }
   };

@@ -1,10 +1,4 @@
-// Helpers for processing items in batches and in parallel.
-
-/** Splits `items` into consecutive batches of at most `size`. */
-export function splitIntoBatches<T>(items: readonly T[], size = 1): readonly (readonly T[])[] {
-  const count = Math.ceil(items.length / size);
-  return Array.from({ length: count }, (_, index) => items.slice(index * size, (index + 1) * size));
-}
+// Processes the items of a batch in parallel.
 
 /** Runs `action` on all items in parallel and waits until all have settled. Rejects with the first failure in item order. */
 export async function mapInParallel<T, R>(

@@ -1,5 +1,5 @@
 // Generates the keys and signs the certificates for a Secret that the operator named. Both stay in memory until they are written.
-import type { ApiObject, Field } from "../../core/model/api-object.ts";
+import { type ApiObject, type Field, withFields } from "../../core/model/api-object.ts";
 import type { ReissueRule } from "../../core/model/reissue.ts";
 import { parseKeySpec } from "../../core/pki/keys.ts";
 import { type CopySources, updateFields } from "../../core/plan/copies/match.ts";
@@ -38,11 +38,4 @@ export async function reissueSecret(
     current = withFields(current, fields);
   }
   return current.fields.filter((field) => !object.fields.includes(field));
-}
-
-function withFields(object: ApiObject, changed: readonly Field[]): ApiObject {
-  const fields = object.fields.map(
-    (field) => changed.find(({ pointer }) => pointer === field.pointer) ?? field,
-  );
-  return { ...object, fields };
 }

@@ -30,8 +30,6 @@ export interface PodTemplate {
   readonly hostPaths: readonly string[];
   /** The longest lifetime of the mounted projected tokens; null if there is none. */
   readonly projectedSeconds: number | null;
-  /** True if a container has a readiness or startup probe. */
-  readonly hasReadinessProbe: boolean;
   readonly graceSeconds: number;
   /** The time that the probes give the containers to start. */
   readonly startupSeconds: number;
@@ -108,3 +106,6 @@ export function resolveTargetPort({ namedPorts }: Pod, targetPort: number | stri
   if (typeof targetPort === "number") return targetPort;
   return namedPorts.find(({ name }) => name === targetPort)?.port ?? null;
 }
+
+/** The kubelet refreshes a volume at its next sync of the pod, so a container that starts until then can load the old content. */
+export const volumeDelayMs = 2 * 60_000;

@@ -1,9 +1,9 @@
 // Reissues the leaf certificates that a cluster CA signed and that a Secret holds together with their private keys.
 import { blocksInField, changeField } from "../../codec/object-field.ts";
 import { type ApiObject, type Field, isReconciled } from "../../model/api-object.ts";
-import { attempt, isAppError } from "../../model/errors.ts";
+import { distinctBy } from "../../model/distinct.ts";
 import type { ReissueObstacle } from "../../model/stage.ts";
-import { type Certificate, parseCertificate } from "../../pki/certificate.ts";
+import { type Certificate, parseCertificate, tryParseCertificate } from "../../pki/certificate.ts";
 import { concatBytes, equalBytes } from "../../pki/der.ts";
 import { renewCertificate } from "../../pki/issue.ts";
 import { encodePrivateKey, formatFor, type KeySpec, type PrivateKey, readKeySpec } from "../../pki/keys.ts";
@@ -58,7 +58,9 @@ export function findReissuable(object: ApiObject, issuer: Certificate): Reissuab
   const blocks = listBlocks(object);
   const name = Buffer.from(issuer.subjectDer);
   const signed = distinctCertificates(
-    blocks.flatMap(({ block }) => (Buffer.from(block.der).includes(name) ? readCertificate(block) : [])),
+    blocks.flatMap(({ block }) =>
+      Buffer.from(block.der).includes(name) ? (tryParseCertificate(block) ?? []) : [],
+    ),
   ).filter((one) => !keyMatches(one, issuer.spkiDer) && isSignedBy(one, issuer));
   if (signed.length === 0) return { leaves: [], obstacle: null };
   const obstacle = findWriteObstacle(object);
@@ -111,7 +113,7 @@ function signLeaves(object: ApiObject, request: Reissue): readonly Replacement[]
   const blocks = listBlocks(object);
   const kept = blocks
     .filter(({ block }) => !leaves.some(({ leaf }) => equalBytes(leaf.certificate.der, block.der)))
-    .flatMap(({ block }) => readCertificate(block));
+    .flatMap(({ block }) => tryParseCertificate(block) ?? []);
   return leaves.map(({ leaf: { certificate: old }, serial }) => {
     // Certificates that share a key must still share one afterwards, including those that are not reissued.
     const first = leaves.find(({ leaf }) => keyMatches(leaf.certificate, old.spkiDer));
@@ -141,8 +143,8 @@ function findChain(leaf: Certificate, following: readonly PemBlock[]): readonly 
   const path = [leaf];
   const chain: PemBlock[] = [];
   for (const block of following) {
-    const [certificate] = readCertificate(block);
-    if (certificate === undefined) continue;
+    const certificate = tryParseCertificate(block);
+    if (certificate === null) continue;
     if (!isAuthority(certificate)) break;
     if (!path.some((one) => isSignedBy(one, certificate))) continue;
     path.push(certificate);
@@ -160,7 +162,7 @@ function encodeChain(
   const isOldCa = (one: Certificate): boolean =>
     isSignedBy(old, one) && (isSignedBy(one, one) || (!isSelfIssued(issuer) && !isSelfIssued(one)));
   const path = [certificate, ...chain];
-  for (const one of oldChain.flatMap(readCertificate)) {
+  for (const one of oldChain.flatMap((block) => tryParseCertificate(block) ?? [])) {
     if (isOldCa(one)) path.push(issuer);
     else if (one.notAfter > notBefore && path.some((below) => isSignedBy(below, one))) path.push(one);
   }
@@ -171,13 +173,8 @@ function listBlocks({ fields }: ApiObject) {
   return fields.flatMap((field) => blocksInField(field).map((block) => ({ pointer: field.pointer, block })));
 }
 
-function readCertificate({ label, der }: PemBlock): readonly Certificate[] {
-  const certificate = label === "CERTIFICATE" ? attempt(() => parseCertificate(der)) : null;
-  return certificate === null || isAppError(certificate) ? [] : [certificate];
-}
-
 function distinctCertificates(all: readonly Certificate[]): readonly Certificate[] {
-  return [...new Map(all.map((one) => [Buffer.from(one.der).toString("latin1"), one])).values()];
+  return distinctBy(all, ({ der }) => Buffer.from(der).toString("latin1"));
 }
 
 function toWholeSeconds(ms: number): number {

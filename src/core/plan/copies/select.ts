@@ -2,7 +2,7 @@
 import { hashFields } from "../../codec/object-field.ts";
 import { type ApiObject, type FieldRef, formatObjectName } from "../../model/api-object.ts";
 import type { PublishedCa } from "../../model/ca-copies.ts";
-import type { Pod } from "../../model/cluster/pod.ts";
+import { type Pod, volumeDelayMs } from "../../model/cluster/pod.ts";
 import { groupByWorkload } from "../../model/cluster/workload.ts";
 import { isNamedWorkload, selectRestart } from "../../policy/restart/select-restart.ts";
 import type { CopyRule, StaleCopy, StaleWorkload, WorkloadRule } from "../../model/stage.ts";
@@ -132,9 +132,6 @@ export function selectWorkloads(input: WorkloadInput): readonly FoundWorkload[] 
     return [{ ...reasons, ...details, failsAt, verdict, pods: stale.map(({ uid }) => uid) }];
   });
 }
-
-/** The kubelet refreshes a volume at its next sync of the pod, so a container that restarts until then loads the old content again. */
-const volumeDelayMs = 2 * 60_000;
 
 function mayHoldOldCa(pod: Pod, ca: CopySource, published: PublishedCa | undefined): boolean {
   if (isPending(ca)) return true;

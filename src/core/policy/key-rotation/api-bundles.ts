@@ -2,10 +2,9 @@
 import { createPublicKey } from "node:crypto";
 import { blocksInField, changeField, decodeField, embeddedPem } from "../../codec/object-field.ts";
 import { type ApiObject, type Field, formatObjectName, type ObjectName } from "../../model/api-object.ts";
-import { isAppError } from "../../model/errors.ts";
 import type { Dependant, KeyState, RotatedKeyName } from "../../model/key-rotation.ts";
-import { type Certificate, parseCertificate } from "../../pki/certificate.ts";
-import { encodePem, parsePem, type PemBlock } from "../../pki/pem.ts";
+import { type Certificate, parseCertificate, tryParseCertificate } from "../../pki/certificate.ts";
+import { encodePem, parsePem } from "../../pki/pem.ts";
 import { exportSpki } from "../../pki/public-keys.ts";
 import { isAuthority, isSignedBy, keyMatches, isSelfIssued } from "../../pki/verify.ts";
 
@@ -43,15 +42,6 @@ export function listRotatedCas(states: readonly KeyState[]): readonly RotatedCa[
       },
     ];
   });
-}
-
-function tryParseCertificate({ label, der }: PemBlock): Certificate | null {
-  try {
-    return label === "CERTIFICATE" ? parseCertificate(der) : null;
-  } catch (error) {
-    if (isAppError(error)) return null;
-    throw error;
-  }
 }
 
 /** Identifies a CA by its key, so that a copy from before a renewal of the CA also matches. */

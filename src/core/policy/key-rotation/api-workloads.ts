@@ -1,4 +1,5 @@
 // Decides which workloads a key rotation restarts, and which of them still need an old key.
+import { volumeDelayMs } from "../../model/cluster/pod.ts";
 import {
   findNamingReason,
   formatWorkload,
@@ -17,7 +18,6 @@ import {
   listCredentials,
   type PodSurvey,
   tokenRefreshMs,
-  volumeDelayMs,
 } from "./pod-credentials.ts";
 
 export interface DueRestart {

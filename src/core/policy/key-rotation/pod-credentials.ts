@@ -1,5 +1,5 @@
 // Determines which CAs, certificates and tokens a running pod has loaded during a key rotation.
-import type { Pod } from "../../model/cluster/pod.ts";
+import { type Pod, volumeDelayMs } from "../../model/cluster/pod.ts";
 import type { KeyState, RotatedKeyName, RotationRecord, StageOptions } from "../../model/key-rotation.ts";
 import type { HeldCa, KeyAge } from "./api-bundles.ts";
 import { findChange, type ObjectChange, type Since, type Timeline } from "./api-timeline.ts";
@@ -59,9 +59,6 @@ export interface Credential {
   /** When the kubelet will have replaced a stale projected token. */
   readonly refreshedAt?: number;
 }
-
-/** The kubelet refreshes a volume at its next sync of the pod, so a container that starts until then can load the old content. */
-export const volumeDelayMs = 2 * 60_000;
 
 /** The kubelet replaces a projected token after 80% of its lifetime, and at the latest after a day. */
 export function tokenRefreshMs({ projectedSeconds }: CredentialPod): number {

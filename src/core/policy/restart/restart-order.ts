@@ -1,4 +1,5 @@
 // Decides which workloads restart together, and in which order.
+import { splitIntoBatches } from "../../model/batches.ts";
 import { groupByRestartOrder, holdsData, type Workload } from "../../model/cluster/workload.ts";
 import { replicaKey } from "./owned-pods.ts";
 
@@ -26,11 +27,7 @@ export function orderRestarts<T extends { readonly workload: Workload }>(
       if (kind === "pod") podCounts.set(namespace, round);
       (rounds[round] ??= []).push(unit);
     }
-    return rounds.flatMap((round) =>
-      Array.from({ length: Math.ceil(round.length / atOnce) }, (_, index) =>
-        round.slice(index * atOnce, (index + 1) * atOnce),
-      ),
-    );
+    return rounds.flatMap((round) => splitIntoBatches(round, atOnce));
   });
 }
 

@@ -4,11 +4,10 @@ import { type ApiObject, formatObjectName, isReconciled } from "../../model/api-
 import type { Pod } from "../../model/cluster/pod.ts";
 import { formatWorkload, type Workload } from "../../model/cluster/workload.ts";
 import { distinctBy } from "../../model/distinct.ts";
-import { attempt, isAppError } from "../../model/errors.ts";
 import type { RotationRecord } from "../../model/key-rotation.ts";
 import type { LiveFacts } from "../../model/live.ts";
 import type { BrokenTrust } from "../../model/pod-trust.ts";
-import { type Certificate, parseCertificate } from "../../pki/certificate.ts";
+import { type Certificate, tryParseCertificate } from "../../pki/certificate.ts";
 import { extendedKeyUsages } from "../../pki/extensions.ts";
 import { isAuthority, isSignedBy, keyMatches, verifyChain } from "../../pki/verify.ts";
 import type { CertificateFacts, Facts } from "../facts.ts";
@@ -91,12 +90,10 @@ export function findHeldTrust(object: ApiObject, domains: readonly TrustDomain[]
   const hasKey = blocks.some(({ label }) => label.endsWith("PRIVATE KEY"));
   return domains.flatMap((domain) => {
     const { known } = domain;
-    const certificates = blocks.flatMap(({ label, der }) => {
-      const bytes = Buffer.from(der);
-      if (label !== "CERTIFICATE" || !known.some(({ subjectDer }) => bytes.includes(Buffer.from(subjectDer))))
-        return [];
-      const certificate = attempt(() => parseCertificate(der));
-      return isAppError(certificate) ? [] : certificate;
+    const certificates = blocks.flatMap((block) => {
+      const bytes = Buffer.from(block.der);
+      if (!known.some(({ subjectDer }) => bytes.includes(Buffer.from(subjectDer)))) return [];
+      return tryParseCertificate(block) ?? [];
     });
     const anchors = certificates.filter(({ spkiDer }) => known.some((ca) => keyMatches(ca, spkiDer)));
     const leaves = certificates.filter(

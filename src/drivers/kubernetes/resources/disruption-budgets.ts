@@ -1,8 +1,12 @@
 // Parses and reads pod disruption budgets, and requests the evictions that they limit.
 import type { IPodDisruptionBudget } from "kubernetes-models/policy/v1/PodDisruptionBudget";
 import type { Pod } from "../../../core/model/cluster/pod.ts";
-import { isAppError } from "../../../core/model/errors.ts";
-import type { KubeClient, KubeListOptions, KubeWriteOptions } from "../client/client.ts";
+import {
+  type KubeClient,
+  type KubeListOptions,
+  type KubeWriteOptions,
+  refusalStatus,
+} from "../client/client.ts";
 import { readStableOrBeta } from "./read-all.ts";
 import * as s from "./schema.ts";
 import { podPath } from "./pods.ts";
@@ -42,7 +46,7 @@ export async function requestEviction(
     await client.create(`${podPath(pod)}/eviction`, eviction, options);
     return true;
   } catch (error) {
-    const status = isAppError(error, "api-refused") ? error.params.status : 0;
+    const status = refusalStatus(error);
     // Before 1.22, the API supports only v1beta1.
     if (status === 400 && version === "v1") return requestEviction(client, pod, options, "v1beta1");
     if (status === 404 || status === 409 || status === 429) return status === 404;

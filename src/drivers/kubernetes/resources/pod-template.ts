@@ -33,7 +33,6 @@ export function toPodTemplate(
     ...findObjects(spec, namespace),
     hostPaths: spec.volumes.flatMap(({ hostPath }) => hostPath?.path ?? []),
     projectedSeconds: lifetimes.length === 0 ? null : Math.max(...lifetimes),
-    hasReadinessProbe: containers.some((one) => one.readinessProbe !== null || one.startupProbe !== null),
     graceSeconds: spec.terminationGracePeriodSeconds,
     startupSeconds: longRunningContainers(spec).reduce((sum, one) => sum + startupSeconds(one), 0),
     etcd: findEtcdContainers(spec, claims),

@@ -3,14 +3,13 @@ import type { Controller } from "../../../core/model/cluster/controller.ts";
 import type { Pod } from "../../../core/model/cluster/pod.ts";
 import { formatWorkload } from "../../../core/model/cluster/workload.ts";
 import { distinct } from "../../../core/model/distinct.ts";
-import { isAppError } from "../../../core/model/errors.ts";
 import { retiringLabel } from "../../../core/model/repair.ts";
 import type { RequiredAccess } from "../../../core/plan/repair/required-access.ts";
 import { findEtcd, type WorkloadState, wouldStopAll } from "../../../core/policy/restart/choose-restart.ts";
 import { matchesSelector } from "../../../core/policy/in-cluster/admission.ts";
 import { replicaKey } from "../../../core/policy/restart/owned-pods.ts";
 import type { BackendRestart, RestartRequest } from "../../../engine/ports/cluster-api.ts";
-import type { KubeClient } from "../client/client.ts";
+import { type KubeClient, refusalStatus } from "../client/client.ts";
 import { listDisruptionBudgets } from "../resources/disruption-budgets.ts";
 import { listPods, readPod } from "../resources/pods.ts";
 import { listSelectedPods } from "../resources/workloads.ts";
@@ -145,7 +144,7 @@ async function unlessForbidden<T>(response: Promise<T>): Promise<T | null> {
   try {
     return await response;
   } catch (error) {
-    if (isAppError(error, "api-refused") && error.params.status === 403) return null;
+    if (refusalStatus(error) === 403) return null;
     throw error;
   }
 }

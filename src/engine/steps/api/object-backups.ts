@@ -2,6 +2,7 @@
 // contain private keys, so it stays on a node.
 import { type FieldValues, valuesInPatch } from "../../../core/codec/json-fields.ts";
 import { formatObjectName, type ObjectRef } from "../../../core/model/api-object.ts";
+import { splitIntoBatches } from "../../../core/model/batches.ts";
 import type { JournalBody, ObjectBackup, StagedFile } from "../../../core/model/run.ts";
 import { type Json, tryParseJsonBytes } from "../../../core/model/untrusted-json.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
@@ -9,7 +10,7 @@ import type { RunView } from "../../journal/derive-run.ts";
 import { runDirectory } from "../../journal/journal.ts";
 import { updateCopies } from "../../journal/update-copies.ts";
 import { readBackupFile } from "../../rollback/undo-swaps.ts";
-import { mapInParallel, splitIntoBatches } from "../../run/batches.ts";
+import { mapInParallel } from "../../run/batches.ts";
 import { currentRunView, nodeOf, type RunContext } from "../../run/run-context.ts";
 import { currentPlace, objectAddress } from "./current-api.ts";
 

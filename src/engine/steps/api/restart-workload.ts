@@ -16,6 +16,7 @@ import { mapInParallel } from "../../run/batches.ts";
 import { checkSignal, type RunContext, currentRunView } from "../../run/run-context.ts";
 import type { PreparedUndo, StepHandler } from "../step-handler.ts";
 import { currentApi } from "./current-api.ts";
+import { isBegun } from "./object-backups.ts";
 
 export const restartWorkload: StepHandler<RestartWorkloadStep> = {
   changesLive: true,
@@ -129,11 +130,7 @@ async function prepareUndo(
   context: RunContext,
   steps: readonly RestartWorkloadStep[],
 ): Promise<PreparedUndo> {
-  const { steps: records } = currentRunView(context);
-  const begun = steps.filter(
-    ({ id, after }) =>
-      after.length > 0 && records.get(id)?.intent === true && records.get(id)?.undone !== true,
-  );
+  const begun = steps.filter((step) => step.after.length > 0 && isBegun(context, step));
   return {
     restored: [],
     leftAlone: [],

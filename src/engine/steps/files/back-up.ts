@@ -3,10 +3,11 @@
 // Input: the objects read for the guards.
 // Output: runs/ID/before/NODE/PATH with the object's attributes, and a journal entry.
 import { parseAddress } from "../../../core/model/address.ts";
+import { splitIntoBatches } from "../../../core/model/batches.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { BackUpStep } from "../../../core/model/plan.ts";
 import type { ObjectBackup } from "../../../core/model/run.ts";
-import { mapInParallel, splitIntoBatches } from "../../run/batches.ts";
+import { mapInParallel } from "../../run/batches.ts";
 import { runDirectory } from "../../journal/journal.ts";
 import type { Observation } from "../../ports/store.ts";
 import { checkSignal, type RunContext } from "../../run/run-context.ts";

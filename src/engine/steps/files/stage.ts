@@ -3,6 +3,7 @@
 // Inputs: the objects read for the guards, and the issued certificates.
 // Outputs: a temporary file and a journal entry for each written object.
 import { parseAddress } from "../../../core/model/address.ts";
+import { splitIntoBatches } from "../../../core/model/batches.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import type { StageStep } from "../../../core/model/plan.ts";
 import type { StagedFile } from "../../../core/model/run.ts";
@@ -14,7 +15,7 @@ import {
   swapSteps,
 } from "../../../core/plan/steps.ts";
 import { equalBytes } from "../../../core/pki/der.ts";
-import { mapInParallel, splitIntoBatches } from "../../run/batches.ts";
+import { mapInParallel } from "../../run/batches.ts";
 import { readGuards } from "../../run/guards.ts";
 import type { StageOptions } from "../../ports/store.ts";
 import { revisionOf } from "./revision.ts";

@@ -9,12 +9,12 @@
 // After a crash, the live bytes decide, not the journal: staged bytes are done, old bytes are swapped, and any others stop the
 // run.
 import { type NodeName, parseAddress } from "../../../core/model/address.ts";
+import { splitIntoBatches } from "../../../core/model/batches.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import { isForwardOnly } from "../../../core/model/key-rotation.ts";
 import type { SwapStep } from "../../../core/model/plan.ts";
 import type { StagedFile } from "../../../core/model/run.ts";
 import { swapGroups } from "../../../core/plan/steps.ts";
-import { splitIntoBatches } from "../../run/batches.ts";
 import { linkSwapped } from "./linked-name.ts";
 import type { CommitReport } from "../../ports/store.ts";
 import { checkSignal, currentRunView, type RunContext } from "../../run/run-context.ts";

@@ -1,5 +1,5 @@
 // Writes the trusted CAs to the bundles of applications, and reissues the certificates in their Secrets.
-import type { ApiObject, Field } from "../../../core/model/api-object.ts";
+import { type ApiObject, type Field, withFields } from "../../../core/model/api-object.ts";
 import { reissueFields } from "../../../core/plan/copies/reissue.ts";
 import { selectLeaves, planChainRemoval } from "../../../core/plan/rotation/secret-leaves.ts";
 import {
@@ -89,10 +89,7 @@ async function composeUpdate(
   let next = object;
   const apply = (change: ObjectChange, fields: readonly Field[]): void => {
     if (fields.length > 0) changes.add(change);
-    next = {
-      ...next,
-      fields: next.fields.map((old) => fields.find(({ pointer }) => pointer === old.pointer) ?? old),
-    };
+    next = withFields(next, fields);
   };
   for (const ca of cas) {
     apply(ca.trusted.length > 1 ? "extended" : "pruned", planCopyUpdate(next, [ca]));

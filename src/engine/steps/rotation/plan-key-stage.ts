@@ -1,4 +1,5 @@
 // Plans the stages that follow the files of a key rotation.
+import { volumeDelayMs } from "../../../core/model/cluster/pod.ts";
 import {
   findNamingReason,
   formatWorkload,
@@ -13,7 +14,6 @@ import type {
 } from "../../../core/model/stage.ts";
 import { isAtRest, listChangeTimes } from "../../../core/policy/key-rotation/api-timeline.ts";
 import { selectRestarts } from "../../../core/policy/key-rotation/api-workloads.ts";
-import { volumeDelayMs } from "../../../core/policy/key-rotation/pod-credentials.ts";
 import type { RunContext } from "../../run/run-context.ts";
 import type { StagePlanner } from "../../stages/stage-context.ts";
 import { currentApi } from "../api/current-api.ts";
