@@ -1,7 +1,13 @@
 // Decides how the CA certificates in Kubernetes API objects follow a key rotation.
 import { createPublicKey } from "node:crypto";
 import { blocksInField, changeField, decodeField, embeddedPem } from "../../codec/object-field.ts";
-import { type ApiObject, type Field, formatObjectName, type ObjectName } from "../../model/api-object.ts";
+import {
+  type ApiObject,
+  type Field,
+  formatObjectName,
+  isReconciled,
+  type ObjectName,
+} from "../../model/api-object.ts";
 import type { Dependant, KeyState, RotatedKeyName } from "../../model/key-rotation.ts";
 import { type Certificate, parseCertificate, tryParseCertificate } from "../../pki/certificate.ts";
 import { encodePem, parsePem } from "../../pki/pem.ts";
@@ -84,8 +90,7 @@ export function planCopyUpdate(object: ApiObject, cas: readonly RotatedCa[]): re
 
 /** Checks whether a field is a single list of trusted CAs that no controller maintains. */
 function isEditable(object: ApiObject, field: Field, ca: RotatedCa): boolean {
-  if (object.isPublished || object.isImmutable || (object.owner !== null && object.owner.tool !== "helm"))
-    return false;
+  if (object.isPublished || object.isImmutable || isReconciled(object)) return false;
   const bytes = decodeField(field);
   const embedded = bytes.toString("latin1").match(embeddedPem)?.length ?? 0;
   if (embedded + Math.min(parsePem(bytes).blocks.length, 1) > 1) return false;
