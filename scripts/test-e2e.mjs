@@ -49,7 +49,10 @@ function runScenario({ scenario, platform, tag }, directory) {
   const { kubernetes = kubernetesVersion, containerd = "1" } = platforms.get(platform) ?? {};
   const file = join(directory, "report.json");
   rmSync(file, { force: true });
-  const filter = tag === null ? [] : [`--tags-filter=${tag}`];
+  const filter = [
+    ...(tag === null ? [] : [`--tags-filter=${tag}`]),
+    ...(casePattern === undefined ? [] : [`--testNamePattern=${casePattern}`]),
+  ];
   const status = runNode(
     ["node_modules/vitest/vitest.mjs", "run", `test/e2e/${scenario}.test.ts`, ...filter],
     {
@@ -115,7 +118,8 @@ function record({ scenario, platform }, cases, commit) {
 
 /** @param {Run} run */
 function describeRun({ scenario, platform, tag }) {
-  return `${scenario} (${platform}, ${tag === null ? "all cases" : `cases tagged ${tag}`})`;
+  const cases = tag === null ? "all cases" : `cases tagged ${tag}`;
+  return `${scenario} (${platform}, ${cases}${casePattern === undefined ? "" : ` that match ${casePattern}`})`;
 }
 
 function parseArguments() {
@@ -127,7 +131,7 @@ function parseArguments() {
   }
 }
 
-const { runs, isListed } = parseArguments();
+const { runs, casePattern, isListed } = parseArguments();
 if (isListed) {
   console.log(runs.map(describeRun).join("\n"));
   process.exit(0);

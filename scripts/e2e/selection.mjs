@@ -8,7 +8,7 @@ import { defaultPlatform, listAllRuns, platformNames, scenarioNames, selectShard
 /** @typedef {import("./matrix.mjs").Run} Run */
 
 export const usage = [
-  "usage: npm run test:e2e -- [--list] [--all] [--shard I/N] [--platform NAME]... [SCENARIO]...",
+  "usage: npm run test:e2e -- [--list] [--all] [--shard I/N] [--platform NAME]... [--case REGEX] [SCENARIO]...",
   `platforms: ${platformNames.join(", ")}`,
   `scenarios: ${scenarioNames.join(", ")}`,
 ].join("\n");
@@ -16,7 +16,7 @@ export const usage = [
 /**
  * Without `--all`, selects the cases that have the tag `default`. The other arguments narrow the selection.
  * @param {string[]} args
- * @returns {{ readonly runs: readonly Run[], readonly isListed: boolean }}
+ * @returns {{ readonly runs: readonly Run[], readonly casePattern: string | undefined, readonly isListed: boolean }}
  * @throws Error if an argument is invalid, or nothing is selected
  */
 export function selectRuns(args) {
@@ -25,6 +25,7 @@ export function selectRuns(args) {
     allowPositionals: true,
     options: {
       all: { type: "boolean" },
+      case: { type: "string" },
       list: { type: "boolean" },
       platform: { type: "string", multiple: true },
       shard: { type: "string" },
@@ -50,7 +51,7 @@ export function selectRuns(args) {
     throw new Error(
       `no case of ${missing.join(", ") || "any scenario"} is selected${all ? "" : ": add --all"}`,
     );
-  return { runs, isListed: list };
+  return { runs, casePattern: values.case, isListed: list };
 }
 
 /** @returns {readonly Run[]} */

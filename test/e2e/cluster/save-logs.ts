@@ -1,5 +1,5 @@
 // Keeps the logs of a cluster on which a test has failed, because the failure may not happen again.
-import { mkdirSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { Hosts } from "./hosts.ts";
 
@@ -12,6 +12,8 @@ const commands = {
 export async function saveLogs(hosts: Hosts): Promise<string> {
   const directory = resolve(import.meta.dirname, "../../../.cache/e2e-failures", new Date().toISOString());
   mkdirSync(directory, { recursive: true });
+  const output = join(hosts.directory, "perennial.log");
+  if (existsSync(output)) copyFileSync(output, join(directory, "perennial.log"));
   const saves = hosts.nodes.flatMap((host) =>
     Object.entries(commands).map(async ([name, command]) => {
       const { out, err } = await hosts.ssh(host, command);
