@@ -61,6 +61,21 @@ it("changes nothing without approval", async () => {
   expect(await listStoredRuns(session)).toEqual([]);
 });
 
+it("zeroes the keys of a plan that a signal prevents from starting", async () => {
+  const [controller, key, stages] = [new AbortController(), Uint8Array.of(1, 2), twoStages()];
+  const next: typeof stages.next = async (changed, done) => {
+    const move = await stages.next(changed, done);
+    if (done.length === 0) return move;
+    controller.abort("SIGINT");
+    return { ...move, supplied: new Map([["key", key]]) };
+  };
+  await expect(
+    runOperation(session, { ...stages, next }, { run: { signal: controller.signal } }),
+  ).rejects.toMatchObject({ code: "interrupted" });
+  expect([...key]).toEqual([0, 0]);
+  expect(listChanged()).toEqual(names.slice(0, 1));
+});
+
 it("pauses, and continues after another approval", async () => {
   const approve = vi.fn<(name: string) => Promise<void>>();
   expect(await runOperation(session, twoStages({ pauses: true }), { run: {}, approve })).toEqual({

@@ -165,6 +165,7 @@ async function populate(): Promise<void> {
     data: { kubeconfig: `certificate-authority-data: ${toBase64(oldPem)}\n` },
   });
   await create("shop/configmaps", "bundle", { data: { ca: `# cluster\n${oldPem}` } });
+  await create("shop/secrets?fieldManager=shop-operator", "managed", { data: { ca: toBase64(oldPem) } });
   await create("shop/secrets", "issuer", { data: { crt: toBase64(oldPem), key: toBase64(keyPem(oldCa)) } });
   const leaf = await makeLeaf(oldCa, "ECDSA-P256", { ...valid, commonName: "web", usages: ["serverAuth"] });
   await create("shop/secrets", "leaf", { data: { crt: toBase64(toPem(leaf)) } });
@@ -178,7 +179,11 @@ async function populate(): Promise<void> {
 }
 
 describe("the API during a rotation of ca and sa", { ...needs("api-server"), timeout: 60_000 }, () => {
-  const copies = ["secret/shop/issuer trusts-only-old-ca", "secret/shop/leaf signed-by-old-key"];
+  const copies = [
+    "secret/shop/issuer trusts-only-old-ca",
+    "secret/shop/leaf signed-by-old-key",
+    "secret/shop/managed trusts-only-old-ca",
+  ];
   const byDefault = ["deployment/kube-system/dns", "deployment/shop/reader"];
   const others = ["deployment/shop/client", "deployment/shop/legacy"];
   const all = [...byDefault, ...others].toSorted();

@@ -57,8 +57,13 @@ export async function runOperation<Snapshot, Preview, Status>(
   let move = interrupted ? ({ type: "resume", ...interrupted } as const) : await decide();
   for (; move.type !== "end"; move = await decide()) {
     if (move.type === "pause") return { outcome: "paused", status: move.status };
-    if (runs.length > 0) checkSignal({ signal: controls.run.signal });
-    const run = await execute(session, operation, move, controls);
+    let run: ExecutedRun | null;
+    try {
+      if (runs.length > 0) checkSignal({ signal: controls.run.signal });
+      run = await execute(session, operation, move, controls);
+    } finally {
+      if (move.type === "plan") for (const bytes of move.supplied?.values() ?? []) bytes.fill(0);
+    }
     if (run === null) continue;
     if (!canContinue(run, controls)) return { outcome: "stopped", ...run };
     if (run.action === "resume") controls.onResumed?.(run.result);
@@ -88,12 +93,8 @@ async function execute<Preview>(
     return { ...run, result: await rollback(session, move.view.run, { ...start(), acceptExpired }) };
   }
   const { plan, preview, supplied = new Map<string, Uint8Array>() } = move;
-  try {
-    if (preview !== undefined) await controls.approve?.(preview);
-    return { ...run, result: await applyPlan(session, plan, { ...start(), supplied }) };
-  } finally {
-    for (const bytes of supplied.values()) bytes.fill(0);
-  }
+  if (preview !== undefined) await controls.approve?.(preview);
+  return { ...run, result: await applyPlan(session, plan, { ...start(), supplied }) };
 }
 
 function canContinue(

@@ -2,14 +2,14 @@
 import type { Plan } from "../model/plan.ts";
 import type { RunId, RunState } from "../model/run.ts";
 
-export interface PlannedRun {
+export interface RunWithPlan {
   readonly run: RunId;
   readonly state: RunState;
   readonly plan: Plan;
 }
 
 /** Returns the runs of every rotation that has neither completed its `close` stage nor been rolled back entirely. */
-export function findRetainedRuns(all: readonly PlannedRun[]): ReadonlySet<RunId> {
+export function findRetainedRuns(all: readonly RunWithPlan[]): ReadonlySet<RunId> {
   const runs = all.flatMap(({ plan, ...run }) => (plan.rotation ? [{ ...run, mark: plan.rotation }] : []));
   const isOpenRotation = (id: string): boolean => {
     const own = runs.filter(({ mark }) => mark.id === id && mark.follows === undefined);

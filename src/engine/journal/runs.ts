@@ -5,7 +5,7 @@ import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { JournalEntry, RunId } from "../../core/model/run.ts";
 import { isIntact } from "../../core/plan/digest.ts";
-import { findRetainedRuns, type PlannedRun } from "../../core/plan/retained-runs.ts";
+import { findRetainedRuns, type RunWithPlan } from "../../core/plan/retained-runs.ts";
 import { deriveRun, isOpen, type RunView } from "./derive-run.ts";
 import { journalFile, runDirectory } from "./journal.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
@@ -141,13 +141,13 @@ export async function findPrunableRuns(
         (only === undefined || only.has(view.run)),
     );
   if (old.length === 0) return [];
-  const planned = await Promise.all(listings.map(({ view }) => readPlannedRun(state, view)));
+  const planned = await Promise.all(listings.map(({ view }) => readRunWithPlan(state, view)));
   const needed = findRetainedRuns(planned.filter((each) => each !== null));
   return old.filter(({ run }) => !needed.has(run));
 }
 
 /** Returns null if the run is too damaged to be rolled back. */
-async function readPlannedRun(state: ReadableState, view: RunView | null): Promise<PlannedRun | null> {
+async function readRunWithPlan(state: ReadableState, view: RunView | null): Promise<RunWithPlan | null> {
   if (view === null) return null;
   try {
     return { run: view.run, state: view.state, plan: await readPlan(state, view) };
