@@ -86,3 +86,38 @@ describe("the commands of a guide", needs("openssl"), () => {
     await expectRenewal(commands.replaceAll(/--root \S+/g, '--root "$ROOT"').replace("apply", "apply --yes"));
   });
 });
+
+describe("the read-only commands of a guide", needs("openssl"), () => {
+  /** Runs the commands one by one in the same directory, each after `prelude`. `$ROOT` is an expired node. */
+  async function runEach(commands: string, prelude: string) {
+    const shell = localShell({ environment: { ROOT: fixture("kubeadm-ha-expired/m1") } });
+    const results = [];
+    for (const command of commands.split("\n")) results.push(await shell(`${prelude}\n${command}`));
+    return results;
+  }
+
+  it("diagnose the node, a log file and piped logs", async () => {
+    const results = await runEach(
+      readCommands("check.md", "Diagnose an error"),
+      `perennial() { command perennial "$@" --root "$ROOT"; }
+      journalctl() { echo 'E0102 00:00:00.000000 1 authentication.go:73] x509: certificate has expired or is not yet valid'; }
+      journalctl >kube-apiserver.log`,
+    );
+    expect(results.map(({ code }) => code)).toEqual([3, 3, 3]);
+    expect(results.map(({ out }) => out.includes("x509: certificate has expired"))).toEqual([
+      false,
+      true,
+      true,
+    ]);
+    for (const { out } of results) expect(out).toContain("perennial renew");
+  });
+
+  it("check a host without Node.js", async () => {
+    const results = await runEach(
+      readCommands("hosts-without-nodejs.md", "Check the node"),
+      `cp '${join(import.meta.dirname, "../../bin/perennial-collect")}' .`,
+    );
+    expect(results.map(({ code }) => code)).toEqual([0, 3, 3]);
+    for (const { out } of results.slice(1)) expect(out).toMatch(/apiserver.*expired|expired.*apiserver/is);
+  });
+});
