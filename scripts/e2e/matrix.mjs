@@ -42,6 +42,7 @@ export const scenarios = /** @type {const} */ ({
   "rotate-faults": ["1.34"],
   "rotate-production": ["1.34"],
   "rotate-kubespray": ["1.34"],
+  "rotate-upgrade": ["1.34"],
   "single-node": ["1.34", "1.29", "1.20"],
   "in-cluster": ["1.34"],
   "workload-restarts": ["1.34", "1.20"],

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import type { RunEvent } from "../../src/core/model/event.ts";
 import { type Cluster, type ClusterOptions, startCluster } from "./cluster/cluster.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
-import { perennial, startPerennial, tryPerennial } from "./cluster/workstation.ts";
+import { perennial, readAdvice, startPerennial, tryPerennial } from "./cluster/workstation.ts";
 
 const rotate = "rotate all --restart-workloads --yes";
 /** The checks of the workloads. Those of the files do not expect two CAs. */
@@ -21,11 +21,6 @@ async function killDuringRestarts(cluster: Cluster): Promise<void> {
   });
   const { code, err } = await running.result;
   expect(code, `the rotation was not killed\n${err}`).toBe(-1);
-}
-
-/** Returns the arguments of the command in the last line, without those that select the cluster. */
-function readAdvice(output: string): string {
-  return (/: \S*perennial (.*)\n$/.exec(output)?.[1] ?? "").replaceAll(/ (?:-f|--state-dir) \S+/g, "");
 }
 
 /** Defines the tests. Call it inside `describe`. */

@@ -10,13 +10,18 @@ import {
   startCommand,
 } from "./process.ts";
 
-const program = resolve(import.meta.dirname, "../../../bin/perennial");
+const builtProgram = resolve(import.meta.dirname, "../../../bin/perennial");
+
+interface PerennialOptions extends CommandOptions {
+  /** The default is the build of this checkout. */
+  readonly program?: string;
+}
 
 /** Starts `perennial WORDS`. Its output is also appended to `perennial.log` in the cluster's directory, with times. */
 export function startPerennial(
   { directory }: Hosts,
   words: string,
-  { env, onLine }: CommandOptions = {},
+  { env, onLine, program = builtProgram }: PerennialOptions = {},
 ): RunningCommand {
   const log = (line: string): void =>
     appendFileSync(join(directory, "perennial.log"), `${new Date().toISOString().slice(11, 21)} ${line}\n`);
@@ -36,11 +41,20 @@ export function startPerennial(
   return { ...running, result };
 }
 
-export function tryPerennial(hosts: Hosts, words: string, options?: CommandOptions): Promise<CommandResult> {
+export function tryPerennial(
+  hosts: Hosts,
+  words: string,
+  options?: PerennialOptions,
+): Promise<CommandResult> {
   return startPerennial(hosts, words, options).result;
 }
 
 /** Returns stdout, or throws with all output if the command failed. */
-export async function perennial(hosts: Hosts, words: string): Promise<string> {
-  return requireSuccess(`perennial ${words}`, await tryPerennial(hosts, words));
+export async function perennial(hosts: Hosts, words: string, options?: PerennialOptions): Promise<string> {
+  return requireSuccess(`perennial ${words}`, await tryPerennial(hosts, words, options));
+}
+
+/** Returns the arguments of the command in the last line, without those that select the cluster. */
+export function readAdvice(output: string): string {
+  return (/: \S*perennial (.*)\n$/.exec(output)?.[1] ?? "").replaceAll(/ (?:-f|--state-dir) \S+/g, "");
 }
