@@ -109,7 +109,7 @@ describe("the read-only commands of a guide", needs("openssl"), () => {
       true,
       true,
     ]);
-    for (const { out } of results) expect(out).toContain("perennial renew");
+    for (const { out } of results) expect(out).toMatch(/^CONFIRMED .*expired/m);
   });
 
   it("check a host without Node.js", async () => {
