@@ -67,7 +67,10 @@ function isOfOneKind(one: KeyObject, other: KeyObject): boolean {
 function haveOtherBits(one: Uint8Array, other: Uint8Array): boolean {
   try {
     const [{ bits: first }, { bits: second }] = [partsOf(one), partsOf(other)];
-    return first.length === second.length && first[0] === second[0] && !equalBytes(first, second);
+    if (first.length === second.length) return first[0] === second[0] && !equalBytes(first, second);
+    // These bytes belong to the modulus or the x coordinate, which every encoding of a key contains.
+    const [shorter, longer] = first.length < second.length ? [first, second] : [second, first];
+    return !Buffer.from(longer).includes(Buffer.from(shorter.subarray(16, 32)));
   } catch {
     return false;
   }

@@ -3,6 +3,7 @@ import { withDescription } from "../../codec/described-block.ts";
 import { certificateAt } from "../../codec/pem.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
 import type { RotatedKey } from "../../model/key-rotation.ts";
+import { memoize } from "../../model/memoize.ts";
 import { type Certificate, parseCertificate } from "../../pki/certificate.ts";
 import { concatBytes, equalBytes } from "../../pki/der.ts";
 import { encodePem, parsePem, type PemBlock, replacePemBlocks } from "../../pki/pem.ts";
@@ -17,9 +18,14 @@ export function encodePublicHalf(key: RotatedKey, which: KeyAge): Uint8Array {
   return Buffer.from(which === "old" ? key.oldPem : key.newPem);
 }
 
+const parseCas = memoize((key: RotatedKey) => ({
+  old: certificateAt(encodePublicHalf(key, "old"), 0),
+  new: certificateAt(encodePublicHalf(key, "new"), 0),
+}));
+
 /** Returns the old or the new certificate of a rotated CA. */
 export function parseCa(key: RotatedKey, which: KeyAge): Certificate {
-  return certificateAt(encodePublicHalf(key, which), 0);
+  return parseCas(key)[which];
 }
 
 export function readSpki(key: RotatedKey, which: KeyAge): Uint8Array {

@@ -4,6 +4,7 @@ import { spliceKubeconfig } from "../../kubeconfig/splice.ts";
 import { type Address, formatAddress, parseAddress } from "../../model/address.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
 import type { RotatedKey } from "../../model/key-rotation.ts";
+import { memoize } from "../../model/memoize.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { derivePublicKey } from "../../pki/derive-public-key.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
@@ -31,6 +32,22 @@ export interface KeyPlace extends KeyFile {
   readonly standby: KeyFile;
 }
 
+/** Returns which of the two keys each bundle of a file holds. Every stage's draft needs that for every file, so it is cached. */
+function createBundleReader(listBundles: (bytes: Uint8Array) => readonly Uint8Array[]) {
+  return memoize(({ bytes }: RotationFile) =>
+    memoize((key: RotatedKey) =>
+      listBundles(bytes)
+        .map((pem) => ({ hasOld: holdsKey(pem, key, "old"), hasNew: holdsKey(pem, key, "new") }))
+        .filter(({ hasOld, hasNew }) => hasOld || hasNew),
+    ),
+  );
+}
+
+const bundleReaders = {
+  pem: createBundleReader((bytes) => [bytes]),
+  kubeconfig: createBundleReader((bytes) => listEmbeddedCas(bytes).map(({ pem }) => pem)),
+};
+
 export function listTrustHolders(
   facts: Facts,
   files: RotationFiles,
@@ -39,9 +56,7 @@ export function listTrustHolders(
   const holders = listTrustCandidates(facts).flatMap(({ address, codec }) => {
     const file = fileAt(files, address);
     if (file === undefined) return [];
-    const bundles = (codec === "pem" ? [file.bytes] : listEmbeddedCas(file.bytes).map(({ pem }) => pem))
-      .map((pem) => ({ hasOld: holdsKey(pem, key, "old"), hasNew: holdsKey(pem, key, "new") }))
-      .filter(({ hasOld, hasNew }) => hasOld || hasNew);
+    const bundles = bundleReaders[codec](file)(key);
     const trustsOld = bundles.some(({ hasOld }) => hasOld);
     const trustsNew = bundles.every(({ hasNew }) => hasNew);
     return bundles.length === 0 ? [] : [{ ...file, codec, trustsOld, trustsNew }];

@@ -1,0 +1,13 @@
+// Caches the results of pure functions.
+
+/** Computes a result once for each object, and keeps it as long as that object. The object must never change. */
+export function memoize<Key extends object, Result extends object>(
+  compute: (key: Key) => Result,
+): (key: Key) => Result {
+  const results = new WeakMap<Key, Result>();
+  return (key) => {
+    const result = results.get(key) ?? compute(key);
+    results.set(key, result);
+    return result;
+  };
+}
