@@ -1,16 +1,21 @@
 // Determines which certificates would be expired after a rollback.
 import { type NodeName, parseAddress } from "../../core/model/address.ts";
+import { splitIntoBatches } from "../../core/model/batches.ts";
 import type { ExpiredBackupCertificate } from "../../core/model/rollback-impact.ts";
 import type { SlotId } from "../../core/model/inventory.ts";
 import type { Plan, StageStep } from "../../core/model/plan.ts";
 import { isExpired } from "../../core/model/validity.ts";
 import { allSteps, isAuthorityStep, issueSteps, stageSteps, swapSteps } from "../../core/plan/steps.ts";
 import type { RunView } from "../journal/derive-run.ts";
+import { mapInParallel } from "../run/batches.ts";
 import { listHooks } from "../run/step-hooks.ts";
 import { plannedEtcdMembers } from "../steps/processes/members.ts";
 import { type RunContext, currentRunView, type StoredRun } from "../run/run-context.ts";
 import { readBackupFile } from "./undo-swaps.ts";
 import { extractCertificates } from "../../core/codec/content.ts";
+
+/** Concurrent reads from one node share a round trip. */
+const maxConcurrentReads = 64;
 
 /**
  * Returns the names of the certificates that a rollback would restore in an expired state, on `node` or on all nodes. Names are
@@ -61,21 +66,21 @@ export async function findExpiredBackups(
   const found = new Map<string, ExpiredBackupCertificate>();
   // Skip recreated objects, which had no certificate before the run.
   const recreated = new Set(issueSteps(storedRun.plan).flatMap(({ recreates }) => recreates?.object ?? []));
-  for (const step of stageSteps(storedRun.plan).filter(({ object }) => !recreated.has(object))) {
-    const { node: own } = parseAddress(step.object);
-    if (node !== undefined && own !== node) continue;
-    for (const { slot, notAfter } of await findExpiredInBackup(storedRun, view, {
-      step,
-      swap: swaps.get(step.object),
-    }))
-      found.set(slot, {
+  const steps = stageSteps(storedRun.plan).filter(
+    ({ object }) => !recreated.has(object) && (node === undefined || parseAddress(object).node === node),
+  );
+  const read = async (step: StageStep): Promise<readonly ExpiredBackupCertificate[]> =>
+    (await findExpiredInBackup(storedRun, view, { step, swap: swaps.get(step.object) })).map(
+      ({ slot, notAfter }) => ({
         slot,
-        node: own,
+        node: parseAddress(step.object).node,
         name: names.get(slot) ?? slot,
         notAfter,
-        ...(authorities.has(slot) ? { isAuthority: true } : {}),
-      });
-  }
+        ...(authorities.has(slot) && { isAuthority: true }),
+      }),
+    );
+  for (const batch of splitIntoBatches(steps, maxConcurrentReads))
+    for (const expired of (await mapInParallel(batch, read)).flat()) found.set(expired.slot, expired);
   const inApi = (await listHooks(storedRun.plan, "findExpired")).map((find) => find(storedRun, view));
   return [...found.values(), ...(await Promise.all(inApi)).flat()];
 }

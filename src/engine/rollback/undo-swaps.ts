@@ -7,6 +7,7 @@
 //
 // All old bytes are staged before the first live change, so that a full disk fails the rollback before it starts.
 import { parseAddress } from "../../core/model/address.ts";
+import { splitIntoBatches } from "../../core/model/batches.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { RemoveStep, SwapStep } from "../../core/model/plan.ts";
 import type { ObjectBackup, StagedFile } from "../../core/model/run.ts";
@@ -19,6 +20,8 @@ import { findLaterRuns } from "../journal/later-runs.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
 import type { Observation } from "../ports/store.ts";
 import { revisionOf } from "../steps/files/revision.ts";
+import { discardEach } from "../steps/files/stage.ts";
+import { mapInParallel } from "../run/batches.ts";
 import { currentRunView, type RunContext } from "../run/run-context.ts";
 import { recordPodsBeforeChange } from "../steps/processes/changed-manifest.ts";
 import type { PreparedUndo, UndoCause } from "../steps/step-handler.ts";
@@ -141,7 +144,7 @@ async function prepareRestore(context: RunContext, { groups, leftAlone }: UndoPl
       );
       for (const group of groups) await undoGroup(context, group, staged);
     },
-    discard: () => discardStaged(context, staged),
+    discard: () => discardEach(context, [...staged.values()]),
   };
 }
 
@@ -152,19 +155,15 @@ async function stageUndo(
 ): Promise<ReadonlyMap<string, StagedFile>> {
   const staged = new Map<string, StagedFile>();
   try {
-    for (const { step, image, live } of groups.flat()) {
-      const restored = image.file === null ? null : await stageImage(context, image, live);
-      if (restored !== null) staged.set(step.object, restored);
-    }
+    for (const batch of splitIntoBatches(groups.flat(), context.ports.store.together))
+      await mapInParallel(batch, async ({ step, image, live }) => {
+        if (image.file !== null) staged.set(step.object, await stageImage(context, image, live));
+      });
     return staged;
   } catch (error) {
-    await discardStaged(context, staged);
+    await discardEach(context, [...staged.values()]);
     throw error;
   }
-}
-
-async function discardStaged({ ports }: RunContext, staged: ReadonlyMap<string, StagedFile>): Promise<void> {
-  for (const each of staged.values()) if (!each.unchanged) await ports.store.discard(each);
 }
 
 async function stageImage(context: RunContext, image: ObjectBackup, expect: string): Promise<StagedFile> {

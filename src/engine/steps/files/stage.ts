@@ -204,7 +204,8 @@ export async function discardStaged(context: RunContext): Promise<void> {
   await discardEach(context, [...all.values()]);
 }
 
-async function discardEach({ ports }: RunContext, all: readonly StagedFile[]): Promise<void> {
+/** Removes the temporary files of staged objects. */
+export async function discardEach({ ports }: RunContext, all: readonly StagedFile[]): Promise<void> {
   const written = all.filter(({ unchanged }) => !unchanged);
   for (const batch of splitIntoBatches(written, ports.store.together))
     await mapInParallel(batch, (staged) => ports.store.discard(staged));
