@@ -1,11 +1,12 @@
 // Prints the preview, the progress and the result of a key rotation, and chooses the exit code.
-import type { RotateOptions, RotationPreview, RotationResult } from "../app/operations/rotate/request.ts";
+import type { RotateOptions, RotationResult } from "../app/operations/rotate/request.ts";
 import { readAdminKubeconfig } from "../app/operations/rotate/admin-kubeconfig.ts";
 import { hasOpenRotation } from "../app/operations/rotate/rotation-runs.ts";
 import type { Session } from "../app/session/session.ts";
 import { encodeError } from "../core/model/encode-records.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import type { RotationEvent, RotationMark } from "../core/model/key-rotation.ts";
+import type { RotationPreview } from "../core/plan/rotation/preview.ts";
 import { rotateKeysCommand } from "../report/advice/rotation.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { formatError, renderError } from "../report/error-text.ts";
@@ -27,7 +28,7 @@ import { parseMinReadyOption } from "./min-ready.ts";
 import { nodeArguments } from "./options.ts";
 import { planText } from "./plan-output.ts";
 import { parseStageOptions, type RotateCommandOptions } from "./rotate-options.ts";
-import { formatRunError } from "./run-failure.ts";
+import { reportUnfinishedRollback } from "./run-failure.ts";
 import { openRunDisplay, reportRun, type PauseDisplay, runResultToJson } from "./run-output.ts";
 import { writeNewFile } from "./write-out.ts";
 
@@ -199,7 +200,5 @@ export async function reportRotationRollback(
   }
   if (end.outcome !== "stopped") return reportRotation(end, context);
   print(context, [], { type: "result", ...runResultToJson(end.result) });
-  if (end.result.error) io.err(formatRunError(end.result.error, nodeArguments(options), io));
-  io.err(`hint: ${cliMessages(io.lang).resumeWith(toolFor(context)("resume"))}\n`);
-  return exitCodes.interrupted;
+  return reportUnfinishedRollback(end.result, nodeArguments(options), io);
 }

@@ -8,6 +8,7 @@ import { formatError, renderEndedError, renderError } from "../report/error-text
 import { safeText } from "../report/escape.ts";
 import { operationText } from "../report/operation-text.ts";
 import { toolCommand } from "../report/tool-command.ts";
+import { commandLine } from "./command-line.ts";
 import { exitCodeOfError, exitCodeOfSignal, exitCodes } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
 
@@ -33,7 +34,7 @@ export function reportFailure(result: RunResult, context: FailureContext): numbe
 }
 
 /** Formats the error of a run. An interruption gets no hints, because the run's closing lines already have them. */
-export function formatRunError(error: AppError, targetArgs: readonly string[], io: Io): string {
+function formatRunError(error: AppError, targetArgs: readonly string[], io: Io): string {
   if (error.code !== "interrupted") return formatError(error, io.lang, targetArgs);
   return `error: ${renderError(error, io.lang, targetArgs).error}\n`;
 }
@@ -102,4 +103,15 @@ function isConcurrentChange(error: unknown): boolean {
     (["store-conflict", "store-mismatch", "rollback-refused"].includes(error.code) ||
       isConcurrentChange(error.cause))
   );
+}
+
+/** Prints why a rollback did not finish and how to continue it, and returns the exit code. */
+export function reportUnfinishedRollback(
+  { error }: RunResult,
+  targetArgs: readonly string[],
+  io: Io,
+): number {
+  if (error) io.err(formatRunError(error, targetArgs, io));
+  io.err(`hint: ${cliMessages(io.lang).resumeWith(commandLine(["resume"], targetArgs))}\n`);
+  return exitCodes.interrupted;
 }

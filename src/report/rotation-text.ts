@@ -10,6 +10,7 @@ import {
   rotationStages,
   type WorkloadSelection,
 } from "../core/model/key-rotation.ts";
+import type { RotationPreview } from "../core/plan/rotation/preview.ts";
 import { selectBlocking } from "../core/plan/rotation/sequence.ts";
 import {
   listRestartEffects,
@@ -30,18 +31,6 @@ import type { Tool } from "./tool-command.ts";
 
 export function rotationMessages(lang: Language): typeof rotationEn {
   return lang === "zh" ? rotationZh : rotationEn;
-}
-
-interface Preview {
-  readonly record: RotationRecord;
-  readonly stages: readonly RotationStage[];
-  readonly restarted: readonly string[];
-  readonly notSelected: readonly string[];
-  readonly dependants?: readonly Dependant[];
-  readonly ignored?: readonly string[];
-  readonly skippedKeyFiles?: readonly string[];
-  readonly notices?: RotationStatus["notices"];
-  readonly isOutage: boolean;
 }
 
 function listKeys({ keys }: RotationRecord): string {
@@ -76,7 +65,7 @@ function formatPosition(stage: RotationStage): string {
   return `${rotationStages.indexOf(stage) + 1}/${rotationStages.length}`;
 }
 
-export function previewLines(preview: Preview, lang: Language): readonly string[] {
+export function previewLines(preview: RotationPreview, lang: Language): readonly string[] {
   const { record, stages, skippedKeyFiles = [], isOutage } = preview;
   const words = rotationMessages(lang);
   const removesTrust = stages.includes("distrust");
@@ -104,7 +93,7 @@ export function previewLines(preview: Preview, lang: Language): readonly string[
 }
 
 /** Lists the workloads that need a restart, each with what it loads. */
-function workloadLines(preview: Preview, lang: Language): readonly string[] {
+function workloadLines(preview: RotationPreview, lang: Language): readonly string[] {
   const { record, stages, restarted, notSelected, dependants = [], ignored = [] } = preview;
   const words = rotationMessages(lang);
   const byName = new Map<string, Dependant[]>();
@@ -139,7 +128,7 @@ function workloadLines(preview: Preview, lang: Language): readonly string[] {
 
 /** Lists the Secrets that change, and what stops the rotation or stops working. */
 function objectLines(
-  { record, stages, dependants = [], ignored = [] }: Preview,
+  { record, stages, dependants = [], ignored = [] }: RotationPreview,
   lang: Language,
 ): readonly string[] {
   const words = rotationMessages(lang);

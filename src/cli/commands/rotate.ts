@@ -1,10 +1,10 @@
 // `perennial rotate`, `rotate status` and `rotate finish`.
-import type { RotationPreview } from "../../app/operations/rotate/request.ts";
 import { refuseReadOnlyProfile } from "../../app/operations/rotate/begin.ts";
 import { continueRotation, startRotation } from "../../app/operations/rotate/rotate.ts";
 import { readRotationStatus } from "../../app/operations/rotate/status.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { RotationStatus } from "../../core/model/key-rotation.ts";
+import type { RotationPreview } from "../../core/plan/rotation/preview.ts";
 import { renderJson } from "../../report/data-text.ts";
 import { statusToJson } from "../../report/rotation-json.ts";
 import { nextLines, rotationMessages, statusLines } from "../../report/rotation-text.ts";

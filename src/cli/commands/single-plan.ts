@@ -22,7 +22,7 @@ import type { Io } from "../io.ts";
 import { reportLeftOut } from "../left-out.ts";
 import { parseMinReadyOption } from "../min-ready.ts";
 import { nodeArguments } from "../options.ts";
-import { formatRunError } from "../run-failure.ts";
+import { reportUnfinishedRollback } from "../run-failure.ts";
 import { reportRun, runResultToJson, runWithProgress } from "../run-output.ts";
 import type { OperationCommands, StoredRunOptions } from "./operations.ts";
 
@@ -143,7 +143,5 @@ function reportRollback(result: RunResult, undone: RollbackOutputContext): numbe
     if (options.output !== "json") io.out(`${undoneLine(result, undone)}\n`);
     return exitCodes.ok;
   }
-  if (result.error) io.err(formatRunError(result.error, nodeArguments(options), io));
-  io.err(`hint: ${messages.resumeWith(commandLine(["resume"], nodeArguments(options)))}\n`);
-  return exitCodes.interrupted;
+  return reportUnfinishedRollback(result, nodeArguments(options), io);
 }

@@ -1,5 +1,6 @@
 // Decides the next run of a rotation from the files on the nodes (ADR 0034).
 import { rotationStages, type RotationStatus, type StageOptions } from "../../../core/model/key-rotation.ts";
+import type { RotationPreview } from "../../../core/plan/rotation/preview.ts";
 import { canonicalJson } from "../../../core/plan/digest.ts";
 import { buildMark, pickStageOptions } from "../../../core/plan/rotation/approval.ts";
 import { listSkippedKeyFiles } from "../../../core/plan/rotation/holders.ts";
@@ -12,7 +13,7 @@ import {
 } from "../../../core/plan/rotation/sequence.ts";
 import type { ExecutedRun, Next } from "../operation.ts";
 import { isOutage, planFollowingRun, planRotationStage, type StageTask } from "./plan-stage.ts";
-import type { RotateOptions, RotationPreview } from "./request.ts";
+import type { RotateOptions } from "./request.ts";
 import { canFollowFiles } from "./rotated-keys.ts";
 import { findMissedRestarts, findOwnStage } from "./rotation-runs.ts";
 import { refuse, refuseOtherRotation, type Snapshot } from "./snapshot.ts";

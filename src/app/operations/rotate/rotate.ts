@@ -2,6 +2,7 @@
 import { formatWorkload } from "../../../core/model/cluster/workload.ts";
 import type { RotationMark, RotationStatus } from "../../../core/model/key-rotation.ts";
 import type { Plan } from "../../../core/model/plan.ts";
+import type { RotationPreview } from "../../../core/plan/rotation/preview.ts";
 import { findExpiryRefusal, listExpiredLeaves } from "../../../core/plan/rotation/outage.ts";
 import { findRotationRecord } from "../../../core/plan/rotation/record.ts";
 import { formatCopyName } from "../../../core/policy/key-rotation/api-bundles.ts";
@@ -13,7 +14,7 @@ import type { Operation } from "../operation.ts";
 import { type OperationControls, runOperation } from "../run-operation.ts";
 import { prepareRotation, resolveKeys } from "./begin.ts";
 import { findNextRun, type Rotation } from "./next-run.ts";
-import type { RotateOptions, RotationPreview, RotationResult, StartRequest } from "./request.ts";
+import type { RotateOptions, RotationResult, StartRequest } from "./request.ts";
 import { listStagesToUndo, prepareUndo, type Undoing } from "./roll-back.ts";
 import { readRotatedKeys } from "./rotated-keys.ts";
 import { findOwnStage } from "./rotation-runs.ts";
