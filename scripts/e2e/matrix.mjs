@@ -43,6 +43,7 @@ export const scenarios = /** @type {const} */ ({
   "rotate-production": ["1.34"],
   "rotate-kubespray": ["1.34"],
   "rotate-upgrade": ["1.34"],
+  "rotate-jwks": ["1.34"],
   "single-node": ["1.34", "1.29", "1.20"],
   "in-cluster": ["1.34"],
   "workload-restarts": ["1.34", "1.20"],

@@ -16,12 +16,12 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
     "finding old-authority-trusted: kubectl",
     "finding old-authority-trusted: systemctl",
   ],
+  "It needs a real API server; test/e2e/rotate-jwks.test.ts runs it": ["error rotation-refused: kubectl"],
   "It starts a key rotation, which needs a running cluster": [
     "refusal authority-key-absent: perennial rotate",
     "refusal authority-not-renewable: perennial rotate",
   ],
   "It follows a refused key rotation, which needs a running cluster": [
-    "error rotation-refused: kubectl",
     "error rotation-refused: perennial check",
     "error rotation-refused: perennial diagnose",
     "error rotation-refused: perennial init",
