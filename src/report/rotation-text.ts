@@ -86,6 +86,7 @@ export function previewLines(preview: RotationPreview, lang: Language): readonly
       tableLines(stages.map((stage) => [formatPosition(stage), stage, words.stages[stage]])),
     ),
     ...(stages.includes("close") ? [] : [words.pausesAfter]),
+    ...(isOutage || stages.every((stage) => stage === "close") ? [] : [words.componentRestarts]),
     ...workloadLines(preview, lang),
     ...objectLines(preview, lang),
     ...section(words.warnings, warnings),
@@ -119,6 +120,7 @@ function workloadLines(preview: RotationPreview, lang: Language): readonly strin
     ...section(words.restarted, rows(restarted)),
     ...(restartsTwice ? [words.restartedTwice] : []),
     ...effects(restarted),
+    ...section(words.withDowntime, preview.withDowntime.map(safeText)),
     ...section(words.notSelected, rows(blocking.filter((name) => !needsName(name)))),
     ...section(words.notNamed, rows(blocking.filter(needsName), restartOption)),
     ...effects(blocking),
@@ -136,7 +138,9 @@ function objectLines(
     distinct(all.map(({ name }) => safeText(name)));
   const blocking = stages.flatMap((stage) => selectBlocking(record, stage, dependants));
   const kept = dependants.filter(({ name }) => !ignored.includes(name));
-  const tokens = kept.filter(({ kind, isUsedOutside }) => kind === "token-secret" && !isUsedOutside);
+  const tokens = dependants.filter(
+    ({ kind, name, isUsedOutside }) => kind === "token-secret" && (!isUsedOutside || ignored.includes(name)),
+  );
   const removesTrust = stages.includes("distrust");
   return [
     ...section(
@@ -218,7 +222,7 @@ export function statusLines(status: RotationStatus, lang: Language): readonly st
 
 /** Returns the next step of an open rotation. The last line ends with the command. */
 export function nextLines(status: RotationStatus, tool: Tool, lang: Language): readonly string[] {
-  const { next, restartEffects } = rotationMessages(lang);
+  const { next, restartEffects, restartedTwice } = rotationMessages(lang);
   const command = safeText(nextRotationCommand(status, tool));
   if (status.isRollingBack)
     return [
@@ -235,9 +239,14 @@ export function nextLines(status: RotationStatus, tool: Tool, lang: Language): r
   const effects = listRestartEffects(listNextBlockers(status)).map((effect) => restartEffects[effect]);
   const isUrgent = status.dependants.some(({ isDisconnected }) => isDisconnected);
   if (!status.isPaused) return [...effects, (isUrgent ? next.restartNow : next.resume)(command)];
+  const restartsTwice =
+    status.next === "distrust" &&
+    listNextBlockers(status).some(({ kind, why }) => kind === "workload" && why === "trusts-only-old-ca");
   const hasCa = status.record.keys.some(({ name }) => name === "ca");
   return [
     ...(hasCa ? [next.distribute] : []),
+    ...(status.finishNeedsOutage ? [next.outage] : []),
+    ...(restartsTwice ? [restartedTwice] : []),
     ...effects,
     (isUrgent ? next.restartNow : next.finish)(command),
   ];
@@ -258,6 +267,7 @@ export function closingLines(record: RotationRecord, lang: Language): readonly s
     ...joinLines(record, lang),
     "",
     ...(record.keys.some(({ name }) => name === "ca") ? [words.next.distribute] : []),
+    ...(record.keys.some(({ name }) => name === "sa") ? [words.next.copyTokens] : []),
   ];
 }
 

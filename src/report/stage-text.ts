@@ -320,6 +320,7 @@ function workloadLine(stale: StaleWorkload, { lang, at }: StageTextOptions): str
     ...(reasons.length > 0 ? reasons : [words.named]),
     ...(failsAt === null ? [] : [words.failsAt(failsAt, at)]),
     ...(risk === null ? [] : [words.risks[risk]]),
+    ...(workload.hasDowntime ? [words.hasDowntime] : []),
     ...(owner && risk === null ? [words.replacedBy(`${owner.kind}/${owner.name}`)] : []),
   ];
   return `${formatWorkload(workload)}${check.colon}${details.join(plan.joiner)}`;

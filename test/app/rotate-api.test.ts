@@ -216,6 +216,14 @@ describe("the API during a rotation of ca and sa", { ...needs("api-server"), tim
     expect(await readTimeline()).toBe("");
   });
 
+  it("previews the downtime of a paused Deployment with one replica", async () => {
+    const path = "/apis/apps/v1/namespaces/shop/deployments/reader";
+    await kube.patch(path, { spec: { paused: true } });
+    const { withDowntime } = await survey("before");
+    await kube.patch(path, { spec: { paused: false } });
+    expect(withDowntime).toEqual(["deployment/shop/reader"]);
+  });
+
   it("reports an unreachable API as a blind spot", async () => {
     const refuse = (): Promise<never> => Promise.reject(new AppError("kubeconfig-missing", { tried: [] }));
     const { blindSpots } = await survey("before", refuse);

@@ -86,7 +86,11 @@ function fakeStart(runStage: () => void = () => {}) {
   const firstStage = vi.fn<() => void>(runStage);
   vi.spyOn(rotate, "startRotation").mockImplementation(async (_, { revokesNow }, options) => {
     const started = revokesNow ? ({ ...record, revokesNow } as const) : record;
-    const workloads = { restarted: ["deployment/kube-system/coredns"], notSelected: ["deployment/shop/web"] };
+    const workloads = {
+      restarted: ["deployment/kube-system/coredns"],
+      withDowntime: [],
+      notSelected: ["deployment/shop/web"],
+    };
     await options.approve({
       record: started,
       stages: ["trust"],
@@ -211,6 +215,7 @@ describe("rotate status and finish", () => {
         dependants: [{ kind: "workload", name: "deployment/shop/web", key: "ca", why: "trusts-only-old-ca" }],
         blindSpots: [],
         restarted: [],
+        withDowntime: [],
         notSelected: [],
       });
       const { out } = await cli(["rotate", "status"]);
@@ -515,6 +520,7 @@ describe("resume during the rollback of a rotation", () => {
       dependants: [],
       blindSpots: [],
       restarted: [],
+      withDowntime: [],
       notSelected: [],
     });
     expect(lastLine((await cli(["rotate", "status"])).out)).toBe(

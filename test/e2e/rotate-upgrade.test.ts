@@ -13,7 +13,9 @@ describe(`a rotation that ${release} paused`, needs("cluster"), () => {
 
   async function pause(cluster: Cluster): Promise<string> {
     await cluster.mark();
-    return perennial(cluster, "rotate all --restart-workloads --yes", { program: buildRelease(release) });
+    return perennial(cluster, "rotate all --restart-workloads --accept-outage --yes", {
+      program: buildRelease(release),
+    });
   }
 
   it("is rolled back", async () => {

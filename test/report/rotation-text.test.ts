@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { parseWorkload } from "../../src/cli/copies-request.ts";
 import type { ErrorParams } from "../../src/core/model/errors.ts";
 import type { Dependant, RotationRecord, RotationStatus } from "../../src/core/model/key-rotation.ts";
-import { markDisconnected } from "../../src/core/plan/rotation/sequence.ts";
+import { losesQuorumInDistrust, markDisconnected } from "../../src/core/plan/rotation/sequence.ts";
 import { listPodDependants } from "../../src/core/policy/key-rotation/api-workloads.ts";
 import { rotationAdvisers, nextRotationCommand } from "../../src/report/advice/rotation.ts";
 import {
@@ -11,6 +11,7 @@ import {
   eventLine,
   nextLines,
   previewLines,
+  rotationMessages,
   statusLines,
 } from "../../src/report/rotation-text.ts";
 import { toolCommand } from "../../src/report/tool-command.ts";
@@ -30,7 +31,14 @@ const dependants = listPodDependants(
 );
 const options = "--restart-workloads --restart pod/a/bare --restart deployment/a/cache";
 const status: RotationStatus = { record, next: "distrust", isPaused: true, dependants, blindSpots: [] };
-const preview = { record, stages: ["distrust"], restarted: [], notSelected: [], isOutage: false } as const;
+const preview = {
+  record,
+  stages: ["distrust"],
+  restarted: [],
+  withDowntime: [],
+  notSelected: [],
+  isOutage: false,
+} as const;
 
 function advise(refusal: ErrorParams["rotation-refused"]): readonly string[] {
   return rotationAdvisers["rotation-refused"](refusal, tool).map(({ code, command }) => command ?? code);
@@ -112,6 +120,23 @@ describe("with a cross-signed chain and a token that is used outside the cluster
       command,
     ]);
   });
+});
+
+it.each(["en", "zh"] as const)("the preview names the workloads with downtime, in %s", (lang) => {
+  const lines = previewLines({ ...preview, withDowntime: ["deployment/a/web"] }, lang);
+  expect(lines[lines.indexOf(rotationMessages(lang).withDowntime) + 1]).toBe("  deployment/a/web");
+});
+
+it.each([
+  ["etcd-ca", 1, true],
+  ["etcd-ca", 2, true],
+  ["etcd-ca", 3, false],
+  ["ca", 1, false],
+] as const)("rotate finish of %s with %i etcd members accepts an outage: %s", (name, members, expected) => {
+  const finishNeedsOutage = losesQuorumInDistrust({ keys: [{ ...ca, name }] }, [{ name: "etcd", members }]);
+  expect(nextRotationCommand({ ...status, finishNeedsOutage }, tool).includes("--accept-outage")).toBe(
+    expected,
+  );
 });
 
 describe("disconnected workloads", () => {

@@ -189,6 +189,8 @@ export interface RotationStatus {
   readonly isPaused: boolean;
   /** Set if the operator has started a rollback, which `resume` continues. */
   readonly isRollingBack?: true;
+  /** True if `rotate finish` interrupts the API, because etcd has fewer than three members. */
+  readonly finishNeedsOutage?: boolean;
   /** The options of the previous stages, some of which the next command repeats. */
   readonly approved?: Partial<StageOptions> | undefined;
   readonly dependants: readonly Dependant[];

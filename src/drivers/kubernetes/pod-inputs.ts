@@ -1,8 +1,10 @@
 // Determines which Secrets and ConfigMaps each pod loads, and when the pod loaded the cluster's CA certificate.
 import type { PublishedCa } from "../../core/model/ca-copies.ts";
+import type { Controller } from "../../core/model/cluster/controller.ts";
 import type { Pod } from "../../core/model/cluster/pod.ts";
-import { formatWorkload } from "../../core/model/cluster/workload.ts";
+import { type ControllerKind, controllerKinds, formatWorkload } from "../../core/model/cluster/workload.ts";
 import { isObject, type Json } from "../../core/model/untrusted-json.ts";
+import { hasDowntime } from "../../core/policy/restart/restart-gap.ts";
 import { type KubeRequestOptions, type KubeClient, refusalStatus } from "./client/client.ts";
 import { listPods, rootCa } from "./resources/pods.ts";
 import { parseController } from "./resources/workloads.ts";
@@ -36,31 +38,37 @@ export async function listPodInputs(
   };
 }
 
-/** Sets `isOnDelete`, which only the workload's own object shows. A user who may not list these objects still gets the pods. */
+/** Adds the risks that only the workload's own object shows. A user who may not list these objects still gets the pods. */
 async function withUpdateStrategies(
   client: KubeClient,
   pods: readonly Pod[],
   requestOptions: KubeRequestOptions,
 ): Promise<readonly Pod[]> {
-  const listOnDelete = async (kind: "daemonset" | "statefulset"): Promise<readonly string[]> => {
+  const list = async (kind: ControllerKind): Promise<readonly Controller[]> => {
     if (!pods.some(({ workload }) => workload.kind === kind)) return [];
     try {
       const { items } = await client.list(`/apis/apps/v1/${kind}s`, requestOptions);
-      return items
-        .map((item) => parseController(kind, item).workload)
-        .filter(({ isOnDelete }) => isOnDelete)
-        .map(formatWorkload);
+      return items.map((item) => parseController(kind, item));
     } catch (error) {
       if (refusalStatus(error) === 403) return [];
       throw error;
     }
   };
-  const names = new Set((await Promise.all([listOnDelete("daemonset"), listOnDelete("statefulset")])).flat());
-  return pods.map((pod) =>
-    names.has(formatWorkload(pod.workload))
-      ? { ...pod, workload: { ...pod.workload, isOnDelete: true } }
-      : pod,
+  const controllers = new Map(
+    (await Promise.all(controllerKinds.map(list))).flat().map((one) => [formatWorkload(one.workload), one]),
   );
+  return pods.map((pod): Pod => {
+    const controller = controllers.get(formatWorkload(pod.workload));
+    if (controller === undefined) return pod;
+    return {
+      ...pod,
+      workload: {
+        ...pod.workload,
+        ...(controller.workload.isOnDelete && { isOnDelete: true }),
+        ...(hasDowntime(controller) && { hasDowntime: true }),
+      },
+    };
+  });
 }
 
 function parsePublished(configMap: Json): PublishedCa {

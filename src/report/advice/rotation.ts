@@ -29,6 +29,7 @@ export function nextRotationCommand(status: RotationStatus, tool: Tool): string 
   // The restarted pods trust the old CA too, until they restart again. An excluded Secret must stay excluded.
   const { restartsWorkloads, namedWorkloads = [], ignored = [] } = status.approved ?? {};
   const repeated = [
+    ...(status.finishNeedsOutage ? [flags.acceptOutage] : []),
     ...(restartsWorkloads ? [flags.restartWorkloads] : []),
     ...namedWorkloads.map((name) => restartOption(formatCopyName(name))),
     ...dependants.flatMap(({ kind, name }) =>

@@ -9,6 +9,7 @@ import {
   listNewKeyDependants,
   listPodDependants,
   previewRestarts,
+  type RestartPreview,
   type Withdrawal,
 } from "../../../core/policy/key-rotation/api-workloads.ts";
 import type { KeyPolicy, PodSurvey } from "../../../core/policy/key-rotation/pod-credentials.ts";
@@ -18,16 +19,12 @@ import { readCopies, readPodSurvey, readPods } from "../../../engine/steps/rotat
 import { openClusterApis } from "../../session/cluster-apis.ts";
 import { refuse, type Snapshot } from "./snapshot.ts";
 
-export interface ApiSurvey {
+export interface ApiSurvey extends RestartPreview {
   /** Includes the ignored ones. */
   readonly dependants: readonly Dependant[];
   readonly blindSpots: readonly BlindSpot[];
   /** The names of the Node objects. */
   readonly nodes: readonly string[];
-  /** The workloads that the remaining stages restart. */
-  readonly restarted: readonly string[];
-  /** The workloads that need a restart but are not selected. */
-  readonly notSelected: readonly string[];
 }
 
 /** Returns a function that connects to the API, or null if no node has a kubeconfig of an administrator. */

@@ -82,11 +82,12 @@ function buildPreview(
   { record, options }: Rotation,
   status: RotationSurvey,
 ): RotationPreview {
-  const { restarted, notSelected, dependants, notices } = status;
+  const { restarted, withDowntime, notSelected, dependants, notices } = status;
   return {
     record,
     stages: listStages(record, status.next, options.finishes),
     restarted,
+    withDowntime,
     notSelected,
     dependants: [...dependants, ...status.later],
     notices,

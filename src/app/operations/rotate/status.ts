@@ -11,9 +11,14 @@ import { listRotationNotices } from "../../../core/plan/rotation/notices.ts";
 import { listVerifierDependants } from "../../../core/plan/rotation/outside-tokens.ts";
 import { findNextStage, listOldLeaves } from "../../../core/plan/rotation/progress.ts";
 import { findRotationRecord } from "../../../core/plan/rotation/record.ts";
-import { markDisconnected, needsFinish } from "../../../core/plan/rotation/sequence.ts";
+import {
+  losesQuorumInDistrust,
+  markDisconnected,
+  needsFinish,
+} from "../../../core/plan/rotation/sequence.ts";
+import type { RestartPreview } from "../../../core/policy/key-rotation/api-workloads.ts";
 import type { Session } from "../../session/session.ts";
-import { surveyApi, type ApiSurvey, findApi } from "./api.ts";
+import { surveyApi, findApi } from "./api.ts";
 import { readKeyPolicy } from "./rotated-keys.ts";
 import { readRotationProgress } from "./rotation-runs.ts";
 import { type Snapshot, withSnapshot } from "./snapshot.ts";
@@ -34,7 +39,7 @@ export function readRotationStatus(session: Session): Promise<RotationStatus | n
 }
 
 export type RotationSurvey = RotationStatus &
-  Pick<ApiSurvey, "restarted" | "notSelected"> & {
+  RestartPreview & {
     /** The dependants in the API that matter only after a lagging node has caught up. */
     readonly later: readonly Dependant[];
   };
@@ -53,6 +58,14 @@ export async function surveyRotation(
     record,
     next,
     isPaused: needsFinish(record, next),
+    // An unread node may run another member.
+    finishNeedsOutage:
+      next === "distrust" &&
+      snapshot.places.unread.length === 0 &&
+      losesQuorumInDistrust(
+        record,
+        snapshot.facts.inventory.nodes.flatMap(({ consumers }) => consumers),
+      ),
     approved: policy,
     later: isCatchingUp ? dependants : [],
     notices: listRotationNotices(snapshot.facts, record),

@@ -21,6 +21,8 @@ export interface Workload extends WorkloadName {
   readonly usesHostNetwork?: true | undefined;
   /** Set if the update strategy is `OnDelete`. */
   readonly isOnDelete?: true | undefined;
+  /** Set if a restart can stop all pods before a new one is Ready. */
+  readonly hasDowntime?: true | undefined;
   /** Set if the pods mount volumes for other pods. A restart can break those mounts. */
   readonly isStoragePlugin?: true | undefined;
   /** The controller of a workload of kind `pod`, such as an operator's custom resource or a Job. */

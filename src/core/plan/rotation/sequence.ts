@@ -8,6 +8,7 @@ import {
   rotationStages,
 } from "../../model/key-rotation.ts";
 import type { Reason } from "../../model/reason.ts";
+import { quorumSize } from "../../policy/quorum.ts";
 
 /** Checks whether only `rotate finish` may start a stage. With `--revoke-now`, the old CA is distrusted before the pause. */
 export function needsFinish(
@@ -96,15 +97,21 @@ export function listBlockingBlindSpots(
   );
 }
 
+type Consumers = readonly { readonly name: string; readonly members?: number }[];
+
 /**
  * Returns the number of etcd members if some of them are on unknown nodes, or else null.
  * @param absent the number of nodes that are unreachable or ignored, each of which may run a member
  */
-export function findUncoveredMembers(
-  consumers: readonly { readonly name: string; readonly members?: number }[],
-  absent: number,
-): number | null {
+export function findUncoveredMembers(consumers: Consumers, absent: number): number | null {
   const etcds = consumers.filter(({ name }) => name === "etcd");
   const members = Math.max(0, ...etcds.map((one) => one.members ?? 0));
   return members > etcds.length + absent ? members : null;
+}
+
+/** Checks whether `distrust` restarts an etcd that has no quorum without the restarted member. */
+export function losesQuorumInDistrust({ keys }: Pick<RotationRecord, "keys">, consumers: Consumers): boolean {
+  const members =
+    findUncoveredMembers(consumers, 0) ?? consumers.filter(({ name }) => name === "etcd").length;
+  return keys.some(({ name }) => name === "etcd-ca") && members === quorumSize(members);
 }

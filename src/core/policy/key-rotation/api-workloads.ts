@@ -144,12 +144,17 @@ export function listNewKeyDependants(
   );
 }
 
-/** Returns the workloads that the remaining stages restart, and those that need a restart but are not selected. */
-export function previewRestarts(
-  survey: PodSurvey,
-  policy: KeyPolicy,
-): { readonly restarted: string[]; readonly notSelected: string[] } {
-  const [restarted, notSelected]: [string[], string[]] = [[], []];
+/** The names of the workloads that the remaining stages affect. */
+export interface RestartPreview {
+  readonly restarted: readonly string[];
+  /** Those of `restarted` that can be unavailable during their restart. */
+  readonly withDowntime: readonly string[];
+  /** The workloads that need a restart but are not selected. */
+  readonly notSelected: readonly string[];
+}
+
+export function previewRestarts(survey: PodSurvey, policy: KeyPolicy): RestartPreview {
+  const [restarted, notSelected]: [Workload[], Workload[]] = [[], []];
   const willChange = ({ kind, key, isStale, needsOld }: Held): boolean =>
     isStale ||
     needsOld ||
@@ -158,10 +163,15 @@ export function previewRestarts(
     if (
       held.some((one) => willChange(one) && !isRestartUseless(one) && isSelected(workload, one.kind, policy))
     )
-      restarted.push(formatWorkload(workload));
-    else if (held.some(({ needsOld }) => needsOld)) notSelected.push(formatWorkload(workload));
+      restarted.push(workload);
+    else if (held.some(({ needsOld }) => needsOld)) notSelected.push(workload);
   }
-  return { restarted: restarted.toSorted(), notSelected: notSelected.toSorted() };
+  const names = (all: readonly Workload[]): readonly string[] => all.map(formatWorkload).toSorted();
+  return {
+    restarted: names(restarted),
+    withDowntime: names(restarted.filter(({ hasDowntime }) => hasDowntime)),
+    notSelected: names(notSelected),
+  };
 }
 
 /** Checks whether the approved stages end the trust in the old keys. Until then, nothing may invalidate an old credential. */

@@ -13,6 +13,13 @@ export function hasRestartGap(controller: Controller): boolean {
   return ready > 0 && countStopped(controller) >= ready;
 }
 
+/** Checks whether a workload's settings let a restart stop all replicas. A DaemonSet has none, because each pod serves its node. */
+export function hasDowntime(controller: Controller): boolean {
+  return (
+    controller.workload.kind !== "daemonset" && countStopped(controller) >= Math.max(controller.replicas, 1)
+  );
+}
+
 /** Returns the largest number of pods that are unavailable during a rollout. */
 export function countStopped(controller: Controller): number {
   const { workload, isRecreated, isPaused, allowsSurge, excludesOwnPods } = controller;

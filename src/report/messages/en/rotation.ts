@@ -16,11 +16,15 @@ export const rotationEn = {
     trust: "Trust the new keys in addition to the old ones",
     signer: "Sign with the new keys",
     clients: "Replace the client certificates",
-    servers: "Replace the serving certificates",
+    servers: "Replace the serving certificates that the old CAs signed",
     distrust: "Stop trusting the old keys",
     close: "Remove the old private keys and the rotation's files",
   },
   pausesAfter: "The rotation then pauses until you run rotate finish.",
+  componentRestarts:
+    "The components that load these keys restart, one control-plane node at a time. A kubelet restart keeps the node's pods running, but can briefly mark them unready.",
+  withDowntime:
+    "These can be unavailable until a new pod is Ready. To avoid that, first add a replica, resume a paused rollout or change the update strategy:",
   restarted: "Workloads to restart:",
   notSelected:
     "Workloads that need a restart but are not selected (use --restart-workloads or --restart NAME):",
@@ -104,6 +108,8 @@ export const rotationEn = {
   next: {
     distribute:
       "Replace the kubeconfigs outside the nodes. rotate status --kubeconfig-out FILE saves a new admin kubeconfig.",
+    outage: "etcd has fewer than three members, so the API is unavailable while rotate finish restarts it.",
+    copyTokens: "Replace the service account tokens that are used outside the cluster.",
     finish: (command: string) => `When all clients have new credentials, finish the rotation: ${command}`,
     restartNow: (command: string) => `Some workloads cannot reach the API. Restart them now: ${command}`,
     resume: (command: string) => `To continue the rotation: ${command}`,

@@ -84,6 +84,7 @@ export const stages = {
       "Workloads that are not restarted, because their namespace does not have the new CA certificate yet:",
   } satisfies Record<StaleWorkload["verdict"], string>,
   loads: (objects: string) => `loads ${objects}`,
+  hasDowntime: "it can be unavailable until a new pod is Ready",
   risks: restartRisks,
   replacedBy: (owner: string) => `${owner} replaces it after an eviction`,
   holdsOldCa: "holds the old CA certificate",

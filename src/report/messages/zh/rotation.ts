@@ -17,11 +17,15 @@ export const rotationZh: typeof rotationEn = {
     trust: "同时信任新旧密钥",
     signer: "改用新密钥签名",
     clients: "替换客户端证书",
-    servers: "替换服务端证书",
+    servers: "替换旧 CA 签发的服务端证书",
     distrust: "不再信任旧密钥",
     close: "删除旧私钥和轮换所用的文件",
   },
   pausesAfter: "之后轮换将暂停，直到执行 rotate finish。",
+  componentRestarts:
+    "加载这些密钥的组件会重启，每次一个控制平面节点。重启 kubelet 不会停止节点上的 Pod，但可能使其短暂显示为未就绪。",
+  withDowntime:
+    "以下工作负载在新 Pod 就绪之前可能不可用。如需避免，请先增加副本、恢复已暂停的滚动更新或修改更新策略：",
   restarted: "将重启的工作负载：",
   notSelected: "需要重启但未被选中的工作负载（请使用 --restart-workloads 或 --restart NAME）：",
   notNamed: "需要重启但 --restart-workloads 会跳过的工作负载（请添加以下选项）：",
@@ -96,6 +100,8 @@ export const rotationZh: typeof rotationEn = {
   next: {
     distribute:
       "请替换节点之外的 kubeconfig。rotate status --kubeconfig-out FILE 可保存新的管理员 kubeconfig。",
+    outage: "etcd 成员少于三个，因此 rotate finish 重启 etcd 期间 API 不可用。",
+    copyTokens: "请替换在集群之外使用的服务账号令牌。",
     finish: (command) => `所有客户端都换用新凭据后，完成轮换：${command}`,
     restartNow: (command) => `部分工作负载无法访问 API，请立即重启：${command}`,
     resume: (command) => `继续轮换：${command}`,

@@ -58,6 +58,7 @@ export const stages: typeof english = {
     "not-published": "所在命名空间还没有新 CA 证书、因而不会重启的工作负载：",
   },
   loads: (objects) => `加载 ${objects}`,
+  hasDowntime: "在新 Pod 就绪之前可能不可用",
   risks: restartRisks,
   replacedBy: (owner) => `驱逐后由 ${owner} 重建`,
   holdsOldCa: "持有旧 CA 证书",

@@ -9,6 +9,7 @@ import {
   type RestartRequirements,
   type WorkloadState,
 } from "../../../../src/core/policy/restart/choose-restart.ts";
+import { hasDowntime } from "../../../../src/core/policy/restart/restart-gap.ts";
 import { orderRestarts } from "../../../../src/core/policy/restart/restart-order.ts";
 import { parsePod } from "../../../../src/drivers/kubernetes/resources/pods.ts";
 import { parseController } from "../../../../src/drivers/kubernetes/resources/workloads.ts";
@@ -139,4 +140,17 @@ it("restarts controllers first, and the pods of a namespace owner by owner", () 
   expect(
     batches.map((batch) => batch.map(({ items }) => items.map(({ workload }) => workload.name).join())),
   ).toEqual([["operator"], ["x1,x2", "z1"], ["y1"]]);
+});
+
+it.each([
+  ["deployment", { replicas: 1 }, false],
+  ["deployment", { replicas: 1, paused: true }, true],
+  ["deployment", { paused: true }, false],
+  ["deployment", { strategy: { type: "Recreate" } }, true],
+  ["deployment", { strategy: { rollingUpdate: { maxUnavailable: "100%" } } }, true],
+  ["statefulset", { replicas: 1 }, true],
+  ["statefulset", {}, false],
+  ["daemonset", { replicas: 1 }, false],
+] as const)("the restart of a %s with %j has downtime: %s", (kind, spec, expected) => {
+  expect(hasDowntime(of(kind, spec).controller)).toBe(expected);
 });
