@@ -164,12 +164,18 @@ function objectLines(
   ];
 }
 
+/** Returns the progress line that announces a stage. */
+export function stageLine(stage: RotationStage, lang: Language): string {
+  const { events, stages } = rotationMessages(lang);
+  return `[rotate] ${events.started(formatPosition(stage), stage, stages[stage])}`;
+}
+
 /** Returns the progress line for an event, or null if the run has already printed its own. */
 export function eventLine(event: RotationEvent, lang: Language): string | null {
-  const { events, stages } = rotationMessages(lang);
+  const { events } = rotationMessages(lang);
   switch (event.type) {
     case "stage-started":
-      return `[rotate] ${events.started(formatPosition(event.stage), event.stage, stages[event.stage])}`;
+      return stageLine(event.stage, lang);
     case "stage-ended":
       return null;
     case "stage-rolled-back":

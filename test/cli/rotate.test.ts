@@ -376,7 +376,8 @@ describe("resume during a rotation", () => {
         { stage: "signer", options: approved },
       ]);
       if (isInRun) history.resumeNewest();
-      await cli(["resume", "--ignore", "node/w2", "--restart", "pod/shop/job"]);
+      const { out } = await cli(["resume", "--ignore", "node/w2", "--restart", "pod/shop/job"]);
+      expect(out.includes("2/6, signer")).toBe(isInRun);
       expect(history.forward.mock.calls[0]?.[1]).toMatchObject({
         ...approved,
         ignored: ["node/w1", "node/w2"],

@@ -96,7 +96,7 @@ it.each(["outage", "rolling"] as const)("accounts for every staged file and time
     );
     expect(text).toContain(`[stage] ${en.runs.events.phases.stage(replaced, 0)}`);
     expect(text).toMatch(/^\[verify\] .*\d s\)?$/m);
-    expect(text).toMatch(/\[renew\] finished in [\d.]+ s\n$/);
+    expect(text).toMatch(/\[renew\] run finished in [\d.]+ s\n$/);
     expect(text).not.toMatch(/\[(?:swap|prove|gate)\]/);
   }
 });

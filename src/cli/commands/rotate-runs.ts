@@ -2,6 +2,7 @@
 import { continueRotation, rollBackRotation } from "../../app/operations/rotate/rotate.ts";
 import {
   hasOpenRotation,
+  findOwnStage,
   readProgressOfRun,
   readRollbackSelection,
 } from "../../app/operations/rotate/rotation-runs.ts";
@@ -12,7 +13,7 @@ import { rotateKeysCommand } from "../../report/advice/rotation.ts";
 import { renderError } from "../../report/error-text.ts";
 import { safeText } from "../../report/escape.ts";
 import { outlookMessages, wordForExpired } from "../../report/messages/outlook.ts";
-import { rotationMessages, rollbackRestartLines } from "../../report/rotation-text.ts";
+import { rotationMessages, stageLine, rollbackRestartLines } from "../../report/rotation-text.ts";
 import { commandLine } from "../command-line.ts";
 import { confirm } from "../confirm.ts";
 import { nodeArguments } from "../options.ts";
@@ -43,6 +44,8 @@ export const rotationCommands: OperationCommands = {
     const repeated = { ...options, restartWorkloads: approved.restartsWorkloads };
     if (!isRollingBack) {
       const context = { ...call, retry: buildRetry(["resume"], repeated) };
+      const stage = stored.isRun ? findOwnStage(stored.plan) : null;
+      if (stage !== null) print(call, [stageLine(stage, io.lang)]);
       return runStages(
         context,
         (own) => continueRotation(session, { ...own, ...approved, ...first, approvedFor: mark.id }),

@@ -64,7 +64,7 @@ export const runs = {
       `${counted(objects, "object")} updated, ${counted(workloads, "workload")} restarted`,
     waiting: (names: string) => (names === "" ? "still running" : `still waiting for ${names}`),
     took: (seconds: string) => `took ${seconds} s`,
-    finished: (seconds: string) => `finished in ${seconds} s`,
+    finished: (seconds: string) => `run finished in ${seconds} s`,
   },
   events: {
     started: (run: string) => `run ${run} started`,

@@ -55,7 +55,7 @@ export const runs: typeof english = {
     api: (objects, workloads) => `已更新 ${objects} 个对象，重启 ${workloads} 个工作负载`,
     waiting: (names) => (names === "" ? "仍在执行" : `仍在等待 ${names}`),
     took: (seconds) => `用时 ${seconds} 秒`,
-    finished: (seconds) => `已完成，共用时 ${seconds} 秒`,
+    finished: (seconds) => `本次运行已完成，共用时 ${seconds} 秒`,
   },
   events: {
     started: (run) => `运行 ${run} 开始`,
