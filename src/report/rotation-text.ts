@@ -242,12 +242,13 @@ export function nextLines(status: RotationStatus, tool: Tool, lang: Language): r
       ),
       next.rollBack(command),
     ];
-  const effects = listRestartEffects(listNextBlockers(status)).map((effect) => restartEffects[effect]);
+  const blockers = listNextBlockers(status);
+  const effects = listRestartEffects(blockers).map((effect) => restartEffects[effect]);
   const isUrgent = status.dependants.some(({ isDisconnected }) => isDisconnected);
   if (!status.isPaused) return [...effects, (isUrgent ? next.restartNow : next.resume)(command)];
   const restartsTwice =
     status.next === "distrust" &&
-    listNextBlockers(status).some(({ kind, why }) => kind === "workload" && why === "trusts-only-old-ca");
+    blockers.some(({ kind, why }) => kind === "workload" && why === "trusts-only-old-ca");
   const hasCa = status.record.keys.some(({ name }) => name === "ca");
   return [
     ...(hasCa ? [next.distribute] : []),

@@ -28,6 +28,18 @@ it("reports the expiry date of a workload's certificate, and does not claim that
   );
 });
 
+it("warns about the downtime of a workload", () => {
+  const workload = {
+    namespace: "a",
+    kind: "deployment",
+    name: "web",
+    hasEmptyDir: false,
+    hasDowntime: true,
+  } as const;
+  const stale = { workload, loads: [], holdsOldCa: true, hasOldLoopback: false, failsAt: null };
+  expect(linesOf({ workloads: [{ ...stale, verdict: "not-selected" }] })[1]).toContain(en.stages.hasDowntime);
+});
+
 it("gives the commands that recreate and update an immutable object", () => {
   const object = { group: "", version: "v1", resource: "secrets", namespace: "a", name: "b" };
   const copy = { object, uid: "", sources: ["ca"], notAfter, hasKey: false, owner: null };

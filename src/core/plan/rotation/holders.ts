@@ -34,13 +34,14 @@ export interface KeyPlace extends KeyFile {
 
 /** Returns which of the two keys each bundle of a file holds. Every stage's draft needs that for every file, so it is cached. */
 function createBundleReader(listBundles: (bytes: Uint8Array) => readonly Uint8Array[]) {
-  return memoize(({ bytes }: RotationFile) =>
-    memoize((key: RotatedKey) =>
-      listBundles(bytes)
+  return memoize(({ bytes }: RotationFile) => {
+    const bundles = listBundles(bytes);
+    return memoize((key: RotatedKey) =>
+      bundles
         .map((pem) => ({ hasOld: holdsKey(pem, key, "old"), hasNew: holdsKey(pem, key, "new") }))
         .filter(({ hasOld, hasNew }) => hasOld || hasNew),
-    ),
-  );
+    );
+  });
 }
 
 const bundleReaders = {

@@ -4,6 +4,7 @@
 // also protects the next phase and the next run. The recovery from an outage is not paced.
 import type { NodeName } from "../../../core/model/address.ts";
 import { distinct } from "../../../core/model/distinct.ts";
+import { memoize } from "../../../core/model/memoize.ts";
 import type { JournalEntry } from "../../../core/model/run.ts";
 import { isExpired } from "../../../core/model/validity.ts";
 import { listNodeSteps } from "../../../core/plan/steps.ts";
@@ -19,9 +20,6 @@ interface Pacing extends PodWatch {
   /** The nodes whose kubelet restart is paced, by the ID of that step. */
   readonly kubelets: ReadonlyMap<string, NodeName>;
 }
-
-/** Caches the pacing, because deriving it reads the whole plan. */
-const pacings = new WeakMap<RunContext, Promise<Pacing | null>>();
 
 /**
  * Calls `action` with consecutive subsets of `nodes`, and waits for the pods of the kubelets that each call has restarted.
@@ -54,11 +52,7 @@ export async function inKubeletBatches(
 }
 
 /** Waits once for the pods of an interrupted attempt. Returns null if no restart is paced. */
-export function preparePacing(context: RunContext): Promise<Pacing | null> {
-  const pacing = pacings.get(context) ?? startPacing(context);
-  pacings.set(context, pacing);
-  return pacing;
-}
+export const preparePacing = memoize(startPacing);
 
 async function startPacing(context: RunContext): Promise<Pacing | null> {
   const { plan, ports } = context;
