@@ -289,7 +289,7 @@ export async function bundle(dist) {
     }),
     await make("yaml", { stdin: yaml }),
     await make("profile-files", {
-      entryPoints: [join(root, "src/app/session/profile-files.ts")],
+      entryPoints: [join(root, "src/app/target/profile-files.ts")],
       plugins: [yamlBesideUs],
     }),
     await make("cluster-file", {

@@ -113,7 +113,7 @@ export const faults = {
   },
   "rotation-ignores-listeners": {
     harm: "A rotation continues although a server rejects the new CA",
-    file: "src/app/verify/key-listeners.ts",
+    file: "src/app/snapshot/probes/key-listeners.ts",
     correct: "if (failing.length > 0) throw",
     faulty: "if (failing.length > probes.length) throw",
     test: "test/app/rotation-gate.test.ts",

@@ -158,7 +158,7 @@ async function makeOthers() {
   await (
     await part("configuration")
   ).makeConfiguration(release, {
-    cluster: (await released("app/session/cluster-files.ts")).parseCluster,
+    cluster: (await released("app/target/cluster-files.ts")).parseCluster,
     web: (await released("daemon/http/web-config.ts")).parseWebConfig,
     notify: (await released("daemon/notify/config.ts")).parseNotifyConfig,
   });

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { transformSync } from "esbuild";
 
 // Node.js 20 cannot import TypeScript.
-const source = readFileSync(new URL("../src/drivers/archive/tar.ts", import.meta.url), "utf8");
+const source = readFileSync(new URL("../src/core/codec/tar.ts", import.meta.url), "utf8");
 const { code } = transformSync(source, { loader: "ts" });
 const { tarEnd, tarHeader, tarPadding } = await import(`data:text/javascript,${encodeURIComponent(code)}`);
 

@@ -138,7 +138,7 @@ describe("the layering of imports", () => {
       (file) =>
         !tables.test(file) && importsOf(file).some((name) => tables.test(resolve(dirname(file), name))),
     );
-    expect(importers.map((file) => relative(src, file))).toEqual(["app/session/profile-registry.ts"]);
+    expect(importers.map((file) => relative(src, file))).toEqual(["app/target/profile-registry.ts"]);
   });
 
   it("decodes refusals only where a stored plan or the output of a child process is read", () => {

@@ -19,7 +19,7 @@ import { parsePem } from "../src/core/pki/pem.ts";
 import { derivePublicKey } from "../src/core/pki/derive-public-key.ts";
 import { parsePlan } from "../src/core/plan/parse-plan.ts";
 import { parseCollectedText } from "../src/core/policy/collected-text.ts";
-import { parseCluster } from "../src/app/session/cluster-files.ts";
+import { parseCluster } from "../src/app/target/cluster-files.ts";
 import { boltHeadBytes, readBoltHead } from "../src/drivers/shared/etcd/bolt-meta.ts";
 import { encodeFrame, readFrames } from "../src/drivers/shared/network/grpc-frames.ts";
 import { decodeMessage, encodeMessage } from "../src/drivers/shared/network/protobuf.ts";

@@ -1,8 +1,8 @@
 // Counts the API calls that the renewal of a hosted mesh makes for each changed object, and prints them as JSON.
-import { openApiPlace } from "../../src/app/session/api-place.ts";
-import { applyPlan } from "../../src/app/run/apply.ts";
-import { planFor } from "../../src/app/plan/plan.ts";
-import { openPlace } from "../../src/app/session/session.ts";
+import { openApiPlace } from "../../src/app/target/api-place.ts";
+import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { planFor } from "../../src/app/operations/renew/plan.ts";
+import { openPlace } from "../../src/app/target/target.ts";
 import { adminKubeconfig, copiedKubeconfig, hostedMesh, kubeCerts } from "../../test/support/hosted-mesh.ts";
 import { renewRequest } from "../../test/support/renew-request.ts";
 

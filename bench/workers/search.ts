@@ -5,7 +5,7 @@ import { randomBytes } from "node:crypto";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { inParallel } from "../../src/app/in-parallel.ts";
-import { systemTimer } from "../../src/app/session/live.ts";
+import { systemTimer } from "../../src/app/target/live.ts";
 import { parseCertificate } from "../../src/core/pki/certificate.ts";
 import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";

@@ -1,10 +1,10 @@
 // Adds the check inside the cluster to `check`, `verify` and the overview. Its code is loaded only if a kubeconfig selects the cluster.
-import { selectedKubeconfig, type Session } from "../app/session/session.ts";
+import { selectedKubeconfig, type Session } from "../app/target/target.ts";
 import type { CheckResult } from "../core/model/check.ts";
 import { withStepForNamedCluster } from "../core/policy/named-cluster.ts";
 import { parseScope, refuseScope, type ScopeOptions } from "./in-cluster-options.ts";
 import type { Io } from "./io.ts";
-import type { ClusterOutcomes } from "./sessions.ts";
+import type { ClusterOutcomes } from "./targets.ts";
 
 interface Request {
   readonly at: number;
@@ -19,7 +19,7 @@ export async function checkOnlyApi(
   { options, io, ...time }: Request,
 ): Promise<CheckResult> {
   const request = { ...time, ...parseScope(options, session, io), signal: io.signal };
-  return (await import("../app/in-cluster/check-in-cluster.ts")).checkWithoutNodes(session, request);
+  return (await import("../app/queries/check/check-in-cluster.ts")).checkWithoutNodes(session, request);
 }
 
 /**
@@ -33,7 +33,7 @@ export async function checkNodesAndApi(
 ): Promise<CheckResult> {
   if (session.otherCluster !== undefined) {
     const request = { at, withinMs, ...parseScope(options, session, io), signal: io.signal };
-    const { withOtherCluster } = await import("../app/in-cluster/check-in-cluster.ts");
+    const { withOtherCluster } = await import("../app/queries/check/check-in-cluster.ts");
     const { session: other, named } = session.otherCluster;
     return withOtherCluster(withStepForNamedCluster(await checkNodes(), named), other, request);
   }
@@ -42,7 +42,7 @@ export async function checkNodesAndApi(
     return checkNodes();
   }
   const request = { at, withinMs, ...parseScope(options, session, io), signal: io.signal };
-  const { checkWithKubeconfig, withInCluster } = await import("../app/in-cluster/check-in-cluster.ts");
+  const { checkWithKubeconfig, withInCluster } = await import("../app/queries/check/check-in-cluster.ts");
   return withInCluster(...(await Promise.all([checkNodes(), checkWithKubeconfig(session, request)])));
 }
 

@@ -1,6 +1,6 @@
 // Decides whether the arguments of `plan` and `renew` select a repair inside the cluster, or certificates on nodes.
 import { type SortedNames, sortNames } from "../app/operations/repair/repair-targets.ts";
-import type { Session } from "../app/session/session.ts";
+import type { Session } from "../app/target/target.ts";
 import { AppError } from "../core/model/errors.ts";
 import { formatRepairTarget, type RepairTarget } from "../core/model/in-cluster.ts";
 import { flags } from "../report/flags.ts";

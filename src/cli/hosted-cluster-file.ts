@@ -1,6 +1,6 @@
 // Expands the cluster file of a hosted control plane into the equivalent options, so that commands need only one code path.
 import { readFile } from "node:fs/promises";
-import { clusterFileArguments, readClusterFile } from "../app/session/cluster-files.ts";
+import { clusterFileArguments, readClusterFile } from "../app/target/cluster-files.ts";
 import type { Cluster } from "../core/model/cluster.ts";
 import { decodeTextFile } from "../core/policy/text-form.ts";
 

@@ -1,5 +1,5 @@
 // The options of `check` and `verify` that narrow the check inside the cluster.
-import type { Session } from "../app/session/session.ts";
+import type { Session } from "../app/target/target.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { InClusterScope } from "../core/model/in-cluster.ts";
 import { namespacePattern } from "../core/profile/config-values.ts";

@@ -1,5 +1,5 @@
 // Handles `--kubeconfig` and `--context`. Every command uses these options, rejects them, or warns that it does not use them.
-import type { Session } from "../app/session/session.ts";
+import type { Session } from "../app/target/target.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { NamedCluster } from "../core/model/named-cluster.ts";
 import { safeData, safeText } from "../report/escape.ts";
@@ -24,7 +24,7 @@ export async function compareWithFlags(
   if (kubeconfig === undefined && context === undefined) return null;
   if (session.kubeconfigOnly !== undefined) return null;
   if (session.sameCluster !== undefined) return session.sameCluster.named;
-  const { compareNamedCluster } = await import("../app/check/named-cluster.ts");
+  const { compareNamedCluster } = await import("../app/target/named-cluster.ts");
   return compareNamedCluster(session, { kubeconfig: kubeconfig ?? null, context: context ?? null }, io.now());
 }
 

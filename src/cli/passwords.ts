@@ -1,6 +1,6 @@
 // Prompts for the passwords of `--ask-pass` and `--ask-become-pass`, once for all nodes, before any connection. They stay in
 // memory and never appear in arguments, the environment or files.
-import type { Passwords } from "../app/session/session.ts";
+import type { Passwords } from "../app/target/target.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import type { Io } from "./io.ts";
 import type { NodeOptions } from "./options.ts";

@@ -1,7 +1,7 @@
 // Prints and saves plans, and runs the sequence of showing, confirming and applying one.
 import { applySinglePlan } from "../app/operations/single-plan.ts";
 import { encodePlan } from "../core/model/encode-records.ts";
-import type { Session } from "../app/session/session.ts";
+import type { Session } from "../app/target/target.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { Notice } from "../core/model/notice.ts";
 import type { Plan } from "../core/model/plan.ts";
@@ -28,7 +28,7 @@ import { runDirectories, type RunCommandOptions, reportRun, runWithProgress } fr
 import { withoutRun } from "../report/advice/stages.ts";
 import { reportStages } from "./stage-output.ts";
 import { writeOut } from "./write-out.ts";
-import type { KeyPregenerator } from "../app/plan/key-pregenerator.ts";
+import type { KeyPregenerator } from "../app/target/key-pregenerator.ts";
 import { programName } from "../report/program-name.ts";
 import type { NextStep } from "../core/model/next-step.ts";
 

@@ -1,8 +1,8 @@
 // Converts command-line options into the requests of the use cases: the node, the profile and the renewal.
 import { resolve } from "node:path";
-import type { CollectedNode } from "../app/session/collected-node.ts";
-import { type LiveChoice, runtimeNames } from "../app/session/place.ts";
-import type { ProfileChoice } from "../app/read/gather.ts";
+import type { CollectedNode } from "../app/target/collected-node.ts";
+import { type LiveChoice, runtimeNames } from "../app/target/place.ts";
+import type { ProfileChoice } from "../app/snapshot/gather.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { fileAddress, formatAddress, type StoredAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
@@ -26,7 +26,7 @@ export async function loadFactsNode(
     throw new AppError("usage", { reason: cliMessages(io.lang).usage.excludes("--file", "--facts") });
   if (root !== undefined && root !== "/")
     throw new AppError("usage", { reason: cliMessages(io.lang).usage.excludes("--facts", "--root") });
-  const { collectedNode, readFacts, unpackedFacts } = await import("../app/session/collected-node.ts");
+  const { collectedNode, readFacts, unpackedFacts } = await import("../app/target/collected-node.ts");
   const saved = path === "-" ? await io.readInput() : await readFacts(path);
   return collectedNode(await unpackedFacts(saved, path), path);
 }
@@ -106,7 +106,7 @@ export async function parseArchiveOptions({
   if (backupTo === undefined) throw new AppError("usage", { reason: "--backup-recipient needs --backup-to" });
   if (backupRecipient.length === 0)
     throw new AppError("usage", { reason: "--backup-to needs --backup-recipient" });
-  const { chooseArchive } = await import("../app/run/archive.ts");
+  const { chooseArchive } = await import("../app/target/archive.ts");
   return chooseArchive(backupTo, backupRecipient);
 }
 

@@ -2,7 +2,7 @@
 import type { RotateOptions, RotationResult } from "../app/operations/rotate/request.ts";
 import { readAdminKubeconfig } from "../app/operations/rotate/admin-kubeconfig.ts";
 import { hasOpenRotation } from "../app/operations/rotate/rotation-runs.ts";
-import type { Session } from "../app/session/session.ts";
+import type { Session } from "../app/target/target.ts";
 import { encodeError } from "../core/model/encode-records.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import type { RotationEvent, RotationMark } from "../core/model/key-rotation.ts";

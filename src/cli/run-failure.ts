@@ -1,5 +1,5 @@
 // Prints why a run failed, and chooses its exit code. The last line of an unfinished run is the command that continues it.
-import type { RunResult } from "../app/run/apply.ts";
+import type { RunResult } from "../app/operations/run/apply.ts";
 import { type AppError, type ErrorCode, isAppError } from "../core/model/errors.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { hintLines } from "../report/action-text.ts";

@@ -1,8 +1,8 @@
 // Prints the progress and the result of renew, apply, resume and rollback, and chooses their exit code.
 import { encodeError } from "../core/model/encode-records.ts";
 import { allSteps } from "../core/plan/steps.ts";
-import type { RunOptions, RunResult } from "../app/run/apply.ts";
-import type { Session } from "../app/session/session.ts";
+import type { RunOptions, RunResult } from "../app/operations/run/apply.ts";
+import type { Session } from "../app/target/target.ts";
 import type { RunEvent } from "../core/model/event.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { clusterStateDirectory } from "../core/model/state-paths.ts";

@@ -9,7 +9,7 @@ import {
   listClusterFiles,
   readClusterFile,
   requireRegularFile,
-} from "../app/session/cluster-files.ts";
+} from "../app/target/cluster-files.ts";
 import { defaultRenewalPolicy } from "../core/model/renewal-policy.ts";
 import type { ClusterFile, ClusterSource } from "./model/cluster-file.ts";
 import { localizeError } from "./model/localized-text.ts";

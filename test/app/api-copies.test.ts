@@ -2,8 +2,8 @@
 import { copyFileSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { applyPlan } from "../../src/app/run/apply.ts";
-import { resume, rollback, rollbackOutlook, readRunSummary } from "../../src/app/run/runs.ts";
+import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { resume, rollback, rollbackOutlook, readRunSummary } from "../../src/app/operations/run/runs.ts";
 import { formatObjectName, tryParseObjectName } from "../../src/core/model/api-object.ts";
 import { encodePlan } from "../../src/core/model/encode-records.ts";
 import { type Json, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";

@@ -2,8 +2,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it, onTestFinished } from "vitest";
-import { openThroughNode } from "../../src/app/session/cluster-apis.ts";
-import type { Session } from "../../src/app/session/session.ts";
+import { openThroughNode } from "../../src/app/target/cluster-apis.ts";
+import type { Session } from "../../src/app/target/target.ts";
 import { fileAddress, formatAddress } from "../../src/core/model/address.ts";
 import { makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import { nodeAt } from "../support/control-plane.ts";

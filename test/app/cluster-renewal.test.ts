@@ -1,10 +1,10 @@
 // Plans, runs and rollbacks across three control-plane nodes, each represented by a directory tree.
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { applyPlan } from "../../src/app/run/apply.ts";
-import { planFor } from "../../src/app/plan/plan.ts";
-import { resume, rollback } from "../../src/app/run/runs.ts";
-import type { Session } from "../../src/app/session/session.ts";
+import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { planFor } from "../../src/app/operations/renew/plan.ts";
+import { resume, rollback } from "../../src/app/operations/run/runs.ts";
+import type { Session } from "../../src/app/target/target.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
 import { acquireLock } from "../../src/engine/lock/lock.ts";
 import { systemProcesses } from "../../src/drivers/shared/processes.ts";

@@ -1,12 +1,12 @@
 // A custom kind of place, with objects in a map and one process. The layers above the drivers treat it like a node.
 import { describe, expect, it } from "vitest";
-import { openApiPlace } from "../../src/app/session/api-place.ts";
-import { applyPlan } from "../../src/app/run/apply.ts";
-import { checkPlaces } from "../../src/app/check/check-places.ts";
-import type { Place } from "../../src/app/session/place.ts";
-import { planFor } from "../../src/app/plan/plan.ts";
-import { resume, rollback } from "../../src/app/run/runs.ts";
-import { openPlace, type Session } from "../../src/app/session/session.ts";
+import { openApiPlace } from "../../src/app/target/api-place.ts";
+import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { checkPlaces } from "../../src/app/queries/check/check.ts";
+import type { Place } from "../../src/app/target/place.ts";
+import { planFor } from "../../src/app/operations/renew/plan.ts";
+import { resume, rollback } from "../../src/app/operations/run/runs.ts";
+import { openPlace, type Session } from "../../src/app/target/target.ts";
 import type { ServedFacts } from "../../src/core/model/live.ts";
 import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { parseCertificate } from "../../src/core/pki/certificate.ts";

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Duplex, PassThrough } from "node:stream";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { withDatabases } from "../../src/app/session/with-databases.ts";
+import { withDatabases } from "../../src/app/target/with-databases.ts";
 import { addressAt } from "../../src/core/model/address.ts";
 import { isAppError } from "../../src/core/model/errors.ts";
 import { openLocalHost } from "../../src/drivers/exec/local-host.ts";

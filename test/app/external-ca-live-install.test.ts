@@ -3,12 +3,12 @@
 import { mkdirSync, readFileSync, readdirSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { readSignedCertificates } from "../../src/app/plan/signed-certificates.ts";
-import { localReaders } from "../../src/app/session/routed-store.ts";
+import { readSignedCertificates } from "../../src/app/snapshot/signed-certificates.ts";
+import { localReaders } from "../../src/app/target/routed-store.ts";
 import { openStateDirectory } from "../../src/drivers/shared/files/state-directory.ts";
-import { gatherLive } from "../../src/app/read/gather.ts";
-import { buildEnginePorts, withStores } from "../../src/app/session/session-ports.ts";
-import { requestCertificates } from "../../src/app/plan/signing-requests.ts";
+import { gatherLive } from "../../src/app/snapshot/gather.ts";
+import { buildEnginePorts, withStores } from "../../src/app/target/engine-ports.ts";
+import { requestCertificates } from "../../src/app/operations/renew/signing-requests.ts";
 import { toolVersion } from "../../src/app/version.ts";
 import type { LiveFacts, LiveInventory, ServedFacts } from "../../src/core/model/live.ts";
 import type { Plan } from "../../src/core/model/plan.ts";

@@ -2,12 +2,12 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { checkResult } from "../../src/app/check/check.ts";
-import { applyPlan } from "../../src/app/run/apply.ts";
-import { gather } from "../../src/app/read/gather.ts";
-import { planFor } from "../../src/app/plan/plan.ts";
-import { rollback } from "../../src/app/run/runs.ts";
-import type { Session } from "../../src/app/session/session.ts";
+import { checkResult } from "../../src/app/queries/check/check-result.ts";
+import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { gather } from "../../src/app/snapshot/gather.ts";
+import { planFor } from "../../src/app/operations/renew/plan.ts";
+import { rollback } from "../../src/app/operations/run/runs.ts";
+import type { Session } from "../../src/app/target/target.ts";
 import type { CheckResult } from "../../src/core/model/check.ts";
 import type { IssueStep } from "../../src/core/model/certificate-step.ts";
 import type { Plan } from "../../src/core/model/plan.ts";

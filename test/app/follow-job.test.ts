@@ -1,6 +1,6 @@
 // Following a Job by polling the API.
 import { describe, expect, it } from "vitest";
-import { followJob, type JobEnd } from "../../src/app/job/follow-job.ts";
+import { followJob, type JobEnd } from "../../src/app/target/follow-job.ts";
 import type { Json } from "../../src/core/model/untrusted-json.ts";
 import { errorOf } from "../support/errors.ts";
 import { memoryCluster, refusal } from "../support/memory-cluster.ts";

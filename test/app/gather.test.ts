@@ -1,7 +1,7 @@
 // `gather` scans a node once: it opens one store, reads each file once, and labels all results with the node name.
 import { describe, expect, it } from "vitest";
-import { gather } from "../../src/app/read/gather.ts";
-import type { Place } from "../../src/app/session/place.ts";
+import { gather } from "../../src/app/snapshot/gather.ts";
+import type { Place } from "../../src/app/target/place.ts";
 import { choice, controlPlane, nodeAt, today } from "../support/control-plane.ts";
 
 interface Counted extends Place {

@@ -1,10 +1,10 @@
 // A hosted mesh in an in-memory cluster: recreating deleted Secrets, and the number of API requests.
 import { X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
-import { openApiPlace } from "../../src/app/session/api-place.ts";
-import { applyPlan } from "../../src/app/run/apply.ts";
-import { planFor } from "../../src/app/plan/plan.ts";
-import { openPlace, type Session } from "../../src/app/session/session.ts";
+import { openApiPlace } from "../../src/app/target/api-place.ts";
+import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { planFor } from "../../src/app/operations/renew/plan.ts";
+import { openPlace, type Session } from "../../src/app/target/target.ts";
 import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { adminKubeconfig, copiedKubeconfig, hostedMesh, kubeCerts } from "../support/hosted-mesh.ts";
 import type { MemoryCluster } from "../support/memory-cluster.ts";

@@ -1,12 +1,12 @@
 // The manifests of the Job that renews a hosted mesh, generated and applied to an in-memory cluster.
 import { describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { openApiPlace, type HostedSession } from "../../src/app/session/api-place.ts";
-import { applyPlan } from "../../src/app/run/apply.ts";
-import { applyObjects, collectionFor, metadataName, planJob } from "../../src/app/job/job.ts";
-import type { JobManifests } from "../../src/app/job/job-manifests.ts";
-import { planFor } from "../../src/app/plan/plan.ts";
-import { openPlace } from "../../src/app/session/session.ts";
+import { openApiPlace, type HostedSession } from "../../src/app/target/api-place.ts";
+import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { applyObjects, collectionFor, metadataName, planJob } from "../../src/app/operations/job/job.ts";
+import type { JobManifests } from "../../src/app/operations/job/job-manifests.ts";
+import { planFor } from "../../src/app/operations/renew/plan.ts";
+import { openPlace } from "../../src/app/target/target.ts";
 import {
   arrayOrEmpty,
   type Json,

@@ -1,8 +1,8 @@
 // Checks and plans for the layouts of Karmada's three installers, against a cluster in memory. test/e2e/karmada.test.ts runs the plans.
 import { describe, expect, it } from "vitest";
-import { openApiPlace } from "../../src/app/session/api-place.ts";
-import { planFor, readForPlan } from "../../src/app/plan/plan.ts";
-import { openPlace } from "../../src/app/session/session.ts";
+import { openApiPlace } from "../../src/app/target/api-place.ts";
+import { planFor, readForPlan } from "../../src/app/operations/renew/plan.ts";
+import { openPlace } from "../../src/app/target/target.ts";
 import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { keyRefusals } from "../../src/core/plan/refusals.ts";
 import { planCsrs } from "../../src/core/plan/requests.ts";

@@ -1,10 +1,10 @@
 // Karmada in an in-memory cluster: one key pair is stored in four Secrets, and its key also signs tokens.
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { openApiPlace } from "../../src/app/session/api-place.ts";
-import { applyPlan } from "../../src/app/run/apply.ts";
-import { planFor } from "../../src/app/plan/plan.ts";
-import { openPlace, type Session } from "../../src/app/session/session.ts";
+import { openApiPlace } from "../../src/app/target/api-place.ts";
+import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { planFor } from "../../src/app/operations/renew/plan.ts";
+import { openPlace, type Session } from "../../src/app/target/target.ts";
 import { parseKubeconfig } from "../../src/core/kubeconfig/kubeconfig.ts";
 import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { encodePem, parsePem } from "../../src/core/pki/pem.ts";

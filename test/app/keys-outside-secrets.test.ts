@@ -1,8 +1,8 @@
 // A private key stored outside a Secret is reported with its location.
 import { expect, it } from "vitest";
-import { openApiPlace } from "../../src/app/session/api-place.ts";
-import { checkPlaces } from "../../src/app/check/check-places.ts";
-import { openPlace } from "../../src/app/session/session.ts";
+import { openApiPlace } from "../../src/app/target/api-place.ts";
+import { checkPlaces } from "../../src/app/queries/check/check.ts";
+import { openPlace } from "../../src/app/target/target.ts";
 import { checkToJson } from "../../src/report/check-json.ts";
 import { hostedMesh } from "../support/hosted-mesh.ts";
 

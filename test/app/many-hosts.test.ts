@@ -2,10 +2,10 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { readStored } from "../../src/app/check/check-places.ts";
-import { mergePlaceFacts } from "../../src/app/read/read-places.ts";
-import type { Session } from "../../src/app/session/session.ts";
-import { gather } from "../../src/app/read/gather.ts";
+import { readStored } from "../../src/app/queries/check/check.ts";
+import { mergePlaceFacts } from "../../src/app/snapshot/snapshot.ts";
+import type { Session } from "../../src/app/target/target.ts";
+import { gather } from "../../src/app/snapshot/gather.ts";
 import { maxConcurrentNodes } from "../../src/app/in-parallel.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { openFileStore } from "../../src/drivers/store/files.ts";

@@ -1,6 +1,6 @@
 // Ordering of runs whose IDs have the same timestamp.
 import { expect, it } from "vitest";
-import { findRuns } from "../../src/app/run/run-copies.ts";
+import { findRuns } from "../../src/app/target/run-copies.ts";
 import { serializeWithEntry } from "../../src/engine/journal/choose-journal.ts";
 import type { ReadableState } from "../../src/engine/journal/runs.ts";
 

@@ -1,8 +1,8 @@
 // Keys generated ahead of the plan: each is used by one step, and only requested keys are generated.
 import { setImmediate as turn } from "node:timers/promises";
 import { expect, it, vi } from "vitest";
-import { createKeyPregenerator } from "../../src/app/plan/key-pregenerator.ts";
-import { readForPlan } from "../../src/app/plan/plan.ts";
+import { createKeyPregenerator } from "../../src/app/target/key-pregenerator.ts";
+import { readForPlan } from "../../src/app/operations/renew/plan.ts";
 import type { RenewRequest } from "../../src/core/model/plan.ts";
 import { type KeySpec, parseKeySpec } from "../../src/core/pki/keys.ts";
 import { threadPoolKeyGenerator } from "../../src/drivers/shared/system-ports.ts";

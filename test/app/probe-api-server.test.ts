@@ -1,12 +1,12 @@
 // The probe that detects a down API server, against local listeners. test/e2e/single-node.test.ts runs it on a real
 // cluster.
 import { afterEach, describe, expect, it } from "vitest";
-import { checkResult } from "../../src/app/check/check.ts";
-import { withNextStep } from "../../src/app/check/with-next-step.ts";
+import { checkResult } from "../../src/app/queries/check/check-result.ts";
+import { withNextStep } from "../../src/app/queries/check/with-next-step.ts";
 import type { ApiOutage } from "../../src/core/model/outage.ts";
 import { checkToJson } from "../../src/report/check-json.ts";
 import { renderCheck } from "../../src/report/check-text.ts";
-import { probeApiServer } from "../../src/app/check/probe-api-server.ts";
+import { probeApiServer } from "../../src/app/snapshot/probes/probe-api-server.ts";
 import type { ServedFacts } from "../../src/core/model/live.ts";
 import { type ApiProbes, describeOutage, mayExplainOutage } from "../../src/core/policy/api-outage.ts";
 import { makeAuthority } from "../../src/lab/lab-issuer.ts";

@@ -2,13 +2,13 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
-import { findClusterFiles, readClusterFile } from "../../src/app/session/cluster-files.ts";
+import { findClusterFiles, readClusterFile } from "../../src/app/target/cluster-files.ts";
 import {
   findProfile,
   loadProfile,
   readOnlyProfiles,
   renewableIds,
-} from "../../src/app/session/profile-registry.ts";
+} from "../../src/app/target/profile-registry.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 

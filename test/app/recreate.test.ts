@@ -14,8 +14,8 @@ import {
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { encodeRefusal } from "../../src/core/model/encode-refusal.ts";
-import { applyPlan } from "../../src/app/run/apply.ts";
-import { planFor } from "../../src/app/plan/plan.ts";
+import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { planFor } from "../../src/app/operations/renew/plan.ts";
 import type { Decision } from "../../src/core/model/decision.ts";
 import type { Plan, RenewRequest } from "../../src/core/model/plan.ts";
 import { digestOfPlan } from "../../src/core/plan/digest.ts";

@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { openRemoteLive } from "../../src/app/session/remote-live.ts";
-import { openSshPlace, openHostPlace } from "../../src/app/session/ssh-place.ts";
+import { openRemoteLive } from "../../src/app/target/remote-live.ts";
+import { openSshPlace, openHostPlace } from "../../src/app/target/ssh-place.ts";
 import type { ClusterNode } from "../../src/core/model/cluster.ts";
 import type { Endpoint, LiveInventory } from "../../src/core/model/live.ts";
 import { isReasonOrText } from "../../src/core/model/reason.ts";

@@ -2,8 +2,8 @@
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { type ApiSurvey, surveyApi } from "../../src/app/operations/rotate/api.ts";
-import { systemTimer } from "../../src/app/session/live.ts";
-import { statePorts } from "../../src/app/session/session-ports.ts";
+import { systemTimer } from "../../src/app/target/live.ts";
+import { statePorts } from "../../src/app/target/engine-ports.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { KeyState } from "../../src/core/model/key-rotation.ts";
 import { type Json, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";

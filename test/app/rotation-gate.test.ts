@@ -5,9 +5,9 @@ import { connect } from "node:net";
 import { dirname, join } from "node:path";
 import type { TLSSocket } from "node:tls";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { gatherLive } from "../../src/app/read/gather.ts";
-import { awaitListeners, type GateRequest } from "../../src/app/verify/key-listeners.ts";
-import { systemTimer } from "../../src/app/session/live.ts";
+import { gatherLive } from "../../src/app/snapshot/gather.ts";
+import { awaitListeners, type GateRequest } from "../../src/app/snapshot/probes/key-listeners.ts";
+import { systemTimer } from "../../src/app/target/live.ts";
 import { fileAddress } from "../../src/core/model/address.ts";
 import { isAppError } from "../../src/core/model/errors.ts";
 import {

@@ -1,9 +1,9 @@
 // Runs stored in a cluster are read in one batch, because each request costs a round trip.
 import { expect, it } from "vitest";
-import { openApiPlace } from "../../src/app/session/api-place.ts";
-import { applyPlan } from "../../src/app/run/apply.ts";
-import { planFor } from "../../src/app/plan/plan.ts";
-import { openPlace } from "../../src/app/session/session.ts";
+import { openApiPlace } from "../../src/app/target/api-place.ts";
+import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { planFor } from "../../src/app/operations/renew/plan.ts";
+import { openPlace } from "../../src/app/target/target.ts";
 import { newestEntry } from "../../src/engine/journal/runs.ts";
 import { hostedMesh } from "../support/hosted-mesh.ts";
 import { renewRequest } from "../support/renew-request.ts";

@@ -1,6 +1,6 @@
 // Runs are evaluated from the data that was read while the connections to the nodes were open.
 import { expect, it } from "vitest";
-import { surveyRuns } from "../../src/app/run/run-copies.ts";
+import { surveyRuns } from "../../src/app/target/run-copies.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 
 it("does not query a node for the journal of a run that it was not part of", async () => {

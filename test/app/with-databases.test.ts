@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { withDatabases } from "../../src/app/session/with-databases.ts";
+import { withDatabases } from "../../src/app/target/with-databases.ts";
 import { addressAt, fileAddress } from "../../src/core/model/address.ts";
 import type { Database } from "../../src/drivers/shared/sql/database.ts";
 import { openFileStore } from "../../src/drivers/store/files.ts";

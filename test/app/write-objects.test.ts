@@ -11,7 +11,7 @@ import { openJournal } from "../../src/engine/journal/journal.ts";
 import { withLock } from "../../src/engine/lock/with-lock.ts";
 import { createContext } from "../../src/engine/run/run-context.ts";
 import { type ObjectEdit, writeObjects } from "../../src/engine/steps/api/write-objects.ts";
-import { systemTimer } from "../../src/app/session/live.ts";
+import { systemTimer } from "../../src/app/target/live.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
 import { base64, MemoryRepair } from "../support/memory-repair.ts";
 import { MemoryWorld, type ProcessOptions } from "../support/memory-world.ts";

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { chmodSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { openKubeconfigSession } from "../../src/app/session/kubeconfig-session.ts";
+import { openKubeconfigSession } from "../../src/app/target/kubeconfig-target.ts";
 import type { checkToJson } from "../../src/report/check-json.ts";
 import { en } from "../../src/report/messages/en.ts";
 import { type FixtureCluster, startFixtureCluster } from "../in-cluster-cases/fixture-cluster.ts";

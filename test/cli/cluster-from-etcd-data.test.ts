@@ -2,7 +2,7 @@
 import { copyFileSync, lutimesSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it, vi } from "vitest";
-import { parseCluster } from "../../src/app/session/cluster-files.ts";
+import { parseCluster } from "../../src/app/target/cluster-files.ts";
 import { cliEn } from "../../src/report/messages/cli-en.ts";
 import { diagnoseEn } from "../../src/report/messages/diagnose-en.ts";
 import { runCli } from "../support/cli.ts";

@@ -4,9 +4,9 @@ import { appendFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { checkPlaces } from "../../src/app/check/check-places.ts";
-import type { Session } from "../../src/app/session/session.ts";
-import { verifyPlaces } from "../../src/app/verify/verify.ts";
+import { checkPlaces } from "../../src/app/queries/check/check.ts";
+import type { Session } from "../../src/app/target/target.ts";
+import { verifyPlaces } from "../../src/app/queries/verify/verify.ts";
 import type { AnyFinding } from "../../src/core/model/finding.ts";
 import { openStateDirectory } from "../../src/drivers/shared/files/state-directory.ts";
 import { en } from "../../src/report/messages/en.ts";

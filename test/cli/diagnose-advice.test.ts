@@ -5,7 +5,7 @@ import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSy
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { describe, expect, it } from "vitest";
-import { diagnoseNode } from "../../src/app/diagnose/diagnose.ts";
+import { diagnoseNode } from "../../src/app/queries/diagnose/diagnose.ts";
 import type { ClockWitness } from "../../src/core/model/clock.ts";
 import { runCli } from "../support/cli.ts";
 import { choice, controlPlane, day, nodeAt, today } from "../support/control-plane.ts";

@@ -20,7 +20,7 @@ import { en } from "../../src/report/messages/en.ts";
 import { cliEn } from "../../src/report/messages/cli-en.ts";
 import { reasonText } from "../../src/report/reason-text.ts";
 import { builtCli } from "../support/cli.ts";
-import { leftOverTemporaries } from "../../src/app/read/leftover-files.ts";
+import { leftOverTemporaries } from "../../src/app/snapshot/leftover-files.ts";
 import { checked as resultOf, nodeAt } from "../support/control-plane.ts";
 import { fixture } from "../support/fixtures.ts";
 import {

@@ -3,7 +3,7 @@
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { probeReadOnlyNode } from "../../src/app/verify/read-only-node.ts";
+import { probeReadOnlyNode } from "../../src/app/snapshot/probes/read-only-node.ts";
 import { nodeProofs } from "../../src/core/policy/verify/proofs.ts";
 import { verify } from "../../src/core/policy/verify/verify.ts";
 import { ownedProfiles } from "../../src/core/profile/builtin-owned.ts";

@@ -8,9 +8,9 @@ import { afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import * as api from "../../src/app/operations/rotate/api.ts";
 import * as rotate from "../../src/app/operations/rotate/rotate.ts";
 import * as status from "../../src/app/operations/rotate/status.ts";
-import type { RunResult } from "../../src/app/run/apply.ts";
-import * as applying from "../../src/app/run/apply.ts";
-import * as runs from "../../src/app/run/runs.ts";
+import type { RunResult } from "../../src/app/operations/run/apply.ts";
+import * as applying from "../../src/app/operations/run/apply.ts";
+import * as runs from "../../src/app/operations/run/runs.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type {
   RotationRecord,
@@ -20,8 +20,8 @@ import type {
 } from "../../src/core/model/key-rotation.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
 import type { RunRecord } from "../../src/core/model/run-record.ts";
-import { closeSession, openNode } from "../../src/app/session/session.ts";
-import * as runCopies from "../../src/app/run/run-copies.ts";
+import { closeSession, openNode } from "../../src/app/target/target.ts";
+import * as runCopies from "../../src/app/target/run-copies.ts";
 import { parseWorkload } from "../../src/cli/copies-request.ts";
 import { buildMark } from "../../src/core/plan/rotation/approval.ts";
 import * as progress from "../../src/core/plan/rotation/progress.ts";

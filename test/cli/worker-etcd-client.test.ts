@@ -2,8 +2,8 @@
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { preflightFiles } from "../../src/app/run/file-preflight.ts";
-import { planWithoutUnwritable } from "../../src/app/plan/unwritable-leaves.ts";
+import { preflightFiles } from "../../src/app/operations/run/file-preflight.ts";
+import { planWithoutUnwritable } from "../../src/app/operations/renew/unwritable-leaves.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { openFileStore } from "../../src/drivers/store/files.ts";
 import { adviseError } from "../../src/report/advice/errors.ts";

@@ -2,7 +2,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { parseCluster } from "../../src/app/session/cluster-files.ts";
+import { parseCluster } from "../../src/app/target/cluster-files.ts";
 import { parseWebConfig } from "../../src/daemon/http/web-config.ts";
 import { parseNotifyConfig } from "../../src/daemon/notify/config.ts";
 import { runCli } from "../support/cli.ts";

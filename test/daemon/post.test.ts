@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { createProxyAgent } from "../../src/app/session/proxy-agent.ts";
+import { createProxyAgent } from "../../src/app/target/proxy-agent.ts";
 import { post } from "../../src/daemon/notify/post.ts";
 import { certificatePem, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import { valid, years } from "../support/machine-time.ts";

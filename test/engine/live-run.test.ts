@@ -6,7 +6,7 @@ import type { RunEvent } from "../../src/core/model/event.ts";
 import { deriveRun } from "../../src/engine/journal/derive-run.ts";
 import { readJournal } from "../../src/engine/journal/read-journal.ts";
 import { resumeRun } from "../../src/engine/run/resume-run.ts";
-import { summarizeRun } from "../../src/app/run/run-summary.ts";
+import { summarizeRun } from "../../src/app/operations/run/run-summary.ts";
 import { findLastUndoableRun, readRunDetails } from "../../src/engine/journal/runs.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";

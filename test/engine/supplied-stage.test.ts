@@ -1,6 +1,6 @@
 // Runs of rotation stages: supplied content, removals, changed manifests and pruning.
 import { beforeAll, describe, expect, it } from "vitest";
-import { summarizeRun } from "../../src/app/run/run-summary.ts";
+import { summarizeRun } from "../../src/app/operations/run/run-summary.ts";
 import { fileAddress } from "../../src/core/model/address.ts";
 import type { RotationStage } from "../../src/core/model/key-rotation.ts";
 import type { Plan } from "../../src/core/model/plan.ts";

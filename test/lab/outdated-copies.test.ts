@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { readLab } from "../../src/lab/lab-file.ts";
 import { findLabProcesses } from "../../src/lab/processes.ts";
-import { findCopies } from "../../src/app/inspect/copies.ts";
+import { findCopies } from "../../src/app/queries/copies.ts";
 import { type Json, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { machineClock } from "../../src/daemon/clock.ts";
 import { type Daemon, startDaemon } from "../../src/daemon/daemon.ts";

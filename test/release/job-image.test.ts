@@ -4,7 +4,7 @@ import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { followJob } from "../../src/app/job/follow-job.ts";
+import { followJob } from "../../src/app/target/follow-job.ts";
 import { type Docker, startDocker } from "../drivers/process/support/docker.ts";
 import { finished } from "../support/cli.ts";
 import { failureOf } from "../support/errors.ts";

@@ -1,6 +1,6 @@
 // The last section of a script and of a runbook: the work in the cluster's API.
 import { describe, expect, it } from "vitest";
-import { planFor } from "../../src/app/plan/plan.ts";
+import { planFor } from "../../src/app/operations/renew/plan.ts";
 import { tryParseObjectName } from "../../src/core/model/api-object.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
 import type { Survey } from "../../src/core/model/stage.ts";

@@ -20,7 +20,7 @@ import { renderRunbook } from "../../src/report/plan-runbook.ts";
 import { backUpCommands } from "../../src/report/runbook-files.ts";
 import { expiredAuthority, fullPlan, objects, samplePlan } from "./plan-samples.ts";
 import { hostile } from "./samples.ts";
-import { planFor } from "../../src/app/plan/plan.ts";
+import { planFor } from "../../src/app/operations/renew/plan.ts";
 import { systemProcesses } from "../../src/drivers/shared/processes.ts";
 import { openStateDirectory } from "../../src/drivers/shared/files/state-directory.ts";
 import { acquireLock, type LockPorts } from "../../src/engine/lock/lock.ts";

@@ -2,9 +2,9 @@
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { checkResult } from "../../src/app/check/check.ts";
-import { gather, type ProfileChoice } from "../../src/app/read/gather.ts";
-import { type Place, openLocalPlace } from "../../src/app/session/place.ts";
+import { checkResult } from "../../src/app/queries/check/check-result.ts";
+import { gather, type ProfileChoice } from "../../src/app/snapshot/gather.ts";
+import { type Place, openLocalPlace } from "../../src/app/target/place.ts";
 import type { CheckResult } from "../../src/core/model/check.ts";
 import type { AnyFinding } from "../../src/core/model/finding.ts";
 import type { ServedFacts } from "../../src/core/model/live.ts";

@@ -1,6 +1,6 @@
 // Fake live facts for a control plane whose processes are healthy, started after the last write, and serve the stored
 // certificates.
-import { gatherLive } from "../../src/app/read/gather.ts";
+import { gatherLive } from "../../src/app/snapshot/gather.ts";
 import type { LiveFacts, ProcessFacts, ServedFacts } from "../../src/core/model/live.ts";
 import type { CertificateSlot } from "../../src/core/model/inventory.ts";
 import type { Facts, SlotFacts } from "../../src/core/policy/facts.ts";

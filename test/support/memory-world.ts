@@ -1,6 +1,6 @@
 // A node in memory: files, a state directory and processes that can be killed at every failpoint.
 import { createHash } from "node:crypto";
-import { profileOfPlan } from "../../src/app/session/profile-registry.ts";
+import { profileOfPlan } from "../../src/app/target/profile-registry.ts";
 import { formatAddress, type StoredAddress } from "../../src/core/model/address.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { Actor, StagedFile } from "../../src/core/model/run.ts";

@@ -1,8 +1,8 @@
 // An in-memory cluster. Each node has files, a state directory and processes. The control-plane nodes form one etcd cluster, and
 // kubelets report to an API.
-import { profileOfPlan } from "../../src/app/session/profile-registry.ts";
-import { stateOfNodes, storeOfNodes } from "../../src/app/session/node-ports.ts";
-import { runCopies } from "../../src/app/run/run-copies.ts";
+import { profileOfPlan } from "../../src/app/target/profile-registry.ts";
+import { stateOfNodes, storeOfNodes } from "../../src/app/target/node-ports.ts";
+import { runCopies } from "../../src/app/target/run-copies.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { MemberReading, MemberStatus } from "../../src/core/model/quorum.ts";
 import type { NodeReport } from "../../src/core/model/readiness.ts";

@@ -1,5 +1,5 @@
 // Plans for disposable control planes, to test the scripts of `plan --script`.
-import { planFor as planOf } from "../../src/app/plan/plan.ts";
+import { planFor as planOf } from "../../src/app/operations/renew/plan.ts";
 import type { RestartStep, VerifyLiveStep } from "../../src/core/model/live-step.ts";
 import type { Plan, RenewRequest } from "../../src/core/model/plan.ts";
 import { renewRequest } from "./renew-request.ts";

@@ -3,8 +3,8 @@ import { defaultRenewalPolicy } from "../../src/core/model/renewal-policy.ts";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Place, openLocalPlace } from "../../src/app/session/place.ts";
-import { openNode, type Session, type SessionOptions } from "../../src/app/session/session.ts";
+import { type Place, openLocalPlace } from "../../src/app/target/place.ts";
+import { openNode, type Session, type SessionOptions } from "../../src/app/target/target.ts";
 import type { Cluster, ClusterNode, NodeRole } from "../../src/core/model/cluster.ts";
 
 const options: SessionOptions = {

@@ -1,8 +1,8 @@
 // A node's files, renewed for real, whose later stage works on a real API server. No process of the node runs.
 import { readFileSync } from "node:fs";
-import { planFor } from "../../src/app/plan/plan.ts";
-import { previewStages } from "../../src/app/plan/plan-stages.ts";
-import type { Session } from "../../src/app/session/session.ts";
+import { planFor } from "../../src/app/operations/renew/plan.ts";
+import { previewStages } from "../../src/app/operations/renew/plan-stages.ts";
+import type { Session } from "../../src/app/target/target.ts";
 import type { Plan, RenewRequest } from "../../src/core/model/plan.ts";
 import type { CopyStage } from "../../src/core/model/stage.ts";
 import { draftStages, replacedSlots, withStages } from "../../src/core/plan/copies/stages.ts";

@@ -2,7 +2,7 @@
 import type { Plan } from "../../core/model/plan.ts";
 import type { RunOptions } from "../../engine/run/run-context.ts";
 import type { RunResult } from "../../engine/run/run-result.ts";
-import type { OperationRun } from "./stored-runs.ts";
+import type { OperationRun } from "../snapshot/stored-runs.ts";
 
 export interface PlannedRun<Preview = never> {
   readonly type: "plan";

@@ -3,11 +3,11 @@ import type { Plan } from "../../core/model/plan.ts";
 import type { RunId } from "../../core/model/run.ts";
 import { checkSignal } from "../../engine/run/run-context.ts";
 import type { RunResult } from "../../engine/run/run-result.ts";
-import { applyPlan, type ApplyOptions } from "../run/apply.ts";
-import { resume, type ResumeOptions, rollback } from "../run/runs.ts";
-import type { Session } from "../session/session.ts";
+import { applyPlan, type ApplyOptions } from "./run/apply.ts";
+import { resume, type ResumeOptions, rollback } from "./run/runs.ts";
+import type { Session } from "../target/target.ts";
 import type { ExecutedRun, Next, Operation, PlannedRun } from "./operation.ts";
-import type { OperationRun } from "./stored-runs.ts";
+import type { OperationRun } from "../snapshot/stored-runs.ts";
 
 export interface Interrupted {
   /** The run that the operator named, or null for the unfinished one. */

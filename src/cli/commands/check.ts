@@ -1,9 +1,9 @@
 // `perennial check`.
 import { basename } from "node:path";
-import { checkResult } from "../../app/check/check.ts";
-import { checkPlaces, type CheckRequest } from "../../app/check/check-places.ts";
-import { gather } from "../../app/read/gather.ts";
-import type { Session } from "../../app/session/session.ts";
+import { checkResult } from "../../app/queries/check/check-result.ts";
+import { checkPlaces, type CheckRequest } from "../../app/queries/check/check.ts";
+import { gather } from "../../app/snapshot/gather.ts";
+import type { Session } from "../../app/target/target.ts";
 import { toolVersion } from "../../app/version.ts";
 import type { CheckResult } from "../../core/model/check.ts";
 import type { NamedCluster } from "../../core/model/named-cluster.ts";
@@ -26,9 +26,9 @@ import {
   guardCluster,
   singleOutcome,
   printOutcomes,
-} from "../sessions.ts";
+} from "../targets.ts";
 import { whileReading } from "../status-line.ts";
-import { withNextStep } from "../../app/check/with-next-step.ts";
+import { withNextStep } from "../../app/queries/check/with-next-step.ts";
 
 export interface CheckOptions extends NodeOptions, ScopeOptions {
   readonly at?: string;

@@ -2,15 +2,15 @@
 // all nodes and the output of several commands.
 import { resolve } from "node:path";
 import { extractBundle } from "../../report/advice/commands/saved-files.ts";
-import { type BundledText, packTexts } from "../../app/diagnose/bundle.ts";
-import { collectFacts, collectScript } from "../../app/read/collect.ts";
+import { type BundledText, packTexts } from "../../app/queries/diagnose/bundle.ts";
+import { collectFacts, collectScript } from "../../app/target/collect.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { formatError } from "../../report/error-text.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { type NodeOptions, nodeArguments } from "../options.ts";
-import { withSession } from "../sessions.ts";
+import { withSession } from "../targets.ts";
 import { writeOut } from "../write-out.ts";
 
 export interface CollectOptions extends NodeOptions {

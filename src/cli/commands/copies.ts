@@ -1,11 +1,11 @@
 // `perennial copies NAME|FILE|SHA256...`.
-import { findCopies } from "../../app/inspect/copies.ts";
+import { findCopies } from "../../app/queries/copies.ts";
 import type { CopiesResult } from "../../core/model/copies.ts";
 import { copiesToJson, renderCopies } from "../../report/copies-text.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import type { NodeOptions } from "../options.ts";
-import { eachSession, printOutcomes } from "../sessions.ts";
+import { eachSession, printOutcomes } from "../targets.ts";
 import { whileReading } from "../status-line.ts";
 
 export interface CopiesOptions extends NodeOptions {

@@ -1,8 +1,8 @@
 // `perennial csr generate`: writes certificate signing requests (CSRs) for an external CA, and prints the next steps.
 import { join } from "node:path";
 import { encodeDecision } from "../../core/model/encode-records.ts";
-import type { SigningRequest } from "../../app/plan/pending-requests.ts";
-import { requestCertificates, type CsrResult } from "../../app/plan/signing-requests.ts";
+import type { SigningRequest } from "../../app/operations/renew/pending-requests.ts";
+import { requestCertificates, type CsrResult } from "../../app/operations/renew/signing-requests.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Decision } from "../../core/model/decision.ts";
 import { makeReason } from "../../core/model/reason.ts";
@@ -20,7 +20,7 @@ import { findRepair } from "../find-repair.ts";
 import type { Io } from "../io.ts";
 import { defaultWithin, type PlanningOptions, type RenewOptions, nodeArguments } from "../options.ts";
 import { buildRenewRequest } from "../requests.ts";
-import { withSession } from "../sessions.ts";
+import { withSession } from "../targets.ts";
 
 export interface RequestCommandOptions extends RenewOptions {
   readonly out: string;

@@ -1,7 +1,7 @@
 // `perennial diagnose [FILE...|-]`.
-import { diagnoseNode } from "../../app/diagnose/diagnose.ts";
-import { type Diagnoses, diagnosePlaces } from "../../app/diagnose/diagnose-places.ts";
-import { requireNodes } from "../../app/session/session.ts";
+import { diagnoseNode } from "../../app/queries/diagnose/diagnose.ts";
+import { type Diagnoses, diagnosePlaces } from "../../app/queries/diagnose/diagnose-places.ts";
+import { requireNodes } from "../../app/target/target.ts";
 import { toolVersion } from "../../app/version.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { needsAttention } from "../../core/policy/diagnose/diagnose.ts";
@@ -18,7 +18,7 @@ import {
   eachSession,
   singleOutcome,
   printOutcomes,
-} from "../sessions.ts";
+} from "../targets.ts";
 import { whileReading } from "../status-line.ts";
 
 export interface DiagnoseOptions extends NodeOptions {

@@ -2,9 +2,9 @@
 import { writeFileSync } from "node:fs";
 import { basename, dirname, isAbsolute, relative, resolve } from "node:path";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
-import { parseCluster } from "../../app/session/cluster-files.ts";
-import { checkPlaces } from "../../app/check/check-places.ts";
-import { type NamedNode, draftCluster } from "../../app/init/init-cluster.ts";
+import { parseCluster } from "../../app/target/cluster-files.ts";
+import { checkPlaces } from "../../app/queries/check/check.ts";
+import { type NamedNode, draftCluster } from "../../app/queries/init.ts";
 import type { ClusterDraft, SourcedValue, DraftNode } from "../../core/model/cluster-draft.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { clusterNamePattern } from "../../core/profile/config-values.ts";
@@ -21,7 +21,7 @@ import type { Io } from "../io.ts";
 import { whileReading } from "../status-line.ts";
 import type { NodeOptions } from "../options.ts";
 import { defaultWithin, nodeArguments } from "../options.ts";
-import { withSession } from "../sessions.ts";
+import { withSession } from "../targets.ts";
 
 const defaultOut = "cluster.yaml";
 

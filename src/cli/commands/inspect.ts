@@ -6,7 +6,7 @@ import {
   inspectListener,
   type Listener,
   parseListenerArgument,
-} from "../../app/inspect/inspect.ts";
+} from "../../app/snapshot/inspect.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { InspectResult } from "../../core/model/inspect.ts";
 import { isExpired, isNotYetValid } from "../../core/model/validity.ts";

@@ -1,7 +1,7 @@
 // The prompts and reports with which `resume` and `rollback` handle the operation of a stored run.
 import type { Interrupted } from "../../app/operations/run-operation.ts";
-import type { OperationRun } from "../../app/operations/stored-runs.ts";
-import type { Session } from "../../app/session/session.ts";
+import type { OperationRun } from "../../app/snapshot/stored-runs.ts";
+import type { Session } from "../../app/target/target.ts";
 import type { Io } from "../io.ts";
 import type { NodeOptions, PlanningOptions } from "../options.ts";
 import type { RunCommandOptions } from "../run-output.ts";

@@ -1,9 +1,9 @@
 // `perennial` without a command: checks the nodes' files and prints the impact and the next command. It reads no logs, and probes
 // only the local API server. If a kubeconfig selects the cluster, it checks the inside of the cluster too.
-import { checkStored, readStored } from "../../app/check/check-places.ts";
-import { mayHaveOtherNodes } from "../../app/check/peers.ts";
-import { diagnoseWithoutLogs } from "../../app/diagnose/diagnose-places.ts";
-import { mergePlaceFacts } from "../../app/read/read-places.ts";
+import { checkStored, readStored } from "../../app/queries/check/check.ts";
+import { mayHaveOtherNodes } from "../../app/snapshot/peers.ts";
+import { diagnoseWithoutLogs } from "../../app/queries/diagnose/diagnose-places.ts";
+import { mergePlaceFacts } from "../../app/snapshot/snapshot.ts";
 import type { CheckResult } from "../../core/model/check.ts";
 import type { Diagnosis } from "../../core/model/diagnosis.ts";
 import { memberCountBeyondNode } from "../../core/policy/several-members.ts";
@@ -14,7 +14,7 @@ import { exitCodeOfFindings, exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { whileReading } from "../status-line.ts";
 import type { NodeOptions } from "../options.ts";
-import { eachSession, printOutcomes, type QueryResult } from "../sessions.ts";
+import { eachSession, printOutcomes, type QueryResult } from "../targets.ts";
 
 export interface OverviewCommandOptions extends NodeOptions {
   readonly within: string;

@@ -6,7 +6,7 @@ import {
   loadProfile,
   readOnlyProfiles,
   renewableIds,
-} from "../../app/session/profile-registry.ts";
+} from "../../app/target/profile-registry.ts";
 import { resolveParams } from "../../core/profile/profile.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { renderYaml } from "../../report/data-text.ts";

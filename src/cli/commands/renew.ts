@@ -2,13 +2,13 @@
 import { scriptCommands } from "../../report/advice/commands/saved-files.ts";
 import { planCapabilities } from "../../core/model/profile-ref.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
-import { checkWindow, refuseWhileOpen, dryRunPlan } from "../../app/run/apply.ts";
-import { checkPlaces } from "../../app/check/check-places.ts";
-import { mayHaveOtherNodes } from "../../app/check/peers.ts";
-import { planFor, type PlanRequest } from "../../app/plan/plan.ts";
+import { checkWindow, refuseWhileOpen, dryRunPlan } from "../../app/operations/run/apply.ts";
+import { checkPlaces } from "../../app/queries/check/check.ts";
+import { mayHaveOtherNodes } from "../../app/snapshot/peers.ts";
+import { planFor, type PlanRequest } from "../../app/operations/renew/plan.ts";
 import { readInputFile } from "../../app/read-input-file.ts";
-import type { Session } from "../../app/session/session.ts";
-import { slotsWithPendingCsr } from "../../app/plan/signing-requests.ts";
+import type { Session } from "../../app/target/target.ts";
+import { slotsWithPendingCsr } from "../../app/operations/renew/signing-requests.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { tryParseRepairTarget } from "../../core/model/in-cluster.ts";
 import type { Plan, RenewRequest } from "../../core/model/plan.ts";
@@ -32,15 +32,15 @@ import { withAbsoluteRoot, planExitCode, type PlanOptions, showAndApply, printPl
 import type { RepairOptions } from "../repair-options.ts";
 import { parseArchiveOptions, buildRenewRequest } from "../requests.ts";
 import { parseWindow } from "../durations.ts";
-import { withRunSession, withSession } from "../sessions.ts";
+import { withRunSession, withSession } from "../targets.ts";
 import { findRepair, refuseSuspendFlag } from "../find-repair.ts";
 import { writeOut } from "../write-out.ts";
 import { externalCaAdvice, runCsrCommand } from "./csr.ts";
 import { resumeFirst } from "./runs.ts";
 import { withJsonErrors, type RunCommandOptions } from "../run-output.ts";
 import { whileReading } from "../status-line.ts";
-import { isDueCaShared, markSharedCaRefusals } from "../../app/plan/ca-scope.ts";
-import { createKeyPregenerator } from "../../app/plan/key-pregenerator.ts";
+import { isDueCaShared, markSharedCaRefusals } from "../../app/operations/renew/ca-scope.ts";
+import { createKeyPregenerator } from "../../app/target/key-pregenerator.ts";
 import type { NextStep } from "../../core/model/next-step.ts";
 
 export async function runPlanCommand(

@@ -2,8 +2,8 @@
 import { planRepairFor } from "../../app/operations/repair/plan-repair-for.ts";
 import type { SortedNames } from "../../app/operations/repair/repair-targets.ts";
 import { applySinglePlan } from "../../app/operations/single-plan.ts";
-import { dryRunPlan, refuseUnfinishedRun, refuseWhileOpen } from "../../app/run/apply.ts";
-import type { Session } from "../../app/session/session.ts";
+import { dryRunPlan, refuseUnfinishedRun, refuseWhileOpen } from "../../app/operations/run/apply.ts";
+import type { Session } from "../../app/target/target.ts";
 import { AppError } from "../../core/model/errors.ts";
 import {
   formatRepairTarget,
@@ -36,7 +36,7 @@ import {
 } from "../repair-options.ts";
 import { buildRenewRequest } from "../requests.ts";
 import { reportRun, type RunCommandOptions, runWithProgress, withJsonErrors } from "../run-output.ts";
-import { withRunSession, withSession } from "../sessions.ts";
+import { withRunSession, withSession } from "../targets.ts";
 import { whileReading } from "../status-line.ts";
 import { resumeFirst } from "./runs.ts";
 

@@ -8,7 +8,7 @@ import {
 } from "../../app/operations/rotate/rotation-runs.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { inheritOptions } from "../../core/plan/rotation/approval.ts";
-import type { RunResult } from "../../app/run/apply.ts";
+import type { RunResult } from "../../app/operations/run/apply.ts";
 import { rotateKeysCommand } from "../../report/advice/rotation.ts";
 import { renderError } from "../../report/error-text.ts";
 import { safeText } from "../../report/escape.ts";

@@ -30,7 +30,7 @@ import {
   writeKubeconfig,
 } from "../rotate-output.ts";
 import { withJsonErrors } from "../run-output.ts";
-import { withSession } from "../sessions.ts";
+import { withSession } from "../targets.ts";
 
 /** Ends a dry run at the point of approval. */
 class DryRunEnd extends Error {}

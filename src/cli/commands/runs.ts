@@ -1,6 +1,6 @@
 // `perennial resume`, `rollback`, `runs list|show|report|close|prune`.
 import { resumeSinglePlan } from "../../app/operations/single-plan.ts";
-import type { OperationRun } from "../../app/operations/stored-runs.ts";
+import type { OperationRun } from "../../app/snapshot/stored-runs.ts";
 import {
   closeOpenRun,
   prunableRuns,
@@ -9,9 +9,9 @@ import {
   readRunSummary,
   findRunToResume,
   findRunToUndo,
-} from "../../app/run/runs.ts";
-import { clusterRunsOn } from "../../app/check/run-findings.ts";
-import type { Session } from "../../app/session/session.ts";
+} from "../../app/operations/run/runs.ts";
+import { clusterRunsOn } from "../../app/queries/check/run-findings.ts";
+import type { Session } from "../../app/target/target.ts";
 import { renderFinding } from "../../report/finding-text.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { renderJson, renderYaml } from "../../report/data-text.ts";
@@ -31,8 +31,8 @@ import { parseMinReadyOption } from "../min-ready.ts";
 import type { PrintNext } from "../next-step-last.ts";
 import { type NodeOptions, nodeArguments } from "../options.ts";
 import { withJsonErrors, runWithProgress } from "../run-output.ts";
-import { findSessionOfRun, listSelectedRuns } from "../../app/run/selected-runs.ts";
-import { withRunSession } from "../sessions.ts";
+import { findSessionOfRun, listSelectedRuns } from "../../app/queries/selected-runs.ts";
+import { withRunSession } from "../targets.ts";
 import { writeOut } from "../write-out.ts";
 import type { OperationCommands, StoredRunOptions } from "./operations.ts";
 import { reportResume, singlePlanCommands } from "./single-plan.ts";

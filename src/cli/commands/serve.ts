@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { homedir, userInfo } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { readSecretSetting } from "../../app/session/cluster-files.ts";
+import { readSecretSetting } from "../../app/target/cluster-files.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { machineClock } from "../../daemon/clock.ts";
 import { openClusterDirectory } from "../../daemon/cluster-directory.ts";

@@ -1,9 +1,9 @@
 // The prompts and reports of `resume` and `rollback` for an operation that has one plan: a renewal or a repair.
 import { resumeSinglePlan, rollBackSinglePlan } from "../../app/operations/single-plan.ts";
-import { readRunRecord, type Resumed, rollbackOutlook } from "../../app/run/runs.ts";
+import { readRunRecord, type Resumed, rollbackOutlook } from "../../app/operations/run/runs.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { RollbackImpact } from "../../core/model/rollback-impact.ts";
-import type { RunResult } from "../../app/run/apply.ts";
+import type { RunResult } from "../../app/operations/run/apply.ts";
 import { renewCasCommand } from "../../report/advice/commands/ca-renewal.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { safeText } from "../../report/escape.ts";

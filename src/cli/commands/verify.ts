@@ -1,5 +1,5 @@
 // `perennial verify`.
-import { isHosted, type VerifyResult, verifyPlaces } from "../../app/verify/verify.ts";
+import { isHosted, type VerifyResult, verifyPlaces } from "../../app/queries/verify/verify.ts";
 import { toolVersion } from "../../app/version.ts";
 import { renderVerify, verifyToJson } from "../../report/verify-text.ts";
 import { checkNodesAndApi, checkOnlyApi, loadKubeconfigText } from "../check-with-api.ts";
@@ -8,7 +8,7 @@ import { exitCodeOfFindings } from "../exit-codes.ts";
 import { parseScope, refuseScope, type ScopeOptions, withScopeArguments } from "../in-cluster-options.ts";
 import type { Io } from "../io.ts";
 import type { NodeOptions } from "../options.ts";
-import { eachSession, printOutcomes } from "../sessions.ts";
+import { eachSession, printOutcomes } from "../targets.ts";
 import { whileReading } from "../status-line.ts";
 
 export interface VerifyOptions extends NodeOptions, ScopeOptions {

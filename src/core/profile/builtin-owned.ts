@@ -1,4 +1,4 @@
-// The read-only profiles that ship with Perennial. Only src/app/session/profile-registry.ts imports this table.
+// The read-only profiles that ship with Perennial. Only src/app/target/profile-registry.ts imports this table.
 import { ownedData } from "./owned.gen.ts";
 import type { BuiltinOwned, OwnedProfile } from "./owned.ts";
 

@@ -1,4 +1,4 @@
-// The profiles that ship with Perennial. Only src/app/session/profile-registry.ts imports this table.
+// The profiles that ship with Perennial. Only src/app/target/profile-registry.ts imports this table.
 import { AppError } from "../model/errors.ts";
 import { extendProfile, type ProfileSource } from "./extend.ts";
 import { profileData } from "./profiles.gen.ts";

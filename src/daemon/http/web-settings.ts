@@ -1,6 +1,6 @@
 // Loads the web config file and the files that it names, and reloads them periodically. An invalid update is ignored.
 import { createSecureContext, type SecureContextOptions } from "node:tls";
-import { readConfigFile, readSecretSetting } from "../../app/session/cluster-files.ts";
+import { readConfigFile, readSecretSetting } from "../../app/target/cluster-files.ts";
 import { AppError, errorMessage } from "../../core/model/errors.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import { hideMissingPath } from "../../core/model/secret-path.ts";

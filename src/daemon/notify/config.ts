@@ -1,7 +1,7 @@
 // Reads the file of `--notify`. Webhook URLs contain tokens, so they are stored in separate files.
 import { readFileSync } from "node:fs";
 import * as v from "valibot";
-import { readConfigFile, readSecretSetting } from "../../app/session/cluster-files.ts";
+import { readConfigFile, readSecretSetting } from "../../app/target/cluster-files.ts";
 import type { YamlNode } from "../../core/kubeconfig/yaml-tree.ts";
 import type { ConfigProblem } from "../../core/model/cluster.ts";
 import { AppError } from "../../core/model/errors.ts";

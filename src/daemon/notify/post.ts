@@ -1,7 +1,7 @@
 // Sends one POST request, through HTTPS_PROXY if it applies. It follows no redirects and limits the size of the response.
 import { request as plainRequest } from "node:http";
 import { type Agent, request as secureRequest } from "node:https";
-import { createProxyAgent } from "../../app/session/proxy-agent.ts";
+import { createProxyAgent } from "../../app/target/proxy-agent.ts";
 
 export const requestTimeoutMs = 10_000;
 const maxResponseLength = 64 * 1_024;

@@ -1,5 +1,5 @@
 // Renders the overview: one row for each cluster, and a headline for all of them.
-import { builtinTitle } from "../../app/session/profile-registry.ts";
+import { builtinTitle } from "../../app/target/profile-registry.ts";
 import { serveMessages, statusDetailText, statusHeadline } from "../../report/cluster-status-text.ts";
 import type { Language } from "../../report/language.ts";
 import { shellQuote } from "../../report/shell.ts";

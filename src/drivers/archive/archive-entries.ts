@@ -7,7 +7,7 @@ import { AppError, assertNever } from "../../core/model/errors.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import type { ArchivePart, ArchiveRequest } from "../../engine/ports/archives.ts";
 import { errnoOf } from "../shared/files/directory-handles.ts";
-import { tarEnd, type TarEntry, tarHeader, tarPadding } from "./tar.ts";
+import { tarEnd, type TarEntry, tarHeader, tarPadding } from "../../core/codec/tar.ts";
 
 const { O_NOFOLLOW, O_RDONLY } = constants;
 

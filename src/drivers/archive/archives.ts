@@ -11,7 +11,7 @@ import { errnoOf, writeFailed } from "../shared/files/directory-handles.ts";
 import { withWriteErrors, hit, removeQuietly, temporaryName } from "../shared/files/temporary-file.ts";
 import { encryptStream, type EncryptedStream } from "./age.ts";
 import { readFileChunks, listArchiveEntries, streamTar } from "./archive-entries.ts";
-import { tarSize } from "./tar.ts";
+import { tarSize } from "../../core/codec/tar.ts";
 import { checkArchiveDestination, lstatIfExists, throwDestinationError, assertFreeSpace } from "./target.ts";
 
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = constants;

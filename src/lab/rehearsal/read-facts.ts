@@ -1,8 +1,8 @@
 // Reads the FACTS of `lab up --like`: one `perennial collect` output per node, or directories of them.
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { collectedNode, readFacts, unpackedFacts } from "../../app/session/collected-node.ts";
-import { gather } from "../../app/read/gather.ts";
+import { collectedNode, readFacts, unpackedFacts } from "../../app/target/collected-node.ts";
+import { gather } from "../../app/snapshot/gather.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { type StaticPod, parseManifest } from "../../core/kubeconfig/manifest.ts";
 import {

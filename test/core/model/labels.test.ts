@@ -1,6 +1,6 @@
 // Label selectors, and the labels of a cluster file.
 import { describe, expect, it } from "vitest";
-import { parseCluster } from "../../../src/app/session/cluster-files.ts";
+import { parseCluster } from "../../../src/app/target/cluster-files.ts";
 import {
   formatSelector,
   matchesSelector,

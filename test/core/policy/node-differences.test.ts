@@ -2,8 +2,8 @@
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { checkResult } from "../../../src/app/check/check.ts";
-import { gather } from "../../../src/app/read/gather.ts";
+import { checkResult } from "../../../src/app/queries/check/check-result.ts";
+import { gather } from "../../../src/app/snapshot/gather.ts";
 import { mergeFacts } from "../../../src/core/policy/merge-facts.ts";
 import { choice, nodeAt } from "../../support/control-plane.ts";
 import { fixture } from "../../support/fixtures.ts";

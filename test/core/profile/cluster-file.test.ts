@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { ConfigProblem, ClusterNode } from "../../../src/core/model/cluster.ts";
 import { AppError } from "../../../src/core/model/errors.ts";
-import { parseCluster } from "../../../src/app/session/cluster-files.ts";
+import { parseCluster } from "../../../src/app/target/cluster-files.ts";
 import { renderError } from "../../../src/report/error-text.ts";
 
 const path = "/home/ops/clusters/prod.yaml";

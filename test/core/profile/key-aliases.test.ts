@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { loadProfile, profileOfPlan } from "../../../src/app/session/profile-registry.ts";
+import { loadProfile, profileOfPlan } from "../../../src/app/target/profile-registry.ts";
 import { builtinDefinition, builtinProfile } from "../../../src/core/profile/builtin.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 

@@ -4,7 +4,7 @@ import { lstatSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { tarEnd, type TarEntry, tarHeader, tarPadding, tarSize } from "../../../src/drivers/archive/tar.ts";
+import { tarEnd, type TarEntry, tarHeader, tarPadding, tarSize } from "../../../src/core/codec/tar.ts";
 import { untar } from "../../support/age.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 

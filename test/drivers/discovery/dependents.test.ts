@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { openNodeView } from "../../../src/app/read/node-view.ts";
+import { openNodeView } from "../../../src/app/snapshot/node-view.ts";
 import { fileAddress } from "../../../src/core/model/address.ts";
 import { findDependentContainers } from "../../../src/drivers/discovery/dependents.ts";
 import { observedSlot } from "../../../src/drivers/discovery/observed-slot.ts";

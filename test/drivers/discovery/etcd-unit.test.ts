@@ -3,8 +3,8 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { checkResult } from "../../../src/app/check/check.ts";
-import { gather, gatherLive } from "../../../src/app/read/gather.ts";
+import { checkResult } from "../../../src/app/queries/check/check-result.ts";
+import { gather, gatherLive } from "../../../src/app/snapshot/gather.ts";
 import type { CheckResult } from "../../../src/core/model/check.ts";
 import { discoverLive } from "../../../src/drivers/discovery/live.ts";
 import { certificatePem, keyPem, makeAuthority } from "../../../src/lab/lab-issuer.ts";

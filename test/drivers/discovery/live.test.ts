@@ -2,7 +2,7 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { gatherLive } from "../../../src/app/read/gather.ts";
+import { gatherLive } from "../../../src/app/snapshot/gather.ts";
 import type { Endpoint, LiveInventory, ProcessSlot } from "../../../src/core/model/live.ts";
 import { restartOrder } from "../../../src/core/policy/consumers.ts";
 import { discoverLive } from "../../../src/drivers/discovery/live.ts";

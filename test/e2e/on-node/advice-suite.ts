@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { followJob } from "../../../src/app/job/follow-job.ts";
+import { followJob } from "../../../src/app/target/follow-job.ts";
 import { openGrpc } from "../../../src/drivers/shared/network/grpc.ts";
 import type { KubeClient } from "../../../src/drivers/kubernetes/client/client.ts";
 import { openKubeClient } from "../../../src/drivers/kubernetes/client/open-kube-client.ts";

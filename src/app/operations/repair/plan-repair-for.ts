@@ -4,8 +4,8 @@ import { formatRepairTarget, type RepairTarget, wholeCluster } from "../../../co
 import type { RenewRequest } from "../../../core/model/plan.ts";
 import { planRepair } from "../../../core/plan/repair/plan-repair.ts";
 import { toRepairPlan, type RepairPlan } from "../../../core/plan/repair/to-plan.ts";
-import { type InClusterReading, readInClusterFacts } from "../../in-cluster/read-facts.ts";
-import type { Session } from "../../session/session.ts";
+import { type InClusterReading, readInClusterFacts } from "../../snapshot/api/in-cluster.ts";
+import type { Session } from "../../target/target.ts";
 import { toolVersion } from "../../version.ts";
 import { refuseShortRequest } from "../../../core/plan/short-lifetime.ts";
 

@@ -1,8 +1,8 @@
 // Decides which arguments of `plan` and `renew` are repair targets. A certificate's name, ID or path takes precedence.
 import { isAppError } from "../../../core/model/errors.ts";
 import { type RepairTarget, tryParseRepairTarget } from "../../../core/model/in-cluster.ts";
-import { readRunning } from "../../read/read-running.ts";
-import type { Session } from "../../session/session.ts";
+import { readRunning } from "../../snapshot/live.ts";
+import type { Session } from "../../target/target.ts";
 
 export interface SortedNames {
   readonly targets: readonly RepairTarget[];

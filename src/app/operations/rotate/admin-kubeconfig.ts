@@ -1,8 +1,8 @@
 // Reads the admin kubeconfig of a control-plane node, for `--kubeconfig-out`.
 import { AppError } from "../../../core/model/errors.ts";
 import { findLeafFault } from "../../../core/policy/damaged-files.ts";
-import { readStoredFacts } from "../../read/stored-facts.ts";
-import type { Session } from "../../session/session.ts";
+import { readStoredFacts } from "../../snapshot/stored-facts.ts";
+import type { Session } from "../../target/target.ts";
 
 /**
  * Returns the current `admin.conf` of the first reachable control-plane node that has a usable one. It contains a private key.

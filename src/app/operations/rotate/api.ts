@@ -16,7 +16,7 @@ import type { KeyPolicy, PodSurvey } from "../../../core/policy/key-rotation/pod
 import { listTokenDependants } from "../../../core/policy/key-rotation/token-secrets.ts";
 import type { ClusterApi } from "../../../engine/ports/cluster-api.ts";
 import { readCopies, readPodSurvey, readPods } from "../../../engine/steps/rotation/read-api.ts";
-import { openClusterApis } from "../../session/cluster-apis.ts";
+import { openClusterApis } from "../../target/cluster-apis.ts";
 import { refuse, type Snapshot } from "./snapshot.ts";
 
 export interface ApiSurvey extends RestartPreview {

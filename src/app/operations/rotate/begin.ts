@@ -6,7 +6,7 @@ import { type PrivateKey, readPrivateKey } from "../../../core/pki/keys.ts";
 import { beginRotation, listRotatableKeys, oldKeySpec } from "../../../core/plan/rotation/start.ts";
 import { newSerial } from "../../../engine/steps/files/issuing.ts";
 import { readInputFile } from "../../read-input-file.ts";
-import { systemPorts } from "../../session/session-ports.ts";
+import { systemPorts } from "../../target/engine-ports.ts";
 import type { StageTask } from "./plan-stage.ts";
 import type { StartRequest } from "./request.ts";
 import { refuse, type Snapshot } from "./snapshot.ts";

@@ -22,7 +22,7 @@ import { composeStage } from "../../../core/plan/rotation/stage-changes.ts";
 import { planSuppliedStage } from "../../../core/plan/rotation/stage-plan.ts";
 import { listOutageRestarts } from "../../../core/plan/rotation/stage-restarts.ts";
 import { adoptKubeletServing } from "../../../core/policy/adoption.ts";
-import { checkConfiguredLifetime, frameOf, planFrom, type PlanRequest, workersOf } from "../../plan/plan.ts";
+import { checkConfiguredLifetime, frameOf, planFrom, type PlanRequest, workersOf } from "../renew/plan.ts";
 import type { RotateOptions } from "./request.ts";
 import { type Snapshot, stageRequest } from "./snapshot.ts";
 

@@ -7,7 +7,7 @@ import type {
   StageOptions,
 } from "../../../core/model/key-rotation.ts";
 import type { Plan } from "../../../core/model/plan.ts";
-import type { RunOptions, RunResult } from "../../run/apply.ts";
+import type { RunOptions, RunResult } from "../run/apply.ts";
 
 export interface RotateOptions extends StageOptions {
   readonly run: RunOptions;

@@ -8,12 +8,12 @@ import { readStageProgress } from "../../../core/plan/rotation/stage-progress.ts
 import { findUndoRefusal, isCatchUp, listNewCertificates } from "../../../core/plan/rotation/undo.ts";
 import { listRestartSteps } from "../../../core/plan/steps.ts";
 import { canBeUndone, isOpen } from "../../../engine/journal/derive-run.ts";
-import { mergePlaceFacts } from "../../read/read-places.ts";
-import { readStoredFacts } from "../../read/stored-facts.ts";
-import { systemPorts } from "../../session/session-ports.ts";
-import type { Session } from "../../session/session.ts";
+import { mergePlaceFacts } from "../../snapshot/snapshot.ts";
+import { readStoredFacts } from "../../snapshot/stored-facts.ts";
+import { systemPorts } from "../../target/engine-ports.ts";
+import type { Session } from "../../target/target.ts";
 import type { ExecutedRun, PlannedRun } from "../operation.ts";
-import type { OperationRun } from "../stored-runs.ts";
+import type { OperationRun } from "../../snapshot/stored-runs.ts";
 import { findApi, listNewKeyUsers } from "./api.ts";
 import { isOutage, planFollowingRun } from "./plan-stage.ts";
 import type { RotateOptions } from "./request.ts";

@@ -7,9 +7,9 @@ import { findExpiryRefusal, listExpiredLeaves } from "../../../core/plan/rotatio
 import { findRotationRecord } from "../../../core/plan/rotation/record.ts";
 import { formatCopyName } from "../../../core/policy/key-rotation/api-bundles.ts";
 import type { RotatedKeys } from "../../../engine/ports/key-objects.ts";
-import { refuseUnfinishedRun } from "../../run/apply.ts";
-import type { ResumeOptions } from "../../run/runs.ts";
-import type { Session } from "../../session/session.ts";
+import { refuseUnfinishedRun } from "../run/apply.ts";
+import type { ResumeOptions } from "../run/runs.ts";
+import type { Session } from "../../target/target.ts";
 import type { Operation } from "../operation.ts";
 import { type OperationControls, runOperation } from "../run-operation.ts";
 import { prepareRotation, resolveKeys } from "./begin.ts";

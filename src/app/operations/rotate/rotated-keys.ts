@@ -7,10 +7,10 @@ import { findPrivateKey, readKeyStates, listOldLeaves } from "../../../core/plan
 import { unreadApiName } from "../../../core/plan/rotation/sequence.ts";
 import type { KeyPolicy } from "../../../core/policy/key-rotation/pod-credentials.ts";
 import type { RotatedKeys } from "../../../engine/ports/key-objects.ts";
-import { storeOfNodes } from "../../session/node-ports.ts";
-import { withStores } from "../../session/session-ports.ts";
-import type { Session } from "../../session/session.ts";
-import { awaitListeners } from "../../verify/key-listeners.ts";
+import { storeOfNodes } from "../../target/node-ports.ts";
+import { withStores } from "../../target/engine-ports.ts";
+import type { Session } from "../../target/target.ts";
+import { awaitListeners } from "../../snapshot/probes/key-listeners.ts";
 import { findApi } from "./api.ts";
 import { isOutage } from "./plan-stage.ts";
 import type { RotateOptions } from "./request.ts";

@@ -6,9 +6,14 @@ import { inheritWorkloads } from "../../../core/plan/rotation/approval.ts";
 import type { StageChanges } from "../../../core/plan/rotation/changes.ts";
 import { readStageProgress } from "../../../core/plan/rotation/stage-progress.ts";
 import { isOpen } from "../../../engine/journal/derive-run.ts";
-import { readRunPlan, runPlaces } from "../../run/run-copies.ts";
-import type { Session } from "../../session/session.ts";
-import { isBeingRolledBack, listRunViews, listStoredRuns, type OperationRun } from "../stored-runs.ts";
+import { readRunPlan, runPlaces } from "../../target/run-copies.ts";
+import type { Session } from "../../target/target.ts";
+import {
+  isBeingRolledBack,
+  listRunViews,
+  listStoredRuns,
+  type OperationRun,
+} from "../../snapshot/stored-runs.ts";
 
 export interface RotationRun extends OperationRun {
   readonly mark: RotationMark;

@@ -7,11 +7,11 @@ import { listRotationFiles, type RotationFiles } from "../../../core/plan/rotati
 import { findRotationRecord } from "../../../core/plan/rotation/record.ts";
 import type { Facts } from "../../../core/policy/facts.ts";
 import type { Store } from "../../../engine/ports/store.ts";
-import { type PlanInputs, readPlanInputs } from "../../plan/plan.ts";
-import { toObjectFacts } from "../../read/node-view.ts";
-import { storeOfNodes } from "../../session/node-ports.ts";
-import { withStores, systemPorts } from "../../session/session-ports.ts";
-import type { Session } from "../../session/session.ts";
+import { type PlanInputs, readPlanInputs } from "../renew/plan.ts";
+import { toObjectFacts } from "../../snapshot/node-view.ts";
+import { storeOfNodes } from "../../target/node-ports.ts";
+import { withStores, systemPorts } from "../../target/engine-ports.ts";
+import type { Session } from "../../target/target.ts";
 
 export interface Snapshot extends PlanInputs {
   readonly session: Session;

@@ -17,7 +17,7 @@ import {
   needsFinish,
 } from "../../../core/plan/rotation/sequence.ts";
 import type { RestartPreview } from "../../../core/policy/key-rotation/api-workloads.ts";
-import type { Session } from "../../session/session.ts";
+import type { Session } from "../../target/target.ts";
 import { surveyApi, findApi } from "./api.ts";
 import { readKeyPolicy } from "./rotated-keys.ts";
 import { readRotationProgress } from "./rotation-runs.ts";

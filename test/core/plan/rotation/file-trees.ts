@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { toObjectFacts } from "../../../../src/app/read/node-view.ts";
+import { toObjectFacts } from "../../../../src/app/snapshot/node-view.ts";
 import { formatAddress } from "../../../../src/core/model/address.ts";
 import type { RotatedKeyName, RotationRecord } from "../../../../src/core/model/key-rotation.ts";
 import type { PrivateKey } from "../../../../src/core/pki/keys.ts";

@@ -3,9 +3,9 @@
 import { readdirSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { gather } from "../../../../src/app/read/gather.ts";
-import { nodeKnowledge } from "../../../../src/app/diagnose/node-knowledge.ts";
-import { openLocalPlace } from "../../../../src/app/session/place.ts";
+import { gather } from "../../../../src/app/snapshot/gather.ts";
+import { nodeKnowledge } from "../../../../src/app/snapshot/node-knowledge.ts";
+import { openLocalPlace } from "../../../../src/app/target/place.ts";
 import { check } from "../../../../src/core/policy/check.ts";
 import { diagnose, needsAttention } from "../../../../src/core/policy/diagnose/diagnose.ts";
 import type { NodeKnowledge } from "../../../../src/core/policy/diagnose/knowledge.ts";

@@ -1,7 +1,7 @@
 // The logs of a live node contain failures that are already resolved. They do not affect the diagnosis, and
 // the last error of a crashing process is shown.
 import { describe, expect, it } from "vitest";
-import { nodeKnowledge } from "../../../../src/app/diagnose/node-knowledge.ts";
+import { nodeKnowledge } from "../../../../src/app/snapshot/node-knowledge.ts";
 import { diagnose, needsAttention } from "../../../../src/core/policy/diagnose/diagnose.ts";
 import { type NodeKnowledge, changedAt, slotsNamed } from "../../../../src/core/policy/diagnose/knowledge.ts";
 import { createLogReader } from "../../../../src/core/policy/diagnose/log-reader.ts";

@@ -1,0 +1,81 @@
+// Implements `csr generate`: creates CSRs for all nodes at once. A later plan installs the signed certificates.
+import { AppError, isAppError } from "../../../core/model/errors.ts";
+import type { Decision } from "../../../core/model/decision.ts";
+import type { RenewRequest } from "../../../core/model/plan.ts";
+import { clockRefusals } from "../../../core/plan/clock-refusals.ts";
+import { planCsrs } from "../../../core/plan/requests.ts";
+import { encodeFileName, readPending } from "../../../engine/steps/files/pending-keys.ts";
+import { inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
+import { writeCsrs, type SigningRequest } from "./pending-requests.ts";
+import { withPathsResolved } from "../../../core/plan/named.ts";
+import { readForPlan, unreachableNodes } from "./plan.ts";
+import { pendingStates, type Session } from "../../target/target.ts";
+import { buildEnginePorts, withStores } from "../../target/engine-ports.ts";
+
+export interface CsrResult {
+  readonly requests: readonly SigningRequest[];
+  /** Certificates of an external CA that need renewal but got no CSR, because there is no old certificate to base the CSR on. */
+  readonly leftOut: readonly Decision[];
+}
+
+export interface RequestOptions {
+  /** The directory to which the CSRs are written, as `NAME.csr`, or `NODE.NAME.csr` for a cluster. */
+  readonly directory: string;
+  /** The current time, in ms since the epoch. */
+  readonly at: number;
+  readonly breakLock: boolean;
+  readonly skipsUnreachable?: boolean;
+}
+
+/**
+ * Creates keys and CSRs for the certificates that are due for renewal and need an external CA.
+ * Each key is stored on the node that will use it, and no file in use is changed.
+ * The request is refused if a node is unreachable, unless `skipsUnreachable` is set.
+ * @throws AppError `refused`, `locked`, `run-unfinished`, `store-write-failed`, `name-unknown`
+ */
+export async function requestCertificates(
+  session: Session,
+  renewRequest: RenewRequest,
+  { directory, at, breakLock, skipsUnreachable = false }: RequestOptions,
+): Promise<CsrResult> {
+  const { places, facts } = await readForPlan(session, { at, commands: null, names: renewRequest.names });
+  const request = withPathsResolved(facts, renewRequest);
+  const { wanted, refusals: own, leftOut } = planCsrs(facts, request);
+  const refusals = [
+    // With a wrong clock, the wrong certificates would be selected for renewal.
+    ...(request.acceptClock === true ? [] : clockRefusals(facts)),
+    ...(skipsUnreachable ? [] : unreachableNodes(places)),
+    ...own,
+  ];
+  if (refusals.length > 0) throw new AppError("refused", { refusals });
+  if (wanted.length === 0) return { requests: [], leftOut };
+  const names = new Set(wanted.map(({ slot }) => slot.slot.node));
+  const nodes = places.read
+    .filter(({ name }) => names.has(name))
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  return withStores(nodes, async (stores) => {
+    const requests = await writeCsrs(buildEnginePorts(session, { nodes, stores, live: null }), {
+      wanted,
+      keepKey: request.keepKey,
+      waiting: pendingStates(session, nodes),
+      breakLock,
+      directory,
+      fileName: ({ node, name }) =>
+        `${session.cluster === null ? "" : `${encodeFileName(node)}.`}${encodeFileName(name)}.csr`,
+    });
+    return { requests, leftOut };
+  });
+}
+
+/** Returns the IDs of the certificate locations whose CSR is waiting for an external CA. Unreachable nodes are skipped. */
+export async function slotsWithPendingCsr(session: Session): Promise<ReadonlySet<string>> {
+  const all = await inParallel(pendingStates(session), maxConcurrentNodes, async (state) => {
+    try {
+      return (await readPending(state)).map(({ record }) => record.slot);
+    } catch (error) {
+      if (session.cluster !== null && isAppError(error)) return [];
+      throw error;
+    }
+  });
+  return new Set(all.flat());
+}

@@ -1,0 +1,262 @@
+// Implements the commands for existing runs: resume, rollback, close, list, show, report and prune.
+import { join } from "node:path";
+import { AppError, isAppError } from "../../../core/model/errors.ts";
+import type { RollbackImpact } from "../../../core/model/rollback-impact.ts";
+import type { Plan } from "../../../core/model/plan.ts";
+import type { RunId, RunSummary } from "../../../core/model/run.ts";
+import type { RunRecord } from "../../../core/model/run-record.ts";
+import { refuseDamagedResume } from "../../../core/plan/rotation/damage.ts";
+import { readStageProgress } from "../../../core/plan/rotation/stage-progress.ts";
+import { systemClock } from "../../../drivers/shared/system-ports.ts";
+import { closeRun } from "../../../engine/run/close-run.ts";
+import type { RunView } from "../../../engine/journal/derive-run.ts";
+import { lockDirectory } from "../../../engine/lock/lock.ts";
+import { forecastRollback } from "../../../engine/rollback/rollback-forecast.ts";
+import { resumeRun } from "../../../engine/run/resume-run.ts";
+import { rollbackRun } from "../../../engine/rollback/rollback-run.ts";
+import type { RunOptions } from "../../../engine/run/run-context.ts";
+import type { RunResult } from "../../../engine/run/run-result.ts";
+import {
+  findLastUndoableRun,
+  listRuns,
+  findPrunableRuns,
+  pruneRuns,
+  readRunDetails,
+  unfinishedRun,
+} from "../../../engine/journal/runs.ts";
+import { endStaleCopies } from "../../../engine/journal/foreign-runs.ts";
+import type { OperationRun } from "../../snapshot/stored-runs.ts";
+import { mergePlaceFacts } from "../../snapshot/snapshot.ts";
+import { readStoredFacts } from "../../snapshot/stored-facts.ts";
+import { checkClockForRun, refuseOtherTarget } from "./apply.ts";
+import { findRuns, findOpenRun, runPlaces, readFromFirstPlace } from "../../target/run-copies.ts";
+import { summarizeRun } from "./run-summary.ts";
+import { mainState, placeOfNode, type Session } from "../../target/target.ts";
+import {
+  listAffectedNodes,
+  buildEnginePorts,
+  statePorts,
+  withFilesOf,
+  withPlan,
+  withStores,
+} from "../../target/engine-ports.ts";
+import { refuseStrandedRun } from "./stranded-run.ts";
+import { inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
+
+export interface Resumed {
+  readonly result: RunResult;
+  /** The plan with which the run was started. It lists what to restart and what was left out. */
+  readonly plan: Plan;
+}
+
+export type ResumeOptions = RunOptions & { readonly ignored?: readonly string[] | undefined };
+
+/** Reads `run`, or the unfinished run if `run` is null. Returns null if there is none. */
+export async function findRunToResume(session: Session, run: string | null): Promise<OperationRun | null> {
+  const id = run === null ? await unfinishedId(session) : await idOf(session, run);
+  if (id !== null) return showRunOf(session, id);
+  await bringCopiesUpToDate(session);
+  return null;
+}
+
+/** Reads the run that {@link undoableRun} selects. */
+export async function findRunToUndo(session: Session, run: string): Promise<OperationRun> {
+  return showRunOf(session, await undoableRun(session, run));
+}
+
+/**
+ * Resumes `run`, or the unfinished run if `run` is null. A run that was started on another machine is taken over from its copies
+ * on the nodes. Returns null if there is nothing to resume.
+ */
+export async function resume(
+  session: Session,
+  run: string | null,
+  options: ResumeOptions,
+): Promise<Resumed | null> {
+  const found = await findRunToResume(session, run);
+  if (found === null) return null;
+  const { plan, view } = found;
+  const id = view.run;
+  refuseOtherTarget(session, plan);
+  await refuseStrandedRun(session, { run: id, plan, view });
+  await refuseDamagedStage(session, { plan, view }, options.ignored);
+  // A rollback does not depend on the clock.
+  const overruled = view.state === "rolling-back" ? [] : await checkClockForRun(session, plan, options);
+  try {
+    const result = await withPlan(session, plan, (ports) => resumeRun(ports, id, { ...options, overruled }));
+    return { result, plan };
+  } catch (error) {
+    // Another operator has finished the run in the meantime.
+    if (run === null && isAppError(error, "run-not-open")) return null;
+    throw error;
+  }
+}
+
+/**
+ * Reads the nodes again before a stage of a rotation resumes, because a file may have been damaged since it was planned.
+ * @throws AppError `rotation-refused`
+ */
+async function refuseDamagedStage(
+  session: Session,
+  { plan, view }: { readonly plan: Plan; readonly view: RunView },
+  ignored: readonly string[] = [],
+): Promise<void> {
+  const { record, options } = plan.rotation ?? {};
+  if (record === undefined || view.state !== "running-or-crashed") return;
+  const facts = mergePlaceFacts(session, await readStoredFacts(session, systemClock.now()));
+  const scope = { ...record, ignored: [...(options?.ignored ?? []), ...ignored] };
+  if (facts !== null) refuseDamagedResume(facts, scope, readStageProgress(plan, view));
+}
+
+async function unfinishedId(session: Session): Promise<RunId | null> {
+  const found = findOpenRun(await findRuns(runPlaces(session)));
+  return found?.run ?? (await unfinishedRun(mainState(session)))?.run ?? null;
+}
+
+/** Resolves `last` to the newest run, on whichever machine it was started. @throws AppError `run-unknown` */
+async function idOf(session: Session, run: RunId): Promise<RunId> {
+  if (run !== "last") return run;
+  const [newest] = await findRuns(runPlaces(session));
+  if (!newest) throw new AppError("run-unknown", { run });
+  return newest.run;
+}
+
+/**
+ * Updates stale journal copies. A node that was unreachable when a run ended still sees it as open, and would refuse new runs.
+ */
+async function bringCopiesUpToDate(session: Session): Promise<void> {
+  if (session.cluster === null || (await listRuns(mainState(session))).length === 0) return;
+  await endStaleCopies(statePorts(session));
+}
+
+/** Reads a run from the first state directory that contains it. */
+function showRunOf(session: Session, run: RunId): ReturnType<typeof readRunDetails> {
+  return readFromFirstPlace(runPlaces(session), run, (state) => readRunDetails(state, run));
+}
+
+/**
+ * Returns the ID of the run to roll back. If `run` is `last`, this is the newest run that may have changed something, on
+ * whichever machine it was started. Any other value is returned unchanged.
+ * @throws AppError `run-unknown`
+ */
+export async function undoableRun(session: Session, run: string): Promise<RunId> {
+  if (run !== "last") return run;
+  const newest = (await findRuns(runPlaces(session))).find(({ view }) => view.state !== "abandoned");
+  // `findRuns` returns only the newest of the operator's own runs, so search the older ones too.
+  return newest?.run ?? findLastUndoableRun(mainState(session));
+}
+
+/** Previews what {@link rollback} would restore. @throws AppError `run-unknown`, `store-mismatch` for a damaged backup */
+export async function rollbackOutlook(session: Session, run: RunId): Promise<RollbackImpact> {
+  const { plan, view } = await showRunOf(session, run);
+  refuseOtherTarget(session, plan);
+  return withFilesOf(session, plan, (ports) => forecastRollback({ ports, plan, run }, view));
+}
+
+/** Rolls back a run. `run` is an ID or `last`. @throws AppError `rollback-refused`, `rollback-expired`, `run-unknown` */
+export async function rollback(
+  session: Session,
+  run: string,
+  options: RunOptions & { readonly acceptExpired: boolean },
+): Promise<RunResult> {
+  const id = await undoableRun(session, run);
+  const { plan } = await showRunOf(session, id);
+  refuseOtherTarget(session, plan);
+  return withPlan(session, plan, (ports) => rollbackRun(ports, id, options));
+}
+
+export interface ClosedRun {
+  /** The nodes that were skipped because they are unreachable or no longer in the cluster file. */
+  readonly skippedNodes: readonly string[];
+  /** True if the run is a repair whose suspensions and handovers could not be ended. */
+  readonly isUnreleased: boolean;
+}
+
+/**
+ * Marks an unfinished run as closed and keeps its changes.
+ * @throws AppError `run-not-open`, `locked`
+ */
+export async function closeOpenRun(session: Session, run: RunId, options: RunOptions): Promise<ClosedRun> {
+  const { plan, view } = await showRunOf(session, run);
+  const needsRelease = view.allStaged && (plan.repair?.backends.length ?? 0) > 0;
+  if (needsRelease) {
+    try {
+      await withPlan(session, plan, (ports) => closeRun(ports, run, { ...options, nodes: [] }));
+      return { skippedNodes: [], isUnreleased: false };
+    } catch (error) {
+      // The run must be closable without its API, because an open run blocks the renewal that may bring the API back.
+      if (!isAppError(error) || isAppError(error, "interrupted")) throw error;
+    }
+  }
+  const names = [...new Set(listAffectedNodes(plan))].toSorted();
+  const results = await inParallel(names, maxConcurrentNodes, async (name) => {
+    try {
+      const place = placeOfNode(session, name);
+      await place.state("").list(lockDirectory);
+      return [{ name, place }];
+    } catch (error) {
+      if (isAppError(error) && session.cluster !== null) return [];
+      throw error;
+    }
+  });
+  const nodes = results.flat();
+  const swept = await withStores(nodes, (stores) =>
+    closeRun(buildEnginePorts(session, { nodes, stores, live: null }), run, {
+      ...options,
+      nodes: nodes.map(({ name }) => name),
+    }),
+  );
+  return { skippedNodes: names.filter((name) => !swept.includes(name)), isUnreleased: needsRelease };
+}
+
+/**
+ * Lists the runs in the operator's state directory, newest first. A damaged journal is an error, because it may hide an open run.
+ */
+export async function listRunSummaries(session: Session): Promise<readonly RunSummary[]> {
+  const state = mainState(session);
+  const listings = await listRuns(state);
+  return Promise.all(
+    listings.map(async ({ run, error }) => {
+      if (error) throw error;
+      return summarizeRun(await readRunDetails(state, run));
+    }),
+  );
+}
+
+/** Returns the summary of a run. For a run that was started on another machine, it uses the copies on the nodes. */
+export async function readRunSummary(session: Session, run: string): Promise<RunSummary> {
+  return summarizeRun(await showRunOf(session, await idOf(session, run)));
+}
+
+/**
+ * Returns a run's summary, plan and journal, for its report. @throws AppError `run-unknown`, `journal-damaged`, `plan-invalid`
+ */
+export async function readRunRecord(session: Session, run: string): Promise<RunRecord> {
+  const details = await showRunOf(session, await idOf(session, run));
+  const summary = summarizeRun(details);
+  const { plan, entries } = details;
+  return { summary, plan, entries, folder: join(session.stateDirectory, "runs", summary.run) };
+}
+
+export interface PruneChoice {
+  /** The number of newest runs to keep. */
+  readonly keep: number;
+  readonly olderThanMs: number;
+  /** Restricts pruning to these runs, which the operator has confirmed. By default, all eligible runs are pruned. */
+  readonly only?: ReadonlySet<string>;
+}
+
+export type PrunableRun = Pick<RunSummary, "run" | "startedAt" | "state" | "actor">;
+
+/** Returns the runs that {@link prune} would delete now. */
+export function prunableRuns(session: Session, options: PruneChoice): Promise<readonly PrunableRun[]> {
+  return findPrunableRuns(mainState(session), options, systemClock.now());
+}
+
+/**
+ * Deletes old runs, including their backups and their journal copies on all nodes.
+ * The locks of all nodes are taken first, so that a run is not deleted from only some of the nodes.
+ */
+export function prune(session: Session, options: PruneChoice): Promise<readonly string[]> {
+  return pruneRuns(statePorts(session), options);
+}

@@ -1,0 +1,130 @@
+// Converts the certificate data read from nodes into the table rows and findings of `check`.
+import { sharedCapabilities } from "../../../core/model/capabilities.ts";
+import type { AuthorityRow, CertificateRow, CheckResult, StoredState } from "../../../core/model/check.ts";
+import { findWorstSeverity, check as checkFacts } from "../../../core/policy/check.ts";
+import {
+  type AuthorityFacts,
+  type Facts,
+  type SlotFacts,
+  type Stored,
+  findSigningAuthority,
+  isExternallyManaged,
+} from "../../../core/policy/facts.ts";
+import { attempt, isAppError } from "../../../core/model/errors.ts";
+import { extendedKeyUsages, subjectAltNames } from "../../../core/pki/extensions.ts";
+import { publicKeyFingerprint, sha256Hex } from "../../../core/pki/fingerprints.ts";
+import { formatKeySpec, readKeySpec } from "../../../core/pki/keys.ts";
+import { formatName, parseName } from "../../../core/pki/names.ts";
+import type { Certificate } from "../../../core/pki/certificate.ts";
+
+/**
+ * Returns the certificate table rows and the findings for the time at which `facts` were read.
+ * Certificates that expire within `withinMs` are reported as expiring.
+ */
+export function checkResult(
+  facts: Facts,
+  options: { readonly withinMs: number; readonly root: string },
+): CheckResult {
+  const findings = checkFacts(facts, options);
+  const shown = [...facts.slots.values()].filter((slot) => isShown(slot));
+  return {
+    at: facts.at,
+    cluster: facts.inventory.cluster,
+    profile: facts.inventory.profile.id,
+    ...sharedCapabilities(facts.inventory.nodes),
+    nodes: facts.inventory.nodes.map((node) => node.node),
+    root: options.root,
+    certificates: shown.map((slot) => certificateRow(facts, slot)).sort(byName),
+    authorities: [...facts.authorities.values()].map(authorityRow).sort(byName),
+    findings,
+    worst: findWorstSeverity(findings),
+  };
+}
+
+/**
+ * Returns false for an optional certificate that is missing, such as kubeadm's super-admin.conf, which exists on one node only.
+ */
+function isShown(slot: SlotFacts): boolean {
+  return !(
+    slot.slot.optional &&
+    slot.certificate.state === "missing" &&
+    slot.certificate.danglingLink === null
+  );
+}
+
+function byName(a: { readonly name: string }, b: { readonly name: string }): number {
+  if (a.name === b.name) return 0;
+  return a.name < b.name ? -1 : 1;
+}
+
+function certificateRow(facts: Facts, slot: SlotFacts): CertificateRow {
+  const { holder } = slot.slot;
+  const leaf = slot.certificate.state === "present" ? slot.certificate.value.leaf : null;
+  const authority = findSigningAuthority(facts, slot.slot);
+  const consumers = facts.inventory.nodes.find(({ node }) => node === slot.slot.node)?.consumers ?? [];
+  return {
+    slot: slot.slot.id,
+    node: slot.slot.node,
+    name: slot.slot.name,
+    isKubeadm: slot.slot.management === "renew" && slot.slot.isOutsideKubeadm !== true,
+    state: stateOf(slot.certificate),
+    notBefore: leaf?.notBefore ?? null,
+    notAfter: leaf?.notAfter ?? null,
+    authority: slot.slot.authority ?? "",
+    externallyManaged: authority !== null && isExternallyManaged(authority),
+    management: slot.slot.management,
+    usedBy: consumers.flatMap(({ name, slots }) => (slots.includes(slot.slot.id) ? [name] : [])),
+    path: holder.form === "kubeconfig" ? holder.file.path : holder.certificate.path,
+    keyPath: holder.form === "kubeconfig" ? holder.file.path : (holder.key?.path ?? null),
+    origin: slot.slot.origin,
+    ...identityOf(leaf),
+  };
+}
+
+function identityOf(
+  leaf: Certificate | null,
+): Pick<CertificateRow, "subject" | "issuer" | "serialHex" | "sha256" | "sans" | "usages" | "keyAlgorithm"> {
+  if (!leaf)
+    return { subject: "", issuer: "", serialHex: "", sha256: "", sans: [], usages: [], keyAlgorithm: "" };
+  return {
+    subject: formatName(parseName(leaf.subjectDer)),
+    issuer: formatName(parseName(leaf.issuerDer)),
+    serialHex: leaf.serialHex,
+    sha256: sha256Hex(leaf.der),
+    sans: subjectAltNames(leaf).map((san) => `${san.kind}:${san.value}`),
+    usages: extendedKeyUsages(leaf)?.usages ?? [],
+    keyAlgorithm: keyAlgorithmOf(leaf),
+  };
+}
+
+/** Returns the key algorithm, or `unknown` for an unsupported one, so that the certificate can still be listed. */
+function keyAlgorithmOf({ spkiDer }: Certificate): string {
+  const spec = attempt(() => readKeySpec(spkiDer));
+  return isAppError(spec) ? "unknown" : formatKeySpec(spec);
+}
+
+function authorityRow(authority: AuthorityFacts): AuthorityRow {
+  const { slot, signing } = authority;
+  const identity = identityOf(signing);
+  return {
+    slot: slot.id,
+    node: slot.node,
+    name: slot.name,
+    isKubeadm: slot.isOutsideKubeadm !== true,
+    state: stateOf(authority.certificate),
+    notBefore: signing?.notBefore ?? null,
+    notAfter: signing?.notAfter ?? null,
+    externallyManaged: isExternallyManaged(authority),
+    path: slot.certificate.path,
+    keyPath: slot.key.path,
+    subject: identity.subject,
+    serialHex: identity.serialHex,
+    sha256: identity.sha256,
+    keyAlgorithm: identity.keyAlgorithm,
+    keySha256: signing === null ? "" : publicKeyFingerprint(signing.spkiDer),
+  };
+}
+
+function stateOf(stored: Stored<unknown>): StoredState {
+  return stored.state === "present" ? "ok" : stored.state;
+}

@@ -1,0 +1,159 @@
+// Implements `copies`: finds where a certificate, its key or a CA is stored, on nodes and in the Kubernetes API.
+import { existsSync } from "node:fs";
+import { formatAddress, type Address } from "../../core/model/address.ts";
+import type { CopiesResult, CopyLocation } from "../../core/model/copies.ts";
+import { AppError } from "../../core/model/errors.ts";
+import type { InspectedItem } from "../../core/model/inspect.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
+import { inspect } from "../../core/policy/inspect.ts";
+import type { Facts } from "../../core/policy/facts.ts";
+import { publicKeyFingerprint, sha256Hex } from "../../core/pki/fingerprints.ts";
+import { type KubeClientOptions, openKubeClient } from "../../drivers/kubernetes/client/open-kube-client.ts";
+import { gather } from "../snapshot/gather.ts";
+import { listApiValues, listThroughNodes } from "../snapshot/api/pem-values.ts";
+import { inspectFile } from "../snapshot/inspect.ts";
+import { type ReadPlace, readPlaces } from "../snapshot/snapshot.ts";
+import type { Session } from "../target/target.ts";
+
+/** A public key to search for, and the hash of its certificate if one was named. */
+interface SearchTarget {
+  readonly name: string;
+  readonly spkiSha256: string;
+  readonly sha256: string | null;
+}
+
+export interface CopiesRequest {
+  /** What to search for: names as `check` shows them, file paths, or SHA-256 fingerprints of a certificate or a public key. */
+  readonly names: readonly string[];
+  /** The current time, in ms since the epoch. */
+  readonly at: number;
+  /** The cluster whose API is searched, or null for the cluster that the nodes belong to. */
+  readonly cluster: Pick<KubeClientOptions, "kubeconfig" | "context"> | null;
+}
+
+/**
+ * Searches the session's nodes and a cluster's API for the requested certificates and their keys.
+ * @throws AppError `name-unknown` for a name that is not a known certificate, a file or a fingerprint
+ */
+export async function findCopies(session: Session, request: CopiesRequest): Promise<CopiesResult> {
+  const { at, cluster, names } = request;
+  const places = await readPlaces(session, async (place): Promise<ReadPlace> => {
+    const { facts } = await gather(place, session.choice, at);
+    return { place, name: facts.inventory.nodes[0]?.node ?? "", facts };
+  });
+  const wanted = (await Promise.all(names.map((name) => wantedBy(name, places.read, at)))).flat();
+  const found: CopyLocation[] = [];
+  for (const read of places.read) found.push(...(await holdingsOn(read, wanted)));
+  const api =
+    cluster === null
+      ? await listThroughNodes(session, places.read, at)
+      : await listApiValues(await openKubeClient({ ...cluster, environment: session.environment }));
+  const inApi = "values" in api ? api : emptyResult;
+  for (const { where, bytes, isKept } of inApi.values)
+    found.push(...holdingsIn(bytes, wanted, { place: inApi.place, where, ...(isKept ? { isKept } : {}) }));
+  return {
+    at,
+    holdings: found,
+    unread: [
+      ...places.unread.map(({ name, error }) => ({ place: name, what: "", reason: toFailureReason(error) })),
+      ...inApi.unread.map(({ kind, reason }) => ({ place: inApi.place, what: kind, reason })),
+    ],
+    ...("reason" in api && { apiSkipped: api }),
+  };
+}
+
+const emptyResult = { place: "", values: [], unread: [] } as const;
+
+async function wantedBy(
+  name: string,
+  read: readonly ReadPlace[],
+  at: number,
+): Promise<readonly SearchTarget[]> {
+  const known = read.flatMap(({ facts }) => certificatesOf(facts));
+  const named = known.filter((one) => one.name === name || one.id === name);
+  if (named.length > 0)
+    return [...new Map(named.map(({ leaf }) => [sha256Hex(leaf.der), leaf])).values()].map((leaf) => ({
+      name,
+      spkiSha256: publicKeyFingerprint(leaf.spkiDer),
+      sha256: sha256Hex(leaf.der),
+    }));
+  const digits = name
+    .replace(/^SHA256:/, "")
+    .replaceAll(":", "")
+    .toLowerCase();
+  if (/^[0-9a-f]{64}$/.test(digits)) {
+    const leaf = known.find((one) => sha256Hex(one.leaf.der) === digits)?.leaf;
+    const key = leaf ? publicKeyFingerprint(leaf.spkiDer) : `SHA256:${digits}`;
+    return [{ name, spkiSha256: key, sha256: digits }];
+  }
+  if (!existsSync(name)) throw new AppError("name-unknown", { name, known: known.map((one) => one.name) });
+  const { items } = await inspectFile(name, at);
+  return items.flatMap((item) =>
+    item.kind === "certificate" ? [{ name, spkiSha256: item.spkiSha256, sha256: item.sha256 }] : [],
+  );
+}
+
+function certificatesOf({ slots, authorities }: Facts) {
+  const leaves = [...slots.values()].flatMap(({ slot, certificate }) =>
+    certificate.state === "present" ? [{ id: slot.id, name: slot.name, leaf: certificate.value.leaf }] : [],
+  );
+  const signers = [...authorities.values()].flatMap(({ slot, signing }) =>
+    signing === null ? [] : [{ id: slot.id, name: slot.name, leaf: signing }],
+  );
+  return [...signers, ...leaves];
+}
+
+/** Searches every file that the node's facts refer to, reading each once. */
+async function holdingsOn(
+  { place, name, facts }: ReadPlace,
+  wanted: readonly SearchTarget[],
+): Promise<readonly CopyLocation[]> {
+  const objects = [...facts.slots.values()].flatMap((one) => one.objects.map(({ address }) => address));
+  const ofAuthorities = [...facts.authorities.values()].flatMap(({ slot }) => [slot.certificate, slot.key]);
+  const addresses = new Map<string, Address>(
+    [...ofAuthorities, ...objects].map((address) => [formatAddress(address), address]),
+  );
+  const store = place.openStore(name);
+  try {
+    const held: CopyLocation[] = [];
+    for (const address of addresses.values()) {
+      const observation = await store.read(address);
+      if (observation.state === "present")
+        held.push(...holdingsIn(observation.bytes, wanted, { place: name, where: address.path }));
+    }
+    return held;
+  } finally {
+    store.close();
+  }
+}
+
+function holdingsIn(
+  bytes: Uint8Array,
+  wanted: readonly SearchTarget[],
+  at: Pick<CopyLocation, "place" | "where" | "isKept">,
+): readonly CopyLocation[] {
+  const { items, form } = inspect(bytes);
+  return items.flatMap((item) => {
+    const holding = holdingOf(item, wanted);
+    if (holding === null) return [];
+    const inside = form === "kubeconfig" ? ` ${item.where}` : "";
+    return [{ ...at, ...holding, where: `${at.where}${inside}` }];
+  });
+}
+
+function holdingOf(
+  item: InspectedItem,
+  wanted: readonly SearchTarget[],
+): Omit<CopyLocation, "place" | "where"> | null {
+  if (item.kind !== "certificate" && item.kind !== "private-key") return null;
+  const match = wanted.find(
+    ({ spkiSha256, sha256 }) =>
+      item.spkiSha256 === spkiSha256 || (item.kind === "certificate" && item.sha256 === sha256),
+  );
+  if (match === undefined) return null;
+  if (item.kind === "private-key")
+    return { of: match.name, holds: "private-key", subject: "", notAfter: null };
+  const isSame = match.sha256 === null || wanted.some(({ sha256 }) => sha256 === item.sha256);
+  const { subject, notAfter } = item;
+  return { of: match.name, holds: isSame ? "certificate" : "other-certificate", subject, notAfter };
+}

@@ -1,0 +1,178 @@
+// Implements `init`: drafts a cluster file from the information about the cluster that is available on one node.
+import type { ClusterDraft, ClusterSource, DraftNode } from "../../core/model/cluster-draft.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import { makeReason } from "../../core/model/reason.ts";
+import type { NodeRole } from "../../core/model/cluster.ts";
+import { type ClusterHints, discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
+import { type ClusterNodes, findClusterNodes } from "../snapshot/cluster-nodes.ts";
+import { gatherClusterSigns } from "../snapshot/gather.ts";
+import type { Place } from "../target/place.ts";
+import { type Session, singlePlace } from "../target/target.ts";
+
+export interface NamedNode {
+  readonly name: string;
+  readonly address: string;
+  readonly isWorker: boolean;
+}
+
+export interface InitRequest {
+  /** The nodes from `--node` and `--worker`. They override discovered nodes. */
+  readonly named: readonly NamedNode[];
+  /** The current time, in ms since the epoch. */
+  readonly at: number;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Drafts a cluster file by reading the node and, if it is running, querying etcd and the API. Changes nothing.
+ * On a machine that is not a node, the draft contains only the nodes named in `request`.
+ * @throws AppError `not-a-node`, `value-invalid`
+ */
+export async function draftCluster(session: Session, request: InitRequest): Promise<ClusterDraft> {
+  const { named } = request;
+  const { choice } = session;
+  const place = singlePlace(session);
+  const signs = await gatherClusterSigns(place, choice, discoverClusterHints).catch((error: unknown) => {
+    if (isNoNode(error) && named.some((node) => !node.isWorker)) return null;
+    throw error;
+  });
+  if (signs === null) return draftOfNamed(named, choice);
+  const { members, registered, noMemberList } = await findClusterNodes(session, signs, request);
+  const own = ownNode(place, signs);
+  assertOwnAddress(own, named);
+  const memberNodes = members.flatMap((member) => memberNode(member, signs, registered) ?? []);
+  const others = withoutRepeats([own, ...memberNodes, ...registeredNodes(registered)])
+    .slice(1)
+    .toSorted(
+      (one, other) =>
+        Number(isWorker(one)) - Number(isWorker(other)) ||
+        one.name.localeCompare(other.name, "en", { numeric: true }),
+    );
+  // Naming this node is allowed, so that the same command works on every node.
+  const specified = named.filter(({ name }) => name !== own.name).map((one) => namedNode(one, signs));
+  // A node from `--node` or `--worker` replaces a discovered node that has the same name or address.
+  const found = others.filter(
+    (node) => !specified.some((one) => one.name !== node.name && isSameNode(one, node)),
+  );
+  return {
+    name: signs.cluster ?? { value: "kubernetes", source: { kind: "default" } },
+    profile: choice.id,
+    params: choice.params,
+    servers: signs.servers,
+    nodes: [...new Map([own, ...found, ...specified].map((node) => [node.name, node])).values()],
+    hasNodeList: registered !== null,
+    noMemberList,
+  };
+}
+
+function isWorker({ roles }: DraftNode): boolean {
+  return roles.includes("worker");
+}
+
+function isSameNode(one: DraftNode, other: DraftNode): boolean {
+  return one.name === other.name || (one.address !== null && one.address.value === other.address?.value);
+}
+
+/** Keeps the first entry for each node. */
+function withoutRepeats(nodes: readonly DraftNode[]): readonly DraftNode[] {
+  return nodes.filter((node, index) => nodes.findIndex((other) => isSameNode(node, other)) === index);
+}
+
+/** Checks whether the error means that the root is readable but contains no node. */
+function isNoNode(error: unknown): boolean {
+  return isAppError(error) && error.code === "not-a-node" && !("cause" in error.params);
+}
+
+function draftOfNamed(named: readonly NamedNode[], { id, params }: Session["choice"]): ClusterDraft {
+  const signs = { hasEtcd: true, hasApiServer: true };
+  return {
+    name: { value: "kubernetes", source: { kind: "default" } },
+    profile: id,
+    params,
+    servers: [],
+    nodes: named.map((node) => namedNode(node, signs)),
+    hasNodeList: false,
+    noMemberList: "no-etcd",
+  };
+}
+
+/** Rejects this node's name with another address, which may be another machine. */
+function assertOwnAddress({ name, address }: DraftNode, named: readonly NamedNode[]): void {
+  const given = named.find((node) => node.name === name)?.address;
+  if (address !== null && given !== undefined && given !== address.value && given !== name)
+    throw new AppError("value-invalid", {
+      what: "--node",
+      value: `${name}=${given}`,
+      expected: makeReason("this node's address, {}", address.value),
+    });
+}
+
+function ownNode({ root }: Place, { node, address, hasApiServer, hasEtcd }: ClusterHints): DraftNode {
+  return {
+    name: node,
+    address,
+    roles: hasApiServer || hasEtcd ? rolesOf({ hasApiServer, hasEtcd }) : ["worker"],
+    source: { kind: "default" },
+    reach: root === "/" ? { kind: "local" } : { kind: "root", root },
+  };
+}
+
+function rolesOf({
+  hasApiServer,
+  hasEtcd,
+}: Pick<ClusterHints, "hasApiServer" | "hasEtcd">): readonly NodeRole[] {
+  return [...(hasApiServer ? (["control-plane"] as const) : []), ...(hasEtcd ? (["etcd"] as const) : [])];
+}
+
+/** Returns the draft of a named node. Other control-plane nodes are assumed to have the same roles as this one. */
+function namedNode(
+  { name, address, ...node }: NamedNode,
+  { hasEtcd, hasApiServer }: Pick<ClusterHints, "hasApiServer" | "hasEtcd">,
+): DraftNode {
+  const source: ClusterSource = { kind: "option", option: node.isWorker ? "--worker" : "--node" };
+  const isStacked = hasEtcd || !hasApiServer;
+  return {
+    name,
+    address: { value: address, source },
+    roles: node.isWorker ? ["worker"] : rolesOf({ hasApiServer: true, hasEtcd: isStacked }),
+    source,
+    reach: null,
+  };
+}
+
+/**
+ * Returns the draft entry for an etcd member. If a Node object has the member's address, the entry gets that Node's name.
+ * Returns null if only the Node objects could identify the member, and they were not read.
+ */
+function memberNode(
+  { name, address }: ClusterNodes["members"][number],
+  { hasApiServer, isEtcdSeparate }: ClusterHints,
+  registered: ClusterNodes["registered"],
+): DraftNode | null {
+  if (isEtcdSeparate && registered === null) return null;
+  const node = registered?.nodes.find((one) => one.address === address?.value);
+  return {
+    name: node?.name ?? name,
+    address,
+    roles: rolesOf({
+      hasApiServer: isEtcdSeparate ? node?.isControlPlane === true : hasApiServer,
+      hasEtcd: true,
+    }),
+    source: address?.source ?? { kind: "member-list" },
+    reach: null,
+  };
+}
+
+function registeredNodes(registered: ClusterNodes["registered"]): readonly DraftNode[] {
+  if (registered === null) return [];
+  const { nodes, source } = registered;
+  return nodes
+    .filter(({ isLinuxHost }) => isLinuxHost)
+    .map(({ name, address, isControlPlane }) => ({
+      name,
+      address: { value: address ?? name, source },
+      roles: [isControlPlane ? "control-plane" : "worker"],
+      source,
+      reach: null,
+    }));
+}

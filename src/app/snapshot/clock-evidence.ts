@@ -1,0 +1,184 @@
+// Collects evidence of the current time before a renewal, from the nodes' files, journals and other machines.
+import { formatAddress, type NodeName, parseAddress, type StoredAddress } from "../../core/model/address.ts";
+import type { ClockWitness } from "../../core/model/clock.ts";
+import type { Refusal } from "../../core/model/refusal.ts";
+import { attempt, isAppError } from "../../core/model/errors.ts";
+import type { Plan } from "../../core/model/plan.ts";
+import { parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
+import type { Facts } from "../../core/policy/facts.ts";
+import { checkClockWitnesses } from "../../core/plan/clock-refusals.ts";
+import {
+  type NewestChange,
+  findNewestChangeUnder,
+  newestChange,
+} from "../../drivers/discovery/newest-change.ts";
+import { systemClock } from "../../drivers/shared/system-ports.ts";
+import { newestEntry } from "../../engine/journal/runs.ts";
+import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
+import type { Place } from "../target/place.ts";
+import { mainState, placeOfNode, type Session } from "../target/target.ts";
+
+/**
+ * Directories that a running node writes to regularly, each with its search depth. systemd-timesyncd and chrony update a file
+ * whenever they set the clock.
+ */
+const activeDirectories: readonly (readonly [folder: string, depth: number])[] = [
+  ["/etc/kubernetes", 3],
+  ["/var/lib/etcd", 3],
+  ["/var/lib/kubelet/pki", 0],
+  ["/var/log/pods", 2],
+  ["/var/log/journal", 1],
+  ["/var/log", 0],
+  ["/var/lib/systemd/timesync", 0],
+  ["/var/lib/chrony", 0],
+];
+
+/** A file on a node, with its modification time if known. */
+export interface DatedFile {
+  readonly address: StoredAddress;
+  readonly mtimeMs?: number;
+}
+
+/** A node and its known files, whose timestamps are used to detect a wrong system clock. */
+export interface ClockSource {
+  readonly place: Place;
+  readonly name: NodeName;
+  readonly objects: readonly DatedFile[];
+}
+
+/**
+ * Returns a node together with all of its certificate and configuration files, whose timestamps are used to detect a wrong clock.
+ */
+export function toClockSource(place: Place, { slots, authorities, inventory }: Facts): ClockSource {
+  const objects = [...slots.values(), ...authorities.values()].flatMap(({ objects: own }) => own);
+  return { place, name: inventory.nodes[0]?.node ?? "", objects };
+}
+
+/**
+ * Collects timestamps from journals, files and other machines to detect a wrong system clock.
+ * Returns undefined if the session's time is simulated.
+ * A `--root` directory is treated like `/`, because it may be a node's disk mounted in a rescue system whose own clock is wrong.
+ */
+export async function collectClockEvidence(
+  session: Session,
+  nodes: readonly ClockSource[],
+): Promise<readonly ClockWitness[] | undefined> {
+  if (!session.isMachineClock) return undefined;
+  const [run, ...nodeEvidence] = await Promise.all([
+    newestEntry(mainState(session)),
+    inParallel(nodes, maxConcurrentNodes, (node) =>
+      node.place.isLocal ? localClockEvidence(node) : remoteClockEvidence(node),
+    ),
+  ]);
+  return [...nodeEvidence.flat(2), ...(run === null ? [] : [{ kind: "run", ...run } as const])];
+}
+
+/**
+ * Checks the system clock before a saved plan is applied, and returns a refusal (a reason not to apply it) for each sign of skew.
+ */
+export async function findClockRefusals(session: Session, plan: Plan): Promise<readonly Refusal[]> {
+  const addresses = plan.guards
+    .map(({ address }) => parseAddress(address))
+    .filter(({ store }) => store === "file");
+  const names = [...new Set(addresses.map(({ node }) => node))];
+  const nodes = names.map((name): ClockSource => ({
+    place: placeOfNode(session, name),
+    name,
+    objects: addresses.filter(({ node }) => node === name).map((address) => ({ address })),
+  }));
+  const witnesses = await collectClockEvidence(session, nodes);
+  return checkClockWitnesses(witnesses ?? [], { node: names[0] ?? "", at: systemClock.now() });
+}
+
+async function localClockEvidence(node: ClockSource): Promise<readonly ClockWitness[]> {
+  const file = newestFile(node);
+  return [
+    ...(file === null ? [] : [{ kind: "file", node: node.name, ...file } as const]),
+    ...(node.place.canConnect ? await queryPeerTimes(node) : []),
+  ];
+}
+
+/**
+ * Returns evidence from a remote node: its clock offset minus the measurement uncertainty, and the time of its newest file
+ * corrected by that offset.
+ */
+async function remoteClockEvidence({ place, name, objects }: ClockSource): Promise<readonly ClockWitness[]> {
+  const clock = await place.clock();
+  if (clock === null) return [];
+  const askedAt = systemClock.now();
+  const offBy = Math.max(0, Math.abs(clock.offsetMs) - clock.uncertaintyMs);
+  const newest = objects.reduce(
+    (newer, each) => ((each.mtimeMs ?? 0) > (newer?.mtimeMs ?? 0) ? each : newer),
+    objects[0],
+  );
+  return [
+    { kind: "peer", endpoint: name, at: askedAt + Math.sign(clock.offsetMs) * offBy, askedAt },
+    ...(newest?.mtimeMs === undefined
+      ? []
+      : [
+          {
+            kind: "file",
+            node: name,
+            path: newest.address.path,
+            at: newest.mtimeMs - clock.offsetMs,
+          } as const,
+        ]),
+  ];
+}
+
+/** Returns the node's most recently changed file, ignoring files changed after `until`. */
+export function newestFile(
+  { place: { root }, objects }: ClockSource,
+  until = Number.POSITIVE_INFINITY,
+): NewestChange | null {
+  const known = newestChange(root, [...new Set(objects.map(({ address }) => address.path))], until);
+  return activeDirectories.reduce<NewestChange | null>((newest, [directory, depth]) => {
+    const found = findNewestChangeUnder(root, directory, { depth, until });
+    return found !== null && (newest === null || found.at > newest.at) ? found : newest;
+  }, known);
+}
+
+/** Queries the time of the API servers in the node's kubeconfigs. The node's own server simply agrees with the local clock. */
+async function queryPeerTimes(node: ClockSource): Promise<readonly ClockWitness[]> {
+  const { fetchPeerTime } = await import("../../drivers/health/peer-clock.ts");
+  const responses = await Promise.all((await serversOf(node)).map((url) => fetchPeerTime(url)));
+  return responses.flatMap((answer) => (answer === null ? [] : [{ kind: "peer", ...answer } as const]));
+}
+
+async function serversOf({ place, name, objects }: ClockSource): Promise<readonly string[]> {
+  const files = new Map(
+    objects.flatMap(({ address }) =>
+      address.path.endsWith(".conf") ? [[formatAddress(address), address]] : [],
+    ),
+  );
+  const servers = new Set<string>();
+  const store = place.openStore(name);
+  try {
+    for (const address of files.values()) {
+      for (const url of await serversIn(store, address)) servers.add(url);
+    }
+  } finally {
+    store.close();
+  }
+  return [...servers].slice(0, maxPeers);
+}
+
+/** The number of queried servers is limited, because each may have to time out. */
+const maxPeers = 4;
+
+/** Returns the server URLs in a kubeconfig. Empty for a missing, unreadable or invalid file, which the plan itself reports. */
+async function serversIn(
+  store: ReturnType<Place["openStore"]>,
+  { store: kind, node, path }: StoredAddress,
+): Promise<readonly string[]> {
+  try {
+    const observation = await store.read({ store: kind, node, path });
+    if (observation.state === "absent") return [];
+    const kubeconfig = attempt(() => parseKubeconfig(observation.bytes));
+    observation.bytes.fill(0);
+    return isAppError(kubeconfig) ? [] : kubeconfig.clusters.flatMap(({ server }) => server ?? []);
+  } catch (error) {
+    if (!isAppError(error)) throw error;
+    return [];
+  }
+}

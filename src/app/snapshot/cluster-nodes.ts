@@ -1,0 +1,129 @@
+// Finds the other nodes of a cluster from one node: from the running etcd and API server, or from etcd's database when they are
+// down.
+import { parseAddress } from "../../core/model/address.ts";
+import type { ClusterDraft, SourcedValue, ClusterSource } from "../../core/model/cluster-draft.ts";
+import type { RegisteredNode } from "../../core/model/registered-node.ts";
+import type { ObservationResult } from "../../core/model/verification.ts";
+import { etcdAccess } from "../../core/plan/etcd-access.ts";
+import { findReadinessApis } from "../../core/plan/readiness.ts";
+import { type ClusterHints, parseUrlHost } from "../../drivers/discovery/cluster-hints.ts";
+import { listRegisteredNodes } from "../../drivers/kubernetes/probes/node-reports.ts";
+import { type ListedMember, listEtcdMembers } from "../../drivers/health/etcd-members.ts";
+import { readStoredMembers } from "../../drivers/shared/etcd/stored-members.ts";
+import { readStoredNodes } from "../../drivers/shared/etcd/stored-nodes.ts";
+import { withEtcdTarget } from "../../engine/steps/processes/etcd-target.ts";
+import { storeOfNodes } from "../target/node-ports.ts";
+import { readRunning } from "./live.ts";
+import { type Session, singlePlace } from "../target/target.ts";
+import { withStores, systemPorts } from "../target/engine-ports.ts";
+
+export interface ClusterNodes extends Pick<ClusterDraft, "noMemberList"> {
+  /** The etcd members, including the one on this node. */
+  readonly members: readonly { readonly name: string; readonly address: SourcedValue | null }[];
+  /** The cluster's Node objects; null if none could be read. */
+  readonly registered: { readonly nodes: readonly RegisteredNode[]; readonly source: ClusterSource } | null;
+}
+
+interface Request {
+  /** The current time, in ms since the epoch. */
+  readonly at: number;
+  readonly signal: AbortSignal;
+}
+
+interface LiveResults {
+  readonly members: ObservationResult<readonly ListedMember[]>;
+  readonly nodes: readonly RegisteredNode[] | null;
+}
+
+const notQueried: LiveResults = { members: { state: "skipped" }, nodes: null };
+
+export async function findClusterNodes(
+  session: Session,
+  signs: ClusterHints,
+  request: Request,
+): Promise<ClusterNodes> {
+  const isServer = signs.hasEtcd || signs.hasApiServer;
+  const live =
+    isServer && singlePlace(session).canConnect ? await askServers(session, signs, request) : notQueried;
+  return { ...(await findMembers(signs, live)), registered: await findRegistered(signs, live) };
+}
+
+async function findMembers(
+  { hasEtcd, database, members: inManifest }: ClusterHints,
+  { members: listed }: LiveResults,
+): Promise<Omit<ClusterNodes, "registered">> {
+  if (!hasEtcd) return { members: [], noMemberList: "no-etcd" };
+  if (listed.state === "seen") {
+    // A member without a name was added and has never started.
+    const members = listed.value.flatMap(({ name, peerUrls: [peerUrl = ""] }) =>
+      name === "" ? [] : [{ name, peerUrl }],
+    );
+    return { members: withAddresses(members, { kind: "member-list" }), noMemberList: null };
+  }
+  const stored = database && (await readStoredMembers(database.read));
+  if (database && stored) {
+    const members = withAddresses(stored, { kind: "etcd-data", path: database.path }).map(
+      ({ name, address }) => {
+        const named = inManifest.find((member) => member.address.value === address?.value);
+        return { name: name === "" ? (named?.name ?? address?.value ?? "") : name, address };
+      },
+    );
+    return { members, noMemberList: null };
+  }
+  const noMemberList = listed.state === "failed" ? { reason: listed.reason } : "files-only";
+  return { members: inManifest, noMemberList };
+}
+
+function withAddresses(
+  members: readonly { readonly name: string; readonly peerUrl: string }[],
+  source: ClusterSource,
+): ClusterNodes["members"] {
+  return members.map(({ name, peerUrl }) => {
+    const value = parseUrlHost(peerUrl);
+    return { name, address: value === null ? null : { value, source } };
+  });
+}
+
+async function findRegistered(
+  { database }: ClusterHints,
+  live: LiveResults,
+): Promise<ClusterNodes["registered"]> {
+  if (live.nodes !== null) return { nodes: live.nodes, source: { kind: "api" } };
+  if (database === null) return null;
+  const nodes = await readStoredNodes(database.read);
+  // An empty list means that the Node objects are encrypted at rest or stored elsewhere.
+  return nodes === null || nodes.length === 0
+    ? null
+    : { nodes, source: { kind: "etcd-data", path: database.path } };
+}
+
+async function askServers(
+  session: Session,
+  { hasEtcd }: ClusterHints,
+  { at, signal }: Request,
+): Promise<LiveResults> {
+  const { read } = await readRunning(session, { at, commands: {} });
+  const [node] = read;
+  if (!node?.live) return notQueried;
+  const etcd = hasEtcd ? etcdAccess(node.facts, node.live.facts) : null;
+  const [api] = findReadinessApis(node.facts, [node.live.facts], new Set()).apis;
+  return withStores(read, async (stores) => {
+    const store = storeOfNodes(stores);
+    const listNodes = async (): Promise<LiveResults["nodes"]> => {
+      const found = api && (await store.read(parseAddress(api.kubeconfig)));
+      if (!api || found?.state !== "present") return null;
+      try {
+        return await listRegisteredNodes({ ...api, kubeconfig: found.bytes }, signal);
+      } finally {
+        found.bytes.fill(0);
+      }
+    };
+    const [members, nodes] = await Promise.all([
+      etcd === null
+        ? notQueried.members
+        : withEtcdTarget({ ...systemPorts(), store }, etcd, (target) => listEtcdMembers(target, signal)),
+      listNodes(),
+    ]);
+    return { members, nodes };
+  });
+}

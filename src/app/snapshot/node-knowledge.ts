@@ -1,0 +1,35 @@
+// Assembles the input of a diagnosis other than logs: the node's facts, its findings and its most recently changed file.
+import type { CheckResult } from "../../core/model/check.ts";
+import type { Facts, ObjectFacts } from "../../core/policy/facts.ts";
+import type { NodeKnowledge } from "../../core/policy/diagnose/knowledge.ts";
+import { type NewestChange, newestChange } from "../../drivers/discovery/newest-change.ts";
+import { isCollected } from "../target/collected-node.ts";
+import type { ReadableNode } from "../target/place.ts";
+
+/**
+ * Returns the information about a node that a diagnosis needs in addition to logs.
+ * For a remote node, or one loaded from the output of `collect`, file modification times are not read again.
+ */
+export function nodeKnowledge(
+  node: ReadableNode,
+  facts: Facts,
+  { findings }: Pick<CheckResult, "findings">,
+): NodeKnowledge {
+  const objects = [...facts.slots.values()].flatMap((slot) => slot.objects);
+  return { facts, findings, newestFile: newestOf(node, objects), startedAt: new Map() };
+}
+
+function newestOf(node: ReadableNode, objects: readonly ObjectFacts[]): NewestChange | null {
+  const paths = [...new Set(objects.map(({ address }) => address.path))];
+  if (node.isLocal) return newestChange(node.root, paths);
+  const times = isCollected(node)
+    ? paths.map((path) => {
+        const file = node.collected.files.get(path);
+        return { path, at: file?.state === "found" ? file.mtimeMs : undefined };
+      })
+    : objects.map(({ address, mtimeMs }) => ({ path: address.path, at: mtimeMs }));
+  return times.reduce<NewestChange | null>((newest, { path, at }) => {
+    if (at === undefined || (newest !== null && at <= newest.at)) return newest;
+    return { path, at };
+  }, null);
+}

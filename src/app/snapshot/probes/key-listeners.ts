@@ -1,0 +1,130 @@
+// Waits until every running process accepts the keys that the files trust, and refuses the others (ADR 0034).
+import { parseManifest } from "../../../core/kubeconfig/manifest.ts";
+import { fileAddress } from "../../../core/model/address.ts";
+import { AppError, isAppError } from "../../../core/model/errors.ts";
+import type { KeyState, ListenerProbe, RotatedKey } from "../../../core/model/key-rotation.ts";
+import { hostPort, type ProcessSlot } from "../../../core/model/live.ts";
+import type { PrivateKey } from "../../../core/pki/keys.ts";
+import type { Facts } from "../../../core/policy/facts.ts";
+import {
+  isProbeFailing,
+  type ProbeOutcome,
+  toListenerProbes,
+} from "../../../core/policy/key-rotation/probe-results.ts";
+import {
+  type ListenerTest,
+  listListenerTests,
+  type ProcessFlags,
+} from "../../../core/policy/key-rotation/probe-targets.ts";
+import type { Dial } from "../../../drivers/shared/network/dial.ts";
+import type { Timer } from "../../../engine/ports/live.ts";
+import type { Store } from "../../../engine/ports/store.ts";
+import type { ReadPlaces } from "../snapshot.ts";
+import type { RunningPlace } from "../live.ts";
+import { probeCertificate } from "./probe-certificate.ts";
+import { probeToken } from "./probe-token.ts";
+
+/** Kubernetes 1.20 reloads its CA files once a minute. */
+const timeoutMs = 100_000;
+const pollMs = 2000;
+
+export interface GateRequest {
+  readonly places: ReadPlaces<RunningPlace>;
+  readonly facts: Facts;
+  readonly store: Pick<Store, "read">;
+  readonly states: readonly KeyState[];
+  readonly privateKey: (key: RotatedKey, which: "old" | "new") => PrivateKey | null;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** One listener and one key. */
+interface Target {
+  readonly process: ProcessSlot;
+  readonly test: ListenerTest;
+  readonly state: KeyState;
+  readonly dial: Dial | undefined;
+  readonly timer: Timer;
+}
+
+/**
+ * Tests every listener on the nodes that were read, with credentials of the old and the new keys. Repeats the tests of a
+ * listener until they pass or the timeout expires.
+ * @throws AppError `rotation-refused` with the failing probes; the signal's reason if aborted
+ */
+export async function awaitListeners(request: GateRequest): Promise<ListenerProbe[]> {
+  const targets = await Promise.all(request.places.read.map((place) => listTargets(request, place)));
+  const probes = (await Promise.all(targets.flat().map((target) => awaitTarget(request, target)))).flat();
+  request.signal?.throwIfAborted();
+  const failing = probes.filter(isProbeFailing);
+  if (failing.length > 0) throw new AppError("rotation-refused", { why: "gate", probes: failing });
+  return probes;
+}
+
+async function listTargets(
+  { facts, store, states }: GateRequest,
+  { place, live }: RunningPlace,
+): Promise<Target[]> {
+  if (live === null) return [];
+  const { processes } = live.facts.inventory;
+  const flags = new Map(
+    await Promise.all(
+      processes.map(async (process) => [process.consumer, await readFlags(store, process)] as const),
+    ),
+  );
+  const flagsOf = (consumer: string): ProcessFlags | null => flags.get(consumer) ?? null;
+  return processes.flatMap((process) =>
+    states.flatMap((state) =>
+      listListenerTests(state.key.name, { facts, live: live.facts, component: process, flagsOf }).map(
+        (test) => ({
+          process,
+          test,
+          state,
+          dial: place.dial,
+          timer: live.port.timer,
+        }),
+      ),
+    ),
+  );
+}
+
+/** Returns the flags in a process's manifest, or null if it has no readable manifest. */
+async function readFlags(store: GateRequest["store"], process: ProcessSlot): Promise<ProcessFlags | null> {
+  if (process.manifest === null || process.isOther) return null;
+  try {
+    const stored = await store.read(fileAddress(process.node, process.manifest));
+    if (stored.state !== "present") return null;
+    const { containers } = parseManifest(stored.bytes);
+    return containers.find(({ name }) => name === (process.container ?? process.consumer))?.flags ?? null;
+  } catch (error) {
+    if (isAppError(error)) return null;
+    throw error;
+  }
+}
+
+async function awaitTarget(request: GateRequest, target: Target): Promise<readonly ListenerProbe[]> {
+  const { process, test, state, timer } = target;
+  const endpoint = test.endpoint === null ? "" : hostPort(test.endpoint);
+  const listener = { node: process.node, consumer: process.consumer, endpoint };
+  const deadline = timer.elapsedMs() + timeoutMs;
+  for (;;) {
+    // Both keys are tested in every round, because a refusal counts only next to an acceptance.
+    const outcomes = { old: await probe(request, target, "old"), new: await probe(request, target, "new") };
+    const probes = toListenerProbes(listener, state, outcomes);
+    if (!probes.some(isProbeFailing) || timer.elapsedMs() >= deadline) return probes;
+    await timer.sleep(pollMs, request.signal);
+    if (request.signal?.aborted === true) return probes;
+  }
+}
+
+async function probe(
+  { facts, store, signal, privateKey: findKey }: GateRequest,
+  { process, test, state: { key }, dial }: Target,
+  credential: ListenerProbe["credential"],
+): Promise<ProbeOutcome> {
+  if (test.form === "none") return { found: "not-tested", reason: test.reason };
+  const privateKey = findKey(key, credential);
+  const { node, consumer } = process;
+  return test.form === "token"
+    ? probeToken({ facts, store, node, test, privateKey }, { dial, signal })
+    : probeCertificate({ facts, consumer, test, key, credential, privateKey }, { dial, signal });
+}

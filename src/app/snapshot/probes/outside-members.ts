@@ -1,0 +1,44 @@
+// Probes the etcd members on nodes that a plan does not include, because the plan may need them to reach a quorum.
+import type { Endpoint } from "../../../core/model/live.ts";
+import type { MemberReading, OutsideMember, StoredMember } from "../../../core/model/quorum.ts";
+import { isExpired } from "../../../core/model/validity.ts";
+import type { Facts } from "../../../core/policy/facts.ts";
+import { countVoters } from "../../../core/policy/quorum.ts";
+import type { RunningPlace } from "../live.ts";
+
+/**
+ * Probes the peer port of each voting etcd member that is listed in etcd's database but runs on a node outside the plan.
+ * Returns an empty list, without probing, if an etcd member on one of the plan's nodes has a quorum.
+ */
+export async function probeOutsideMembers(
+  facts: Facts,
+  places: readonly RunningPlace[],
+  readMembers: () => Promise<readonly MemberReading[]>,
+): Promise<readonly OutsideMember[]> {
+  const stored = facts.inventory.nodes.flatMap(({ consumers }) =>
+    consumers.flatMap(({ storedMembers = [] }) => storedMembers),
+  );
+  const own = new Set(stored.filter(({ isOwn }) => isOwn).map(({ peerUrl }) => peerUrl));
+  const others = stored.filter(({ peerUrl }) => !own.has(peerUrl));
+  const probes = places.find(({ live }) => live?.facts.inventory.etcd != null)?.live?.port.probes;
+  if (others.length === 0 || probes === undefined || countVoters(await readMembers()).healthy > 0) return [];
+  return Promise.all(
+    [...new Map(others.map((member) => [member.peerUrl, member])).values()].map(async (member) => {
+      const endpoint = peerEndpoint(member);
+      // Peers without TLS have no certificate that could keep them out of the quorum.
+      const served = endpoint.scheme === "https" ? await probes.served(endpoint) : null;
+      const isAvailable = served === null || (served.state === "served" && !isExpired(served, facts.at));
+      return { name: member.name === "" ? endpoint.host : member.name, host: endpoint.host, isAvailable };
+    }),
+  );
+}
+
+function peerEndpoint({ peerUrl }: StoredMember): Endpoint {
+  const { protocol, hostname, port } = new URL(peerUrl);
+  return {
+    scheme: protocol === "https:" ? "https" : "http",
+    host: hostname.replace(/^\[|\]$/g, ""),
+    port: Number(port || 2380),
+    serverName: null,
+  };
+}

@@ -1,0 +1,129 @@
+// Reads and caches a node's run records while its connection is open, so that they can be evaluated after it is closed.
+// Reads, below the node's var/lib/perennial: runs/*/journal.jsonl, clusters/NAME/runs/*/journal.jsonl, lock/*
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import { type LivenessCheck, systemProcesses } from "../../drivers/shared/processes.ts";
+import type { ProcessLiveness } from "../../engine/ports/state.ts";
+import type { LockRecord } from "../../engine/lock/lock.ts";
+import type { ReadableState } from "../../engine/journal/runs.ts";
+import { clusterStateSubdirectory, nodeStateDirectory } from "../../core/model/state-paths.ts";
+import type { Place } from "../target/place.ts";
+import type { ReadPlace } from "./snapshot.ts";
+
+/** A lock that has not been released, and whether its holder is still running. */
+export interface HeldLock {
+  readonly record: LockRecord;
+  readonly life: ProcessLiveness;
+}
+
+export interface CachedRunRecords {
+  /** A cached view of the node's `var/lib/perennial`. It replays the earlier reads, including their errors. */
+  readonly state: ReadableState;
+  /** The names of the clusters whose runs have copies on the node. */
+  readonly clusters: readonly string[];
+  /** The held lock, the error from reading it, or null if it is free. */
+  readonly lock: HeldLock | AppError | null;
+}
+
+/** The run journals and the run lock that were read from a node. `runs` is null if no run is recorded on the node. */
+export interface NodeRunRecords extends Pick<ReadPlace, "place" | "name"> {
+  readonly runs: CachedRunRecords | null;
+}
+
+/** Checks whether a lock's holder is still running, as far as this machine can determine. */
+export const checkHolderLocally: LivenessCheck = async (actor) => systemProcesses().isAlive(actor);
+
+/**
+ * Reads a node's journals and lock. Returns null if no run is recorded on the node. If reading a file fails with an AppError, the
+ * error is thrown later, when the caller accesses that file. `clusterName` is the name of the session's cluster, whose journal
+ * copies are looked up even if the node does not list that cluster.
+ */
+export async function readRunRecords(
+  { state: open, checkLiveness: lifeOf = checkHolderLocally }: Pick<Place, "state" | "checkLiveness">,
+  clusterName: string | null,
+): Promise<CachedRunRecords | null> {
+  const state = remembered(openOrDeferError(() => open(""), `/${nodeStateDirectory}`));
+  const [own, others] = await Promise.all([orError(state.list("runs")), orError(state.list("clusters"))]);
+  const clusters = isAppError(others) ? [] : others;
+  if (!isAppError(own) && own.length === 0 && clusters.length === 0) return null;
+  const { journalFile } = await import("../../engine/journal/journal.ts");
+  const known = new Set([...clusters, ...(clusterName === null ? [] : [clusterName])]);
+  const directories = ["", ...[...known].map((name) => `${clusterStateSubdirectory(name)}/`)];
+  const journals = directories.map(async (directory) => {
+    const runs = await orError(state.list(`${directory}runs`));
+    const files = isAppError(runs) ? [] : runs.map((run) => `${directory}${journalFile(run)}`);
+    await Promise.all(files.map((file) => orError(state.read(file))));
+  });
+  const [lock] = await Promise.all([orError(heldLock(state, lifeOf)), ...journals]);
+  return { state, clusters, lock };
+}
+
+/**
+ * Returns the lock if it is held, otherwise null.
+ * @throws AppError `store-unreadable` for an invalid lock record; errors of the state directory
+ */
+export async function heldLock(state: ReadableState, lifeOf: LivenessCheck): Promise<HeldLock | null> {
+  const { lockDirectory, readLock } = await import("../../engine/lock/lock.ts");
+  const record = await readLock(state);
+  if (record?.state !== "held") return null;
+  if (!hasValidFields(record))
+    throw new AppError("store-unreadable", {
+      address: `${state.path}/${lockDirectory}`,
+      reason: "not the record of a lock",
+      cause: "",
+    });
+  return { record, life: await lifeOf(record.holder) };
+}
+
+/** Validates the fields of a lock record that messages display. Its other fields are only compared. */
+function hasValidFields({ what, sinceAt, holder }: LockRecord): boolean {
+  const texts: readonly unknown[] = [what, holder.user, holder.host];
+  const numbers: readonly unknown[] = [sinceAt, holder.pid];
+  return (
+    texts.every((each) => typeof each === "string") && numbers.every((each) => Number.isSafeInteger(each))
+  );
+}
+
+/**
+ * Opens a state directory. If opening fails, returns a placeholder that throws the error on every read.
+ * `path` is used in messages.
+ */
+export function openOrDeferError(open: () => ReadableState, path: string): ReadableState {
+  try {
+    return open();
+  } catch (error) {
+    if (!isAppError(error)) throw error;
+    const refuse = async (): Promise<never> => {
+      throw error;
+    };
+    return { path, list: refuse, read: refuse };
+  }
+}
+
+function remembered(state: ReadableState): ReadableState {
+  const lists = new Map<string, Promise<readonly string[]>>();
+  const files = new Map<string, Promise<Uint8Array | null>>();
+  return {
+    path: state.path,
+    list: (directory) => once(lists, directory, (key) => state.list(key)),
+    read: (file) => once(files, file, (key) => state.read(key)),
+  };
+}
+
+function once<T>(
+  cache: Map<string, Promise<T>>,
+  key: string,
+  load: (cacheKey: string) => Promise<T>,
+): Promise<T> {
+  const result = cache.get(key) ?? load(key);
+  cache.set(key, result);
+  return result;
+}
+
+export async function orError<T>(result: Promise<T>): Promise<T | AppError> {
+  try {
+    return await result;
+  } catch (error) {
+    if (isAppError(error)) return error;
+    throw error;
+  }
+}

@@ -1,0 +1,131 @@
+// Connects the stages that update API objects to the cluster's API server, through a node, and to that of its management cluster.
+import { parseAddress } from "../../core/model/address.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import type { ApiAccess } from "../../core/model/live-step.ts";
+import type { ApiPlace } from "../../core/model/stage.ts";
+import type { ClusterApiOptions } from "../../drivers/kubernetes/cluster-api.ts";
+import type { KubeRequestOptions, KubeClient } from "../../drivers/kubernetes/client/client.ts";
+import { openKubeClient } from "../../drivers/kubernetes/client/open-kube-client.ts";
+import { failpointsFromEnvironment, systemClock } from "../../drivers/shared/system-ports.ts";
+import type { ClusterApi, ClusterApis } from "../../engine/ports/cluster-api.ts";
+import type { Store } from "../../engine/ports/store.ts";
+import { systemTimer } from "./live.ts";
+import { placeOfNode, type Session, selectedKubeconfig } from "./target.ts";
+
+type Reader = Pick<Store, "read">;
+
+const gateDeadlineMs = 3000;
+
+export function openClusterApis(session: Session, store: Reader): ClusterApis {
+  return {
+    timer: systemTimer,
+    async connect(place, path, signal) {
+      const client = await connectToPlace(session, store, { place, path, ...(signal && { signal }) });
+      return toClusterApi(session, client, { kubectl: toKubectlOptions(place), signal });
+    },
+  };
+}
+
+/**
+ * Connects to the API that a plan's own steps change. The kubeconfig of this command takes precedence over the plan's, so that a
+ * saved plan can be applied on another machine. The plan's UIDs tie it to its cluster.
+ */
+export async function connectPlanApi(
+  session: Session,
+  store: Reader,
+  planned: ApiPlace,
+): Promise<ClusterApi> {
+  const selection = selectedKubeconfig(session);
+  const place: ApiPlace = selection ? { ...selection, id: "global" } : planned;
+  const client = await (place.id === "global"
+    ? openKubeClient({ ...place, environment: session.environment })
+    : connectToPlace(session, store, { place, path: "/readyz" }));
+  return toClusterApi(session, client, { kubectl: toKubectlOptions(place), retriesAdmission: true });
+}
+
+function toKubectlOptions(place: ApiPlace): readonly string[] {
+  if (place.id === "cluster")
+    return place.servers
+      .slice(0, 1)
+      .flatMap(({ kubeconfig }) => ["--kubeconfig", parseAddress(kubeconfig).path]);
+  const { kubeconfig, context } = place;
+  return [...(kubeconfig ? ["--kubeconfig", kubeconfig] : []), ...(context ? ["--context", context] : [])];
+}
+
+async function toClusterApi(
+  { environment }: Session,
+  client: KubeClient,
+  options: Omit<ClusterApiOptions, "timer" | "clock" | "failpoints">,
+): Promise<ClusterApi> {
+  const { openClusterApi } = await import("../../drivers/kubernetes/cluster-api.ts");
+  const failpoints = failpointsFromEnvironment(environment);
+  return openClusterApi(client, { ...options, timer: systemTimer, clock: systemClock, failpoints });
+}
+
+type PlaceRequest = KubeRequestOptions & { readonly place: ApiPlace; readonly path: string };
+
+/** Returns a client for the first server of `place` that is ready and serves `path`. @throws AppError the last server's error */
+export function connectToPlace(session: Session, store: Reader, request: PlaceRequest): Promise<KubeClient> {
+  return tryServers(session, store, request, (client) => Promise.resolve(client));
+}
+
+/**
+ * Calls `use` for each server of `place` that is ready and serves `path`, until a call succeeds. `use` has to close or return the
+ * client.
+ * @throws AppError the last server's error; `value-invalid` immediately, because every server would reject the value
+ */
+export async function tryServers<T>(
+  session: Session,
+  store: Reader,
+  { place, path, ...requestOptions }: PlaceRequest,
+  use: (client: KubeClient) => Promise<T>,
+): Promise<T> {
+  const candidates =
+    place.id === "global"
+      ? [() => openKubeClient({ ...place, environment: session.environment })]
+      : place.servers.map((server) => () => openThroughNode(session, store, server));
+  let failure: unknown = new TypeError("a place without a server");
+  for (const open of candidates) {
+    try {
+      return await use(await whenServed(await open(), path, requestOptions));
+    } catch (error) {
+      if (!isAppError(error) || isAppError(error, "value-invalid")) throw error;
+      failure = error;
+    }
+  }
+  throw failure;
+}
+
+/**
+ * Returns `client` once the API server is ready and serves `path`. A server that has just started rejects every request until it
+ * has loaded its RBAC roles, and does not know the aggregated APIs yet.
+ */
+async function whenServed(
+  client: KubeClient,
+  path: string,
+  requestOptions: KubeRequestOptions,
+): Promise<KubeClient> {
+  for (const each of new Set(["/readyz", path])) {
+    try {
+      await client.text(each, { ...requestOptions, deadlineMs: gateDeadlineMs });
+    } catch (error) {
+      if (isAppError(error, "api-refused") && error.params.status === 404) continue;
+      client.close();
+      throw error;
+    }
+  }
+  return client;
+}
+
+/** Opens a Kubernetes API client with a kubeconfig that is stored on a node. */
+export async function openThroughNode(
+  session: Session,
+  store: Reader,
+  { node, kubeconfig, user, endpoint }: ApiAccess,
+): Promise<KubeClient> {
+  const address = parseAddress(kubeconfig);
+  const observation = await store.read(address);
+  if (observation.state === "absent") throw new AppError("kubeconfig-missing", { tried: [address.path] });
+  const { dial } = placeOfNode(session, node);
+  return openKubeClient({ kubeconfig: observation.bytes, path: address.path, user, endpoint, dial });
+}

@@ -1,0 +1,150 @@
+// Opens a session for the cluster of a kubeconfig. It includes this machine only if that is a node of the same cluster.
+import { join, resolve } from "node:path";
+import type { ClusterAccess } from "../../core/kubeconfig/cluster-access.ts";
+import type { KubeconfigSelection } from "../../core/model/cluster.ts";
+import { isAppError } from "../../core/model/errors.ts";
+import type { SkippedNodes } from "../../core/model/named-cluster.ts";
+import type { Certificate } from "../../core/pki/certificate.ts";
+import { sha256Hex } from "../../core/pki/fingerprints.ts";
+import type { Facts } from "../../core/policy/facts.ts";
+import { compareWithNodes } from "../../core/policy/named-cluster.ts";
+import { certificatesIn } from "../../core/policy/observe.ts";
+import { isForbidden } from "../../core/policy/unreadable.ts";
+import { kubeSource, openKubeSource } from "../../drivers/kubernetes/client/kube-source.ts";
+import { readPem } from "../../drivers/kubernetes/client/kubeconfig-files.ts";
+import { gather } from "../snapshot/gather.ts";
+import { type Session, type SessionOptions, singlePlace, userStateDirectory } from "./target.ts";
+
+export type KubeconfigSessionOptions = Pick<
+  SessionOptions,
+  "environment" | "stateDirectory" | "isMachineClock"
+>;
+
+interface KubeconfigCluster {
+  readonly selection: KubeconfigSelection;
+  readonly access: ClusterAccess;
+  readonly trusted: readonly Certificate[];
+}
+
+/**
+ * Opens a session without nodes for the cluster of a kubeconfig, without connecting to it.
+ * @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable`
+ */
+export async function openKubeconfigSession(
+  selection: KubeconfigSelection,
+  options: KubeconfigSessionOptions,
+): Promise<Session> {
+  const cluster = await readKubeconfigCluster(selection, options);
+  return withoutNodes(cluster, { because: "not-a-node" }, options);
+}
+
+export interface SelectionOptions extends KubeconfigSessionOptions {
+  readonly at: number;
+  /** True if no option names the kubeconfig. A node is then still usable if there is no usable kubeconfig. */
+  readonly isImplied: boolean;
+  /** True for a repair and for the commands on its run. A user who cannot read the node's files cannot keep runs there either. */
+  readonly isForRuns: boolean;
+  /** True for a read-only command, which also reports a node of another cluster. */
+  readonly isQuery: boolean;
+}
+
+/**
+ * Returns `local`, the session of this machine, if the machine is a node of the kubeconfig's cluster. With an implied kubeconfig,
+ * it is enough that no CA contradicts this. Otherwise, returns a session without nodes, which a read-only command on a node
+ * gets as `otherCluster` of `local`.
+ * @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable`
+ */
+export async function selectByKubeconfig(
+  local: Session,
+  selection: KubeconfigSelection,
+  options: SelectionOptions,
+): Promise<Session> {
+  const node = await readLocalNode(local, options.at);
+  let cluster: KubeconfigCluster;
+  try {
+    cluster = await readKubeconfigCluster(selection, options);
+  } catch (error) {
+    if (options.isImplied && node !== "not-a-node" && isAppError(error)) return local;
+    throw error;
+  }
+  if (typeof node === "string") return withoutNodes(cluster, { because: node }, options);
+  const name = node.inventory.nodes[0]?.node ?? "";
+  const compared = compareWithNodes(cluster.trusted, [{ name, facts: node }]);
+  const isKept = compared.match === "same" || (compared.match === "unknown" && options.isImplied);
+  const { context, cluster: entry } = cluster.access;
+  const named = { context: context ?? "", kubeconfig: entry.place.path, server: entry.server, ...compared };
+  const isUnreadable =
+    named.match !== "different" && (options.isForRuns || !isKept) && hasForbiddenFiles(node);
+  if (!isKept || isUnreadable) {
+    const skipped: SkippedNodes = isUnreadable
+      ? { because: "unreadable" }
+      : { because: "other-cluster", named };
+    const session = withoutNodes(cluster, skipped, options);
+    const readsNode = options.isQuery && !(options.isForRuns && hasForbiddenFiles(node));
+    return readsNode ? { ...local, otherCluster: { session, named } } : session;
+  }
+  // The clusters may differ. A check then covers only the node, and a repair only the cluster that kubectl would change.
+  if (named.match === "unknown" && !options.isForRuns) return local;
+  return { ...local, sameCluster: { selection, named } };
+}
+
+async function readKubeconfigCluster(
+  { kubeconfig, context }: KubeconfigSelection,
+  { environment }: KubeconfigSessionOptions,
+): Promise<KubeconfigCluster> {
+  const access = await openKubeSource(kubeSource({ environment, kubeconfig }), { environment, context });
+  const { authority, place } = access.cluster;
+  const trusted = certificatesIn((await readPem(authority, place)) ?? new Uint8Array());
+  return { selection: { kubeconfig, context }, access, trusted };
+}
+
+async function readLocalNode(local: Session, at: number): Promise<Facts | "not-a-node" | "unreadable"> {
+  const place = singlePlace(local);
+  // A running kube-apiserver alone does not make a node: test environments start one on a workstation.
+  const { running: _, ...filesOnly } = place;
+  try {
+    return (await gather(local.choice.id === null ? filesOnly : place, local.choice, at, { wipe: true }))
+      .facts;
+  } catch (error) {
+    if (isAppError(error, "not-a-node")) return "not-a-node";
+    if (isAppError(error, "store-unreadable")) return "unreadable";
+    throw error;
+  }
+}
+
+/** Ignores the copies in home directories, which even root may be unable to read on a network file system. */
+function hasForbiddenFiles({ slots, authorities }: Facts): boolean {
+  const own = [...slots.values()].filter(({ slot }) => slot.management !== "copy");
+  return [
+    ...own.flatMap(({ certificate, key }) => [certificate, key]),
+    ...[...authorities.values()].flatMap(({ certificate, key }) => [certificate, key]),
+  ].some((stored) => stored.state === "unreadable" && isForbidden(stored.reason));
+}
+
+function withoutNodes(
+  cluster: KubeconfigCluster,
+  skippedNodes: SkippedNodes,
+  { environment, stateDirectory, isMachineClock }: KubeconfigSessionOptions,
+): Session {
+  return {
+    cluster: null,
+    places: [],
+    choice: { id: null, params: {} },
+    stateDirectory: resolve(stateDirectory ?? join(userStateDirectory(environment), stateName(cluster))),
+    environment,
+    isMachineClock,
+    kubeconfigOnly: cluster.selection,
+    skippedNodes,
+  };
+}
+
+/**
+ * Names the state directory after the API server's URL and the CA's key, which a CA renewal keeps. Context names are not unique,
+ * and a tunnel gives several clusters the same URL.
+ */
+function stateName({ access, trusted }: KubeconfigCluster): string {
+  const server = access.cluster.server.replace(/\/+$/, "");
+  const host = server.replace(/^https:\/\//, "").replaceAll(/[^\w.]+/g, "-");
+  const identity = Buffer.concat([Buffer.from(server), trusted[0]?.spkiDer ?? new Uint8Array()]);
+  return `api-${host.slice(0, 48)}-${sha256Hex(identity).slice(0, 12)}`;
+}

@@ -1,0 +1,143 @@
+// Defines `Place`, the interface to a node's files, state directory and processes, whether the node is local or remote.
+import { join, resolve } from "node:path";
+import type { Capabilities } from "../../core/model/capabilities.ts";
+import type { NodeName } from "../../core/model/address.ts";
+import type { ClusterNode } from "../../core/model/cluster.ts";
+import type { CommandsByProcess, LiveInventory } from "../../core/model/live.ts";
+import type { RunningCommand } from "../../core/model/processes.ts";
+import { nodeStateDirectory } from "../../core/model/state-paths.ts";
+import { type RuntimeName, runtimeNames } from "../../drivers/process/pod-runtime.ts";
+import { listRunningCommands } from "../../drivers/process/running-commands.ts";
+import type { Dial } from "../../drivers/shared/network/dial.ts";
+import { localFileRanges } from "../../drivers/shared/files/file-range.ts";
+import type { LivenessCheck } from "../../drivers/shared/processes.ts";
+import type { PodLog } from "../../drivers/kubernetes/pod-logs.ts";
+import { openStateDirectory } from "../../drivers/shared/files/state-directory.ts";
+import { failpointsFromEnvironment } from "../../drivers/shared/system-ports.ts";
+import { openFileStore } from "../../drivers/store/files.ts";
+import type { LiveNodePorts } from "../../engine/ports/live.ts";
+import type { Processes, StateDirectory } from "../../engine/ports/state.ts";
+import type { ListingStore, PreflightStore, WritableStore } from "../../engine/ports/store.ts";
+
+import type { CollectRequest } from "./collect.ts";
+import { withDatabases } from "./with-databases.ts";
+
+export { runtimeNames };
+
+/** A node whose files can be read from this machine, from another machine, or from the output of `collect`. */
+export interface ReadableNode extends Pick<Capabilities, "storesObjects"> {
+  /** The directory that contains the node's files. It is `/` for a live node. */
+  readonly root: string;
+  /** Opens the node's store under the given node name. The caller closes it. */
+  openStore(node: NodeName): ListingStore & { close(): void };
+  /** Lists the control-plane programs that run outside containers. Undefined for a `--root` directory. */
+  readonly running?: () => Promise<readonly RunningCommand[]>;
+  /** Streams the logs of the processes with these manifests. Defined only if the logs are not among the node's files. */
+  readonly logs?: (manifests: readonly string[]) => AsyncIterable<PodLog>;
+  /** For a hosted control plane, the hosting cluster's name in the kubeconfig. */
+  readonly cluster?: string;
+  /** The fallback name if the node's files contain none. Defaults to this machine's host name if `root` is `/`. */
+  readonly hostName?: string;
+  /** The node's name in the cluster file. If its files report another name, reading fails with `node-is-another`. */
+  readonly nodeName?: NodeName;
+  /** True if every request costs a network round trip, so that files should be prefetched together. */
+  readonly isRemote?: true;
+  /** True if the node's files are on this machine, below `root`. */
+  readonly isLocal?: true;
+}
+
+export type PlaceStore = WritableStore & PreflightStore & ListingStore & { close(): void };
+
+export interface Place extends ReadableNode {
+  /** The node's entry in the cluster file. Null without a cluster file. */
+  readonly node: ClusterNode | null;
+  /** False in files-only mode, in which no process or listener is contacted. */
+  readonly canConnect: boolean;
+  /** Opens connections to the node's listeners. If undefined, they are opened directly from this machine. */
+  readonly dial: Dial | undefined;
+  openStore(node: NodeName): PlaceStore;
+  /** Opens a subdirectory of the node's own `var/lib/perennial`, or that directory itself if `path` is empty. */
+  state(path: string): StateDirectory;
+  /** True if the runs are always stored in this target's own state directory, and never on the operator's machine. */
+  readonly keepsRuns?: true;
+  /** False if the state directory cannot hold a file as large as an etcd snapshot. */
+  readonly canKeepSnapshot?: false;
+  /** Identifies this process and other lock holders. Defaults to this machine's process table. */
+  readonly processes?: Processes;
+  /** Checks whether a lock's holder is still running. Defaults to a check on this machine. */
+  readonly checkLiveness?: LivenessCheck;
+  /**
+   * Opens the drivers for the node's processes with the operator's custom commands, without connecting. Null in files-only mode.
+   */
+  live(inventory: LiveInventory, commands: CommandsByProcess): Promise<LiveNodePorts | null>;
+  /** Measures the offset of the node's clock from this machine's. Returns null if it has no separate clock. */
+  clock(): Promise<{ readonly offsetMs: number; readonly uncertaintyMs: number } | null>;
+  /** Returns the output of `perennial collect` for the node. Undefined for a hosted control plane. */
+  readonly collect?: (request: Omit<CollectRequest, "root">) => Promise<string>;
+  /** Closes the connection. A closed SSH connection is not reopened. */
+  close(): Promise<void>;
+}
+
+/** The command-line options that control how a node's running processes are found. */
+export interface LiveChoice {
+  /** The value of `--runtime`. Null selects the runtime that lists the pods. */
+  readonly runtime: RuntimeName | null;
+}
+
+export interface PlaceOptions {
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  /** The values of `--allow-links-to`, as paths on the node. */
+  readonly allowLinksTo: readonly string[];
+  /** The options for finding processes. Null selects files-only mode. */
+  readonly live: LiveChoice | null;
+  /** The subdirectory of a node's `var/lib/perennial` that holds its data for the session's runs. */
+  readonly runsIn?: string;
+}
+
+export interface LocalPlaceOptions extends PlaceOptions {
+  /** The directory that contains the node's files. `/` means that the node is this machine. */
+  readonly root: string;
+  readonly node: ClusterNode | null;
+  /** The directory for the node's runs, if it is not its own `var/lib/perennial`. */
+  readonly stateDirectory?: string | null;
+}
+
+/** Creates the {@link Place} that gives access to this machine, or to a node's files in a local directory. */
+export function openLocalPlace(options: LocalPlaceOptions): Place {
+  const { allowLinksTo, live, node } = options;
+  const root = resolve(options.root);
+  const own = join(root, nodeStateDirectory);
+  const failpoints = failpointsFromEnvironment(options.environment);
+  const openStore = (name: NodeName): PlaceStore => ({
+    ...withDatabases(openFileStore({ root, node: name, allowLinksTo, failpoints }), {
+      node: name,
+      environment: options.environment,
+      dial: undefined,
+      canConnect: live !== null,
+      isOneOfMany: node !== null,
+    }),
+    readRange: localFileRanges(root),
+  });
+  return {
+    root,
+    node,
+    ...(node === null ? {} : { nodeName: node.name }),
+    isLocal: true,
+    canConnect: live !== null,
+    dial: undefined,
+    openStore,
+    ...(root === "/" ? { running: async () => Promise.resolve(listRunningCommands("/proc")) } : {}),
+    state: (path) => openStateDirectory(join(own, path), { failpoints }),
+    live: async (inventory, commands) => {
+      if (live === null) return null;
+      const { openLive } = await import("./live.ts");
+      const { readApiClients } = await import("./api-clients.ts");
+      const stateDirectory = options.stateDirectory ?? own;
+      const clients = readApiClients(inventory, openStore);
+      return openLive({ root, stateDirectory, ...live, commands, clients }, inventory);
+    },
+    clock: async () => Promise.resolve(null),
+    collect: async (request) => (await import("./collect.ts")).collectFacts({ ...request, root }),
+    close: async () => {},
+  };
+}
