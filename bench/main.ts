@@ -34,6 +34,7 @@ const parts: { readonly [Name in PartName]: Measure<PartData[Name]> } = {
   "recover-three": () => measureCluster("recover-three"),
   "load-all": () => measureCluster("load-all"),
   "load-authority": () => measureCluster("load-authority"),
+  "load-rotate": () => measureCluster("load-rotate"),
   files: measureFiles,
   parse: measureParsing,
   calls: () => runWorker("calls", []) as PartData["calls"],

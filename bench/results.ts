@@ -19,6 +19,7 @@ export interface PartData {
   readonly "recover-three": readonly RecoveryRound[];
   readonly "load-all": readonly LoadRound[];
   readonly "load-authority": readonly LoadRound[];
+  readonly "load-rotate": readonly LoadRound[];
   readonly files: FilesResult;
   readonly parse: readonly Comparison[];
   readonly calls: CallsResult;
@@ -40,6 +41,7 @@ export const partNames: readonly PartName[] = [
   "recover-three",
   "load-all",
   "load-authority",
+  "load-rotate",
   "files",
   "parse",
   "calls",

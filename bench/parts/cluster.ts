@@ -4,7 +4,7 @@ import { type PartData, readResults } from "../results.ts";
 import { runWorker } from "../support/commands.ts";
 import { roundsFor } from "../support/timing.ts";
 
-type ClusterPart = "recover-one" | "recover-three" | "load-all" | "load-authority";
+type ClusterPart = "recover-one" | "recover-three" | "load-all" | "load-authority" | "load-rotate";
 
 export function measureCluster<Name extends ClusterPart>(name: Name): PartData[Name] | null {
   addFetchedProgramsToPath();

@@ -1,6 +1,6 @@
 // The sections of the benchmark page about real clusters.
 import { median } from "../support/comparison.ts";
-import type { LoadRound, RecoveryRound } from "../workers/cluster.ts";
+import type { LoadRound, Method, RecoveryRound } from "../workers/cluster.ts";
 import { type Section, table, verdict } from "./table.ts";
 
 type Milestone = "readyMs" | "writesMs" | "leadersMs";
@@ -13,7 +13,6 @@ interface Recovery {
     readonly label: string;
     readonly field: Milestone;
     readonly maxRatio: number;
-    readonly target: string;
   }[];
   /** The limit for the time between a milestone and the exit of the command. */
   readonly exit: { readonly after: Milestone; readonly label: string; readonly maxMs: number };
@@ -21,12 +20,19 @@ interface Recovery {
 
 const maxGapMs = 2000;
 
+const methodLabels: Readonly<Record<Method, string>> = {
+  perennial: "Perennial on m1",
+  workstation: "Perennial on a workstation",
+  release: "6ed9d155 on a workstation",
+  manual: "Manual",
+};
+
 export function oneNodeRecoverySection(rounds: readonly RecoveryRound[]): Section {
   return recoverySection(rounds, {
     title: "Recovery of one node",
     state:
       "the leaf certificates have expired, and the control plane and the kubelet were restarted 20 s earlier",
-    rows: [{ label: "the API is ready", field: "readyMs", maxRatio: 1 / 3, target: "a third of manual" }],
+    rows: [{ label: "the API is ready", field: "readyMs", maxRatio: 1 / 3 }],
     exit: { after: "readyMs", label: "the API is ready", maxMs: 25_000 },
   });
 }
@@ -39,14 +45,12 @@ export function threeNodeRecoverySection(rounds: readonly RecoveryRound[]): Sect
       {
         label: "writes through the load balancer succeed consistently",
         field: "writesMs",
-        maxRatio: 1 / 2,
-        target: "half of manual",
+        maxRatio: 1 / 3,
       },
       {
         label: "the scheduler and the controller-manager have leaders",
         field: "leadersMs",
-        maxRatio: 3 / 4,
-        target: "three quarters of manual",
+        maxRatio: 0.6,
       },
     ],
     exit: { after: "leadersMs", label: "the leaders are elected", maxMs: 10_000 },
@@ -54,52 +58,94 @@ export function threeNodeRecoverySection(rounds: readonly RecoveryRound[]): Sect
 }
 
 function recoverySection(rounds: readonly RecoveryRound[], { title, state, rows, exit }: Recovery): Section {
-  const perennial = rounds.filter(({ method }) => method === "perennial");
   const manual = rounds.filter(({ method }) => method === "manual");
-  const milestones = rows.map(({ label, field, maxRatio, target }) => {
-    const [perennialMs, manualMs] = [
-      perennial.map((round) => round[field]),
-      manual.map((round) => round[field]),
+  const results = (["perennial", "workstation"] as const).flatMap((method) => {
+    const own = rounds.filter((round) => round.method === method);
+    if (own.length === 0) return [];
+    const milestones = rows.map(({ label, field, maxRatio }) => {
+      const [ownMs, manualMs] = [own.map((round) => round[field]), manual.map((round) => round[field])];
+      return [
+        label,
+        formatSeconds(manualMs),
+        formatSeconds(ownMs),
+        `${maxRatio.toFixed(2)}x`,
+        formatRatio(ownMs, manualMs, maxRatio),
+      ];
+    });
+    const delayMs = Math.max(...own.map((round) => round.endMs - round[exit.after]));
+    const exitRow = [
+      "the command exits",
+      "",
+      formatSeconds(own.map(({ endMs }) => endMs)),
+      `at most ${exit.maxMs / 1000} s after ${exit.label}`,
+      `${formatSeconds([delayMs])} s, ${verdict(delayMs <= exit.maxMs)}`,
     ];
-    const ratio = Math.max(...perennialMs) / median(manualMs);
-    const result =
-      perennial.length > 0 && manual.length > 0 ? `${ratio.toFixed(2)}x, ${verdict(ratio <= maxRatio)}` : "";
-    return [label, formatSeconds(manualMs), formatSeconds(perennialMs), target, result];
+    return [
+      "",
+      ...table(
+        ["Time until", "Manual (s)", `${methodLabels[method]} (s)`, "Target", "Result"],
+        [...milestones, exitRow],
+      ),
+    ];
   });
-  const delayMs = Math.max(...perennial.map((round) => round.endMs - round[exit.after]));
-  const exitRow = [
-    "the command exits",
-    "",
-    formatSeconds(perennial.map(({ endMs }) => endMs)),
-    `at most ${exit.maxMs / 1000} s after ${exit.label}`,
-    perennial.length > 0 ? `${formatSeconds([delayMs])} s, ${verdict(delayMs <= exit.maxMs)}` : "",
-  ];
   return {
     title,
     lines: [
-      `kubeadm ${listVersions(rounds)}, after \`ha.sh expire\`: ${state}. Perennial runs \`renew --yes\` on m1.`,
+      `kubeadm ${listVersions(rounds)}, after \`ha.sh expire\`: ${state}. Perennial runs \`renew --yes\`.`,
       "The manual procedure is `kubeadm certs renew all`, killing the control-plane containers and restarting the kubelet, on all control-plane nodes in parallel.",
       "Times are seconds since the start of the command, one per round. The result compares Perennial's worst round with the median manual round.",
-      "",
-      ...table(["Time until", "Manual (s)", "Perennial (s)", "Target", "Result"], [...milestones, exitRow]),
+      ...results,
     ],
   };
 }
 
 export function maintenanceSection(command: string, rounds: readonly LoadRound[]): Section {
-  const rows = rounds.map(({ endMs, writes, failed, longestGapMs }, index) => {
-    const result = verdict(failed === 0 && longestGapMs <= maxGapMs);
-    return [index + 1, formatSeconds([endMs]), writes, failed, formatSeconds([longestGapMs]), result];
-  });
+  const rows = rounds.map(({ method, endMs, cpuMs, writes, failed, longestGapMs }) => [
+    methodLabels[method],
+    formatSeconds([endMs]),
+    cpuMs === undefined ? "" : formatSeconds([cpuMs]),
+    writes,
+    failed,
+    formatSeconds([longestGapMs]),
+    method === "manual" || method === "release" ? "" : verdict(failed === 0 && longestGapMs <= maxGapMs),
+  ]);
+  const compare = (
+    field: "endMs" | "cpuMs",
+    baseline: Method,
+    maxRatio: number,
+    label: string,
+  ): readonly string[] => {
+    const select = (method: Method): readonly number[] =>
+      rounds.flatMap((round) => (round.method === method ? (round[field] ?? []) : []));
+    const ratio = formatRatio(select("workstation"), select(baseline), maxRatio);
+    return ratio === "" ? [] : ["", `${label}, with a target of ${maxRatio}x: ${ratio}.`];
+  };
   return {
     title: `${command} under load`,
     lines: [
       `kubeadm ${listVersions(rounds)}, three control-plane nodes and a worker. Two clients write through the load balancer five times a second, without retries.`,
       `One keeps its connection, and the other connects for every write. The target is no failed write and no gap above ${maxGapMs / 1000} s.`,
       "",
-      ...table(["Round", "Duration (s)", "Writes", "Failed", "Longest gap (s)", "Result"], rows),
+      ...table(
+        ["Method", "Duration (s)", "CPU time (s)", "Writes", "Failed", "Longest gap (s)", "Result"],
+        rows,
+      ),
+      ...compare(
+        "endMs",
+        "manual",
+        2,
+        "The worst duration against the median of `ha.sh rotate`, which kills processes without draining them",
+      ),
+      ...compare("cpuMs", "release", 0.4, "The worst CPU time against the median of 6ed9d155"),
     ],
   };
+}
+
+/** Compares the worst round with the median of the baseline. Returns an empty text if either is missing. */
+function formatRatio(own: readonly number[], baseline: readonly number[], maxRatio: number): string {
+  if (own.length === 0 || baseline.length === 0) return "";
+  const ratio = Math.max(...own) / median(baseline);
+  return `${ratio.toFixed(2)}x, ${verdict(ratio <= maxRatio)}`;
 }
 
 function listVersions(rounds: readonly { readonly version: string }[]): string {

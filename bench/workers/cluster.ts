@@ -1,26 +1,33 @@
 // Measures recovery and planned maintenance on a real cluster (test/e2e/cluster), and prints the rounds as JSON.
-// Arguments: PART ROUNDS [perennial|manual]
+// Arguments: PART ROUNDS [METHOD,...]
+import { rmSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Cluster, startCluster } from "../../test/e2e/cluster/cluster.ts";
 import { type RecoveryTimes, recoveryTimes, type Sample } from "../../test/e2e/cluster/timeline.ts";
+import { perennial } from "../../test/e2e/cluster/workstation.ts";
+import { buildRelease } from "../../test/support/build-release.ts";
+import { sumCpuSeconds } from "../support/process-usage.ts";
 
-type Method = "perennial" | "manual";
+/** `perennial` runs on m1, and `workstation` outside the nodes, as does `release`, which is the build of 6ed9d155. */
+export type Method = "perennial" | "workstation" | "release" | "manual";
 
 interface Round {
+  readonly method: Method;
   /** The Kubernetes version. */
   readonly version: string;
   /** The time until the command exited. */
   readonly endMs: number;
 }
 
-export interface RecoveryRound extends Round, RecoveryTimes {
-  readonly method: Method;
-}
+export type RecoveryRound = Round & RecoveryTimes;
 
 export interface LoadRound extends Round {
   readonly writes: number;
   readonly failed: number;
   readonly longestGapMs: number;
+  /** The CPU time of Perennial and its ssh clients, if it ran outside the nodes. */
+  readonly cpuMs?: number;
 }
 
 /** The control plane must work for this long before a recovery counts as complete. */
@@ -40,20 +47,38 @@ kubeadm certs renew all
 ${restartControlPlane}
 cp /etc/kubernetes/admin.conf /root/.kube/config`;
 
-const allAuthorities = "--ca ca --ca etcd-ca --ca front-proxy-ca";
-const parts: Readonly<Record<string, { readonly masters: number; readonly renewal?: string }>> = {
-  "recover-one": { masters: 1 },
-  "recover-three": { masters: 3 },
-  "load-all": { masters: 3, renewal: "--all" },
-  "load-authority": { masters: 3, renewal: allAuthorities },
+interface Part {
+  readonly masters: number;
+  readonly methods: readonly Method[];
+  /** The planned change to make under load. Without it, the part measures a recovery. */
+  readonly command?: string;
+}
+
+const release = "6ed9d155";
+const rotation = "rotate all --finish --restart-workloads";
+const parts: Readonly<Record<string, Part>> = {
+  "recover-one": { masters: 1, methods: ["perennial", "manual"] },
+  "recover-three": { masters: 3, methods: ["perennial", "workstation", "manual"] },
+  "load-all": { masters: 3, methods: ["workstation", "release"], command: "renew --all" },
+  "load-authority": {
+    masters: 3,
+    methods: ["workstation"],
+    command: "renew --ca ca --ca etcd-ca --ca front-proxy-ca",
+  },
+  "load-rotate": { masters: 3, methods: ["workstation", "manual", "release"], command: rotation },
 };
 
-function renew(cluster: Cluster, flags: string): Promise<string> {
-  const target = cluster.nodes.length > 1 ? `-f ${clusterFile}` : "";
+function runPerennial(cluster: Cluster, method: Method, command: string): Promise<string> {
   const started = Date.now();
-  return cluster.exec("m1", `perennial renew --yes ${flags} ${target}`, {
-    onLine: (line) => console.error(`  ${((Date.now() - started) / 1000).toFixed(1).padStart(6)} s  ${line}`),
-  });
+  const onLine = (line: string): void =>
+    console.error(`  ${((Date.now() - started) / 1000).toFixed(1).padStart(6)} s  ${line}`);
+  if (method !== "perennial")
+    return perennial(cluster, `${command} --yes`, {
+      onLine,
+      ...(method === "release" && { program: buildRelease(release) }),
+    });
+  const target = cluster.nodes.length > 1 ? `-f ${clusterFile}` : "";
+  return cluster.exec("m1", `perennial ${command} --yes ${target}`, { onLine });
 }
 
 async function measureRecovery(cluster: Cluster, method: Method): Promise<RecoveryTimes & { endMs: number }> {
@@ -65,9 +90,9 @@ async function measureRecovery(cluster: Cluster, method: Method): Promise<Recove
   try {
     await waitFor("the first failed write", () => samples.find(({ probe, ok }) => probe === "write" && !ok));
     const startedAt = Date.now();
-    await (method === "perennial"
-      ? renew(cluster, "")
-      : Promise.all(cluster.controlPlane.map((host) => cluster.exec(host, manualProcedure))));
+    await (method === "manual"
+      ? Promise.all(cluster.controlPlane.map((host) => cluster.exec(host, manualProcedure)))
+      : runPerennial(cluster, method, "renew"));
     const endMs = Date.now() - startedAt;
     const times = await waitFor("the recovery", () => {
       const found = recoveryTimes(samples, startedAt);
@@ -82,21 +107,31 @@ async function measureRecovery(cluster: Cluster, method: Method): Promise<Recove
   }
 }
 
-async function measureLoad(cluster: Cluster, flags: string): Promise<Omit<LoadRound, "version">> {
+async function measureLoad(
+  cluster: Cluster,
+  method: Method,
+  command: string,
+): Promise<Omit<LoadRound, "version" | "method">> {
+  // Every round starts without earlier runs, which a release may be unable to read.
+  rmSync(join(cluster.directory, "state"), { recursive: true, force: true });
+  for (const host of cluster.nodes) await cluster.exec(host, "rm -rf /var/lib/perennial");
   await cluster.mark();
-  let endMs = 0;
+  let [endMs, cpuMs] = [0, 0];
   const { writers, errors } = await cluster.underLoad(async () => {
     const startedAt = Date.now();
-    await renew(cluster, flags);
+    const cpuSeconds = sumCpuSeconds(["/proc/self"]);
+    await (method === "manual" ? cluster.run(["rotate"]) : runPerennial(cluster, method, command));
+    cpuMs = Math.round((sumCpuSeconds(["/proc/self"]) - cpuSeconds) * 1000);
     endMs = Date.now() - startedAt;
   });
   if (errors !== "") console.error(errors);
-  await cluster.prove({ only: quickChecks });
+  await cluster.prove(command === rotation ? { rolled: [] } : { only: quickChecks });
   return {
     writes: writers.reduce((sum, { writes }) => sum + writes, 0),
     failed: writers.reduce((sum, { failed }) => sum + failed, 0),
     longestGapMs: Math.max(...writers.map(({ longestGapMs }) => longestGapMs)),
     endMs,
+    ...(method !== "manual" && { cpuMs }),
   };
 }
 
@@ -111,8 +146,9 @@ async function waitFor<T>(description: string, find: () => T | undefined): Promi
 async function main([name = "", count = "", only = ""]: readonly string[]): Promise<void> {
   const part = parts[name];
   if (part === undefined) throw new Error(`unknown part ${name}`);
-  const methods = (["perennial", "manual"] as const).filter((method) => only === "" || method === only);
-  if (methods.length === 0) throw new Error(`unknown method ${only}: use perennial or manual`);
+  const methods = part.methods.filter((method) => only === "" || only.split(",").includes(method));
+  if (methods.length === 0) throw new Error(`unknown method ${only}: use ${part.methods.join(" or ")}`);
+  if (methods.includes("release")) buildRelease(release);
   const cluster = await startCluster({ masters: part.masters, workers: part.masters > 1 ? 1 : 0 });
   const rounds: object[] = [];
   const record = (round: Omit<RecoveryRound, "version"> | Omit<LoadRound, "version">): void => {
@@ -124,8 +160,15 @@ async function main([name = "", count = "", only = ""]: readonly string[]): Prom
     if (cluster.nodes.length > 1)
       await cluster.exec("m1", "rm -rf /root/bench && mkdir /root/bench && cd /root/bench && perennial init");
     for (let round = 0; round < Number(count); round += 1) {
-      if (part.renewal !== undefined) record(await measureLoad(cluster, part.renewal));
-      else for (const method of methods) record({ method, ...(await measureRecovery(cluster, method)) });
+      for (const method of methods) {
+        const { command } = part;
+        record({
+          method,
+          ...(await (command === undefined
+            ? measureRecovery(cluster, method)
+            : measureLoad(cluster, method, command))),
+        });
+      }
     }
   } finally {
     await cluster.down();

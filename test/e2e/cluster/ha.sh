@@ -22,6 +22,7 @@ KUBE=etc/kubernetes
 . "$HERE/kubeadm/nodes.sh"
 . "$HERE/kubeadm/up.sh"
 . "$HERE/kubeadm/expire.sh"
+. "$HERE/kubeadm/rotate.sh"
 . "$HERE/kubeadm/check-files.sh"
 . "$HERE/kubeadm/check-running.sh"
 . "$HERE/kubeadm/check-rotation.sh"
@@ -35,6 +36,7 @@ usage() {
 Usage: ha.sh COMMAND
   up                              Create the cluster in HA_DIR, or restore it from HA_SAVED
   expire [-soon] [-ca] [-reboot]  Let its certificates expire
+  rotate                          Replace all keys by hand, with openssl and kubectl
   status                          Print expiry dates, processes, etcd members and nodes
   load [SECONDS]                  Write through the load balancer and count failures
   observe                         Print the state of the control plane as JSON lines, until SIGTERM
@@ -54,7 +56,7 @@ TEXT
 case ${1:-} in
   up) up ;;
   down) destroy_hosts ;;
-  expire | status | prove | mark | reboot | net) require_running && "$@" ;;
+  expire | rotate | status | prove | mark | reboot | net) require_running && "$@" ;;
   image) require_running && add_image "${@:2}" ;;
   ssh) require_running && on "${@:2}" ;;
   load) require_running && exec_tool load "$WORK/kubeconfig" "${2:-60}" ;;

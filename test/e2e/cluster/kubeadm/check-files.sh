@@ -41,7 +41,7 @@ client_certificate() {
 
 kubeconfigs_work() {
   local file files
-  mapfile -t files < <(find "$WORK/$1"/{"$KUBE",root/.kube} -maxdepth 1 \( -name '*.conf' -o -name config \))
+  mapfile -t files < <(list_kubeconfigs "$1")
   for file in "${files[@]}"; do
     client_certificate "$1" "$file" | verifies_in_30_days <(kubeconfig_data certificate-authority "$file") ||
       fail "$file does not verify in 30 days" || return 1
@@ -65,3 +65,5 @@ keys_are_private() {
 }
 
 manifests_are_unchanged() { diff -rq "$WORK/base/$1/$KUBE/manifests" "$WORK/$1/$KUBE/manifests"; }
+
+list_kubeconfigs() { find "$WORK/$1"/{"$KUBE",root/.kube} -maxdepth 1 \( -name '*.conf' -o -name config \); }

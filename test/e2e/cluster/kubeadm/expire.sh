@@ -61,9 +61,13 @@ distribute_ca() {
   # API servers only add to this ConfigMap, and recreate it when it is missing.
   kube -n kube-system delete configmap extension-apiserver-authentication >/dev/null
   wait_for "the API has the CA" 90 api_holds_stored_cas
+  delete_client_pods
+  [ -z "$PRODUCTION" ] || reload_production_cas
+}
+
+delete_client_pods() {
   kube -n clients delete pods --all --wait=false >/dev/null
   kube -n kube-system delete pods -l k8s-app=kube-proxy --wait=false >/dev/null
-  [ -z "$PRODUCTION" ] || reload_production_cas
 }
 
 # No controller updates cluster-info.
