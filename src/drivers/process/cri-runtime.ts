@@ -36,11 +36,13 @@ type Call = (method: Method, request: Uint8Array, extraMs?: number) => Promise<U
 const deadlineMs = 20_000;
 /** The extra timeout for calls that stop or remove something. Stopping a sandbox runs CNI plugins. */
 const effectMs = 120_000;
+const statusCacheMs = 3000;
 
 /** Creates a client for the CRI socket. Connects through `dial` if given, otherwise on this machine. */
 export function criRuntime(socket: string, dial?: Dial): PodRuntime {
   const through = `cri unix://${socket}`;
   let version: Version | null = null;
+  const readStatus = createStatusReader();
 
   /** Runs an action on a new connection, because the runtime may restart between actions. */
   async function connected<T>(action: (call: Call) => Promise<T>, signal?: AbortSignal): Promise<T> {
@@ -86,7 +88,7 @@ export function criRuntime(socket: string, dial?: Dial): PodRuntime {
           await call("ListContainers", listRequest("containers", namespace)),
         );
         const sandboxes = parseSandboxes(await call("ListPodSandbox", listRequest("sandboxes", namespace)));
-        return { containers: await withStatus(containers, call), sandboxes };
+        return { containers: await withStatus(containers, (id) => readStatus(call, id)), sandboxes };
       }, signal),
     stop: (ids, graceSeconds, signal) =>
       each(ids, signal, (call, id) =>
@@ -116,13 +118,36 @@ async function versionOf(connection: GrpcConnection, signal?: AbortSignal): Prom
   });
 }
 
+type Status = ReturnType<typeof parseStatus>;
+
+/**
+ * Returns a function that reads the status of a running container and caches it briefly. The status includes the whole runtime
+ * specification, and a restart lists the containers ten times a second. Only `docker restart` can change the cached values.
+ */
+function createStatusReader(): (call: Call, id: string) => Promise<Status> {
+  const known = new Map<string, Status>();
+  let expiresAt = 0;
+  return async (call, id) => {
+    if (performance.now() >= expiresAt) {
+      known.clear();
+      expiresAt = performance.now() + statusCacheMs;
+    }
+    const status = known.get(id) ?? parseStatus(await call("ContainerStatus", statusRequest(id)));
+    known.set(id, status);
+    return status;
+  };
+}
+
 /** Adds the start time and PID to running containers. A container that has disappeared keeps its listed values. */
-async function withStatus(containers: readonly PodContainer[], call: Call): Promise<readonly PodContainer[]> {
+async function withStatus(
+  containers: readonly PodContainer[],
+  read: (id: string) => Promise<Status>,
+): Promise<readonly PodContainer[]> {
   return Promise.all(
     containers.map(async (container) => {
       if (container.state !== "running") return container;
       try {
-        const status = parseStatus(await call("ContainerStatus", statusRequest(container.id)));
+        const status = await read(container.id);
         return { ...container, pid: status.pid, startedAt: status.startedAt ?? container.startedAt };
       } catch (error) {
         if (isAppError(error, "rpc-failed")) return container;

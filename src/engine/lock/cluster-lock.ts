@@ -1,14 +1,22 @@
 // Takes one lock, with one token, across several state directories: the operator's and that of every node that is written to.
 //
 // 1. Read the lock in every directory. The new token is the highest existing token plus 1.
-// 2. Claim the directories one by one.
+// 2. Claim the first two directories one by one, which decides between two contenders, and then the others in parallel.
 // 3. If a directory is locked, release all claims and throw `locked`. If another process was faster, release them and retry.
 //
 // A process never waits while it holds a claim, so two processes cannot deadlock.
 import type { NodeName } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import { acquireLock, type Lock, type LockPorts, type LockRequest, readLock, checkLockFree } from "./lock.ts";
+import {
+  acquireLock,
+  type Lock,
+  type LockPorts,
+  type LockRequest,
+  newestToken,
+  checkLockFree,
+} from "./lock.ts";
 import type { EnginePorts, LockPlace } from "../ports/engine-ports.ts";
+import { mapInParallel } from "../run/batches.ts";
 
 /** Each failed attempt means that another claimant made progress. */
 const maxAttempts = 20;
@@ -53,7 +61,7 @@ export async function checkLocksFree({
   processes,
   locks = [],
 }: Pick<EnginePorts, "processes" | "locks">): Promise<void> {
-  for (const { node, state } of locks) await checkLockFree({ processes, state }).catch(onNode(node));
+  await mapInParallel(locks, ({ node, state }) => checkLockFree({ processes, state }).catch(onNode(node)));
 }
 
 interface HeldLock {
@@ -62,8 +70,7 @@ interface HeldLock {
 }
 
 async function highestToken(places: readonly LockPlace[]): Promise<number> {
-  const records = await Promise.all(places.map(({ state }) => readLock(state)));
-  return Math.max(0, ...records.map((record) => record?.token ?? 0));
+  return Math.max(...(await Promise.all(places.map(({ state }) => newestToken(state)))));
 }
 
 async function claimAll(
@@ -72,15 +79,25 @@ async function claimAll(
   request: LockRequest,
 ): Promise<readonly HeldLock[]> {
   const held: HeldLock[] = [];
+  const claim = async ({ node, state }: LockPlace): Promise<HeldLock> => {
+    const lock = await acquireLock({ ...ports, state }, request).catch(onNode(node));
+    held.push({ node, lock });
+    return { node, lock };
+  };
   try {
-    for (const { node, state } of places)
-      held.push({ node, lock: await acquireLock({ ...ports, state }, request).catch(onNode(node)) });
-    return held;
+    const claimed: HeldLock[] = [];
+    for (const wave of toWaves(places)) claimed.push(...(await mapInParallel(wave, claim)));
+    return claimed;
   } catch (error) {
     // Keep the original error. A claim that cannot be released is later found to have a dead holder.
     await releaseAll(held).catch(() => {});
     throw error;
   }
+}
+
+/** Separates the operator's directory, that of the first node, and the rest. */
+function toWaves<T>(places: readonly T[]): readonly (readonly T[])[] {
+  return [places.slice(0, 1), places.slice(1, 2), places.slice(2)];
 }
 
 /** Returns a handler that adds the node to a `locked` error, because the lock's path is the same on every node. */
@@ -94,7 +111,8 @@ function onNode(node: NodeName | null): (error: unknown) => never {
 /** Releases every lock, even if some places are unreachable. @throws the first failure */
 async function releaseAll(held: readonly HeldLock[]): Promise<void> {
   const outcomes: PromiseSettledResult<void>[] = [];
-  for (const { lock } of held.toReversed()) outcomes.push(...(await Promise.allSettled([lock.release()])));
+  for (const wave of toWaves(held).toReversed())
+    outcomes.push(...(await Promise.allSettled(wave.map(({ lock }) => lock.release()))));
   for (const end of outcomes) if (end.status === "rejected") throw end.reason;
 }
 

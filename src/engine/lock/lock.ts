@@ -176,7 +176,8 @@ async function removeSuperseded(state: StateDirectory, token: number): Promise<v
   }
 }
 
-async function newestToken(state: Pick<StateDirectory, "list">): Promise<number> {
+/** Returns the token of the highest claim, or 0 if the lock was never taken. */
+export async function newestToken(state: Pick<StateDirectory, "list">): Promise<number> {
   const names = await state.list(lockDirectory);
   return names.reduce((newest, name) => Math.max(newest, claimToken(name) ?? 0), 0);
 }

@@ -17,6 +17,9 @@ import type { DriveMode, StepHandler } from "../steps/step-handler.ts";
 import { updateCopies } from "../journal/update-copies.ts";
 import { checkStepGuards } from "./step-hooks.ts";
 
+/** The nodes' copies of the journal are not updated after these phases, because a run that is taken over can repeat them. */
+const repeatablePhases = new Set<Phase["id"]>(["issue", "stage", "gate", "ready"]);
+
 export async function runPhases(context: RunContext, mode: DriveMode): Promise<void> {
   for (const phase of context.plan.phases) await doPhase(context, phase, mode);
 }
@@ -36,7 +39,7 @@ async function doPhase(context: RunContext, phase: Phase, mode: DriveMode): Prom
  */
 export async function runGroups(context: RunContext, phase: Phase<AnyStep>, mode: DriveMode): Promise<void> {
   for (const group of groupSteps(phase)) await doGroup(context, group, mode);
-  await updateCopies(context);
+  if (!repeatablePhases.has(phase.id)) await updateCopies(context);
 }
 
 async function doGroup(
