@@ -56,9 +56,9 @@ const kinds: readonly ConsumerKind[] = [
     name: "kube-apiserver",
     port: 6443,
     scheme: "https",
-    // Open watches always use up the full grace period. The period covers requests in flight and load balancer health checks
-    // (HAProxy default: 6 s).
-    graceSeconds: 15,
+    // Open watches always use up the full grace period. It keeps the port closed until a load balancer has noticed, which takes
+    // HAProxy up to 6 s by default. A slower one needs `--shutdown-delay-duration`, which is added.
+    graceSeconds: 7,
     timeoutSeconds: 180,
     // The API server polls its files once a minute.
     reload: { since: "1.19", seconds: 90 },
