@@ -86,6 +86,10 @@ export function memoryCluster(): MemoryCluster {
         return keep(path, merged(old, change) as Json, dryRun === true);
       },
       remove: async (path) => objects.delete(path),
+      respondedAt: () => null,
+      watch: () => {
+        throw new TypeError("this API has no watches");
+      },
       isAllowed: async () => true,
       connect: async () => {
         throw new TypeError("there are no pods here");

@@ -17,6 +17,8 @@ export interface NodeReport {
   readonly reason: string;
   /** An opaque value made of the lease and condition times. It changes whenever the kubelet reports, and is only compared. */
   readonly heartbeat: string;
+  /** An upper bound of the time since the kubelet renewed its lease, by the API servers' clocks. Unknown before Kubernetes 1.18. */
+  readonly heartbeatAgeMs?: number | undefined;
 }
 
 /**

@@ -2,7 +2,18 @@
 import type { MinReady, NodeReport, Readiness, UnreadyNode } from "../model/readiness.ts";
 
 /** The heartbeat value of each node's kubelet at the first poll, by node name. A node counts as reporting once its value changes. */
-export type InitialHeartbeats = ReadonlyMap<string, string>;
+export type InitialHeartbeats = ReadonlyMap<string, string | null>;
+
+/** A kubelet renews its lease every 10 s. */
+const maxHeartbeatAgeMs = 12_000;
+
+/** Returns the heartbeat that has to change before a node counts, or null if it is recent and was sent after the last restart. */
+export function toInitialHeartbeat(
+  { heartbeat, heartbeatAgeMs = Infinity }: NodeReport,
+  sinceRestartMs: number,
+): string | null {
+  return heartbeatAgeMs <= Math.min(sinceRestartMs, maxHeartbeatAgeMs) ? null : heartbeat;
+}
 
 /**
  * Divides nodes into those that are ready and those that are not reporting. Each heartbeat is compared with the node's first

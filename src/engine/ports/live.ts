@@ -158,6 +158,7 @@ export interface LeaseRelease extends Omit<WriteCheckRequest, "name"> {
 export interface LeasesRequest extends Omit<WriteCheckRequest, "name"> {
   /** Component names: `kube-scheduler`, `kube-controller-manager`. */
   readonly consumers: readonly string[];
+  readonly wait?: Wait<readonly LeaderLease[]> | undefined;
 }
 
 export interface LeaderLease {
@@ -172,6 +173,13 @@ export interface LeaderLease {
 export interface NodeReportsRequest extends Omit<WriteCheckRequest, "name"> {
   /** The node to query; null for all nodes. */
   readonly name: string | null;
+  readonly wait?: Wait<readonly NodeReport[]> | undefined;
+}
+
+/** Lets a query watch its result until a condition holds. The query may return earlier, so the caller checks the result again. */
+export interface Wait<T> {
+  readonly until: (result: T) => boolean;
+  readonly timeoutMs: number;
 }
 
 export interface WriteCheckRequest {

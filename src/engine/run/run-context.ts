@@ -123,7 +123,9 @@ export interface RunMemory {
   /** For each restart step whose manifest changes, by id: the containers just before this process replaced or restored it. */
   readonly beforeManifest: Map<string, readonly ProcessInstance[]>;
   /** The heartbeat of each node when this process first saw it after the API servers were back. */
-  readonly firstHeartbeats: Map<string, string>;
+  readonly firstHeartbeats: Map<string, string | null>;
+  /** When this process began the run, or last saw a new API server or kubelet, as `Clock.elapsedMs`. */
+  heartbeatsValidFromMs: number;
   /** True while a rollback restores expired etcd certificates. No quorum check could pass then, so they are skipped. */
   revivesExpired: boolean;
   /** The predicted effect of the rollback; null until one is prepared. */
@@ -169,6 +171,7 @@ export function createContext(
     beforeKubelet: new Map(),
     beforeManifest: new Map(),
     firstHeartbeats: new Map(),
+    heartbeatsValidFromMs: ports.clock.elapsedMs(),
     revivesExpired: false,
     outlook: null,
   };

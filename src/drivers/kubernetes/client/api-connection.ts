@@ -22,10 +22,12 @@ export interface ApiResponse {
  * A connection to an API server. All requests can reject with `endpoint-unreachable`, `kubeconfig-unusable` or the signal's
  * reason.
  */
-export interface ApiConnection extends Pick<ApiTransport, "presented"> {
+export interface ApiConnection extends Pick<ApiTransport, "presented" | "respondedAt"> {
   readonly server: string;
   /** Sends a request and returns the whole response, whatever its status. @throws `api-answer-too-large` */
   request(request: ApiRequest, options?: ApiCallOptions): Promise<ApiResponse>;
+  /** Returns a successful response without reading its body. @throws `api-refused` */
+  stream(request: ApiRequest, requestOptions: KubeRequestOptions): Promise<IncomingMessage>;
   /** Upgrades the connection to another protocol. @throws `api-refused` */
   upgrade(request: ApiRequest, requestOptions: KubeRequestOptions): Promise<Upgraded>;
   refusal(request: ApiRequest, response: ApiResponse): AppError<"api-refused">;
@@ -63,6 +65,7 @@ export function connectApi(transport: ApiTransport, clientDetails: ApiClientDeta
   return {
     server,
     presented: () => transport.presented(),
+    respondedAt: () => transport.respondedAt(),
     refusal,
     request: (request, { limitBytes = defaultLimitBytes, ...requestOptions } = {}) =>
       withTimeout(transport, requestOptions, async (attempt) => {
@@ -75,6 +78,12 @@ export function connectApi(transport: ApiTransport, clientDetails: ApiClientDeta
           limitBytes,
           kubectl: clientDetails.kubectl,
         });
+      }),
+    stream: (request, requestOptions) =>
+      withTimeout(transport, requestOptions, async (attempt) => {
+        const response = plain(await sendWithRetries(transport, request, attempt));
+        if (response.statusCode !== 200) throw await refused(request, response);
+        return response;
       }),
     upgrade: (request, requestOptions) =>
       withTimeout(transport, requestOptions, async (attempt) => {

@@ -24,6 +24,15 @@ export interface KubeListOptions extends KubeRequestOptions {
   readonly isCached?: boolean;
 }
 
+export interface KubeWatchOptions extends KubeListOptions {
+  readonly resourceVersion: string;
+}
+
+export interface WatchEvent {
+  readonly object: Json;
+  readonly isDeleted: boolean;
+}
+
 export interface KubeWriteOptions extends KubeRequestOptions {
   /** Makes the server process the request without persisting it. */
   readonly dryRun?: true;
@@ -61,6 +70,8 @@ export interface KubeClient {
   readonly namespace: string;
   /** Returns the DER of the certificate that the server presented; null before its first response. */
   presented(): Uint8Array | null;
+  /** Returns the time of the latest response by the server's clock, rounded down to a second; null if it is unknown. */
+  respondedAt(): number | null;
   /** Returns an object, or null if it does not exist. */
   get(path: string, options?: KubeRequestOptions): Promise<Json | null>;
   /** Returns a plain-text response, such as a log. */
@@ -69,6 +80,8 @@ export interface KubeClient {
   list(path: string, options?: KubeListOptions): Promise<ObjectList>;
   /** Yields one page at a time, so that memory does not grow with the collection. If the list restarts, objects repeat. */
   pages(path: string, options?: KubeListOptions): AsyncIterable<readonly Json[]>;
+  /** Yields the changes of a collection until the server ends the watch. The timeout applies only to its start. */
+  watch(path: string, options: KubeWatchOptions): AsyncIterable<WatchEvent>;
   /** Creates an object in the collection at `path`. */
   create(path: string, object: Json, options?: KubeWriteOptions): Promise<Json>;
   replace(path: string, object: Json, options?: KubeWriteOptions): Promise<Json>;

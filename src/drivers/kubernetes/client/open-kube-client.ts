@@ -79,7 +79,11 @@ function clientOver(api: ApiConnection, { context, namespace }: ClientContext): 
     context,
     namespace,
     presented: () => api.presented(),
+    respondedAt: () => api.respondedAt(),
     list,
+    async *watch(path, options) {
+      yield* (await import("./api-watch.ts")).watchObjects(api, path, options);
+    },
     pages: (path, options = {}) =>
       listPages((request, requestOptions) => json(api, request, requestOptions), path, options),
     get: (path, options) => orMissing(api, { verb: "get", path }, options),

@@ -52,6 +52,8 @@ export interface ApiTransport {
   ): Promise<IncomingMessage | Upgraded>;
   /** Returns the DER of the certificate that the server presented; null before its first response. */
   presented(): Uint8Array | null;
+  /** Returns the Date header of the latest response, in ms since the epoch. */
+  respondedAt(): number | null;
   close(): void;
 }
 
@@ -71,6 +73,7 @@ export function openApiTransport({ access, environment, dial }: ApiTransportSett
   const credentials = openCredentials(access, environment);
   const prefix = url.pathname.replace(/\/$/, "");
   let presented: Uint8Array | null = null;
+  let date = "";
 
   async function loadCredentials(): Promise<TlsAndCredentials> {
     const [tls, identity] = await Promise.all([tlsOf(access), credentials.current()]);
@@ -100,9 +103,11 @@ export function openApiTransport({ access, environment, dial }: ApiTransportSett
     target,
     loadTlsAndCredentials: loadCredentials,
     presented: () => presented,
+    respondedAt: () => Date.parse(date) || null,
     async send(request, shown, signal) {
       const first = await sendOnce(request, shown, signal);
       if (first.socket instanceof TLSSocket) presented ??= first.socket.getPeerCertificate()?.raw ?? null;
+      if (!isUpgraded(first)) date = first.headers.date ?? "";
       // Retry once with fresh credentials if the server rejects the cached ones from a plugin.
       if (isUpgraded(first) || first.statusCode !== 401 || !credentials.refuse()) return first;
       first.resume();

@@ -4,11 +4,13 @@
 import type { ReasonOrText } from "../../../core/model/reason.ts";
 import type { LeaderLease, LeaseRelease, LeasesRequest } from "../../../engine/ports/live.ts";
 import { timeoutSignal } from "../../shared/timeout-signal.ts";
+import type { WatchEvent } from "../client/client.ts";
 import type { NodeLogin } from "../client/node-access.ts";
 import { readEndpoints } from "../resources/endpoints.ts";
 import { leasesPath, parseLease, withoutHolder } from "../resources/leases.ts";
 import { parsePodFields } from "../resources/pods.ts";
 import { ignoreNotFound, readAll } from "../resources/read-all.ts";
+import { awaitChanges, prepareWatch } from "./await-changes.ts";
 import { describeProbeError, withProbe, type Probe } from "./probe.ts";
 
 const namespace = "kube-system";
@@ -22,18 +24,32 @@ const releaseAttempts = 3;
  * `ApiServer.leases`.
  */
 export async function readLeaderLeases(
-  { consumers, ...access }: LeasesRequest & NodeLogin,
+  request: LeasesRequest & NodeLogin,
   signal?: AbortSignal,
 ): Promise<{ readonly leases: readonly LeaderLease[] } | { readonly failure: ReasonOrText }> {
   try {
-    const found = await withProbe(access, [signal], (probe) =>
-      Promise.all(consumers.map((consumer) => readLeader(probe, consumer))),
-    );
-    return { leases: found.flatMap((lease) => lease ?? []) };
+    return { leases: await withProbe(request, [signal], (probe) => followLeaders(probe, request)) };
   } catch (error) {
     signal?.throwIfAborted();
     return { failure: describeProbeError(error) };
   }
+}
+
+async function followLeaders(
+  probe: Probe,
+  { consumers, wait }: LeasesRequest,
+): Promise<readonly LeaderLease[]> {
+  const watch = wait && (await prepareWatch(probe, leasesPath(namespace)));
+  const found = await Promise.all(consumers.map((consumer) => readLeader(probe, consumer)));
+  let leases = found.filter((lease) => lease !== null);
+  const onLease = ({ object }: WatchEvent): void => {
+    const { metadata, spec } = parseLease(object);
+    leases = leases.map((lease) =>
+      lease.consumer === metadata.name ? toLeaderLease(metadata.name, spec) : lease,
+    );
+  };
+  if (wait && watch) await awaitChanges([[watch, onLease]], () => wait.until(leases), wait.timeoutMs);
+  return leases;
 }
 
 /**
@@ -80,6 +96,10 @@ async function readLeader(probe: Probe, consumer: string): Promise<LeaderLease |
     spec = parseLease({ spec: record }).spec;
   }
   if (spec.renewTime === "" || !(await usesLeaderElection(probe, consumer))) return null;
+  return toLeaderLease(consumer, spec);
+}
+
+function toLeaderLease(consumer: string, spec: ReturnType<typeof parseLease>["spec"]): LeaderLease {
   return {
     consumer,
     holder: spec.holderIdentity,

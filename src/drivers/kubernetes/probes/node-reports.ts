@@ -8,46 +8,82 @@ import type { NodeReportsRequest } from "../../../engine/ports/live.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
 import type { ReasonOrText } from "../../../core/model/reason.ts";
 import { timeoutSignal } from "../../shared/timeout-signal.ts";
-import { refusalStatus } from "../client/client.ts";
+import { refusalStatus, type WatchEvent } from "../client/client.ts";
 import type { NodeLogin } from "../client/node-access.ts";
 import { leasesPath, parseLease } from "../resources/leases.ts";
-import { listNodes, nodesPath, parseNode } from "../resources/nodes.ts";
+import { listNodes, type Node, nodesPath, parseNode } from "../resources/nodes.ts";
 import { ignoreNotFound, readAll } from "../resources/read-all.ts";
+import { awaitChanges, prepareWatch } from "./await-changes.ts";
 import { describeProbeError, describeRefusal, failAs, withProbe, type Probe } from "./probe.ts";
 
 const proxyMs = 3000;
+const nodeLeasesPath = leasesPath("kube-node-lease");
 
 type NodeReportsResult = { readonly nodes: readonly NodeReport[] } | { readonly failure: ReasonOrText };
 
 /** Returns the readiness and heartbeat of one node, or of all nodes if `name` is null. Implements `ApiServer.nodeReports`. */
 export async function readNodeReports(
-  { name, ...access }: NodeReportsRequest & NodeLogin,
+  request: NodeReportsRequest & NodeLogin,
   signal?: AbortSignal,
 ): Promise<NodeReportsResult> {
   try {
-    const [nodes, leases] = await withProbe(access, [signal], (probe) =>
-      Promise.all([
-        readObjects(probe, nodesPath, name, parseNode),
-        readObjects(probe, leasesPath("kube-node-lease"), name, parseLease),
-      ]),
-    );
-    if (nodes === null)
-      return name === null
-        ? { failure: describeRefusal(`GET ${nodesPath}`, { status: 404 }) }
-        : { nodes: [] };
-    const renewed = new Map(leases?.map(({ metadata, spec }) => [metadata.name, spec.renewTime]));
-    return {
-      nodes: nodes.map((node) => ({
-        name: node.name,
-        isReady: node.isReady,
-        reason: node.reason,
-        heartbeat: `${renewed.get(node.name) ?? ""} ${node.heartbeat}`,
-      })),
-    };
+    return await withProbe(request, [signal], (probe) => followNodes(probe, request));
   } catch (error) {
     signal?.throwIfAborted();
     return { failure: describeProbeError(error) };
   }
+}
+
+async function followNodes(probe: Probe, { name, wait }: NodeReportsRequest): Promise<NodeReportsResult> {
+  const watches =
+    wait &&
+    (await Promise.all([prepareWatch(probe, nodesPath, name), prepareWatch(probe, nodeLeasesPath, name)]));
+  const [listedNodes, listedLeases] = await Promise.all([
+    readObjects(probe, nodesPath, name, parseNode),
+    readObjects(probe, nodeLeasesPath, name, parseLease),
+  ]);
+  if (listedNodes === null && name === null)
+    return { failure: describeRefusal(`GET ${nodesPath}`, { status: 404 }) };
+  const nodes = new Map(listedNodes?.map((node) => [node.name, node]));
+  const leases = new Map(listedLeases?.map((lease) => [lease.metadata.name, lease]));
+  const now = probe.client.respondedAt();
+  const report = (): readonly NodeReport[] =>
+    Array.from(nodes.values(), (node) => toReport(node, leases.get(node.name), now));
+  const onNode = ({ object, isDeleted }: WatchEvent): void => {
+    const node = parseNode(object);
+    if (isDeleted) nodes.delete(node.name);
+    else nodes.set(node.name, node);
+  };
+  const onLease = ({ object }: WatchEvent): void => {
+    const lease = parseLease(object);
+    leases.set(lease.metadata.name, lease);
+  };
+  if (wait && watches)
+    await awaitChanges(
+      [
+        [watches[0], onNode],
+        [watches[1], onLease],
+      ],
+      () => wait.until(report()),
+      wait.timeoutMs,
+    );
+  return { nodes: report() };
+}
+
+function toReport(
+  { name, isReady, reason, heartbeat }: Node,
+  lease: ReturnType<typeof parseLease> | undefined,
+  now: number | null,
+): NodeReport {
+  // An API server sets this time, whereas `renewTime` comes from the node's clock. Like `now`, it is rounded down to a second.
+  const writtenAt = lease?.metadata.managedFields.find(({ manager }) => manager === "kubelet")?.time ?? null;
+  return {
+    name,
+    isReady,
+    reason,
+    heartbeat: `${lease?.spec.renewTime ?? ""} ${heartbeat}`,
+    ...(now !== null && writtenAt !== null && writtenAt <= now && { heartbeatAgeMs: now - writtenAt + 1000 }),
+  };
 }
 
 /**

@@ -5,7 +5,11 @@ import { type Json, isObject } from "../../../core/model/untrusted-json.ts";
 
 export const parseLease = s.parser<ILease>()(
   s.object({
-    metadata: s.object({ name: s.text, labels: s.textMap }),
+    metadata: s.object({
+      name: s.text,
+      labels: s.textMap,
+      managedFields: s.list(s.object({ manager: s.text, time: s.time })),
+    }),
     spec: s.object({ holderIdentity: s.text, renewTime: s.text, leaseDurationSeconds: s.numberOr(15) }),
   }),
 );

@@ -1,18 +1,20 @@
 // Verifies that the scheduler and the controller-manager have a leader. Without one, no pod is scheduled or replaced.
 //
-// A lease has a leader if it is renewed between two polls. A restarted process becomes leader once its predecessor's lease is
+// A lease has a leader if it is renewed after the first read. A restarted process becomes leader once its predecessor's lease is
 // released or has expired, which takes 15 s. The check fails after two lease durations plus a margin.
 import { AppError } from "../../../core/model/errors.ts";
 import type { RestartStep, VerifyLiveStep } from "../../../core/model/live-step.ts";
 import { type ReasonOrText, makeReason } from "../../../core/model/reason.ts";
 import { findConsumerKind } from "../../../core/policy/consumers.ts";
 import { listRestartSteps } from "../../../core/plan/steps.ts";
-import type { LeaderLease } from "../../ports/live.ts";
+import type { LeaderLease, LeasesRequest } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
 import { checkSignal, livePortsForStep, nodeOf, type RunContext } from "../../run/run-context.ts";
 import { adminAccessFor, asAdmin } from "./admin-api.ts";
 
-const pollMs = 500;
+const retryMs = 500;
+/** Short, because an old cluster stores the lock in an Endpoints object, which is not watched. */
+const watchMs = 3000;
 /** Added to two lease durations, because an API server that has just started is slow too. */
 const marginMs = 30_000;
 
@@ -32,11 +34,17 @@ export async function verifyLeaders(context: RunContext, step: VerifyLiveStep): 
   if (consumers.length === 0 || step.api === null || api.leases === undefined) return;
   const first = new Map<string, LeaderLease>();
   const begin = timer.elapsedMs();
-  for (;;) {
-    const response = await readLeases(context, step, consumers);
-    const leases = "failure" in response ? [] : response.leases;
+  const findLate = (leases: readonly LeaderLease[]): readonly LeaderLease[] => {
     for (const lease of leases) if (!first.has(lease.consumer)) first.set(lease.consumer, lease);
-    const late = leases.filter((lease) => !isRenewed(lease, first.get(lease.consumer)));
+    return leases.filter((lease) => !isRenewed(lease, first.get(lease.consumer)));
+  };
+  for (;;) {
+    const response = await readLeases(context, step, {
+      consumers,
+      wait: { until: (leases) => findLate(leases).length === 0, timeoutMs: watchMs },
+    });
+    const leases = "failure" in response ? [] : response.leases;
+    const late = findLate(leases);
     if (!("failure" in response) && late.length === 0) {
       if (leases.length > 0)
         context.emit({ type: "leading", consumers: leases.map(({ consumer }) => consumer) });
@@ -45,7 +53,7 @@ export async function verifyLeaders(context: RunContext, step: VerifyLiveStep): 
     checkSignal(context);
     const maxWaitMs = Math.max(0, ...leases.map(({ durationSeconds }) => durationSeconds * 2000)) + marginMs;
     if (timer.elapsedMs() - begin >= maxWaitMs) throw notLed(response, late);
-    await timer.sleep(pollMs, context.signal);
+    await timer.sleep(retryMs, context.signal);
   }
 }
 
@@ -54,14 +62,14 @@ type QueryResult = { readonly leases: readonly LeaderLease[] } | { readonly fail
 async function readLeases(
   context: RunContext,
   step: VerifyLiveStep,
-  consumers: readonly string[],
+  request: Pick<LeasesRequest, "consumers" | "wait">,
 ): Promise<QueryResult> {
   const { api } = livePortsForStep(context, step);
   if (step.api === null) return { leases: [] };
   const response = await asAdmin(
     context,
     step.api,
-    async (login) => (await api.leases?.({ ...login, consumers }, context.signal)) ?? { leases: [] },
+    async (login) => (await api.leases?.({ ...login, ...request }, context.signal)) ?? { leases: [] },
   );
   return response ?? { failure: makeReason("{} is not there", step.api.kubeconfig) };
 }

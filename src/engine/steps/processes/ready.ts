@@ -1,12 +1,16 @@
 // Step kind `ready`: waits until enough kubelets report to the API server, and records their number.
 //
-// A node counts if it is Ready and has sent a heartbeat since the first poll, so the step never passes on old status. It passes
+// A node counts if it is Ready and has sent a heartbeat since the last restart, so the step never passes on old status. It passes
 // when all nodes count, or when enough do after the settle time. Otherwise it fails at the timeout.
 import { AppError } from "../../../core/model/errors.ts";
 import type { ReadyStep } from "../../../core/model/live-step.ts";
-import type { Readiness, ReadyCount } from "../../../core/model/readiness.ts";
+import type { NodeReport, Readiness, ReadyCount } from "../../../core/model/readiness.ts";
 import { type ReasonOrText, joinReasons, makeReason } from "../../../core/model/reason.ts";
-import { countRequiredNodes, evaluateNodeReadiness } from "../../../core/policy/readiness.ts";
+import {
+  countRequiredNodes,
+  evaluateNodeReadiness,
+  toInitialHeartbeat,
+} from "../../../core/policy/readiness.ts";
 import { allSteps } from "../../../core/plan/steps.ts";
 import {
   checkSignal,
@@ -15,11 +19,14 @@ import {
   type RunContext,
   currentRunView,
 } from "../../run/run-context.ts";
+import type { Wait } from "../../ports/live.ts";
 import { queryAsAdmin } from "./admin-api.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";
 
-/** Each poll lists all nodes, so large clusters are polled less often. */
-const pollMs = (nodes: number): number => (nodes > 50 ? 1500 : 500);
+/** The nodes are listed again after this time, in case a watch has stalled. */
+const watchMs = 15_000;
+/** The pause before the nodes are listed again. */
+const retryMs = (nodes: number): number => (nodes > 50 ? 1500 : 500);
 
 export const ready: StepHandler<ReadyStep> = {
   changesLive: false,
@@ -63,19 +70,30 @@ async function passAll(context: RunContext, steps: readonly ReadyStep[]): Promis
   }
 }
 
-/** Polls until enough nodes report. @throws AppError `nodes-not-ready` on timeout */
+/** Waits until enough nodes report. @throws AppError `nodes-not-ready` on timeout */
 async function pass(context: RunContext, step: ReadyStep): Promise<ReadyCount> {
   const { timer } = livePortsForStep(context, step);
-  const first = step.of === "node" ? new Map<string, string>() : context.memory.firstHeartbeats;
+  const first = step.of === "node" ? new Map<string, string | null>() : context.memory.firstHeartbeats;
   const begin = timer.elapsedMs();
+  const until = (readiness: Readiness): boolean =>
+    isPassed(
+      step,
+      { readiness, problem: null },
+      { count: countOf(context, step, readiness), waitedMs: timer.elapsedMs() - begin },
+    );
   for (;;) {
-    const polled = await pollReadiness(context, step, first);
+    // The result can change without an event when the settle time or the timeout is reached.
+    const limits = [step.settleSeconds, step.timeoutSeconds].map(
+      (seconds) => begin + seconds * 1000 - timer.elapsedMs(),
+    );
+    const timeoutMs = Math.min(watchMs, Math.max(...limits), ...limits.filter((ms) => ms > 0));
+    const polled = await pollReadiness(context, step, first, { until, timeoutMs });
     const waitedMs = timer.elapsedMs() - begin;
     const count = countOf(context, step, polled.readiness);
     if (isPassed(step, polled, { count, waitedMs })) return count;
     checkSignal(context);
     if (waitedMs >= step.timeoutSeconds * 1000) throw refusal(step, polled, count);
-    await timer.sleep(pollMs(count.of), context.signal);
+    await timer.sleep(retryMs(count.of), context.signal);
   }
 }
 
@@ -127,23 +145,33 @@ function refusal(
 async function pollReadiness(
   context: RunContext,
   step: ReadyStep,
-  first: Map<string, string>,
+  first: Map<string, string | null>,
+  wait?: Wait<Readiness>,
 ): Promise<ReadinessPoll> {
   const problems: ReasonOrText[] = [];
   const node = step.of === "node" ? nodeOf(context, step.id) : null;
+  const sinceRestartMs = context.ports.clock.elapsedMs() - context.memory.heartbeatsValidFromMs;
+  const evaluate = (reports: readonly NodeReport[]): Readiness => {
+    for (const report of reports)
+      if (!first.has(report.name)) first.set(report.name, toInitialHeartbeat(report, sinceRestartMs));
+    return withMissing(context, step, evaluateNodeReadiness(first, reports, step.without));
+  };
   for (const api of step.apis) {
     const response = await queryAsAdmin(context, api, (server, login) =>
-      server.nodeReports({ ...login, name: node }, context.signal),
+      server.nodeReports(
+        {
+          ...login,
+          name: node,
+          wait: wait && { ...wait, until: (reports) => wait.until(evaluate(reports)) },
+        },
+        context.signal,
+      ),
     );
     if ("failure" in response) {
       problems.push(makeReason("{}: {}", api.node, response.failure));
       continue;
     }
-    for (const { name, heartbeat } of response.nodes) if (!first.has(name)) first.set(name, heartbeat);
-    return {
-      readiness: withMissing(context, step, evaluateNodeReadiness(first, response.nodes, step.without)),
-      problem: null,
-    };
+    return { readiness: evaluate(response.nodes), problem: null };
   }
   return { readiness: { ready: [], silent: [] }, problem: joinReasons(problems, "{}; {}") };
 }

@@ -139,6 +139,8 @@ async function bounceOne(context: RunContext, step: RestartStep): Promise<boolea
   const instance = await (step.consumer === "kubelet"
     ? withStaticPodsRecorded(context, { live, kubelet: step }, restart)
     : restart());
+  if (step.consumer === "kubelet" || step.consumer === "kube-apiserver")
+    context.memory.heartbeatsValidFromMs = ports.clock.elapsedMs();
   reportProcessState(context, step, "returned");
   await releasePredecessorLease(context, step, instance);
   await ports.failpoints.hit("run.after-return");
