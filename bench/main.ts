@@ -4,7 +4,7 @@ import { cpus, release } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { measureBrowser } from "./parts/browser.ts";
-import { measureCluster } from "./parts/cluster.ts";
+import { measureCluster, measureMesh } from "./parts/cluster.ts";
 import { measureDaemon } from "./parts/daemon.ts";
 import { measureFiles } from "./parts/files.ts";
 import { measureHosts } from "./parts/hosts.ts";
@@ -32,6 +32,7 @@ type Measure<T> = (options: { readonly isDryRun: boolean }) => T | null | Promis
 const parts: { readonly [Name in PartName]: Measure<PartData[Name]> } = {
   "recover-one": () => measureCluster("recover-one"),
   "recover-three": () => measureCluster("recover-three"),
+  "recover-mesh": measureMesh,
   "load-all": () => measureCluster("load-all"),
   "load-authority": () => measureCluster("load-authority"),
   "load-rotate": () => measureCluster("load-rotate"),

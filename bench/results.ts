@@ -12,11 +12,13 @@ import { resultsPath } from "./support/paths.ts";
 import type { CallsResult } from "./workers/calls.ts";
 import type { LoadRound, RecoveryRound } from "./workers/cluster.ts";
 import type { InClusterResult } from "./workers/in-cluster.ts";
+import type { MeshResult } from "./workers/mesh.ts";
 import type { SearchResult } from "./workers/search.ts";
 
 export interface PartData {
   readonly "recover-one": readonly RecoveryRound[];
   readonly "recover-three": readonly RecoveryRound[];
+  readonly "recover-mesh": MeshResult;
   readonly "load-all": readonly LoadRound[];
   readonly "load-authority": readonly LoadRound[];
   readonly "load-rotate": readonly LoadRound[];
@@ -39,6 +41,7 @@ export type PartName = keyof PartData;
 export const partNames: readonly PartName[] = [
   "recover-one",
   "recover-three",
+  "recover-mesh",
   "load-all",
   "load-authority",
   "load-rotate",

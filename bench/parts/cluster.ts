@@ -7,12 +7,23 @@ import { roundsFor } from "../support/timing.ts";
 type ClusterPart = "recover-one" | "recover-three" | "load-all" | "load-authority" | "load-rotate";
 
 export function measureCluster<Name extends ClusterPart>(name: Name): PartData[Name] | null {
-  addFetchedProgramsToPath();
-  if (process.geteuid?.() !== 0 || (!process.env["HA_DIR"] && locateProgram("kubernetes") === null))
-    return null;
+  if (!canStartCluster()) return null;
   const method = process.env["PERENNIAL_BENCH_METHOD"] ?? "";
   const rounds = runWorker("cluster", [name, String(roundsFor("CLUSTER", 3)), method]) as unknown[];
   const recorded: readonly unknown[] =
     process.env["PERENNIAL_BENCH_APPEND"] === "1" ? (readResults()[name]?.data ?? []) : [];
   return [...recorded, ...rounds] as PartData[Name];
+}
+
+export function measureMesh(): PartData["recover-mesh"] | null {
+  return canStartCluster()
+    ? (runWorker("mesh", [String(roundsFor("CLUSTER", 3))]) as PartData["recover-mesh"])
+    : null;
+}
+
+function canStartCluster(): boolean {
+  addFetchedProgramsToPath();
+  return (
+    process.geteuid?.() === 0 && (Boolean(process.env["HA_DIR"]) || locateProgram("kubernetes") !== null)
+  );
 }

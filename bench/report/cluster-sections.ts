@@ -1,6 +1,7 @@
 // The sections of the benchmark page about real clusters.
 import { median } from "../support/comparison.ts";
 import type { LoadRound, Method, RecoveryRound } from "../workers/cluster.ts";
+import type { MeshResult } from "../workers/mesh.ts";
 import { type Section, table, verdict } from "./table.ts";
 
 type Milestone = "readyMs" | "writesMs" | "leadersMs";
@@ -95,6 +96,28 @@ function recoverySection(rounds: readonly RecoveryRound[], { title, state, rows,
       "The manual procedure is `kubeadm certs renew all`, killing the control-plane containers and restarting the kubelet, on all control-plane nodes in parallel.",
       "Times are seconds since the start of the command, one per round. The result compares Perennial's worst round with the median manual round.",
       ...results,
+    ],
+  };
+}
+
+export function meshSection({ version, perennialMs, manualMs }: MeshResult): Section {
+  return {
+    title: "Recovery of a hosted mesh",
+    lines: [
+      `Kubernetes ${version}. The mesh's pods were recreated with expired certificates 20 s earlier. The time ends when all of them are Ready.`,
+      "The manual procedure renews with kubeadm, updates the Secrets, and restarts the API server and then its clients. It runs on the node, which saves the start of the runbook's Job.",
+      "",
+      ...table(
+        ["Manual (s)", "Perennial (s)", "Target", "Result"],
+        [
+          [
+            formatSeconds(manualMs),
+            formatSeconds(perennialMs),
+            "0.60x",
+            formatRatio(perennialMs, manualMs, 0.6),
+          ],
+        ],
+      ),
     ],
   };
 }

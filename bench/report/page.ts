@@ -1,6 +1,11 @@
 // Renders docs/development/benchmarks.md from the recorded results.
 import { type PartData, type PartName, partNames, type Results } from "../results.ts";
-import { maintenanceSection, oneNodeRecoverySection, threeNodeRecoverySection } from "./cluster-sections.ts";
+import {
+  maintenanceSection,
+  meshSection,
+  oneNodeRecoverySection,
+  threeNodeRecoverySection,
+} from "./cluster-sections.ts";
 import { browserSection, daemonSection, scansSection } from "./daemon-sections.ts";
 import {
   callsSection,
@@ -17,6 +22,7 @@ import { type Section, table } from "./table.ts";
 const sections: { readonly [Name in PartName]: (data: PartData[Name]) => Section } = {
   "recover-one": oneNodeRecoverySection,
   "recover-three": threeNodeRecoverySection,
+  "recover-mesh": meshSection,
   "load-all": (rounds) => maintenanceSection("`renew --all`", rounds),
   "load-authority": (rounds) => maintenanceSection("`renew --ca` for all three CAs", rounds),
   "load-rotate": (rounds) => maintenanceSection("`rotate all --finish`", rounds),

@@ -8,6 +8,7 @@ import { type RecoveryTimes, recoveryTimes, type Sample } from "../../test/e2e/c
 import { perennial } from "../../test/e2e/cluster/workstation.ts";
 import { buildRelease } from "../../test/support/build-release.ts";
 import { sumCpuSeconds } from "../support/process-usage.ts";
+import { createTimedLog } from "../support/timed-log.ts";
 
 /** `perennial` runs on m1, and `workstation` outside the nodes, as does `release`, which is the build of 6ed9d155. */
 export type Method = "perennial" | "workstation" | "release" | "manual";
@@ -69,9 +70,7 @@ const parts: Readonly<Record<string, Part>> = {
 };
 
 function runPerennial(cluster: Cluster, method: Method, command: string): Promise<string> {
-  const started = Date.now();
-  const onLine = (line: string): void =>
-    console.error(`  ${((Date.now() - started) / 1000).toFixed(1).padStart(6)} s  ${line}`);
+  const onLine = createTimedLog();
   if (method !== "perennial")
     return perennial(cluster, `${command} --yes`, {
       onLine,

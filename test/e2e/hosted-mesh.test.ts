@@ -17,7 +17,8 @@ import {
   mesh,
   workloadObjects,
 } from "./hosted-mesh-objects.ts";
-import { createHostedNamespace, importImages } from "./hosted-namespace.ts";
+import { importImages } from "./hosted-images.ts";
+import { createHostedNamespace } from "./hosted-namespace.ts";
 import { anyText, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 import { byDefault } from "./tags.ts";
 

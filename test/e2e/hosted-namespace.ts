@@ -2,22 +2,9 @@
 import { X509Certificate } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { expect, onTestFinished } from "vitest";
-import type { Images, KubeObject } from "../support/hosted-objects.ts";
+import type { KubeObject } from "../support/hosted-objects.ts";
 import type { Cluster } from "./cluster/cluster.ts";
 import type { CommandResult } from "./cluster/process.ts";
-
-export async function importImages(cluster: Cluster): Promise<Images> {
-  const kubectl = "rig.invalid/kubectl:1";
-  const { out } = await cluster.ssh("m1", "ctr -n k8s.io images ls -q");
-  if (!out.includes(kubectl)) await cluster.addImage(kubectl, [`${cluster.directory}/local/bin/kubectl`]);
-  return {
-    etcd: cluster.image("etcd"),
-    apiServer: cluster.image("kube-apiserver"),
-    controllerManager: cluster.image("kube-controller-manager"),
-    idle: cluster.image("tool"),
-    kubectl,
-  };
-}
 
 export interface HostedOptions {
   readonly namespace: string;

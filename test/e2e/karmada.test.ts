@@ -7,7 +7,8 @@ import { type Installer, makeKarmada } from "../support/karmada.ts";
 import { needs } from "../support/prerequisites.ts";
 import { startCluster } from "./cluster/cluster.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
-import { createHostedNamespace, importImages } from "./hosted-namespace.ts";
+import { importImages } from "./hosted-images.ts";
+import { createHostedNamespace } from "./hosted-namespace.ts";
 import { anyText, anyValue, messagePattern } from "../support/catalog-patterns.ts";
 import { byDefault } from "./tags.ts";
 
