@@ -37,7 +37,7 @@ export function testProductionCluster({ layout, leaves, cas }: ProductionLayout)
     const cluster = await getCluster();
     const enter = await initOnM1(cluster);
 
-    for (const command of ["renew kubelet-client", "rollback"]) {
+    for (const command of ["renew kubelet.conf", "rollback"]) {
       const events = await cluster.exec(
         "m1",
         `${enter} && perennial ${command} -f cluster.yaml --yes -o json 2>&1`,
