@@ -105,10 +105,29 @@ it("reports a database outage and keeps exporting the certificates", async () =>
   expect(readValue(daemon, "perennial_database_up")).toBe(1);
 });
 
+it("updates a status that changes only with time, while no record can be written", async () => {
+  const daemon = await startSimulated();
+  expect(scrape(daemon)).toContain('status="healthy"');
+  daemon.setDatabaseDown(true);
+  await daemon.clock.pass(100 * minuteMs);
+  expect(scrape(daemon)).not.toContain('status="healthy"');
+  expect(scrape(daemon)).toContain('status="stale"');
+  daemon.setDatabaseDown(false);
+});
+
+it("does not show a viewer the clusters of an earlier scrape", async () => {
+  const daemon = await startSimulated(3);
+  expect(listSamples(scrape(daemon), "perennial_cluster_info")).toHaveLength(3);
+  let count = 0;
+  const onlyFirst = gunzipSync(daemon.service.metrics(() => count++ === 0)).toString();
+  expect(listSamples(onlyFirst, "perennial_cluster_info")).toHaveLength(1);
+  expect(listSamples(scrape(daemon), "perennial_cluster_info")).toHaveLength(3);
+});
+
 it("exports a cluster's labels under valid names", () => {
   const record = recordWith({ file: createFile({ labels: { env: "prod", "example.com/team": "pay" } }) });
   const assessment = assess(record, { now: start, settings: defaultSettings });
-  expect(listClusterSamples({ record, assessment }, start)).toContainEqual([
+  expect(listClusterSamples({ record, assessment })).toContainEqual([
     "perennial_cluster_labels",
     [[{ cluster: "lab", label_env: "prod", label_example_com_team: "pay" }, 1]],
   ]);

@@ -1,6 +1,6 @@
 // The metrics of the daemon's own state: statuses, plans, runs, the backlog of scans, and the process.
 import { toolVersion } from "../../app/version.ts";
-import { inSeconds, type Sample, type Samples } from "../../report/metric-text.ts";
+import { inSeconds, type Samples } from "../../report/metric-text.ts";
 import { shellQuote } from "../../report/shell.ts";
 import { getPlanId } from "../model/plan-id.ts";
 import { type ClusterRecord, findOpenPlan } from "../model/records.ts";
@@ -12,7 +12,8 @@ import { findLatestStart } from "../views/plan.ts";
 import { toSourceLabels } from "./scan-samples.ts";
 import { isParsed } from "../model/cluster-file.ts";
 
-export function listClusterSamples({ record, assessment }: Reconciled, now: number): Samples {
+/** Returns the samples that change only with the record or its assessment. */
+export function listClusterSamples({ record, assessment }: Reconciled): Samples {
   const {
     file,
     scanning,
@@ -26,17 +27,6 @@ export function listClusterSamples({ record, assessment }: Reconciled, now: numb
   const labelPairs = Object.entries(labels).map(
     ([key, value]) => [`label_${key.replace(/\W/g, "_")}`, value] as const,
   );
-  const plan = findOpenPlan(record);
-  // A plan whose certificates have expired had to start when it was created.
-  const waiting: readonly Sample[] =
-    plan === null || plan.state === "approved"
-      ? []
-      : [
-          [
-            { cluster, plan: getPlanId(plan) },
-            inSeconds(findLatestStart(plan, { now, scan }) ?? plan.summary.madeAt),
-          ],
-        ];
   return [
     ["perennial_cluster_status", [[{ cluster, status, severity: severity ?? "none" }, 1]]],
     ["perennial_cluster_info", [[{ cluster, quoted_path: shellQuote(path) }, 1]]],
@@ -55,9 +45,18 @@ export function listClusterSamples({ record, assessment }: Reconciled, now: numb
       "perennial_run_started_timestamp_seconds",
       run ? [[{ cluster, run: run.order.key }, inSeconds(run.order.startedAt)]] : [],
     ],
-    ["perennial_plan_latest_start_timestamp_seconds", waiting],
     ["perennial_automatic_renewals_paused", listBlockingRuns(record).length > 0 ? [[{ cluster }, 1]] : []],
   ];
+}
+
+/** Returns the latest start of a plan that is awaiting approval, which depends on the current time. */
+export function listPlanSamples({ record, assessment: { scan } }: Reconciled, now: number): Samples {
+  const plan = findOpenPlan(record);
+  if (plan === null || plan.state === "approved") return [];
+  // A plan whose certificates have expired had to start when it was created.
+  const startAt = findLatestStart(plan, { now, scan }) ?? plan.summary.madeAt;
+  const labels = { cluster: record.file.id, plan: getPlanId(plan) };
+  return [["perennial_plan_latest_start_timestamp_seconds", [[labels, inSeconds(startAt)]]]];
 }
 
 export interface DaemonState {

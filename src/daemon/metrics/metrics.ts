@@ -1,17 +1,23 @@
-// Produces `/metrics`. The text of each scan is rendered and compressed once, so that a scrape only joins the parts.
-import { metricHead, metricLines, type MetricName, type Sample } from "../../report/metric-text.ts";
+// Produces `/metrics`. A text is rendered and compressed only when its source changes, so that a scrape mostly joins the parts.
+import { splitIntoBatches } from "../../core/model/batches.ts";
+import { memoize } from "../../core/model/memoize.ts";
+import { metricHead, metricLines, type MetricName, type Samples } from "../../report/metric-text.ts";
 import type { Clock } from "../clock.ts";
 import type { ScanResult } from "../model/scan-result.ts";
+import type { Reconciled } from "../policy/reconcile.ts";
 import type { Service } from "../service.ts";
 import type { FleetStore } from "../store/fleet-store.ts";
-import { listClusterSamples, listDaemonSamples } from "./daemon-samples.ts";
+import { listClusterSamples, listDaemonSamples, listPlanSamples } from "./daemon-samples.ts";
 import { compressChunk, type GzipChunk, joinChunks } from "./gzip-chunks.ts";
 import { listFindingSamples, renderScanMetrics } from "./scan-samples.ts";
 
 /** Shorter texts are compressed together during the scrape, because each chunk has a fixed cost. */
 const minChunkLength = 2_000;
+/** The number of short texts in one chunk. If one of them changes, only that chunk is compressed again. */
+const textsPerChunk = 50;
 
 type Part = string | GzipChunk;
+type Parts = readonly (readonly [MetricName, Part])[];
 
 export function createMetrics({
   store,
@@ -20,10 +26,10 @@ export function createMetrics({
 }: {
   readonly store: FleetStore;
   readonly clock: Clock;
-  readonly listOtherSamples?: () => readonly (readonly [MetricName, readonly Sample[]])[];
+  readonly listOtherSamples?: () => Samples;
 }): Service["metrics"] {
-  const rendered = new WeakMap<ScanResult, readonly (readonly [MetricName, Part])[]>();
-  const renderScan = (id: string, scan: ScanResult): readonly (readonly [MetricName, Part])[] => {
+  const rendered = new WeakMap<ScanResult, Parts>();
+  const renderScan = (id: string, scan: ScanResult): Parts => {
     const parts =
       rendered.get(scan) ??
       renderScanMetrics(id, scan).map(
@@ -32,6 +38,17 @@ export function createMetrics({
     rendered.set(scan, parts);
     return parts;
   };
+  // The store returns a new object whenever the record changes, or time changes its assessment.
+  const renderCluster = memoize((cluster: Reconciled): Parts => {
+    const { file, scan } = cluster.record;
+    const current = cluster.assessment.scan;
+    return [
+      ...(scan === null ? [] : renderScan(file.id, scan)),
+      ...renderSamples(current === null ? [] : listFindingSamples(file.id, current)),
+      ...renderSamples(listClusterSamples(cluster)),
+    ];
+  });
+  const compress = createCompressor();
   store.watch(({ records }) => {
     for (const { record } of records) if (record.scan !== null) renderScan(record.file.id, record.scan);
   });
@@ -41,30 +58,42 @@ export function createMetrics({
       .filter(({ file, isRemoved }) => !isRemoved && (filter?.(file.labels) ?? true))
       .map(store.assess);
     const metrics = new Map<MetricName, Part[]>();
-    const add = (name: MetricName, part: Part): void => {
-      if (part === "") return;
-      if (!metrics.has(name)) metrics.set(name, []);
-      metrics.get(name)?.push(part);
-    };
-    const addSamples = (all: readonly (readonly [MetricName, readonly Sample[]])[]): void => {
-      for (const [name, samples] of all) add(name, metricLines(name, samples));
+    const add = (parts: Parts): void => {
+      for (const [name, part] of parts) {
+        if (part === "") continue;
+        if (!metrics.has(name)) metrics.set(name, [metricHead(name)]);
+        metrics.get(name)?.push(part);
+      }
     };
     const now = clock.now();
     for (const cluster of clusters) {
-      const { file, scan } = cluster.record;
-      if (scan !== null) for (const [name, part] of renderScan(file.id, scan)) add(name, part);
-      if (cluster.assessment.scan !== null) addSamples(listFindingSamples(file.id, cluster.assessment.scan));
-      addSamples(listClusterSamples(cluster, now));
+      add(renderCluster(cluster));
+      add(renderSamples(listPlanSamples(cluster, now)));
     }
     const records = clusters.map(({ record }) => record);
-    addSamples(listDaemonSamples({ records, now, isDatabaseUp: store.database.outage() === null }));
-    addSamples(listOtherSamples?.() ?? []);
+    add(renderSamples(listDaemonSamples({ records, now, isDatabaseUp: store.database.outage() === null })));
+    add(renderSamples(listOtherSamples?.() ?? []));
     // The text format requires all samples of a metric to be adjacent.
-    return joinChunks(
-      [...metrics].flatMap(([name, parts]) => [
-        compressChunk(metricHead(name) + parts.filter((part) => typeof part === "string").join("")),
-        ...parts.filter((part) => typeof part !== "string"),
-      ]),
-    );
+    return joinChunks([...metrics].flatMap(([name, parts]) => compress(name, parts)));
+  };
+}
+
+function renderSamples(all: Samples): Parts {
+  return all.map(([name, samples]) => [name, metricLines(name, samples)]);
+}
+
+/** Returns a function that compresses the parts of a metric. It reuses the chunks of the last scrape whose texts are equal. */
+function createCompressor(): (name: MetricName, parts: readonly Part[]) => readonly GzipChunk[] {
+  const previous = new Map<MetricName, readonly { texts: readonly string[]; chunk: GzipChunk }[]>();
+  return (name, parts) => {
+    const short = parts.filter((part) => typeof part === "string");
+    const batches = splitIntoBatches(short, textsPerChunk).map((texts, index) => {
+      const known = previous.get(name)?.[index];
+      const isSame =
+        known?.texts.length === texts.length && texts.every((text, at) => text === known.texts[at]);
+      return { texts, chunk: isSame ? known.chunk : compressChunk(texts.join("")) };
+    });
+    previous.set(name, batches);
+    return [...batches.map(({ chunk }) => chunk), ...parts.filter((part) => typeof part !== "string")];
   };
 }
