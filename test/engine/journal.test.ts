@@ -4,7 +4,7 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { JournalBody } from "../../src/core/model/run.ts";
-import { deriveRun } from "../../src/engine/journal/derive-run.ts";
+import { createIncrementalView, deriveRun } from "../../src/engine/journal/derive-run.ts";
 import { openJournal } from "../../src/engine/journal/journal.ts";
 import type { Lock } from "../../src/engine/lock/lock.ts";
 import { encodeEntry, firstSum, readJournal } from "../../src/engine/journal/read-journal.ts";
@@ -61,6 +61,12 @@ function damageOf(text: string): unknown {
 }
 
 describe("a journal", () => {
+  it("is parsed once for identical copies, and a damaged copy of the same length is still rejected", () => {
+    const text = lines(bodies).join("");
+    expect(readJournal(Buffer.from(text), "m1")).toBe(readJournal(Buffer.from(text), "m2"));
+    expect(damageOf(text.replace('"sha256":"0"', '"sha256":"1"'))).toMatchObject({ line: 4 });
+  });
+
   it("returns the appended entries", async () => {
     const { ports } = new MemoryWorld().spawn();
     const journal = await openJournal(ports, run, lock(3));
@@ -191,6 +197,14 @@ describe("the run state derived from a journal", () => {
     const view = deriveRun(readJournal(new TextEncoder().encode(reported.join("")), "j").entries);
     expect(view?.steps.get("m1/prove/apiserver")?.proof).toBeNull();
     expect(view?.steps.get("m10/prove/apiserver")?.proof).toBe("2");
+  });
+
+  it("does not change an earlier view when entries are appended", () => {
+    const { entries } = readJournal(Buffer.from(lines(bodies).join("")), "j");
+    const derive = createIncrementalView();
+    const [first, second, last] = [1, 2, 4].map((count) => derive(entries.slice(0, count)));
+    expect([first, second, last].map((view) => view?.steps.size)).toEqual([0, 1, 2]);
+    expect(last).toEqual(deriveRun(entries));
   });
 
   it("follows the entries", () => {

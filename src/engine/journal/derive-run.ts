@@ -130,7 +130,7 @@ export function deriveRun(entries: readonly JournalEntry[]): RunView | null {
     adopted: false,
     window,
   };
-  return rest.reduce(withEntry, begun);
+  return withEntries(begun, rest);
 }
 
 /**
@@ -142,9 +142,7 @@ export function createIncrementalView(): (entries: readonly JournalEntry[]) => R
   let view: RunView | null = null;
   return (entries) => {
     view =
-      view === null || seen > entries.length
-        ? deriveRun(entries)
-        : entries.slice(seen).reduce(withEntry, view);
+      view === null || seen > entries.length ? deriveRun(entries) : withEntries(view, entries.slice(seen));
     seen = entries.length;
     return view;
   };
@@ -167,10 +165,25 @@ export function canBeUndone(view: RunView): boolean {
   return isOpen(view) || view.state === "succeeded";
 }
 
-function withEntry(view: RunView, entry: JournalEntry): RunView {
+/** Returns a map with one more or one changed value. */
+type Put = <K, V>(map: ReadonlyMap<K, V>, key: K, value: V) => ReadonlyMap<K, V>;
+
+/** Applies entries without changing `view`. Each map is copied at its first change only, so that the time is linear. */
+function withEntries(view: RunView, entries: readonly JournalEntry[]): RunView {
+  const copies = new Set<unknown>();
+  const isCopy = <K, V>(map: ReadonlyMap<K, V>): map is Map<K, V> => copies.has(map);
+  const put: Put = (map, key, value) => {
+    const copy = isCopy(map) ? map : new Map(map);
+    copies.add(copy);
+    return copy.set(key, value);
+  };
+  return entries.reduce((current, entry) => withEntry(current, entry, put), view);
+}
+
+function withEntry(view: RunView, entry: JournalEntry, put: Put): RunView {
   const { inStage } = entry.body;
-  if (inStage === undefined) return withOwnEntry(view, entry);
-  return withStage(view, inStage, (stage) => ({ ...stage, view: withOwnEntry(stage.view, entry) }));
+  if (inStage === undefined) return withOwnEntry(view, entry, put);
+  return withStage(view, inStage, (stage) => ({ ...stage, view: withOwnEntry(stage.view, entry, put) }));
 }
 
 function withStage(view: RunView, id: Stage["id"], change: (stage: StageView) => StageView): RunView {
@@ -178,32 +191,36 @@ function withStage(view: RunView, id: Stage["id"], change: (stage: StageView) =>
   return stage === undefined ? view : { ...view, stages: new Map(view.stages).set(id, change(stage)) };
 }
 
-function withOwnEntry(view: RunView, { at, body }: JournalEntry): RunView {
+function withOwnEntry(view: RunView, { at, body }: JournalEntry, put: Put): RunView {
+  const withStep = (step: string, change: Partial<StepRecord>, steps = view.steps): RunView => ({
+    ...view,
+    steps: put(steps, step, { ...(steps.get(step) ?? noRecord), ...change }),
+  });
   switch (body.type) {
     case "run-started":
       return view;
     case "intent":
-      return withStep(view, body.step, { intent: true, undone: false });
+      return withStep(body.step, { intent: true, undone: false });
     case "before-image":
       return {
         ...view,
-        images: new Map(view.images).set(body.image.object, body.image),
-        backupKeys: new Map(view.backupKeys).set(body.step, body.image.object),
+        images: put(view.images, body.image.object, body.image),
+        backupKeys: put(view.backupKeys, body.step, body.image.object),
       };
     case "issued":
-      return { ...view, issued: new Map(view.issued).set(body.issued.slot, body.issued) };
+      return { ...view, issued: put(view.issued, body.issued.slot, body.issued) };
     case "staged":
-      return { ...view, staged: new Map(view.staged).set(body.staged.object, body.staged) };
+      return { ...view, staged: put(view.staged, body.staged.object, body.staged) };
     case "snapshot":
       return {
-        ...withStep(view, body.step, { effect: body.snapshot.sha256 }),
+        ...withStep(body.step, { effect: body.snapshot.sha256 }),
         // A snapshot that is taken again after a crash replaces the first one.
         snapshots: [...view.snapshots.filter(({ file }) => file !== body.snapshot.file), body.snapshot],
       };
     case "archived":
       return { ...view, archives: [...view.archives, body.archive] };
     case "bounce-begun":
-      return withStep(view, body.step, {
+      return withStep(body.step, {
         intent: true,
         instances: body.instances,
         original: view.steps.get(body.step)?.original ?? body.instances,
@@ -213,14 +230,14 @@ function withOwnEntry(view: RunView, { at, body }: JournalEntry): RunView {
     case "all-staged":
       return { ...view, allStaged: true };
     case "effect":
-      return withStep(view, body.step, { effect: body.sha256 });
+      return withStep(body.step, { effect: body.sha256 });
     case "proof":
-      return withStep(view, body.step, { proof: body.sha256, skipReason: null });
+      return withStep(body.step, { proof: body.sha256, skipReason: null });
     case "nodes-ready":
-      return withStep(view, body.step, { proof: `${body.count.ready}/${body.count.of}` });
+      return withStep(body.step, { proof: `${body.count.ready}/${body.count.of}` });
     case "failed":
       return {
-        ...withStep(view, body.step, { failed: body.code }),
+        ...withStep(body.step, { failed: body.code }),
         hasStuckWorkers: view.resumes > 0 && body.code === "workers-failed",
       };
     case "resumed":
@@ -241,16 +258,13 @@ function withOwnEntry(view: RunView, { at, body }: JournalEntry): RunView {
         rollback: view.rollback ?? body.cause,
       };
     case "undo-intent":
-      return withStep(view, body.step, { undoIntent: true });
-    case "undone":
+      return withStep(body.step, { undoIntent: true });
+    case "undone": {
       // A step that was rolled back individually may be repeated by a resume.
-      return withStep(withoutProofs(view, body.step), body.step, {
-        undone: true,
-        isLost: body.sha256 === noSuccessor,
-        effect: null,
-        instances: null,
-        original: null,
-      });
+      const reset = { undone: true, effect: null, instances: null, original: null };
+      const steps = withoutProofs(view.steps, body.step, put);
+      return withStep(body.step, { ...reset, isLost: body.sha256 === noSuccessor }, steps);
+    }
     case "stage-started": {
       const stage = { plan: body.plan, isEnded: false, view: { ...view, ...noWork } };
       return { ...view, stages: new Map(view.stages).set(body.stage, stage) };
@@ -259,7 +273,7 @@ function withOwnEntry(view: RunView, { at, body }: JournalEntry): RunView {
       if (body.stage === "nodes") return { ...view, areNodesDone: true };
       return withStage(view, body.stage, (stage) => ({ ...stage, isEnded: true }));
     case "left":
-      return withStep(view, body.step, { skipReason: body.reason });
+      return withStep(body.step, { skipReason: body.reason });
     case "run-ended":
       return { ...view, state: body.outcome, endedAt: at };
     default:
@@ -268,20 +282,16 @@ function withOwnEntry(view: RunView, { at, body }: JournalEntry): RunView {
 }
 
 /** Clears a node's verifications and reloads after one of its steps was rolled back. Step ids start with the node's name. */
-function withoutProofs(view: RunView, undone: string): RunView {
+function withoutProofs(steps: RunView["steps"], undone: string, put: Put): RunView["steps"] {
   const node = undone.slice(0, undone.indexOf("/") + 1);
-  const steps = [...view.steps].map(([id, record]): readonly [string, StepRecord] =>
-    id.startsWith(node) ? [id, { ...record, proof: null, effect: afterUndo(record) }] : [id, record],
-  );
-  return { ...view, steps: new Map(steps) };
+  let cleared = steps;
+  for (const [id, record] of steps)
+    if (id.startsWith(node))
+      cleared = put(cleared, id, { ...record, proof: null, effect: afterUndo(record) });
+  return cleared;
 }
 
 /** Clears the effect `reloaded`: a process that reloads automatically picks up the restored files too. */
 function afterUndo({ effect }: StepRecord): string | null {
   return effect === "reloaded" ? null : effect;
-}
-
-function withStep(view: RunView, step: string, change: Partial<StepRecord>): RunView {
-  const record = { ...(view.steps.get(step) ?? noRecord), ...change };
-  return { ...view, steps: new Map(view.steps).set(step, record) };
 }

@@ -34,6 +34,18 @@ export function encodeEntry(
  * @throws AppError `journal-damaged` with the line number, for any other damage
  */
 export function readJournal(bytes: Uint8Array, path: string): JournalContents {
+  const hash = sha256Hex(bytes);
+  const contents = recent.find((one) => one.hash === hash)?.contents ?? parseJournal(bytes, path);
+  recent = [{ hash, contents }, ...recent.filter((one) => one.hash !== hash)].slice(0, maxRecent);
+  return contents;
+}
+
+/** The journals that were parsed last. Every node has a copy of a journal, whose length also grows with the number of nodes. */
+let recent: readonly { readonly hash: string; readonly contents: JournalContents }[] = [];
+/** Enough for the runs of one rotation, whose copies are read concurrently. */
+const maxRecent = 8;
+
+function parseJournal(bytes: Uint8Array, path: string): JournalContents {
   const text = new TextDecoder().decode(bytes);
   const entries: JournalEntry[] = [];
   const torn: string[] = [];
