@@ -1,4 +1,5 @@
 // Defines `Facts`, the parsed state of the nodes at one point in time. Checks and plans are pure functions of this state.
+import { memoize } from "../model/memoize.ts";
 import type { Profile } from "../profile/profile.ts";
 import type { ClockWitness } from "../model/clock.ts";
 import type { Address, NodeName } from "../model/address.ts";
@@ -243,8 +244,13 @@ export function isExternallyManaged(authority: AuthorityFacts): boolean {
  * parameters of a finding.
  */
 export function workerFlag({ inventory }: Facts, node: NodeName): { readonly isWorker?: true } {
-  return inventory.nodes.some((one) => one.node === node && one.isWorker) ? { isWorker: true } : {};
+  return listWorkers(inventory).has(node) ? { isWorker: true } : {};
 }
+
+const listWorkers = memoize(
+  ({ nodes }: Facts["inventory"]) =>
+    new Set(nodes.filter(({ isWorker }) => isWorker).map(({ node }) => node)),
+);
 
 /** Checks whether peers reject a stored certificate because the certificate or its CA has expired. */
 export function isSlotRefused(facts: Facts, slot: SlotId): boolean {

@@ -1,5 +1,6 @@
 // Finds workers that were offline when a key rotation finished. A worker has no rotation record, so only its CAs reveal that. Pure.
 import { distinctBy } from "../model/distinct.ts";
+import { memoize } from "../model/memoize.ts";
 import type { AnyFinding } from "../model/finding.ts";
 import { isExpired } from "../model/validity.ts";
 import type { Certificate } from "../pki/certificate.ts";
@@ -20,10 +21,12 @@ function includesKey(certificates: readonly Certificate[], { spkiDer }: Certific
 /** Returns the control-plane nodes' copies of a worker's CA, or an empty list if `own` is not on a worker. */
 function listControlPlaneCopies(facts: Facts, own: AuthorityFacts): readonly AuthorityFacts[] {
   if (!workerFlag(facts, own.slot.node).isWorker) return [];
-  return [...facts.authorities.values()].filter(
-    ({ slot }) => slot.name === own.slot.name && !workerFlag(facts, slot.node).isWorker,
-  );
+  return listControlPlaneAuthorities(facts).filter(({ slot }) => slot.name === own.slot.name);
 }
+
+const listControlPlaneAuthorities = memoize((facts: Facts) =>
+  [...facts.authorities.values()].filter(({ slot }) => !workerFlag(facts, slot.node).isWorker),
+);
 
 /**
  * Checks whether a worker lacks a CA that a rotation generated, recognized by the timestamp in its name. Such workers must not

@@ -77,8 +77,10 @@ function findOutliers<T>(
     );
     const agreed = same.filter(({ signs }) => signs === common);
     const others = agreed.map(({ node }) => node);
+    const trustedByAll =
+      agreed[0]?.trusts.filter((key) => agreed.every(({ trusts }) => trusts.includes(key))) ?? [];
     const isOutlier = ({ signs, trusts }: Keys<T>): boolean =>
-      !trusts.includes(common ?? "") || agreed.some((each) => !each.trusts.includes(signs));
+      !trusts.includes(common ?? "") || !trustedByAll.includes(signs);
     return same.filter(isOutlier).map(({ holder }) => ({ holder, others }));
   });
 }
