@@ -7,6 +7,7 @@ import { isObject, type Json } from "../../core/model/untrusted-json.ts";
 import { hasDowntime } from "../../core/policy/restart/restart-gap.ts";
 import { type KubeRequestOptions, type KubeClient, refusalStatus } from "./client/client.ts";
 import { listPods, rootCa } from "./resources/pods.ts";
+import { readAll } from "./resources/read-all.ts";
 import { parseController } from "./resources/workloads.ts";
 import { parseDataObject } from "./resources/data-objects.ts";
 import { parseTime } from "./resources/schema.ts";
@@ -19,22 +20,23 @@ export async function listPodInputs(
   client: KubeClient,
   requestOptions: KubeRequestOptions,
 ): Promise<{ readonly pods: readonly Pod[]; readonly published: readonly PublishedCa[] }> {
-  const [configMaps, secrets] = await Promise.all([
-    client.list("/api/v1/configmaps", { ...requestOptions, fieldSelector: `metadata.name=${rootCa}` }),
-    client.list("/api/v1/secrets", {
+  const [published, secrets] = await Promise.all([
+    readAll(client, "/api/v1/configmaps", parsePublished, {
+      ...requestOptions,
+      fieldSelector: `metadata.name=${rootCa}`,
+    }),
+    readAll(client, "/api/v1/secrets", parseDataObject, {
       ...requestOptions,
       fieldSelector: "type=kubernetes.io/service-account-token",
       accept: metadataOnly,
     }),
   ]);
-  const tokens = new Set(
-    secrets.items.map(parseDataObject).map(({ metadata }) => `${metadata.namespace}/${metadata.name}`),
-  );
+  const tokens = new Set(secrets.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
   const all = await listPods(client, null, { ...requestOptions, tokens });
   const pods = all.filter((pod) => pod.isActive && !pod.isStatic);
   return {
     pods: await withUpdateStrategies(client, pods, requestOptions),
-    published: configMaps.items.map(parsePublished),
+    published,
   };
 }
 
@@ -47,8 +49,12 @@ async function withUpdateStrategies(
   const list = async (kind: ControllerKind): Promise<readonly Controller[]> => {
     if (!pods.some(({ workload }) => workload.kind === kind)) return [];
     try {
-      const { items } = await client.list(`/apis/apps/v1/${kind}s`, requestOptions);
-      return items.map((item) => parseController(kind, item));
+      return await readAll(
+        client,
+        `/apis/apps/v1/${kind}s`,
+        (item) => parseController(kind, item),
+        requestOptions,
+      );
     } catch (error) {
       if (refusalStatus(error) === 403) return [];
       throw error;

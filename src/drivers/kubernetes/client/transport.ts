@@ -3,7 +3,15 @@ import type { IncomingMessage } from "node:http";
 import { Agent, type RequestOptions } from "node:https";
 import { isIP } from "node:net";
 import type { Duplex } from "node:stream";
-import { checkServerIdentity, type ConnectionOptions, TLSSocket } from "node:tls";
+import {
+  checkServerIdentity,
+  type ConnectionOptions,
+  createSecureContext,
+  type SecureContext,
+  type SecureContextOptions,
+  TLSSocket,
+} from "node:tls";
+import { isDeepStrictEqual } from "node:util";
 import {
   type ClusterAccess,
   type Impersonation,
@@ -72,6 +80,7 @@ export function openApiTransport({ access, environment, dial }: ApiTransportSett
   const agent = agentOver(proxy ? dialThroughProxy(proxy) : dial);
   const credentials = openCredentials(access, environment);
   const prefix = url.pathname.replace(/\/$/, "");
+  const loadContext = createContextLoader();
   let presented: Uint8Array | null = null;
   let date = "";
 
@@ -95,7 +104,9 @@ export function openApiTransport({ access, environment, dial }: ApiTransportSett
     };
     const { host, port } = target;
     const request = { agent, host, port, signal, method: apiRequest.method ?? "GET", path, headers };
-    return sendApiRequest({ ...shown.tls, ...pair, ...request }, body);
+    // The agent needs the credentials too, because it reuses only the connections that were opened with the same ones.
+    const tls = { ...shown.tls, ...pair, secureContext: loadContext({ ca: shown.tls.ca, ...pair }) };
+    return sendApiRequest({ ...tls, ...request }, body);
   }
 
   return {
@@ -116,6 +127,21 @@ export function openApiTransport({ access, environment, dial }: ApiTransportSett
     close() {
       agent.destroy();
     },
+  };
+}
+
+/** Returns a function that reuses its last TLS context until the credentials change. */
+function createContextLoader(): (pems: SecureContextOptions) => SecureContext | undefined {
+  let last: { readonly pems: object; readonly context: SecureContext } | null = null;
+  return (pems) => {
+    try {
+      if (last === null || !isDeepStrictEqual(last.pems, pems))
+        last = { pems, context: createSecureContext(pems) };
+      return last.context;
+    } catch {
+      // The connection loads the credentials again and reports the error, unless its tunnel fails first.
+      return undefined;
+    }
   };
 }
 

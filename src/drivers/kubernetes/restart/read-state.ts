@@ -134,10 +134,18 @@ async function hasOneNode(client: KubeClient, { controller, pods }: Members): Pr
   if (workload.kind === "daemonset") return true;
   const isOnlyNode = (name: string): boolean => pods.every(({ node }) => node === "" || node === name);
   if (template.node !== "") return isOnlyNode(template.node);
-  const nodes = await unlessForbidden(
-    client.list("/api/v1/nodes", labelSelector === "" ? {} : { labelSelector }),
-  );
-  return nodes?.items.length === 1 && nodes.items.every((one) => isOnlyNode(parseNode(one).name));
+  const name = await unlessForbidden(findOnlyNode(client, labelSelector));
+  return name !== null && isOnlyNode(name);
+}
+
+/** Returns the name of the node that a selector matches, or null unless it matches exactly one. Stops reading at the second. */
+async function findOnlyNode(client: KubeClient, labelSelector: string): Promise<string | null> {
+  const names = new Set<string>();
+  for await (const page of client.pages("/api/v1/nodes", labelSelector === "" ? {} : { labelSelector })) {
+    for (const item of page) names.add(parseNode(item).name);
+    if (names.size > 1) return null;
+  }
+  return [...names][0] ?? null;
 }
 
 async function unlessForbidden<T>(response: Promise<T>): Promise<T | null> {
