@@ -45,7 +45,8 @@ export function renderError(error: unknown, lang: Language, targetArgs: readonly
     ...refusals,
     ...causesOfFailedNode(known).map((cause) => renderError(cause, lang, targetArgs)),
   ];
-  const sentence = describe(known.code, shownParams(known, lang), lang);
+  const node = known.node === undefined ? "" : `${safeText(known.node)}${messagesFor(lang).check.colon}`;
+  const sentence = node + describe(known.code, shownParams(known, lang), lang);
   const actions = distinctActions([
     ...refusals.flatMap((refusal) => refusal.actions),
     ...adviseError(known, toolCommand(targetArgs)),

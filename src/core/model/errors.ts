@@ -557,11 +557,18 @@ export class AppError<C extends ErrorCode = ErrorCode> extends Error {
   override readonly name = "AppError";
   readonly code: C;
   readonly params: ErrorParams[C];
+  /** The remote node on which the error occurred, if `params` do not name it. Only the error's text includes it. */
+  declare readonly node?: string;
 
-  constructor(code: C, params: ErrorParams[C], options?: { readonly cause?: unknown }) {
+  constructor(
+    code: C,
+    params: ErrorParams[C],
+    options?: { readonly cause?: unknown; readonly node?: string },
+  ) {
     super(`${code} ${JSON.stringify(params)}`, options);
     this.code = code;
     this.params = params;
+    if (options?.node !== undefined) this.node = options.node;
   }
 }
 

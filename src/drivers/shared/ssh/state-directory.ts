@@ -27,6 +27,7 @@ export interface RemoteStateDirectoryOptions {
 const limitBytes = 256 * 1024 * 1024;
 
 interface State {
+  readonly node: string;
   readonly path: string;
   readonly queue: ScriptQueue;
 }
@@ -50,7 +51,7 @@ interface StateCall {
 export function openRemoteStateDirectory({ host, path }: RemoteStateDirectoryOptions): StateDirectory {
   if (!path.startsWith("/")) throw new TypeError(`not an absolute path: ${path}`);
   const normal = posix.normalize(path).replace(/(?<=.)\/$/, "");
-  const state: State = { path: normal, queue: openScriptQueue(host, preludeOf(normal)) };
+  const state: State = { node: host.name, path: normal, queue: openScriptQueue(host, preludeOf(normal)) };
   return {
     path: normal,
     read: (file) => read(state, file),
@@ -100,7 +101,12 @@ async function callState(state: State, wanted: StateCall): Promise<ScriptRespons
     ...(answerBytes !== undefined && { answerBytes }),
   });
   if (results.includes(response[0])) return response;
-  throw stateError(state, wanted, response);
+  throw withNode(state, stateError(state, wanted, response));
+}
+
+/** Adds the node to an error, because the state directory has the same path on every node. */
+function withNode({ node }: State, { code, params, cause }: AppError): AppError {
+  return new AppError(code, params, { cause, node });
 }
 
 function innerDirectories(parent: string): string {
@@ -139,9 +145,8 @@ async function read(state: State, file: string): Promise<Uint8Array | null> {
   if (kind === "missing") return null;
   if (decodeScriptField(exitCode).trim() === "0")
     return new Uint8Array(Buffer.from(decodeScriptField(content), "base64"));
-  throw scriptResponseToError(["unreadable", Buffer.from("Input/output error")], {
-    object: posix.join(state.path, file),
-  });
+  const object = posix.join(state.path, file);
+  throw withNode(state, scriptResponseToError(["unreadable", Buffer.from("Input/output error")], { object }));
 }
 
 async function list(state: State, directory: string): Promise<readonly string[]> {

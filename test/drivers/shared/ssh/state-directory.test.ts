@@ -4,7 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { openRemoteStateDirectory } from "../../../../src/drivers/shared/ssh/state-directory.ts";
+import { systemProcesses } from "../../../../src/drivers/shared/processes.ts";
+import { checkLocksFree } from "../../../../src/engine/lock/cluster-lock.ts";
 import { acquireLock, type Lock, type LockPorts } from "../../../../src/engine/lock/lock.ts";
+import { renderError } from "../../../../src/report/error-text.ts";
 import { describeStateDirectory } from "../../../contract/state-contract.ts";
 import { bytesOf, failure } from "../../../contract/store-contract.ts";
 import {
@@ -49,6 +52,23 @@ describe("a state directory accessed through a shell", () => {
     expect(await failure(state.append("b", bytesOf("b")))).toEqual(refused);
     chmodSync(directory, 0o755);
     expect(await state.list("")).toEqual(["a"]);
+  });
+
+  it("is reported with its node if it is unsafe on one of many nodes", async () => {
+    const host = openLocalShell();
+    onTestFinished(() => host.close());
+    const locks = Array.from({ length: 20 }, (_, index) => {
+      const [node, own] = [`worker-${index}`, join(directory, String(index))];
+      mkdirSync(own);
+      chmodSync(own, index === 17 ? 0o777 : 0o700);
+      return { node, state: openRemoteStateDirectory({ host: { ...host, name: node }, path: own }) };
+    });
+    const error = await checkLocksFree({ processes: systemProcesses(), locks }).catch(
+      (thrown: unknown) => thrown,
+    );
+    expect(error).toMatchObject({ code: "state-unsafe" });
+    expect(renderError(error, "en").error).toMatch(/^worker-17: /);
+    expect(renderError(error, "zh").error).toMatch(/^worker-17：/);
   });
 
   it("is reported as owned by root to a non-root user", needs("root"), async () => {
