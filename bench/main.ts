@@ -6,13 +6,16 @@ import { parseArgs } from "node:util";
 import { measureBrowser } from "./parts/browser.ts";
 import { measureCluster, measureMesh } from "./parts/cluster.ts";
 import { measureDaemon } from "./parts/daemon.ts";
-import { measureFiles } from "./parts/files.ts";
+import { measureCheck, measureFiles } from "./parts/files.ts";
 import { measureHosts } from "./parts/hosts.ts";
 import { measureInCluster } from "./parts/in-cluster.ts";
 import { measureLab } from "./parts/lab.ts";
+import { measureLargeCluster } from "./parts/large-cluster.ts";
 import { measureParsing } from "./parts/parse.ts";
 import { measureRoll } from "./parts/roll.ts";
-import { measureScans } from "./parts/scans.ts";
+import { measureRotateHosts } from "./parts/rotate-hosts.ts";
+import { measureScanCpu, measureScans } from "./parts/scans.ts";
+import { measureScrape } from "./parts/scrape.ts";
 import { measureSearch } from "./parts/search.ts";
 import { renderPage, renderSections } from "./report/page.ts";
 import {
@@ -37,16 +40,21 @@ const parts: { readonly [Name in PartName]: Measure<PartData[Name]> } = {
   "load-authority": () => measureCluster("load-authority"),
   "load-rotate": () => measureCluster("load-rotate"),
   files: measureFiles,
+  check: measureCheck,
   parse: measureParsing,
   calls: () => runWorker("calls", []) as PartData["calls"],
   search: measureSearch,
   "in-cluster": measureInCluster,
   lab: measureLab,
   hosts: measureHosts,
+  "rotate-hosts": measureRotateHosts,
+  "large-cluster": measureLargeCluster,
   browser: measureBrowser,
   roll: measureRoll,
   daemon: measureDaemon,
+  scrape: measureScrape,
   scans: measureScans,
+  "scan-cpu": measureScanCpu,
 };
 
 function describeMachine(): string {

@@ -2,11 +2,14 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import type { BrowserResult } from "./parts/browser.ts";
 import type { DaemonResult } from "./parts/daemon.ts";
-import type { FilesResult } from "./parts/files.ts";
+import type { CheckResult, FilesResult } from "./parts/files.ts";
 import type { HostsResult } from "./parts/hosts.ts";
 import type { LabResult } from "./parts/lab.ts";
+import type { LargeClusterResult } from "./parts/large-cluster.ts";
 import type { RollResult } from "./parts/roll.ts";
-import type { ScansResult } from "./parts/scans.ts";
+import type { RotateHostsResult } from "./parts/rotate-hosts.ts";
+import type { ScanCpuResult, ScansResult } from "./parts/scans.ts";
+import type { ScrapeResult } from "./parts/scrape.ts";
 import type { Comparison } from "./support/comparison.ts";
 import { resultsPath } from "./support/paths.ts";
 import type { CallsResult } from "./workers/calls.ts";
@@ -23,16 +26,21 @@ export interface PartData {
   readonly "load-authority": readonly LoadRound[];
   readonly "load-rotate": readonly LoadRound[];
   readonly files: FilesResult;
+  readonly check: CheckResult;
   readonly parse: readonly Comparison[];
   readonly calls: CallsResult;
   readonly search: SearchResult;
   readonly "in-cluster": InClusterResult;
   readonly lab: LabResult;
   readonly hosts: readonly HostsResult[];
+  readonly "rotate-hosts": readonly RotateHostsResult[];
+  readonly "large-cluster": readonly LargeClusterResult[];
   readonly browser: readonly BrowserResult[];
   readonly roll: RollResult;
   readonly daemon: DaemonResult;
+  readonly scrape: ScrapeResult;
   readonly scans: readonly ScansResult[];
+  readonly "scan-cpu": ScanCpuResult;
 }
 
 export type PartName = keyof PartData;
@@ -46,16 +54,21 @@ export const partNames: readonly PartName[] = [
   "load-authority",
   "load-rotate",
   "files",
+  "check",
   "parse",
   "calls",
   "search",
   "in-cluster",
   "lab",
   "hosts",
+  "rotate-hosts",
+  "large-cluster",
   "browser",
   "roll",
   "daemon",
+  "scrape",
   "scans",
+  "scan-cpu",
 ];
 
 export interface Measurement<T> {

@@ -1,7 +1,7 @@
 // The arithmetic of the benchmarks, and the page that is generated from their results.
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { renderPage } from "../bench/report/page.ts";
+import { renderPage, renderSections } from "../bench/report/page.ts";
 import { readResults } from "../bench/results.ts";
 import { compare } from "../bench/support/comparison.ts";
 import { type Load, summarizeLoad } from "../bench/support/load-summary.ts";
@@ -24,6 +24,24 @@ describe("the benchmarks", () => {
       ratio: 0.5,
     });
     expect(compare({ ...labels, target: { minSpeedup: 1 } }, times).ratio).toBe(2);
+  });
+
+  it("compare the worst round with the target", () => {
+    const rounds = [30, 50, 20].map((perennialMs) => ({ perennialMs, baselineMs: 100 }));
+    const lines = renderSections({ "scan-cpu": { on: "", data: { clusters: 1, rounds } } });
+    expect(lines.join("\n")).toContain("| **0.50x** | <= 0.4x: **missed** |");
+  });
+
+  it.each([
+    [10_000, 499, "| met | met |"],
+    [10_001, 499, "| met | **missed** |"],
+    [10_000, 500, "| **missed** | met |"],
+  ])("evaluate %i ms and %i MiB for ten times as many nodes", (cpuMs, peakMib, verdicts) => {
+    const data = [
+      { count: 20, ms: 1000, cpuMs: 1000, peakMib: 100 },
+      { count: 200, ms: 1000, cpuMs, peakMib },
+    ];
+    expect(renderSections({ "rotate-hosts": { on: "", data } }).join("\n")).toContain(verdicts);
   });
 
   it("count failed writes, gaps and unhealthy members within a period", () => {

@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, rmdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { locateProgram } from "../../scripts/programs.mjs";
+import type { PairedRound } from "../support/baseline.ts";
 import { runWorker } from "../support/commands.ts";
 import type { Comparison } from "../support/comparison.ts";
 import { withTemporaryDirectory } from "../support/temporary-directory.ts";
@@ -16,26 +17,57 @@ export interface FilesResult {
   readonly kubeadm: string | null;
 }
 
+export interface CheckResult {
+  /** The version of kubeadm. */
+  readonly kubeadm: string;
+  /** The number of runs in a round, whose median counts. */
+  readonly runs: number;
+  readonly rounds: readonly PairedRound[];
+}
+
 /**
  * kubeadm reads fixed paths, so the worker mounts the fixture over them in its own mount namespace. The state directory is
  * covered too, because `check` reads the node's journals there even with `--state-dir`.
  */
 const mountPoints = ["/etc/kubernetes", "/var/lib/kubelet", "/var/lib/perennial"];
 
-export function measureFiles(): Promise<FilesResult> {
+export async function measureFiles(): Promise<FilesResult> {
   const rounds = roundsFor("FILES", 25);
   const kubeadm = process.getuid?.() === 0 ? findKubeadm() : null;
   if (kubeadm === null)
     console.log("Not comparing with kubeadm: run as root and set PERENNIAL_BENCH_KUBEADM.");
+  return {
+    rows: await compareFiles({ part: "files", rounds, kubeadm }),
+    rounds,
+    kubeadm: kubeadm?.version ?? null,
+  };
+}
+
+export async function measureCheck(): Promise<CheckResult | null> {
+  const runs = roundsFor("FILES", 25);
+  const kubeadm = process.getuid?.() === 0 ? findKubeadm() : null;
+  if (kubeadm === null) return null;
+  const rows = await compareFiles({ part: "check", rounds: runs, kubeadm });
+  return {
+    kubeadm: kubeadm.version,
+    runs,
+    rounds: rows.map(({ perennialMs, baselineMs }) => ({ perennialMs, baselineMs })),
+  };
+}
+
+function compareFiles({
+  part,
+  rounds,
+  kubeadm,
+}: Pick<FilesRequest, "part" | "rounds" | "kubeadm">): Promise<readonly Comparison[]> {
   return withTemporaryDirectory((directory) => {
     const created = kubeadm === null ? [] : mountPoints.filter((path) => !existsSync(path));
     for (const path of created) mkdirSync(path);
     try {
-      const request: FilesRequest = { directory, rounds, kubeadm, mountPoints };
+      const request: FilesRequest = { part, directory, rounds, kubeadm, mountPoints };
       // The network namespace keeps both programs from contacting the addresses in the fixture.
       const wrapper = kubeadm === null ? [] : ["unshare", "--mount", "--net"];
-      const rows = runWorker("files", [JSON.stringify(request)], wrapper) as Comparison[];
-      return { rows, rounds, kubeadm: kubeadm?.version ?? null };
+      return runWorker("files", [JSON.stringify(request)], wrapper) as Comparison[];
     } finally {
       for (const path of created) rmdirSync(path);
     }

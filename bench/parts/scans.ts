@@ -7,12 +7,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { gunzipSync } from "node:zlib";
 import { readLab } from "../../src/lab/lab-file.ts";
 import { findLabProcesses } from "../../src/lab/processes.ts";
+import { listPrograms, measurePairs, type PairedRound } from "../support/baseline.ts";
 import { runInLab } from "../support/commands.ts";
 import { getCompressed, withDaemon } from "../support/daemon-process.ts";
 import { sshd } from "../support/multi-host-sshd.ts";
 import { perennial } from "../support/paths.ts";
 import { listProcesses, listProcessTrees, sumCpuSeconds, sumMemoryMib } from "../support/process-usage.ts";
 import { withTemporaryDirectory } from "../support/temporary-directory.ts";
+import { countsFor } from "../support/timing.ts";
 
 export interface ScansResult {
   readonly clusters: number;
@@ -33,6 +35,12 @@ export interface ScansResult {
   readonly databaseBytes: number;
 }
 
+export interface ScanCpuResult {
+  readonly clusters: number;
+  /** The CPU time per scan of the daemon, its workers and their ssh clients. */
+  readonly rounds: readonly PairedRound[];
+}
+
 /** ssh's master connections detach from their parents. In a PID namespace, the shell inherits them and their CPU time. */
 const pidNamespace = ["unshare", "--pid", "--kill-child", "--mount-proc", "sh", "-c", '"$@" & wait', "sh"];
 const sampleMs = 500;
@@ -40,8 +48,30 @@ const maxScrapeIntervalMs = 30_000;
 /** The measurement fails if no scan finishes for this long. */
 const stallMs = 10 * 60_000;
 
-export async function measureScans(): Promise<readonly ScansResult[] | null> {
-  const counts = readCounts();
+export function measureScans(): Promise<readonly ScansResult[] | null> {
+  const counts = countsFor("SCANS", [100, 1000]);
+  return withLab(async (lab) => {
+    const results = [];
+    for (const count of counts) results.push(await measureFleet(lab, count, perennial));
+    return results;
+  });
+}
+
+export function measureScanCpu(): Promise<ScanCpuResult | null> {
+  const clusters = Math.max(...countsFor("SCAN_CPU", [20]));
+  return withLab(async (lab) => {
+    const rounds = await measurePairs(listPrograms(), async (executable) => {
+      const { cpuSeconds, unhealthy } = await measureFleet(lab, clusters, executable);
+      if (unhealthy > 0)
+        console.log(`${executable} reported ${unhealthy} of ${clusters} clusters as unhealthy`);
+      return (cpuSeconds * 1000) / clusters;
+    });
+    return { clusters, rounds };
+  });
+}
+
+/** Runs `action` with a lab of three nodes. Returns null if a prerequisite is missing. */
+async function withLab<T>(action: (lab: string) => Promise<T>): Promise<T | null> {
   const [unshare = "", ...args] = pidNamespace;
   if (!existsSync(sshd) || spawnSync("etcd", ["--version"]).error) return null;
   if (process.getuid?.() !== 0 || spawnSync(unshare, [...args, "true"]).status !== 0) return null;
@@ -49,23 +79,14 @@ export async function measureScans(): Promise<readonly ScansResult[] | null> {
     const lab = join(base, "lab");
     try {
       runInLab(["lab", "up", "--hosts", "3", "--dir", lab]);
-      const results = [];
-      for (const count of counts) results.push(await measureFleet(lab, count));
-      return results;
+      return await action(lab);
     } finally {
       spawnSync(perennial, ["lab", "down", "--dir", lab], { stdio: "ignore" });
     }
   });
 }
 
-function readCounts(): readonly number[] {
-  const text = process.env["PERENNIAL_BENCH_SCANS_COUNTS"] ?? "100,1000";
-  if (!/^[1-9]\d*(?:,[1-9]\d*)*$/.test(text))
-    throw new Error(`PERENNIAL_BENCH_SCANS_COUNTS must be a list such as 100,1000, not "${text}"`);
-  return text.split(",").map(Number);
-}
-
-function measureFleet(lab: string, clusters: number): Promise<ScansResult> {
+function measureFleet(lab: string, clusters: number, executable: string): Promise<ScansResult> {
   return withTemporaryDirectory((base) => {
     const [files, state] = [join(base, "clusters"), join(base, "state")];
     writeClusterFiles(files, readFileSync(join(lab, "cluster.yaml"), "utf8"), clusters);
@@ -73,7 +94,7 @@ function measureFleet(lab: string, clusters: number): Promise<ScansResult> {
     // A separate directory for ssh's sockets, because their cleanup goes by process id.
     const wrapper = [...pidNamespace, "env", `XDG_RUNTIME_DIR=${base}`];
     const args = [files, "--state-dir", state, "--scan-interval", "24h"];
-    return withDaemon({ wrapper, args }, async ({ pid, url }) => {
+    return withDaemon({ wrapper, args, executable }, async ({ pid, url }) => {
       const listOwn = (): readonly string[] => listProcesses(`/proc/${pid}/root/proc`);
       let peakMib = 0;
       const sampler = setInterval(() => {

@@ -1,7 +1,7 @@
 // The sections of the benchmark page about commands that run on files, labs and API servers.
 import type { PartData } from "../results.ts";
 import { compare } from "../support/comparison.ts";
-import { comparisonTable, formatCount, type Section, table, verdict } from "./table.ts";
+import { comparisonTable, formatCount, type Section, table, verdict, worstRoundTable } from "./table.ts";
 
 export function filesSection({ rows, rounds, kubeadm }: PartData["files"]): Section {
   const baseline = kubeadm === null ? "kubeadm was not available." : `The baseline is kubeadm ${kubeadm}.`;
@@ -11,6 +11,17 @@ export function filesSection({ rows, rounds, kubeadm }: PartData["files"]): Sect
       `Wall time of whole processes over at least ${rounds} rounds. ${baseline} \`check\` runs with \`--at\`, so it does not probe the API server.`,
       "",
       ...comparisonTable("ms", 1, rows),
+    ],
+  };
+}
+
+export function checkSection({ kubeadm, runs, rounds }: PartData["check"]): Section {
+  return {
+    title: "Check of one node",
+    lines: [
+      `Wall time of whole processes, as the median of ${runs} runs in each round. The baseline is kubeadm ${kubeadm}. Neither program contacts the API server.`,
+      "",
+      ...worstRoundTable("`kubeadm certs check-expiration --config`", rounds, 1),
     ],
   };
 }

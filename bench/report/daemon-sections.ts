@@ -1,8 +1,9 @@
 // The sections of the benchmark page about the daemon and its dashboard.
 import { type Interaction, interactionNames } from "../parts/browser.ts";
 import type { PartData } from "../results.ts";
+import { baselineCommit } from "../support/baseline.ts";
 import { median } from "../support/comparison.ts";
-import { formatCount, type Section, table, verdict } from "./table.ts";
+import { formatCount, type Section, table, verdict, worstRoundTable } from "./table.ts";
 
 /** Scrolling may skip two frames at 60 Hz. Other input feels immediate if the response takes at most 200 ms. */
 const interactions: Readonly<Record<Interaction, { readonly label: string; readonly maxMs: number }>> = {
@@ -107,6 +108,28 @@ export function scansSection(results: PartData["scans"]): Section {
         ["Metric", ...results.map(({ clusters }) => `${formatCount(clusters)} clusters`)],
         metrics.map(([label, format]) => [label, ...results.map(format)]),
       ),
+    ],
+  };
+}
+
+export function scanCpuSection({ clusters, rounds }: PartData["scan-cpu"]): Section {
+  return {
+    title: "CPU time of a scan",
+    lines: [
+      `In each round, a new daemon scans the three nodes of a [lab](lab.md) ${clusters} times over SSH. The figures are the CPU time per scan of the daemon, its workers and their ssh clients, including their start-up.`,
+      "",
+      ...worstRoundTable(`commit ${baselineCommit}`, rounds, 0.4),
+    ],
+  };
+}
+
+export function scrapeSection({ clusters, certificates, scrapes, rounds }: PartData["scrape"]): Section {
+  return {
+    title: "Time of a scrape",
+    lines: [
+      `\`perennial serve --simulate ${clusters}\` with ${formatCount(certificates)} certificates, after the first scan of all clusters and one scrape. The figures are the slowest of ${scrapes} scrapes with gzip. No real scans compete for the CPU.`,
+      "",
+      ...worstRoundTable(`commit ${baselineCommit}`, rounds, 0.4),
     ],
   };
 }

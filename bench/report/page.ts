@@ -6,9 +6,16 @@ import {
   oneNodeRecoverySection,
   threeNodeRecoverySection,
 } from "./cluster-sections.ts";
-import { browserSection, daemonSection, scansSection } from "./daemon-sections.ts";
+import {
+  browserSection,
+  daemonSection,
+  scanCpuSection,
+  scansSection,
+  scrapeSection,
+} from "./daemon-sections.ts";
 import {
   callsSection,
+  checkSection,
   filesSection,
   hostsSection,
   inClusterSection,
@@ -17,6 +24,7 @@ import {
   rollSection,
   searchSection,
 } from "./command-sections.ts";
+import { largeClusterSection, rotateHostsSection } from "./scale-sections.ts";
 import { type Section, table } from "./table.ts";
 
 const sections: { readonly [Name in PartName]: (data: PartData[Name]) => Section } = {
@@ -27,16 +35,21 @@ const sections: { readonly [Name in PartName]: (data: PartData[Name]) => Section
   "load-authority": (rounds) => maintenanceSection("`renew --ca` for all three CAs", rounds),
   "load-rotate": (rounds) => maintenanceSection("`rotate all --finish`", rounds),
   files: filesSection,
+  check: checkSection,
   parse: parseSection,
   calls: callsSection,
   search: searchSection,
   "in-cluster": inClusterSection,
   lab: labSection,
   hosts: hostsSection,
+  "rotate-hosts": rotateHostsSection,
+  "large-cluster": largeClusterSection,
   browser: browserSection,
   roll: rollSection,
   daemon: daemonSection,
+  scrape: scrapeSection,
   scans: scansSection,
+  "scan-cpu": scanCpuSection,
 };
 
 const introduction = [
@@ -56,7 +69,7 @@ const introduction = [
     [
       [
         "`PERENNIAL_BENCH_ROUNDS`",
-        "The number of rounds. To set it for one part, use `PERENNIAL_BENCH_<NAME>_ROUNDS` with `CLUSTER`, `FILES`, `PARSE`, `SEARCH`, `IN_CLUSTER`, `LAB` or `DAEMON`.",
+        "The number of rounds. To set it for one part, use `PERENNIAL_BENCH_<NAME>_ROUNDS` with `CLUSTER`, `FILES`, `PARSE`, `SEARCH`, `IN_CLUSTER`, `LAB`, `DAEMON` or `BASELINE` (for `check`, `scrape` and `scan-cpu`).",
       ],
       [
         "`KUBEBUILDER_ASSETS`",
@@ -64,15 +77,15 @@ const introduction = [
       ],
       [
         "`PERENNIAL_BENCH_KUBEADM`",
-        "The kubeadm binary for `files`, if it is not the one in that directory.",
+        "The kubeadm binary for `files` and `check`, if it is not the one in that directory.",
       ],
       [
         "`HA_DIR`",
         "A running [test cluster](../../test/e2e/cluster/README.md) for the `recover-*` and `load-*` parts.",
       ],
       [
-        "`PERENNIAL_BENCH_SCANS_COUNTS`",
-        "The numbers of cluster files for `scans`. The default is `100,1000`.",
+        "`PERENNIAL_BENCH_<NAME>_COUNTS`",
+        "The sizes for `SCANS` (default `100,1000`), `SCAN_CPU` (`20`), `ROTATE_HOSTS` (`20,200`) or `LARGE_CLUSTER` (`500,5000`).",
       ],
       [
         "`PERENNIAL_BENCH_METHOD`",
@@ -83,7 +96,7 @@ const introduction = [
   ),
   "",
   "Perennial and the baseline run in alternating rounds. Times are medians and depend on the machine, so compare the ratios.",
-  "A ratio is Perennial's time divided by the baseline's, as the median over the rounds. Lower is better, except for parsing.",
+  "A ratio is Perennial's time divided by the baseline's, as the median over the rounds unless a table shows the worst one. Lower is better, except for parsing.",
   "",
 ];
 

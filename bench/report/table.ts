@@ -1,4 +1,5 @@
 // Formats Markdown tables of results.
+import type { PairedRound } from "../support/baseline.ts";
 import type { Comparison } from "../support/comparison.ts";
 
 export function table(
@@ -34,6 +35,28 @@ export function comparisonTable(
       describeTarget(row),
       ...(hasNotes ? [row.note ?? ""] : []),
     ]),
+  );
+}
+
+/** Lists the times of all rounds, and compares the worst ratio with the target. */
+export function worstRoundTable(
+  baseline: string,
+  rounds: readonly PairedRound[],
+  maxRatio: number,
+): readonly string[] {
+  const list = (side: keyof PairedRound): string => rounds.map((round) => round[side].toFixed(0)).join(", ");
+  const worst = Math.max(...rounds.map(({ perennialMs, baselineMs }) => perennialMs / baselineMs));
+  return table(
+    ["Baseline", "Perennial, by round (ms)", "Baseline, by round (ms)", "Worst ratio", "Target"],
+    [
+      [
+        baseline,
+        list("perennialMs"),
+        list("baselineMs"),
+        `**${worst.toFixed(2)}x**`,
+        `<= ${maxRatio}x: ${verdict(worst <= maxRatio)}`,
+      ],
+    ],
   );
 }
 

@@ -1,12 +1,31 @@
 // Starts one sshd that simulates many hosts, named h1, h2 and so on.
-import { type ChildProcess, spawn } from "node:child_process";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { runCommand } from "./commands.ts";
 
 export const sshd = "/usr/sbin/sshd";
+
+export function canStartSshd(): boolean {
+  return process.getuid?.() === 0 && existsSync(sshd) && spawnSync("unshare", ["-m", "true"]).status === 0;
+}
+
+/** Writes a cluster file for the first `count` hosts, and returns its path. The hosts after `controlPlaneCount` are workers. */
+export function writeClusterFile(base: string, count: number, controlPlaneCount = count): string {
+  const nodes = Array.from({ length: count }, (_, index) => {
+    const roles = index < controlPlaneCount ? "" : ", roles: [worker]";
+    return `  - { name: h${index + 1}, ssh: { host: h${index + 1} }${roles} }`;
+  });
+  const head = ["apiVersion: perennial/v1", "kind: Cluster", `name: c${count}`, "profile: kubeadm"];
+  const file = join(base, `c${count}.yaml`);
+  writeFileSync(
+    file,
+    [...head, "ssh:", `  config: ${join(base, "ssh_config")}`, "nodes:", ...nodes, ""].join("\n"),
+  );
+  return file;
+}
 
 /**
  * Starts the server and writes the client configuration to BASE/ssh_config. Each login runs in its own mount namespace, with

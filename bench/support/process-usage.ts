@@ -38,6 +38,13 @@ export function sumMemoryMib(processes: readonly string[]): number {
   );
 }
 
+/** Returns the CPU time and the peak memory of one process without its children, or null if it has exited. */
+export function readOwnUsage(path: string): { cpuMs: number; peakMib: number } | null {
+  const cpuMs = (sum(readStat(path).slice(11, 13).map(Number)) * 1000) / ticksPerSecond;
+  const peakKib = /^VmHWM:\s+(\d+) kB$/m.exec(readOrEmpty(join(path, "status")))?.[1];
+  return peakKib === undefined ? null : { cpuMs, peakMib: Number(peakKib) / 1024 };
+}
+
 /** Returns the fields of `stat` that follow the command name. */
 function readStat(path: string): readonly string[] {
   const stat = readOrEmpty(join(path, "stat"));

@@ -1,4 +1,4 @@
-// Times an action, and reads the number of rounds from the environment.
+// Times an action, and reads the number of rounds and the sizes from the environment.
 
 /** Returns the wall time of a synchronous action in milliseconds. */
 export function timeMs(action: () => unknown): number {
@@ -14,4 +14,13 @@ export function roundsFor(part: string, fallback: number): number {
   if (!Number.isInteger(rounds) || rounds < 1)
     throw new Error(`the number of rounds must be a positive integer, not "${text}"`);
   return rounds;
+}
+
+/** Returns the sizes in PERENNIAL_BENCH_<PART>_COUNTS, or else `fallback`. */
+export function countsFor(part: string, fallback: readonly number[]): readonly number[] {
+  const name = `PERENNIAL_BENCH_${part}_COUNTS`;
+  const text = process.env[name] ?? fallback.join(",");
+  if (!/^[1-9]\d*(?:,[1-9]\d*)*$/.test(text))
+    throw new Error(`${name} must be a list such as 100,1000, not "${text}"`);
+  return text.split(",").map(Number);
 }

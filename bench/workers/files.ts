@@ -4,9 +4,10 @@ import { join } from "node:path";
 import { runCommand } from "../support/commands.ts";
 import { compare, type Comparison } from "../support/comparison.ts";
 import { fixtureArchive, perennial } from "../support/paths.ts";
-import { timeMs } from "../support/timing.ts";
+import { roundsFor, timeMs } from "../support/timing.ts";
 
 export interface FilesRequest {
+  readonly part: "files" | "check";
   /** An empty working directory. */
   readonly directory: string;
   readonly rounds: number;
@@ -20,7 +21,7 @@ interface Command {
   readonly exitCodes?: readonly number[];
 }
 
-const { directory, rounds, kubeadm, mountPoints } = JSON.parse(process.argv[2] ?? "") as FilesRequest;
+const { part, directory, rounds, kubeadm, mountPoints } = JSON.parse(process.argv[2] ?? "") as FilesRequest;
 const original = join(directory, "kubeadm-valid/m1");
 const renewed = join(directory, "renewed");
 const state = join(directory, "state");
@@ -97,7 +98,9 @@ function compareRenewWithKeyGeneration(): Comparison {
   );
 }
 
-function compareWithKubeadm({ path, version }: NonNullable<FilesRequest["kubeadm"]>): readonly Comparison[] {
+type Kubeadm = NonNullable<FilesRequest["kubeadm"]>;
+
+function certsCommand({ path, version }: Kubeadm, ...args: readonly string[]): Command {
   const minor = Number(version.split(".")[1]);
   const api = minor < 22 ? "v1beta2" : minor < 31 ? "v1beta3" : "v1beta4";
   const config = join(directory, "kubeadm.yaml");
@@ -105,20 +108,20 @@ function compareWithKubeadm({ path, version }: NonNullable<FilesRequest["kubeadm
     config,
     `apiVersion: kubeadm.k8s.io/${api}\nkind: ClusterConfiguration\nkubernetesVersion: v${version}\n`,
   );
-  const certs = (...args: readonly string[]): Command => ({
-    argv: [path, "certs", ...args, "--config", config],
-  });
+  return { argv: [path, "certs", ...args, "--config", config] };
+}
 
+/** Returns one comparison for each round. */
+function compareCheckWithKubeadm(program: Kubeadm): readonly Comparison[] {
   mountNode(original);
-  const check = compare(
-    {
-      operation: checkOperation,
-      baseline: "`kubeadm certs check-expiration --config`",
-      target: { maxRatio: 0.9 },
-    },
-    interleave([checkCommand("--state-dir", state), certs("check-expiration")], rounds * 2),
+  const labels = { operation: checkOperation, baseline: "kubeadm", target: null };
+  const commands = [checkCommand("--state-dir", state), certsCommand(program, "check-expiration")];
+  return Array.from({ length: roundsFor("BASELINE", 3) }, () =>
+    compare(labels, interleave(commands, rounds)),
   );
+}
 
+function compareRenewWithKubeadm(program: Kubeadm): readonly Comparison[] {
   mountNode(renewed);
   const variants = [
     { operation: renewOperation, args: [], maxRatio: 0.9 },
@@ -130,14 +133,13 @@ function compareWithKubeadm({ path, version }: NonNullable<FilesRequest["kubeadm
     },
   ];
   const commands = variants.map(({ args }) => renewCommand("--no-probe", "--state-dir", state, ...args));
-  const times = interleave([...commands, certs("renew", "all")], rounds, () => remove(state));
-  const renewals = variants.map(({ operation, maxRatio }, index) =>
+  const times = interleave([...commands, certsCommand(program, "renew", "all")], rounds, () => remove(state));
+  return variants.map(({ operation, maxRatio }, index) =>
     compare({ operation, baseline: "`kubeadm certs renew all`", target: { maxRatio } }, [
       times[index],
       times.at(-1),
     ]),
   );
-  return [check, ...renewals];
 }
 
 /** Mounts a node's directories over those of this machine. The mounts disappear when this process exits. */
@@ -150,5 +152,7 @@ function mountNode(tree: string): void {
 
 runCommand("tar", ["xzf", fixtureArchive, "-C", directory]);
 cpSync(original, renewed, { recursive: true, verbatimSymlinks: true });
-const rows = [compareStartUp(), compareCheckWithOpenssl(), compareRenewWithKeyGeneration()];
+const rows =
+  part === "files" ? [compareStartUp(), compareCheckWithOpenssl(), compareRenewWithKeyGeneration()] : [];
+const compareWithKubeadm = part === "files" ? compareRenewWithKubeadm : compareCheckWithKubeadm;
 console.log(JSON.stringify([...rows, ...(kubeadm === null ? [] : compareWithKubeadm(kubeadm))]));
