@@ -208,7 +208,7 @@ function onlyCommand(name) {
     name: "only-command",
     setup(builder) {
       const filter =
-        /\/(?:commands\/[a-z-]+|ssh-place|api-place|live|cluster-files|hosted-cluster-file|kubeconfig-session|check-in-cluster|in-cluster-text)\.ts$/;
+        /\/(?:commands\/[a-z-]+|ssh-place|api-place|live|cluster-files|hosted-cluster-file|kubeconfig-target|check-in-cluster|in-cluster-text)\.ts$/;
       builder.onResolve({ filter }, ({ kind, path }) =>
         kind === "dynamic-import" && !path.endsWith(`/${name}.ts`)
           ? { path, namespace: "elsewhere" }

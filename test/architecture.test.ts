@@ -273,7 +273,7 @@ describe("the run driver", () => {
   });
 
   it("is started only by the loop of the operations", () => {
-    expect(grep(/(?:await|return|=>)\s+(?:applyPlan|resume|rollback)\(session/, ["."])).toEqual([
+    expect(grep(/(?:await|return|=>)\s+(?:applyPlan|resume|rollback)\(target/, ["."])).toEqual([
       "app/operations/run-operation.ts",
     ]);
   });
@@ -283,8 +283,36 @@ describe("the run driver", () => {
       "engine/steps/api/write-objects.ts",
     ]);
   });
+});
 
-  it("is the only way for an operation to reach a driver", () => {
-    expect(grep(/\/drivers\//, ["app/operations"])).toEqual([]);
+describe("the use cases", () => {
+  it("are arranged as target, snapshot, operations and queries", () => {
+    const directories = new Set(sources(join(src, "app")).flatMap((file) => place(file)[1] ?? []));
+    expect([...directories].toSorted()).toEqual(["operations", "queries", "snapshot", "target"]);
+  });
+
+  it("reach the drivers only through the target and the snapshot", () => {
+    expect(grep(/\/drivers\//, ["app"]).filter((file) => !/^app\/(?:target|snapshot)\//.test(file))).toEqual(
+      [],
+    );
+  });
+
+  it("are not imported by the target or the snapshot", () => {
+    expect(grep(/\.\.\/(?:operations|queries)\//, ["app/target", "app/snapshot"])).toEqual([]);
+  });
+
+  it("get their target from one function", () => {
+    expect(grep(/(?<!function )\bopen(?:Node|Cluster|KubeconfigTarget)\(/, ["app", "cli"])).toEqual([
+      "app/target/open-target.ts",
+    ]);
+  });
+
+  it("read the snapshot themselves, so that a command only parses and prints", () => {
+    expect(grep(/\b(?:readSnapshot|withSnapshot|withDiscovery|gather)\(/, ["cli"])).toEqual([]);
+  });
+
+  it("tell targets apart by their kind, and do not check again after planning", () => {
+    expect(grep(/isDueCaShared|kubeconfigOnly/, ["."])).toEqual([]);
+    expect(grep(/\bcheckTarget\(/, ["app/operations", "cli"])).toEqual(["cli/commands/check.ts"]);
   });
 });

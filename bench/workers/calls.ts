@@ -1,7 +1,7 @@
 // Counts the API calls that the renewal of a hosted mesh makes for each changed object, and prints them as JSON.
+import { planRenewal } from "../../src/app/operations/renew/renewal.ts";
 import { openApiPlace } from "../../src/app/target/api-place.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
-import { planFor } from "../../src/app/operations/renew/plan.ts";
 import { openPlace } from "../../src/app/target/target.ts";
 import { adminKubeconfig, copiedKubeconfig, hostedMesh, kubeCerts } from "../../test/support/hosted-mesh.ts";
 import { renewRequest } from "../../test/support/renew-request.ts";
@@ -27,7 +27,7 @@ async function count(): Promise<void> {
     allowLinksTo: [],
     stateDirectory: null,
   });
-  const plan = await planFor(session, { request: { ...renewRequest, all: true }, at: Date.now() });
+  const { plan } = await planRenewal(session, { request: { ...renewRequest, all: true }, at: Date.now() });
   const { outcome } = await applyPlan(session, plan, {});
   if (outcome !== "succeeded") throw new Error(`the renewal did not succeed: ${outcome}`);
   const objects = [kubeCerts, adminKubeconfig, copiedKubeconfig].map((path) => {

@@ -4,11 +4,11 @@ import { inspect } from "node:util";
 import { prepareRotation } from "../../src/app/operations/rotate/begin.ts";
 import { planRotationStage } from "../../src/app/operations/rotate/plan-stage.ts";
 import type { RotateOptions } from "../../src/app/operations/rotate/request.ts";
-import { withSnapshot } from "../../src/app/operations/rotate/snapshot.ts";
+import { withRotationSnapshot } from "../../src/app/operations/rotate/snapshot.ts";
 import { surveyRotation } from "../../src/app/operations/rotate/status.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
 import { readClusterFile } from "../../src/app/target/cluster-files.ts";
-import { closeSession, openCluster, type Session } from "../../src/app/target/target.ts";
+import { closeTarget, openCluster, type Target } from "../../src/app/target/target.ts";
 import { rotationStages } from "../../src/core/model/key-rotation.ts";
 
 const [file = "", stateDirectory = "", lastStage = ""] = process.argv.slice(2);
@@ -24,22 +24,22 @@ const options: RotateOptions = {
   onEvent: () => {},
 };
 
-async function runStages(session: Session): Promise<void> {
-  const rotation = await withSnapshot(session, (snapshot) => prepareRotation(snapshot, request));
+async function runStages(target: Target): Promise<void> {
+  const rotation = await withRotationSnapshot(target, (snapshot) => prepareRotation(snapshot, request));
   for (const stage of rotationStages) {
-    const { plan, supplied } = await withSnapshot(session, async (snapshot) => {
+    const { plan, supplied } = await withRotationSnapshot(target, async (snapshot) => {
       const { next } = await surveyRotation(snapshot, rotation.record, options);
       if (next !== stage) throw new Error(`the files need the stage ${next} instead of ${stage}`);
       return planRotationStage(snapshot, { ...rotation, stage, options });
     });
-    const result = await applyPlan(session, plan, { supplied });
+    const result = await applyPlan(target, plan, { supplied });
     if (result.outcome !== "succeeded") throw new Error(`the stage ${stage} failed`, { cause: result });
     if (stage === lastStage) return;
   }
 }
 
 async function main(): Promise<void> {
-  const session = await openCluster(await readClusterFile(file), {
+  const target = await openCluster(await readClusterFile(file), {
     environment: process.env,
     allowLinksTo: [],
     live: null,
@@ -49,9 +49,9 @@ async function main(): Promise<void> {
     isProbed: false,
   });
   try {
-    await runStages(session);
+    await runStages(target);
   } finally {
-    await closeSession(session);
+    await closeTarget(target);
   }
 }
 

@@ -17,3 +17,12 @@ export async function inParallel<T, R>(
   await Promise.all(Array.from({ length: Math.min(limit, items.length) }, work));
   return [...results].sort(([a], [b]) => a - b).map(([, result]) => result);
 }
+
+/** Waits for all `tasks`, and rejects with the first error in their order, so that timing does not decide which one is reported. */
+export async function allInOrder<T extends readonly unknown[] | []>(
+  tasks: T,
+): Promise<{ -readonly [K in keyof T]: Awaited<T[K]> }> {
+  for (const result of await Promise.allSettled<unknown>(tasks))
+    if (result.status === "rejected") throw result.reason;
+  return Promise.all(tasks);
+}

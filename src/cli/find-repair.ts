@@ -1,6 +1,6 @@
 // Decides whether the arguments of `plan` and `renew` select a repair inside the cluster, or certificates on nodes.
 import { type SortedNames, sortNames } from "../app/operations/repair/repair-targets.ts";
-import type { Session } from "../app/target/target.ts";
+import type { Target } from "../app/target/target.ts";
 import { AppError } from "../core/model/errors.ts";
 import { formatRepairTarget, type RepairTarget } from "../core/model/in-cluster.ts";
 import { flags } from "../report/flags.ts";
@@ -14,14 +14,14 @@ import { refuseUnusedOptions, type RepairOptions } from "./repair-options.ts";
  */
 export async function findRepair(
   names: readonly string[],
-  { options, io, session }: { readonly options: RepairOptions; readonly io: Io; readonly session: Session },
+  { options, io, target }: { readonly options: RepairOptions; readonly io: Io; readonly target: Target },
 ): Promise<SortedNames | null> {
-  const sorted = await sortNames(session, names, io.now());
+  const sorted = await sortNames(target, names, io.now());
   if (sorted.targets.length === 0) {
     refuseSuspendFlag(options, "needsTarget", io);
     return null;
   }
-  refuseHostedProfile(sorted.targets, session, io);
+  refuseHostedProfile(sorted.targets, target, io);
   refuseUnusedOptions(sorted, options, io);
   return sorted;
 }
@@ -29,7 +29,7 @@ export async function findRepair(
 /** Rejects a hosted control plane. Its kubeconfig selects the hosting cluster, so the targets would be ambiguous. @throws AppError `usage` */
 export function refuseHostedProfile(
   targets: readonly RepairTarget[],
-  { places }: Session,
+  { places }: Target,
   { lang }: Io,
 ): void {
   if (!places.some(({ storesObjects }) => storesObjects)) return;

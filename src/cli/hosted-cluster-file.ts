@@ -11,7 +11,7 @@ export async function readHostedClusterFile(path: string): Promise<Cluster | nul
   return cluster.api === undefined || cluster.scope !== undefined ? null : cluster;
 }
 
-/** Checks cheaply whether a file may describe a hosted control plane. Errors are reported later, when the session opens it. */
+/** Checks cheaply whether a file may describe a hosted control plane. Errors are reported later, when the target opens it. */
 async function mayBeHostedClusterFile(path: string): Promise<boolean> {
   const text = await readFile(path).then(decodeTextFile, () => null);
   return text !== null && /^profile:/m.test(text) && !/^nodes:/m.test(text);

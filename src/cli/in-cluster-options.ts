@@ -1,7 +1,7 @@
 // The options of `check` and `verify` that narrow the check inside the cluster.
-import type { Session } from "../app/target/target.ts";
+import type { InClusterRequest } from "../app/snapshot/api/in-cluster.ts";
+import type { Target } from "../app/target/target.ts";
 import { AppError } from "../core/model/errors.ts";
-import type { InClusterScope } from "../core/model/in-cluster.ts";
 import { namespacePattern } from "../core/profile/config-values.ts";
 import { safeText } from "../report/escape.ts";
 import { flags } from "../report/flags.ts";
@@ -16,14 +16,15 @@ export interface ScopeOptions {
 }
 
 /**
- * Returns what to check inside the session's cluster. Each option replaces the corresponding key of a cluster file.
+ * Returns what to check inside the target's cluster. Each option replaces the corresponding key of a cluster file.
  * @throws AppError `usage`
  */
 export function parseScope(
   { namespace = [], selector, probe }: ScopeOptions,
-  { kubeconfigFile: file }: Pick<Session, "kubeconfigFile">,
-  { lang }: Io,
-): { readonly scope: InClusterScope; readonly probes: boolean } {
+  target: Target,
+  { lang, signal }: Io,
+): Omit<InClusterRequest, "at"> {
+  const file = target.kind === "kubeconfig" ? target.file : undefined;
   const invalid = namespace.find((name) => !namespacePattern.test(name));
   if (invalid !== undefined)
     throw new AppError("usage", {
@@ -36,6 +37,7 @@ export function parseScope(
       selector: labels === "" ? null : labels,
     },
     probes: probe !== false,
+    signal,
   };
 }
 

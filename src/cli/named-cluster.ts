@@ -1,5 +1,4 @@
 // Handles `--kubeconfig` and `--context`. Every command uses these options, rejects them, or warns that it does not use them.
-import type { Session } from "../app/target/target.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { NamedCluster } from "../core/model/named-cluster.ts";
 import { safeData, safeText } from "../report/escape.ts";
@@ -10,23 +9,6 @@ import { clusterCommands, type NodeOptions } from "./options.ts";
 
 type ClusterOptions = Pick<NodeOptions, "kubeconfig" | "context">;
 const names = ["kubeconfig", "context"] as const;
-
-/**
- * Compares the cluster that `--kubeconfig` and `--context` name with the session's nodes. Returns null if no kubeconfig
- * selects a cluster, or if the session has no nodes.
- */
-export async function compareWithFlags(
-  session: Session,
-  { kubeconfig, context }: ClusterOptions,
-  io: Io,
-): Promise<NamedCluster | null> {
-  if (session.otherCluster !== undefined) return session.otherCluster.named;
-  if (kubeconfig === undefined && context === undefined) return null;
-  if (session.kubeconfigOnly !== undefined) return null;
-  if (session.sameCluster !== undefined) return session.sameCluster.named;
-  const { compareNamedCluster } = await import("../app/target/named-cluster.ts");
-  return compareNamedCluster(session, { kubeconfig: kubeconfig ?? null, context: context ?? null }, io.now());
-}
 
 /** Warns that a read-only command reports nodes that do not belong to the selected cluster. */
 export function warnOfOtherCluster(named: NamedCluster, io: Io): void {

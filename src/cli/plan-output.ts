@@ -1,7 +1,8 @@
 // Prints and saves plans, and runs the sequence of showing, confirming and applying one.
+import type { ApplyOptions } from "../app/operations/run/apply.ts";
 import { applySinglePlan } from "../app/operations/single-plan.ts";
 import { encodePlan } from "../core/model/encode-records.ts";
-import type { Session } from "../app/target/target.ts";
+import type { Target } from "../app/target/target.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { Notice } from "../core/model/notice.ts";
 import type { Plan } from "../core/model/plan.ts";
@@ -28,7 +29,6 @@ import { runDirectories, type RunCommandOptions, reportRun, runWithProgress } fr
 import { withoutRun } from "../report/advice/stages.ts";
 import { reportStages } from "./stage-output.ts";
 import { writeOut } from "./write-out.ts";
-import type { KeyPregenerator } from "../app/target/key-pregenerator.ts";
 import { programName } from "../report/program-name.ts";
 import type { NextStep } from "../core/model/next-step.ts";
 
@@ -49,7 +49,7 @@ type ShownOptions = NodeOptions &
 interface PlanOutputContext<T> {
   readonly options: T;
   readonly io: Io;
-  readonly session: Session;
+  readonly target: Target;
   /** The recommended next step, derived from the same data as the plan. */
   readonly step?: NextStep;
 }
@@ -77,11 +77,11 @@ export function planExitCode(
 }
 
 function planAs(plan: Plan, context: PlanOutputContext<ShownOptions>): string {
-  const { options, io, session } = context;
+  const { options, io, target } = context;
   if (options.runbook === true)
     return renderRunbook(plan, {
       lang: io.lang,
-      stateDirectory: session.stateDirectory,
+      stateDirectory: target.stateDirectory,
       targetArgs: nodeArguments(options),
     });
   if (options.output === "json") return renderJson(encodePlan(plan));
@@ -109,7 +109,7 @@ function toRunCommand(args: readonly string[], verb: string): string {
 
 export function planText(
   plan: Plan,
-  { options, io, session }: PlanOutputContext<NodeOptions & Pick<PlanOptions, "verbose">>,
+  { options, io, target }: PlanOutputContext<NodeOptions & Pick<PlanOptions, "verbose">>,
   textOptions: Pick<PlanTextOptions, "next" | "step" | "isAsked">,
 ): string {
   const isVerbose = options.verbose === true;
@@ -122,7 +122,7 @@ export function planText(
   return operationText(plan, io.lang).plan({
     ...layout,
     isVerbose,
-    ...runDirectories(session),
+    ...runDirectories(target),
     targetArgs: nodeArguments(options),
   });
 }
@@ -154,9 +154,9 @@ type ApplyContext = PlanOutputContext<RunCommandOptions & NodeOptions & { readon
 export async function showAndApply(
   plan: Plan,
   applied: ApplyContext,
-  pregenerator?: KeyPregenerator,
+  prepared: Pick<ApplyOptions, "keyGenerator" | "recent"> = {},
 ): Promise<number> {
-  const { options, io, session, command, printNext } = applied;
+  const { options, io, target, command, printNext } = applied;
   const messages = cliMessages(io.lang);
   const isYes = options.yes === true;
   if (options.output !== "json")
@@ -181,19 +181,19 @@ export async function showAndApply(
     await confirmReconstructed(plan, confirmOptions);
     await confirm(messages.ask.apply, confirmOptions);
   };
-  const result = await runWithProgress({ options, io, session }, (own, pause) =>
-    applySinglePlan(session, plan, {
-      run: { ...own, keyGenerator: pregenerator },
+  const result = await runWithProgress({ options, io, target }, (own, pause) =>
+    applySinglePlan(target, plan, {
+      run: { ...own, ...prepared },
       approve: () => pause(approve),
     }),
   );
-  return reportRun(result, { plan, options: withAbsoluteRoot(options, session), io, printNext });
+  return reportRun(result, { plan, options: withAbsoluteRoot(options, target), io, printNext });
 }
 
 /** Returns the options with an absolute `root`, so that suggested commands work from any directory. */
-export function withAbsoluteRoot<T extends NodeOptions>(options: T, { cluster, places }: Session): T {
+export function withAbsoluteRoot<T extends NodeOptions>(options: T, { kind, places }: Target): T {
   const [place] = places;
-  return cluster === null && place ? { ...options, root: place.root } : options;
+  return kind !== "cluster" && place ? { ...options, root: place.root } : options;
 }
 
 function nothingWords(plan: Plan, messages: CliMessages): string {

@@ -2,7 +2,7 @@
 import type { RotateOptions, RotationResult } from "../app/operations/rotate/request.ts";
 import { readAdminKubeconfig } from "../app/operations/rotate/admin-kubeconfig.ts";
 import { hasOpenRotation } from "../app/operations/rotate/rotation-runs.ts";
-import type { Session } from "../app/target/target.ts";
+import type { Target } from "../app/target/target.ts";
 import { encodeError } from "../core/model/encode-records.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import type { RotationEvent, RotationMark } from "../core/model/key-rotation.ts";
@@ -35,7 +35,7 @@ import { writeNewFile } from "./write-out.ts";
 export interface RotationContext {
   readonly options: RotateCommandOptions;
   readonly io: Io;
-  readonly session: Session;
+  readonly target: Target;
   /** The command line that continues the work after the cause of a failure is fixed. */
   readonly retry: string;
   /** The command line that continues the rotation, if `resume` would continue its rollback instead. */
@@ -122,13 +122,13 @@ function reportError(thrown: unknown, context: RotationContext): number {
 
 /** Prints the result of a rotation's stages and returns the exit code. */
 export async function reportRotation(result: RotationResult, context: RotationContext): Promise<number> {
-  const { options, io, session, retry } = context;
+  const { options, io, target, retry } = context;
   const words = rotationMessages(io.lang);
   const tool = toolFor(context);
   if (result.outcome === "stopped") {
     const code = reportRun(result.result, { plan: result.plan, options, io });
     // The hints of an unfinished run already name `resume` and `rollback`.
-    if (result.result.outcome !== "interrupted" && (await hasOpenRotation(session)))
+    if (result.result.outcome !== "interrupted" && (await hasOpenRotation(target)))
       io.err(`hint: ${words.stillOpen(safeText(retry))}\n`);
     return code;
   }
@@ -151,10 +151,10 @@ export async function reportRotation(result: RotationResult, context: RotationCo
 
 /** Copies a control-plane node's `admin.conf` to `--kubeconfig-out`, if that was given. */
 export async function writeKubeconfig(context: RotationContext): Promise<void> {
-  const { options, io, session } = context;
+  const { options, io, target } = context;
   const { kubeconfigOut: path } = options;
   if (path === undefined) return;
-  const bytes = await readAdminKubeconfig(session, io.now());
+  const bytes = await readAdminKubeconfig(target, io.now());
   try {
     writeNewFile(path, bytes);
   } finally {
@@ -177,7 +177,7 @@ export async function reportResumedRotation(
     // The run had failed. The operator decides whether to repeat its stage.
     print(context, [words.runRolledBack(end.result.run)], { type: "result", ...runResultToJson(end.result) });
   }
-  if (end !== null && (await hasOpenRotation(context.session)))
+  if (end !== null && (await hasOpenRotation(context.target)))
     print(context, [words.next.resume(safeText(context.retry))]);
   else if (resumed === undefined) print(context, [cliMessages(lang).nothingToResume]);
   else if (resumed.stage === "close")

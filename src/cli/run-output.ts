@@ -2,7 +2,7 @@
 import { encodeError } from "../core/model/encode-records.ts";
 import { allSteps } from "../core/plan/steps.ts";
 import type { RunOptions, RunResult } from "../app/operations/run/apply.ts";
-import type { Session } from "../app/target/target.ts";
+import type { Target } from "../app/target/target.ts";
 import type { RunEvent } from "../core/model/event.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { clusterStateDirectory } from "../core/model/state-paths.ts";
@@ -47,18 +47,18 @@ export interface RunCommandOptions {
 export interface RunOutputContext {
   readonly options: RunCommandOptions & { readonly output: string };
   readonly io: Io;
-  readonly session: Session;
+  readonly target: Target;
 }
 
 /**
  * Returns the directories of a run for use in messages: the local state directory and, for a cluster, the state directory on the
  * nodes.
  */
-export function runDirectories({ stateDirectory, cluster }: Session): {
+export function runDirectories({ stateDirectory, cluster }: Target): {
   readonly stateDirectory: string;
   readonly nodeDirectory?: string;
 } {
-  return cluster === null
+  return cluster === undefined
     ? { stateDirectory }
     : { stateDirectory, nodeDirectory: clusterStateDirectory(cluster.name) };
 }
@@ -117,7 +117,7 @@ export interface RunDisplay {
 }
 
 /** Opens the progress display of an operation; see {@link runWithProgress}. `label` marks the lines about the run as a whole. */
-export function openRunDisplay({ options, io, session }: RunOutputContext, label = "renew"): RunDisplay {
+export function openRunDisplay({ options, io, target }: RunOutputContext, label = "renew"): RunDisplay {
   const limits = {
     ...(options.breakLockOf === undefined ? {} : { breakLockOf: parseLockHolder(options.breakLockOf) }),
     ...(options.window === undefined ? {} : { window: parseWindow(options.window) }),
@@ -129,7 +129,7 @@ export function openRunDisplay({ options, io, session }: RunOutputContext, label
     const labeled = lines.map((one) => (one.phase === "renew" ? { ...one, phase: label } : one));
     if (lines.length > 0) print(() => io.out(labeled.map((one) => `${formatProgressLine(one)}\n`).join("")));
   };
-  const layout = { lang: io.lang, ...runDirectories(session) };
+  const layout = { lang: io.lang, ...runDirectories(target) };
   const isVerbose = options.verbose === true;
   const createProgress = () => createShortProgress({ ...layout, isVerbose, now: () => io.now() });
   let progress = createProgress();

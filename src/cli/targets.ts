@@ -1,12 +1,9 @@
-// Opens the sessions that a command line selects: a single node, the cluster of a kubeconfig, or the nodes of `-f`, one cluster at
-// a time.
-import { resolveParams } from "../core/profile/profile.ts";
-import type { ProfileChoice } from "../app/snapshot/gather.ts";
-import { isProfilePath } from "../core/profile/is-profile-path.ts";
-import { apiProfileIds, findProfile, isReadOnly } from "../app/target/profile-registry.ts";
-import { closeSession, openCluster, openNode, type Passwords, type Session } from "../app/target/target.ts";
+// Turns the options of a command into its targets, and prints the results of a query for each of them.
+import { openTarget } from "../app/target/open-target.ts";
+import { closeTarget, type Passwords, type Target } from "../app/target/target.ts";
+import type { CheckResult } from "../core/model/check.ts";
+import type { Cluster } from "../core/model/cluster.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
-import type { NamedCluster } from "../core/model/named-cluster.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { type ClusterPart, clustersToJson, renderClusters } from "../report/clusters.ts";
 import { renderJson, renderYaml } from "../report/data-text.ts";
@@ -14,34 +11,34 @@ import { toolVersion } from "../app/version.ts";
 import { isKubectlPlugin } from "./called-name.ts";
 import { exitCodeOfError, exitCodes } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
-import { compareWithFlags, refuseOverriddenFlags, warnOfOtherCluster } from "./named-cluster.ts";
+import { refuseOverriddenFlags, warnOfOtherCluster } from "./named-cluster.ts";
 import { type NodeOptions, nodeArguments } from "./options.ts";
 import { askPasswords } from "./passwords.ts";
 import { parseLiveChoice, parseProfileChoice } from "./requests.ts";
 
 /**
- * Opens the session, runs `action` and closes the session. It has no nodes if a kubeconfig selects the cluster and this machine is
+ * Opens the target, runs `action` and closes the target. It has no nodes if a kubeconfig selects the cluster and this machine is
  * not one of its nodes. Reading nodes then fails; see `requireNodes`.
- * @throws AppError `cluster-mismatch` if `--kubeconfig` or `--context` selects a cluster that the session's nodes do not belong
+ * @throws AppError `cluster-mismatch` if `--kubeconfig` or `--context` selects a cluster that the target's nodes do not belong
  *   to, unless `isQuery` is set
  */
-export async function withSession<T>(
+export async function withTarget<T>(
   options: NodeOptions,
   io: Io,
-  action: (session: Session) => Promise<T>,
+  action: (target: Target) => Promise<T>,
 ): Promise<T> {
   const opening = { options, io, passwords: () => askPasswords(options, io) };
-  return withSessionOf(options.file ?? null, opening, action);
+  return withTargetOf(options.file ?? null, opening, action);
 }
 
 /**
- * Opens a session for an existing run, runs `action` and closes the session. Unlike {@link withSession}, it tolerates a missing
+ * Opens a target for an existing run, runs `action` and closes the target. Unlike {@link withTarget}, it tolerates a missing
  * or invalid profile file, because the run's plan contains the profile.
  */
-export async function withRunSession<T>(
+export async function withRunTarget<T>(
   options: NodeOptions,
   io: Io,
-  action: (session: Session) => Promise<T>,
+  action: (target: Target) => Promise<T>,
 ): Promise<T> {
   const opening = {
     options: { ...options, isForRuns: true },
@@ -49,143 +46,75 @@ export async function withRunSession<T>(
     passwords: () => askPasswords(options, io),
     isProfileOptional: true,
   };
-  return withSessionOf(options.file ?? null, opening, action);
-}
-
-/**
- * Loads a profile file once for all nodes. It also loads the profile of a hosted control plane, which specifies where to connect.
- */
-async function loadChoice(
-  choice: ProfileChoice,
-  isOptional: boolean,
-): Promise<{ readonly choice: ProfileChoice; readonly failure?: AppError }> {
-  const { id } = choice;
-  if (id === null || !(isProfilePath(id) || apiProfileIds().includes(id))) return { choice };
-  try {
-    const loaded = await findProfile(id);
-    // Validate --set now, so that an error names the profile file as it was typed and not by its `id`.
-    if (!isReadOnly(loaded)) resolveParams({ ...loaded.profile, id }, choice.params);
-    return { choice: { ...choice, loaded } };
-  } catch (error) {
-    if (isOptional && isAppError(error)) return { choice, failure: error };
-    throw error;
-  }
-}
-
-/**
- * Checks, before a command accesses nodes, that they belong to the cluster of `--kubeconfig` and `--context`. It is not called
- * for a hosted control plane, for which these options select the cluster.
- */
-type ClusterGuard = (session: Session, options: NodeOptions, io: Io) => Promise<unknown>;
-
-/** Refuses the nodes of another cluster, or warns about them if the command only reads. Returns the comparison. */
-export async function guardCluster(
-  session: Session,
-  options: NodeOptions,
-  io: Io,
-): Promise<NamedCluster | null> {
-  const named = await compareWithFlags(session, options, io);
-  if (named === null || named.match === "same") return named;
-  if (options.isQuery !== true) throw new AppError("cluster-mismatch", named);
-  warnOfOtherCluster(named, io);
-  return named;
+  return withTargetOf(options.file ?? null, opening, action);
 }
 
 interface OpenOptions {
   readonly options: NodeOptions;
   readonly io: Io;
   readonly passwords: () => Promise<Passwords>;
-  readonly guard?: ClusterGuard | undefined;
+  /** True if `--kubeconfig` and `--context` say nothing about the nodes. */
+  readonly ignoresKubeconfig?: boolean | undefined;
   readonly isProfileOptional?: boolean;
 }
 
 /**
- * Opens a session, runs `action` and closes it. `file` is a cluster file, or null for the single node that the options select.
+ * Opens a target, runs `action` and closes it. `file` is a cluster file, or null for the single node that the options select.
  */
-async function withSessionOf<T>(
+async function withTargetOf<T>(
   file: string | null,
-  { options, io, passwords, guard = guardCluster, isProfileOptional = false }: OpenOptions,
-  action: (session: Session) => Promise<T>,
+  { options, io, passwords, ignoresKubeconfig = false, isProfileOptional = false }: OpenOptions,
+  action: (target: Target) => Promise<T>,
 ): Promise<T> {
-  const { environment, isMachineClock } = io;
-  const common = {
-    environment,
-    isMachineClock,
+  const target = await openTarget({
+    file,
+    root: options.root,
+    at: io.now(),
+    environment: io.environment,
+    isMachineClock: io.isMachineClock,
     allowLinksTo: options.allowLinksTo ?? [],
     stateDirectory: options.stateDir ?? null,
-  };
-  const profileChoice = parseProfileChoice(options);
-  const guarded = async (session: Session): Promise<T> => {
-    await guard(session, options, io);
-    return action(session);
-  };
-  if (file === null) {
-    const { choice, failure } = await loadChoice(profileChoice, isProfileOptional);
-    const singleNodeOptions = { ...common, choice, live: parseLiveChoice(options) };
-    const profile = choice.loaded && !isReadOnly(choice.loaded) ? choice.loaded.profile : null;
-    if (profile?.place === undefined) {
-      const session = openNode(options.root, singleNodeOptions);
-      if (failure === undefined) return guarded(await followKubeconfig(session, options, io));
-      // The unreadable profile may describe a hosted control plane. Use this node's runs only if one of them used that profile.
-      const { hasRunOfProfile } = await import("../app/target/runs-of-profile.ts");
-      if (await hasRunOfProfile(session, profileChoice.id ?? "")) return guarded(session);
-      throw failure;
-    }
-    const { openHostedSession } = await import("../app/target/api-place.ts");
-    const { kubeconfig = null, context = null } = options;
-    return runAndClose(
-      await openHostedSession(profile, { ...singleNodeOptions, kubeconfig, context }),
-      action,
-    );
+    choice: parseProfileChoice(options),
+    live:
+      file === null
+        ? parseLiveChoice(options)
+        : options.probe === false
+          ? null
+          : parseLiveChoice({ ...options, probe: true }),
+    isProbed: options.probe === true,
+    kubeconfig: options.kubeconfig ?? null,
+    context: options.context ?? null,
+    kubeconfigUse: ignoresKubeconfig ? "ignore" : options.isAboutThisMachine === true ? "compare" : "select",
+    usesDefaultKubeconfig: isKubectlPlugin(io.environment),
+    isQuery: options.isQuery === true,
+    isForRuns: options.isForRuns === true,
+    isProfileOptional,
+    askPasswords: passwords,
+    onClusterFile: (cluster, path) => reviewClusterFile(cluster, path, options, io),
+  });
+  try {
+    if (target.named && target.named.match !== "same") warnOfOtherCluster(target.named, io);
+    return await action(target);
+  } finally {
+    await closeTarget(target);
   }
-  const { clusterFileOptions, readClusterFile } = await import("../app/target/cluster-files.ts");
-  const cluster = await readClusterFile(file);
+}
+
+/** Warns about unsafe settings, and rejects the flags that a cluster file with only a kubeconfig would override. */
+async function reviewClusterFile(
+  cluster: Cluster,
+  path: string,
+  options: NodeOptions,
+  io: Io,
+): Promise<void> {
   if (cluster.unsafeSettings !== undefined) {
     const { renderError } = await import("../report/error-text.ts");
-    const problem = new AppError("cluster-invalid", { path: file, faults: cluster.unsafeSettings });
+    const problem = new AppError("cluster-invalid", { path, faults: cluster.unsafeSettings });
     io.err(cliMessages(io.lang).warning(renderError(problem, io.lang).error));
   }
-  if (cluster.api !== undefined && cluster.scope !== undefined) {
-    refuseOverriddenFlags(options, { ...clusterFileOptions(cluster), path: file }, io);
-    const { openKubeconfigSession } = await import("../app/target/kubeconfig-target.ts");
-    return guarded({ ...(await openKubeconfigSession(cluster.api, common)), kubeconfigFile: cluster });
-  }
-  // Options on the command line override the cluster file.
-  const wanted = {
-    id: profileChoice.id ?? cluster.profile,
-    params: { ...cluster.params, ...profileChoice.params },
-  };
-  const session = await openCluster(cluster, {
-    ...common,
-    choice: (await loadChoice(wanted, isProfileOptional)).choice,
-    live: options.probe === false ? null : parseLiveChoice({ ...options, probe: true }),
-    isProbed: options.probe === true,
-    passwords: await passwords(),
-  });
-  return runAndClose(session, guarded);
-}
-
-/** Replaces the session of this machine if `--kubeconfig`, `--context` or kubectl's own configuration selects the cluster. */
-async function followKubeconfig(local: Session, options: NodeOptions, io: Io): Promise<Session> {
-  const { kubeconfig = null, context = null, stateDir = null, isForRuns = false, isQuery = false } = options;
-  const { environment, isMachineClock } = io;
-  const isImplied = kubeconfig === null && context === null;
-  if (options.root !== "/" || options.isAboutThisMachine === true) return local;
-  if (isImplied && !isKubectlPlugin(environment)) return local;
-  const { selectByKubeconfig } = await import("../app/target/kubeconfig-target.ts");
-  return selectByKubeconfig(
-    local,
-    { kubeconfig, context },
-    { environment, isMachineClock, stateDirectory: stateDir, isImplied, isForRuns, isQuery, at: io.now() },
-  );
-}
-
-async function runAndClose<T>(session: Session, action: (session: Session) => Promise<T>): Promise<T> {
-  try {
-    return await action(session);
-  } finally {
-    await closeSession(session);
-  }
+  if (cluster.api === undefined || cluster.scope === undefined) return;
+  const { clusterFileOptions } = await import("../app/target/cluster-files.ts");
+  refuseOverriddenFlags(options, { ...clusterFileOptions(cluster), path }, io);
 }
 
 export interface QueryResult<T> {
@@ -212,17 +141,17 @@ export interface ClusterOutcomes<T> {
  * Runs the read-only query `query` on each selected cluster, one cluster at a time. The nodes of a cluster are read in parallel.
  * If `-f` names a directory of cluster files, errors are returned per file. Otherwise, errors are thrown.
  */
-export async function eachSession<T>(
-  { guard, ...given }: NodeOptions & Pick<OpenOptions, "guard">,
+export async function eachTarget<T>(
+  { ignoresKubeconfig, ...given }: NodeOptions & Pick<OpenOptions, "ignoresKubeconfig">,
   io: Io,
-  query: (session: Session, targetArgs: readonly string[]) => Promise<QueryResult<T>>,
+  query: (target: Target, targetArgs: readonly string[]) => Promise<QueryResult<T>>,
 ): Promise<ClusterOutcomes<T>> {
   const options = { ...given, isQuery: true };
   if (options.file === undefined) {
     const targetArgs = nodeArguments(options);
-    const opening = { options, io, guard, passwords: () => askPasswords(options, io) };
+    const opening = { options, io, ignoresKubeconfig, passwords: () => askPasswords(options, io) };
     return singleOutcome(
-      await withSessionOf(null, opening, (session) => query(session, targetArgs)),
+      await withTargetOf(null, opening, (target) => query(target, targetArgs)),
       targetArgs,
     );
   }
@@ -246,9 +175,9 @@ export async function eachSession<T>(
       if (ofApi !== null) targetArgs = clusterFileArguments(ofApi, path);
       const own = ofApi === null ? options : { ...options, ...clusterFileOptions(ofApi) };
       refuseOverriddenFlags(options, { ...own, path }, io);
-      const opening = { options: own, io, passwords, guard };
-      const answered = await withSessionOf(ofApi === null ? path : null, opening, (session) =>
-        query(session, targetArgs),
+      const opening = { options: own, io, passwords, ignoresKubeconfig };
+      const answered = await withTargetOf(ofApi === null ? path : null, opening, (target) =>
+        query(target, targetArgs),
       );
       answers.push({ path, targetArgs, ...answered });
     } catch (error) {
@@ -312,4 +241,16 @@ export function printOutcomes<T>(
     io.out(output === "json" ? renderJson(whole) : renderYaml(whole));
   }
   return exitCode;
+}
+
+type KubeconfigText = typeof import("../report/in-cluster-text.ts");
+
+/** Returns a function that gives the renderers for a result without nodes, and undefined for any other result. */
+export async function loadKubeconfigText<T>(
+  { answers }: ClusterOutcomes<T>,
+  toResult: (answer: T) => CheckResult,
+): Promise<(result: CheckResult) => KubeconfigText | undefined> {
+  const isNeeded = answers.some((one) => "answer" in one && toResult(one.answer).skippedNodes !== undefined);
+  const text = isNeeded ? await import("../report/in-cluster-text.ts") : undefined;
+  return ({ skippedNodes }) => skippedNodes && text;
 }

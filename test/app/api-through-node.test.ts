@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it, onTestFinished } from "vitest";
 import { openThroughNode } from "../../src/app/target/cluster-apis.ts";
-import type { Session } from "../../src/app/target/target.ts";
+import type { Target } from "../../src/app/target/target.ts";
 import { fileAddress, formatAddress } from "../../src/core/model/address.ts";
 import { makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import { nodeAt } from "../support/control-plane.ts";
@@ -26,7 +26,7 @@ async function queryServer(name: string, cluster: object): Promise<string> {
   const root = freshFolder();
   writeFileSync(join(root, "admin.conf"), kubeconfigText({ authority, pair, port: 1, cluster }));
   const place = nodeAt(root);
-  const session = { cluster: null, places: [place] } as unknown as Session;
+  const session = { kind: "node", places: [place] } as unknown as Target;
   const kubeconfig = formatAddress(fileAddress("m1", "/admin.conf"));
   const client = await openThroughNode(session, place.openStore("m1"), {
     node: "m1",

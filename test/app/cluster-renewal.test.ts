@@ -2,9 +2,8 @@
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
-import { planFor } from "../../src/app/operations/renew/plan.ts";
 import { resume, rollback } from "../../src/app/operations/run/runs.ts";
-import type { Session } from "../../src/app/target/target.ts";
+import type { Target } from "../../src/app/target/target.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
 import { acquireLock } from "../../src/engine/lock/lock.ts";
 import { systemProcesses } from "../../src/drivers/shared/processes.ts";
@@ -12,12 +11,13 @@ import { systemClock } from "../../src/drivers/shared/system-ports.ts";
 import { fixture } from "../support/fixtures.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { clusterSession } from "../support/sessions.ts";
+import { planFor } from "../support/snapshots.ts";
 import { snapshotTree } from "../support/tree.ts";
 
 const names = ["m1", "m2", "m3"] as const;
 
 interface Scene {
-  readonly session: Session;
+  readonly session: Target;
   readonly roots: readonly string[];
 }
 
@@ -122,7 +122,8 @@ describe("a run on three control-plane nodes", () => {
     await applyPlan(scene.session, await plan(scene), {});
     const other = {
       ...scene.session,
-      cluster: scene.session.cluster && { ...scene.session.cluster, name: "other" },
+      kind: "cluster" as const,
+      cluster: { ...scene.session.cluster!, name: "other" },
     };
     await expect(rollback(other, "last", { acceptExpired: true })).rejects.toMatchObject({
       code: "plan-invalid",

@@ -2,11 +2,10 @@
 import { describe, expect, it } from "vitest";
 import { openApiPlace } from "../../src/app/target/api-place.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
-import { checkPlaces } from "../../src/app/queries/check/check.ts";
+import { checkTarget } from "../../src/app/queries/check/check.ts";
 import type { Place } from "../../src/app/target/place.ts";
-import { planFor } from "../../src/app/operations/renew/plan.ts";
 import { resume, rollback } from "../../src/app/operations/run/runs.ts";
-import { openPlace, type Session } from "../../src/app/target/target.ts";
+import { openPlace, type Target } from "../../src/app/target/target.ts";
 import type { ServedFacts } from "../../src/core/model/live.ts";
 import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { parseCertificate } from "../../src/core/pki/certificate.ts";
@@ -15,6 +14,7 @@ import { parsePem } from "../../src/core/pki/pem.ts";
 import { copiedKubeconfig, hostedMesh, kubeCerts } from "../support/hosted-mesh.ts";
 import type { MemoryCluster } from "../support/memory-cluster.ts";
 import { renewRequest } from "../support/renew-request.ts";
+import { planFor } from "../support/snapshots.ts";
 
 /** The only process. It presents the certificate that it loaded at startup. */
 interface Toy {
@@ -79,7 +79,7 @@ function toyPlace(toy: Toy): Place {
   };
 }
 
-function open(toy: Toy): Session {
+function open(toy: Toy): Target {
   return openPlace(toyPlace(toy), {
     environment: {},
     allowLinksTo: [],
@@ -105,7 +105,7 @@ function stored({ cluster: { objects } }: Toy): unknown {
 const now = (): number => Date.now();
 
 async function expiredIn(toy: Toy): Promise<readonly string[]> {
-  const { certificates } = await checkPlaces(open(toy), { at: now(), withinMs: 0 });
+  const { certificates } = await checkTarget(open(toy), { at: now(), withinMs: 0 });
   return certificates.flatMap(({ name, notAfter }) => ((notAfter ?? now()) < now() ? [name] : []));
 }
 

@@ -6,7 +6,6 @@ import { describe, expect, it } from "vitest";
 import { readSignedCertificates } from "../../src/app/snapshot/signed-certificates.ts";
 import { localReaders } from "../../src/app/target/routed-store.ts";
 import { openStateDirectory } from "../../src/drivers/shared/files/state-directory.ts";
-import { gatherLive } from "../../src/app/snapshot/gather.ts";
 import { buildEnginePorts, withStores } from "../../src/app/target/engine-ports.ts";
 import { requestCertificates } from "../../src/app/operations/renew/signing-requests.ts";
 import { toolVersion } from "../../src/app/version.ts";
@@ -15,8 +14,6 @@ import type { Plan } from "../../src/core/model/plan.ts";
 import { buildPlan } from "../../src/core/plan/build.ts";
 import { matchSignedCertificates } from "../../src/core/plan/match-signed-certificates.ts";
 import { allSteps } from "../../src/core/plan/steps.ts";
-import { discoverLive } from "../../src/drivers/discovery/live.ts";
-import { discoverRemains } from "../../src/drivers/discovery/remains.ts";
 import { checkPlan } from "../../src/engine/run/check-plan.ts";
 import type { LiveNodePorts } from "../../src/engine/ports/live.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
@@ -27,6 +24,7 @@ import { livePhases, presenting, runningSince } from "../support/live-facts.ts";
 import { needs } from "../support/prerequisites.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { nodeSession } from "../support/sessions.ts";
+import { gatherLive } from "../support/snapshots.ts";
 
 interface Planned {
   readonly root: string;
@@ -59,8 +57,7 @@ async function planned({
   const at = Date.now();
   const { facts, live } = await gatherLive(local, choice, {
     at,
-    discover: discoverLive,
-    findRecreationSources: discoverRemains,
+    recreationSources: "always",
   });
   const state = join(root, "var/lib/perennial");
   const places = [{ state: openStateDirectory(state), read: localReaders(state).pending }];

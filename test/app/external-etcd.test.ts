@@ -5,9 +5,8 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { checkResult } from "../../src/app/queries/check/check-result.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
 import { gather } from "../../src/app/snapshot/gather.ts";
-import { planFor } from "../../src/app/operations/renew/plan.ts";
 import { rollback } from "../../src/app/operations/run/runs.ts";
-import type { Session } from "../../src/app/target/target.ts";
+import type { Target } from "../../src/app/target/target.ts";
 import type { CheckResult } from "../../src/core/model/check.ts";
 import type { IssueStep } from "../../src/core/model/certificate-step.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
@@ -20,6 +19,7 @@ import { fakeLiveScan } from "../support/live-facts.ts";
 import { needs } from "../support/prerequisites.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { clusterSession } from "../support/sessions.ts";
+import { planFor } from "../support/snapshots.ts";
 import { snapshotTree } from "../support/tree.ts";
 
 /** All certificates expire twelve days later, so they are due but still valid. */
@@ -76,7 +76,7 @@ describe("a control-plane node with external etcd", () => {
 });
 
 interface Scene {
-  readonly session: Session;
+  readonly session: Target;
   readonly roots: ReadonlyMap<string, string>;
 }
 

@@ -3,14 +3,14 @@ import { X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
 import { openApiPlace } from "../../src/app/target/api-place.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
-import { planFor } from "../../src/app/operations/renew/plan.ts";
-import { openPlace, type Session } from "../../src/app/target/target.ts";
+import { openPlace, type Target } from "../../src/app/target/target.ts";
 import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { adminKubeconfig, copiedKubeconfig, hostedMesh, kubeCerts } from "../support/hosted-mesh.ts";
 import type { MemoryCluster } from "../support/memory-cluster.ts";
 import { renewRequest } from "../support/renew-request.ts";
+import { planFor } from "../support/snapshots.ts";
 
-function open({ client }: MemoryCluster): Session {
+function open({ client }: MemoryCluster): Target {
   const place = openApiPlace({ client, namespace: "istio-system", name: "toy", live: null });
   const choice = { id: "hosted-mesh", params: { mesh: "toy" } };
   const options = { environment: {}, choice, isMachineClock: false, allowLinksTo: [], stateDirectory: null };

@@ -1,11 +1,11 @@
 // The manifests of the Job that renews a hosted mesh, generated and applied to an in-memory cluster.
 import { describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { openApiPlace, type HostedSession } from "../../src/app/target/api-place.ts";
+import { openApiPlace, type HostedConnection } from "../../src/app/target/api-place.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
-import { applyObjects, collectionFor, metadataName, planJob } from "../../src/app/operations/job/job.ts";
+import { planJob } from "../../src/app/operations/job/job.ts";
 import type { JobManifests } from "../../src/app/operations/job/job-manifests.ts";
-import { planFor } from "../../src/app/operations/renew/plan.ts";
+import { applyObjects, collectionFor, metadataName } from "../../src/app/target/job-objects.ts";
 import { openPlace } from "../../src/app/target/target.ts";
 import {
   arrayOrEmpty,
@@ -17,16 +17,17 @@ import { renderYaml } from "../../src/report/data-text.ts";
 import { type MemoryCluster, refusal } from "../support/memory-cluster.ts";
 import { hostedMesh, podMounting } from "../support/hosted-mesh.ts";
 import { renewRequest } from "../support/renew-request.ts";
+import { planFor } from "../support/snapshots.ts";
 
 const at = Date.now();
 const mesh = { namespace: "istio-system", name: "toy" };
 
-function reach({ client }: MemoryCluster, isLive: boolean): HostedSession {
+function reach({ client }: MemoryCluster, isLive: boolean): HostedConnection {
   const params = { mesh: mesh.name };
   const place = openApiPlace({ client, ...mesh, live: isLive ? { runtime: null } : null });
   const choice = { id: "hosted-mesh", params };
   const options = { environment: {}, choice, isMachineClock: false, allowLinksTo: [], stateDirectory: null };
-  return { client, chosen: { ...mesh, params }, session: openPlace(place, options) };
+  return { client, chosen: { ...mesh, params }, target: openPlace(place, options) };
 }
 
 function manifestsOf(cluster: MemoryCluster, wanted: object = {}): Promise<JobManifests> {
@@ -118,7 +119,7 @@ describe("the manifests of a Job", () => {
       );
       if (!isAllowed) throw refusal(403, `${requested} ${path}`);
     };
-    const { session } = reach(cluster, false);
+    const { target: session } = reach(cluster, false);
     const plan = await planFor(session, { request: renewRequest, at });
     expect(plan.refusals).toEqual([]);
     const result = await applyPlan(session, plan, {});

@@ -1,7 +1,6 @@
 // Checks and plans for the layouts of Karmada's three installers, against a cluster in memory. test/e2e/karmada.test.ts runs the plans.
 import { describe, expect, it } from "vitest";
 import { openApiPlace } from "../../src/app/target/api-place.ts";
-import { planFor, readForPlan } from "../../src/app/operations/renew/plan.ts";
 import { openPlace } from "../../src/app/target/target.ts";
 import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { keyRefusals } from "../../src/core/plan/refusals.ts";
@@ -11,6 +10,7 @@ import { expiringIn } from "../support/hosted-objects.ts";
 import { type Installer, makeKarmada } from "../support/karmada.ts";
 import { memoryCluster } from "../support/memory-cluster.ts";
 import { renewRequest } from "../support/renew-request.ts";
+import { planFor, readPlanFacts } from "../support/snapshots.ts";
 
 const images = {
   etcd: "etcd:3.5.16",
@@ -47,7 +47,7 @@ async function install(installer: Installer) {
     karmada,
     cluster,
     plan: () => planFor(open(), { request: renewRequest, at: Date.now() }),
-    readFacts: async () => (await readForPlan(open(), { at: Date.now(), commands: null })).facts,
+    readFacts: () => readPlanFacts(open()),
   };
 }
 

@@ -3,13 +3,13 @@ import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import { openApiPlace } from "../../src/app/target/api-place.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
-import { planFor } from "../../src/app/operations/renew/plan.ts";
-import { openPlace, type Session } from "../../src/app/target/target.ts";
+import { openPlace, type Target } from "../../src/app/target/target.ts";
 import { parseKubeconfig } from "../../src/core/kubeconfig/kubeconfig.ts";
 import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { encodePem, parsePem } from "../../src/core/pki/pem.ts";
 import { type MemoryCluster, memoryCluster } from "../support/memory-cluster.ts";
 import { renewRequest } from "../support/renew-request.ts";
+import { planFor } from "../support/snapshots.ts";
 import { keyPem, kubeconfig, newAuthority, newLeaf } from "../support/tiny-cluster.ts";
 
 const secrets = "/api/v1/namespaces/karmada-system/secrets";
@@ -73,7 +73,7 @@ function karmada({ hasEtcdAuthority = true } = {}): MemoryCluster {
   return cluster;
 }
 
-function open({ client }: MemoryCluster): Session {
+function open({ client }: MemoryCluster): Target {
   const place = openApiPlace({ client, namespace: "karmada-system", name: "karmada", live: null });
   return openPlace(place, {
     environment: {},

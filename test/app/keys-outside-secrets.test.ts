@@ -1,7 +1,7 @@
 // A private key stored outside a Secret is reported with its location.
 import { expect, it } from "vitest";
 import { openApiPlace } from "../../src/app/target/api-place.ts";
-import { checkPlaces } from "../../src/app/queries/check/check.ts";
+import { checkTarget } from "../../src/app/queries/check/check.ts";
 import { openPlace } from "../../src/app/target/target.ts";
 import { checkToJson } from "../../src/report/check-json.ts";
 import { hostedMesh } from "../support/hosted-mesh.ts";
@@ -11,7 +11,7 @@ it("reports an admin key in a ConfigMap, but not in a Secret", async () => {
   const place = openApiPlace({ client: cluster.client, namespace: "istio-system", name: "toy", live: null });
   const choice = { id: "hosted-mesh", params: { mesh: "toy" } };
   const options = { environment: {}, choice, isMachineClock: false, allowLinksTo: [], stateDirectory: null };
-  const result = await checkPlaces(openPlace(place, options), { at: Date.now(), withinMs: 0 });
+  const result = await checkTarget(openPlace(place, options), { at: Date.now(), withinMs: 0 });
   const { findings } = result;
   expect(findings.filter(({ code }) => code === "key-in-clear").map(({ params }) => params)).toEqual([
     { path: "/istio-system/configmaps/remote/toy", store: "configmap" },

@@ -2,9 +2,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { readStored } from "../../src/app/queries/check/check.ts";
-import { mergePlaceFacts } from "../../src/app/snapshot/snapshot.ts";
-import type { Session } from "../../src/app/target/target.ts";
+import type { Target } from "../../src/app/target/target.ts";
 import { gather } from "../../src/app/snapshot/gather.ts";
 import { maxConcurrentNodes } from "../../src/app/in-parallel.ts";
 import { AppError } from "../../src/core/model/errors.ts";
@@ -14,6 +12,7 @@ import { choice, today } from "../support/control-plane.ts";
 import { fixture } from "../support/fixtures.ts";
 import { openLocalShell } from "../support/local-shell.ts";
 import { clusterSession, fakeRemotePlace } from "../support/sessions.ts";
+import { readStored } from "../support/snapshots.ts";
 
 const count = 40;
 
@@ -36,7 +35,7 @@ class Watch {
       .length;
   }
 
-  session(isBroken: (name: string) => boolean = () => false): Session {
+  session(isBroken: (name: string) => boolean = () => false): Target {
     const places = names.map((name) =>
       fakeRemotePlace(name, tree, (place) => ({
         openStore: (node) => {
@@ -72,8 +71,8 @@ describe("forty hosts", () => {
     const watch = new Watch();
     const session = watch.session();
     const places = await readStored(session, today);
-    expect(places.read.map(({ name }) => name)).toEqual(names);
-    const facts = mergePlaceFacts(session, places);
+    expect(places.nodes.map(({ name }) => name)).toEqual(names);
+    const { facts } = places;
     expect(facts?.inventory.nodes).toHaveLength(count);
     expect([watch.mostOpen, maxConcurrentNodes]).toEqual([32, 32]);
     expect(watch.open.size).toBe(0);
@@ -85,9 +84,9 @@ describe("forty hosts", () => {
   it("are reported individually if unreachable, while the others are read and closed", async () => {
     const watch = new Watch();
     const isBroken = (name: string): boolean => Number(name.slice(1)) % 4 === 0;
-    const { read, unread } = await readStored(watch.session(isBroken), today);
+    const { nodes, unread } = await readStored(watch.session(isBroken), today);
     expect(unread.map(({ name }) => name)).toEqual(names.filter(isBroken));
-    expect(read.map(({ name }) => name)).toEqual(names.filter((name) => !isBroken(name)));
+    expect(nodes.map(({ name }) => name)).toEqual(names.filter((name) => !isBroken(name)));
     expect(watch.open.size).toBe(0);
   });
 });

@@ -4,17 +4,17 @@ import { beforeEach, expect, it, vi } from "vitest";
 import type { Operation } from "../../src/app/operations/operation.ts";
 import { type Interrupted, runOperation } from "../../src/app/operations/run-operation.ts";
 import { isBeingRolledBack, listStoredRuns } from "../../src/app/snapshot/stored-runs.ts";
-import { planFor } from "../../src/app/operations/renew/plan.ts";
 import { findRunToResume } from "../../src/app/operations/run/runs.ts";
-import type { Session } from "../../src/app/target/target.ts";
+import type { Target } from "../../src/app/target/target.ts";
 import type { RunEvent } from "../../src/core/model/event.ts";
 import { canBeUndone } from "../../src/engine/journal/derive-run.ts";
 import { controlPlane, pki } from "../support/control-plane.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { nodeSession } from "../support/sessions.ts";
+import { planFor } from "../support/snapshots.ts";
 
 const names = ["apiserver", "front-proxy-client"];
-let session: Session;
+let session: Target;
 let read: () => readonly string[];
 let original: readonly string[];
 

@@ -2,19 +2,16 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { expect, it, vi } from "vitest";
 import { createKeyPregenerator } from "../../src/app/target/key-pregenerator.ts";
-import { readForPlan } from "../../src/app/operations/renew/plan.ts";
 import type { RenewRequest } from "../../src/core/model/plan.ts";
 import { type KeySpec, parseKeySpec } from "../../src/core/pki/keys.ts";
 import { threadPoolKeyGenerator } from "../../src/drivers/shared/system-ports.ts";
 import { fixture } from "../support/fixtures.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { nodeSession } from "../support/sessions.ts";
+import { readPlanFacts } from "../support/snapshots.ts";
 
 async function begun(request: Partial<RenewRequest> = {}) {
-  const { facts } = await readForPlan(nodeSession(fixture("kubeadm-ha-expired/m1")), {
-    at: Date.now(),
-    commands: null,
-  });
+  const facts = await readPlanFacts(nodeSession(fixture("kubeadm-ha-expired/m1")));
   const generate = vi.fn((spec: KeySpec) => threadPoolKeyGenerator().generate(spec));
   const keys = createKeyPregenerator({ generate });
   keys.expect(facts, { ...renewRequest, ...request });

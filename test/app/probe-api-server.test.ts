@@ -2,7 +2,8 @@
 // cluster.
 import { afterEach, describe, expect, it } from "vitest";
 import { checkResult } from "../../src/app/queries/check/check-result.ts";
-import { withNextStep } from "../../src/app/queries/check/with-next-step.ts";
+import { withNextStep } from "../../src/app/queries/check/check.ts";
+import { withSnapshot } from "../../src/app/snapshot/snapshot.ts";
 import type { ApiOutage } from "../../src/core/model/outage.ts";
 import { checkToJson } from "../../src/report/check-json.ts";
 import { renderCheck } from "../../src/report/check-text.ts";
@@ -12,18 +13,17 @@ import { type ApiProbes, describeOutage, mayExplainOutage } from "../../src/core
 import { makeAuthority } from "../../src/lab/lab-issuer.ts";
 import {
   certificateIn,
-  choice,
   controlPlane,
   day,
   factsOf,
   findingsOf,
-  nodeAt,
   pki,
   servedWith,
   today,
 } from "../support/control-plane.ts";
 import { valid, years } from "../support/machine-time.ts";
 import { issuePem, k3sTls, treeOf } from "../support/owned-node.ts";
+import { nodeSession } from "../support/sessions.ts";
 import { closeServers, https, servingPair } from "../support/tls-server.ts";
 
 afterEach(closeServers);
@@ -41,7 +41,7 @@ async function probeK3s(port: number) {
       users: [{ name: "default", user: { "client-certificate-data": certificate, "client-key-data": key } }],
     }),
   });
-  return probeApiServer({ place: nodeAt(root), facts: await factsOf(root) }, choice);
+  return withSnapshot(nodeSession(root), { at: today }, ({ nodes }) => probeApiServer(nodes[0]!));
 }
 
 async function listen(validity = valid): Promise<number> {
@@ -106,7 +106,7 @@ describe("an outage on a kubeadm node", () => {
     };
     const stale = { ...down, mayUseOldCertificate: true };
     const decide = async (outage?: ApiOutage, isVerified = false) =>
-      (await withNextStep(due, { session: null, facts, withinMs, outage, isVerified })).next?.code;
+      (await withNextStep(due, { target: null, facts, withinMs, outage, isVerified })).next?.code;
 
     expect(await decide()).toBe("renew");
     expect([await decide(down), await decide(down, true)]).toEqual(["diagnose", "diagnose"]);
@@ -114,7 +114,7 @@ describe("an outage on a kubeadm node", () => {
     expect([await decide(stale), await decide(stale, true)]).toEqual(["verify", "renew"]);
 
     const healthy = checkResult(facts, { withinMs: 0, root });
-    const result = await withNextStep(healthy, { session: null, facts, withinMs: 0, outage: down });
+    const result = await withNextStep(healthy, { target: null, facts, withinMs: 0, outage: down });
     const text = renderCheck(result, { lang: "en", wide: false, color: false, targetArgs: [] });
     expect(text).toMatch(/192\.0\.2\.11:6443.*\n.*perennial diagnose\n$/);
     expect(checkToJson(result, { version: "" })).toMatchObject({

@@ -15,7 +15,6 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { encodeRefusal } from "../../src/core/model/encode-refusal.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
-import { planFor } from "../../src/app/operations/renew/plan.ts";
 import type { Decision } from "../../src/core/model/decision.ts";
 import type { Plan, RenewRequest } from "../../src/core/model/plan.ts";
 import { digestOfPlan } from "../../src/core/plan/digest.ts";
@@ -33,6 +32,7 @@ import { fixture } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { nodeSession } from "../support/sessions.ts";
+import { planFor } from "../support/snapshots.ts";
 import { snapshotTree } from "../support/tree.ts";
 import { anyText, anyValue, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 

@@ -6,7 +6,6 @@ import { lstatSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } f
 import { join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
-import { planFor } from "../../src/app/operations/renew/plan.ts";
 import { isAppError } from "../../src/core/model/errors.ts";
 import type { Plan, RenewRequest } from "../../src/core/model/plan.ts";
 import { digestOfPlan } from "../../src/core/plan/digest.ts";
@@ -35,6 +34,7 @@ import { needs } from "../support/prerequisites.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { nodeSession } from "../support/sessions.ts";
 import { fixture } from "../support/fixtures.ts";
+import { planFor } from "../support/snapshots.ts";
 import { snapshotTree } from "../support/tree.ts";
 
 async function renew(root: string, changes: Partial<RenewRequest> = {}): Promise<Plan> {

@@ -4,7 +4,7 @@ import { appendFileSync, readFileSync, readlinkSync, rmSync, symlinkSync } from 
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { planRotationStage } from "../../src/app/operations/rotate/plan-stage.ts";
-import { withSnapshot } from "../../src/app/operations/rotate/snapshot.ts";
+import { withRotationSnapshot } from "../../src/app/operations/rotate/snapshot.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
 import { rollback } from "../../src/app/operations/run/runs.ts";
 import type { RotationStage } from "../../src/core/model/key-rotation.ts";
@@ -61,19 +61,19 @@ async function startRotation() {
   ]);
   const newKeys = new Map([["ca", await makeKey("ECDSA-P256")] as const]);
   const request = { id: "20260101-abcd", keys: ["ca"], revokesNow: false, acceptsLostKey: false } as const;
-  const record = await withSnapshot(session, async ({ facts, files }) =>
+  const record = await withRotationSnapshot(session, async ({ facts, files }) =>
     beginRotation(facts, files, { ...request, newKeys, newSerial: () => Uint8Array.of(7) }),
   );
   const run = async (...stages: readonly RotationStage[]): Promise<void> => {
     for (const stage of stages) {
-      const { plan, supplied } = await withSnapshot(session, (snapshot) => {
+      const { plan, supplied } = await withRotationSnapshot(session, (snapshot) => {
         expect(findNextStage(snapshot.facts, snapshot.files, record)).toBe(stage);
         return planRotationStage(snapshot, { record, stage, newKeys, options });
       });
       expect(await applyPlan(session, plan, { supplied })).toMatchObject({ outcome: "succeeded" });
     }
   };
-  const readFacts = () => withSnapshot(session, async ({ facts }) => facts);
+  const readFacts = () => withRotationSnapshot(session, async ({ facts }) => facts);
   return {
     root,
     worker,

@@ -5,7 +5,6 @@ import { connect } from "node:net";
 import { dirname, join } from "node:path";
 import type { TLSSocket } from "node:tls";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { gatherLive } from "../../src/app/snapshot/gather.ts";
 import { awaitListeners, type GateRequest } from "../../src/app/snapshot/probes/key-listeners.ts";
 import { systemTimer } from "../../src/app/target/live.ts";
 import { fileAddress } from "../../src/core/model/address.ts";
@@ -17,7 +16,6 @@ import {
 } from "../../src/core/model/key-rotation.ts";
 import type { EtcdSlot } from "../../src/core/model/live.ts";
 import { encodePem } from "../../src/core/pki/pem.ts";
-import { discoverLive } from "../../src/drivers/discovery/live.ts";
 import type { Dial } from "../../src/drivers/shared/network/dial.ts";
 import type { Timer } from "../../src/engine/ports/live.ts";
 import { certificatePem, type LabPair, makeAuthority } from "../../src/lab/lab-issuer.ts";
@@ -27,6 +25,7 @@ import { type EtcdProcess, freePorts, serverPair, startEtcd, writeTls } from "..
 import { freshFolder } from "../support/fixtures.ts";
 import { expired, valid, years } from "../support/machine-time.ts";
 import { needs } from "../support/prerequisites.ts";
+import { gatherLive } from "../support/snapshots.ts";
 import { closeServers, https, servingPair } from "../support/tls-server.ts";
 import { withProbe } from "../../src/drivers/kubernetes/probes/probe.ts";
 
@@ -106,7 +105,7 @@ function toRequest(scenario: Scenario): GateRequest {
   };
   const key = { name: scenario.key, oldPem: pem(scenario.old), newPem: pem(scenario.new) };
   return {
-    places: { read: [{ place: { dial }, live: { facts: live, port: { timer } } }], unread: [] },
+    nodes: [{ place: { dial }, live: { facts: live, port: { timer } } }],
     facts: {
       slots: new Map(kubeconfig === undefined ? [] : [["m1/admin.conf", admin]]),
       authorities: new Map(),
@@ -258,7 +257,7 @@ describe("the gate at a real etcd", needs("etcd"), () => {
     const root = await controlPlane();
     const flag = `--listen-client-http-urls=${scheme}://0.0.0.0:${etcd.port}`;
     edit(root, "etc/kubernetes/manifests/etcd.yaml", "- etcd\n", `- etcd\n    - ${flag}\n`);
-    const { live } = await gatherLive(nodeAt(root), choice, { at: today, discover: discoverLive });
+    const { live } = await gatherLive(nodeAt(root), choice, { at: today });
     const [grpcPort = 0] = await freePorts(1);
     const scenario = { consumer: "etcd", key: "etcd-ca", old: stranger, new: second, trusts: "new" } as const;
     expect(await gate({ ...scenario, ports: { "etcd-server": grpcPort }, etcd: live.etcd })).toBe(result);
@@ -350,14 +349,12 @@ describe("the gate on a kubeadm node", () => {
       );
     }
     const place = nodeAt(root);
-    const { facts, live: inventory } = await gatherLive(place, choice, { at: today, discover: discoverLive });
+    const { facts, live: inventory } = await gatherLive(place, choice, { at: today });
     const processes = new Map(inventory.processes.map(({ consumer }) => [consumer, { state: "running" }]));
     const dial: Dial = () => Promise.reject(new Error("no tunnel"));
     const store = place.openStore(inventory.node);
     const error: unknown = await awaitListeners({
-      places: {
-        read: [{ place: { dial }, live: { facts: { inventory, processes }, port: { timer: fastTimer() } } }],
-      },
+      nodes: [{ place: { dial }, live: { facts: { inventory, processes }, port: { timer: fastTimer() } } }],
       facts,
       store,
       states: rotatedKeyNames.map((name) => ({

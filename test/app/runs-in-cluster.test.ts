@@ -2,11 +2,11 @@
 import { expect, it } from "vitest";
 import { openApiPlace } from "../../src/app/target/api-place.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
-import { planFor } from "../../src/app/operations/renew/plan.ts";
 import { openPlace } from "../../src/app/target/target.ts";
 import { newestEntry } from "../../src/engine/journal/runs.ts";
 import { hostedMesh } from "../support/hosted-mesh.ts";
 import { renewRequest } from "../support/renew-request.ts";
+import { planFor } from "../support/snapshots.ts";
 
 it("finds the newest entry of several runs with as many requests as for one run", async () => {
   const cluster = hostedMesh();

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import type { Session } from "../../src/app/target/target.ts";
+import type { Target } from "../../src/app/target/target.ts";
 import { preflightState } from "../../src/app/target/state-preflight.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
 import { errorOf } from "../support/errors.ts";
@@ -12,7 +12,7 @@ import { liveScene } from "../support/tiny-live.ts";
 const directory = mkdtempSync(join(tmpdir(), "room-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const session = { cluster: null, places: [], stateDirectory: directory } as unknown as Session;
+const session = { kind: "node", places: [], stateDirectory: directory } as unknown as Target;
 const endless = 2 ** 60;
 
 /** An in-memory running node whose etcd data has the given sizes. */

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { chmodSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { openKubeconfigSession } from "../../src/app/target/kubeconfig-target.ts";
+import { openKubeconfigTarget } from "../../src/app/target/kubeconfig-target.ts";
 import type { checkToJson } from "../../src/report/check-json.ts";
 import { en } from "../../src/report/messages/en.ts";
 import { type FixtureCluster, startFixtureCluster } from "../in-cluster-cases/fixture-cluster.ts";
@@ -209,7 +209,7 @@ describe("a cluster with an expired webhook", needs("api-server"), () => {
     const options = { environment: { XDG_STATE_HOME: "/state" }, stateDirectory: null, isMachineClock: true };
     const sessions = await Promise.all(
       [cluster.kubeconfig, ...copies].map((kubeconfig) =>
-        openKubeconfigSession({ kubeconfig, context: null }, options),
+        openKubeconfigTarget({ kubeconfig, context: null }, options),
       ),
     );
     const [own, ...others] = sessions.map(({ stateDirectory }) => stateDirectory);

@@ -4,9 +4,9 @@ import { appendFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { checkPlaces } from "../../src/app/queries/check/check.ts";
-import type { Session } from "../../src/app/target/target.ts";
-import { verifyPlaces } from "../../src/app/queries/verify/verify.ts";
+import { checkTarget } from "../../src/app/queries/check/check.ts";
+import type { Target } from "../../src/app/target/target.ts";
+import { verifyTarget } from "../../src/app/queries/verify/verify.ts";
 import type { AnyFinding } from "../../src/core/model/finding.ts";
 import { openStateDirectory } from "../../src/drivers/shared/files/state-directory.ts";
 import { en } from "../../src/report/messages/en.ts";
@@ -45,14 +45,14 @@ async function interruptRun({ file, of }: Scene, point: string): Promise<void> {
   expect(signal).toBe("SIGKILL");
 }
 
-function sessionOf({ roots, of }: Scene, operator: string): Session {
+function sessionOf({ roots, of }: Scene, operator: string): Target {
   const nodes = names.map((name) => ({ name, root: roots[name] ?? "" }));
   return { ...clusterSession(nodes), stateDirectory: of(operator) };
 }
 
 /** Returns the findings of `check -f` on the machine of `operator`. */
 async function findingsAt(scene: Scene, operator: string): Promise<readonly AnyFinding[]> {
-  return (await checkPlaces(sessionOf(scene, operator), { at: Date.now(), withinMs: 0 })).findings;
+  return (await checkTarget(sessionOf(scene, operator), { at: Date.now(), withinMs: 0 })).findings;
 }
 
 function runFindings(findings: readonly AnyFinding[]): readonly AnyFinding[] {
@@ -121,7 +121,7 @@ describe("a cluster run that was interrupted midway", () => {
   it("is found by verify as well", async () => {
     const { signal } = new AbortController();
     const request = { at: Date.now(), withinMs: 0, isReadOnly: true, signal };
-    const { check } = await verifyPlaces(asDialled(sessionOf(scene, "second")), request);
+    const { check } = await verifyTarget(asDialled(sessionOf(scene, "second")), request);
     expect(check.worst).toBe("critical");
     expect(runFindings(check.findings)).toMatchObject([{ code: "run-unfinished", params: { run } }]);
   });
@@ -150,7 +150,7 @@ describe("a cluster run that was interrupted midway", () => {
       }),
     );
     const session = { ...sessionOf(scene, "second"), places };
-    const { findings } = await checkPlaces(session, { at: Date.now(), withinMs: 0 });
+    const { findings } = await checkTarget(session, { at: Date.now(), withinMs: 0 });
     expect(runFindings(findings)).toMatchObject([{ code: "run-unfinished", params: { run } }]);
   });
 

@@ -13,12 +13,11 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { evaluateStored, readStored } from "../../src/app/queries/check/check.ts";
-import { mergePlaceFacts } from "../../src/app/snapshot/snapshot.ts";
+import { evaluateSnapshot } from "../../src/app/queries/check/check.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { readClusterFile } from "../../src/app/target/cluster-files.ts";
-import { closeSession, openCluster, type Session } from "../../src/app/target/target.ts";
-import { verifyPlaces } from "../../src/app/queries/verify/verify.ts";
+import { closeTarget, openCluster, type Target } from "../../src/app/target/target.ts";
+import { verifyTarget } from "../../src/app/queries/verify/verify.ts";
 import { parseCluster } from "../../src/app/target/cluster-files.ts";
 import { mergeFacts } from "../../src/core/policy/merge-facts.ts";
 import { en } from "../../src/report/messages/en.ts";
@@ -30,6 +29,7 @@ import { copyTree, fixture, freshFolder, unpackFixtures } from "../support/fixtu
 import { needs } from "../support/prerequisites.ts";
 import { setUp } from "../support/interrupted-runs.ts";
 import { asDialled, clusterSession, fakeRemotePlace } from "../support/sessions.ts";
+import { readStored } from "../support/snapshots.ts";
 import { layTkestackOver } from "../support/tkestack.ts";
 import { snapshotTree } from "../support/tree.ts";
 import {
@@ -476,7 +476,7 @@ describe("nodes that are recognised as different distributions", () => {
     const { signal } = new AbortController();
     const request = { at: now, withinMs: 0, isReadOnly: true, signal };
     await expect(
-      verifyPlaces(asDialled(clusterSession(nodes, { name: "mixed" })), request),
+      verifyTarget(asDialled(clusterSession(nodes, { name: "mixed" })), request),
     ).rejects.toMatchObject({
       code: "profiles-differ",
       params: { cluster: "mixed", profiles: ["kubeadm (m1)", "tkestack (m2)"] },
@@ -509,13 +509,13 @@ describe("remote nodes", () => {
     );
     const session = { ...clusterSession(roots), places };
     const read = await readStored(session, now);
-    const result = await evaluateStored(session, read, { at: now, withinMs: 0 });
+    const result = evaluateSnapshot(read, 0);
     expect(closed.toSorted()).toEqual(["m1", "m2", "m3"]);
-    expect(mergePlaceFacts(session, read)?.inventory.nodes.map(({ node }) => node)).toEqual(["m1", "m2"]);
+    expect(read.facts?.inventory.nodes.map(({ node }) => node)).toEqual(["m1", "m2"]);
     expect(result.findings.filter(({ code }) => code === "node-unreachable")).toMatchObject([
       { node: "m3", params: { where: "ops@m3", error: { code: "endpoint-unreachable" } } },
     ]);
-    await closeSession(session);
+    await closeTarget(session);
   });
 
   it("leave no key bytes behind once their facts are built", async () => {
@@ -535,7 +535,7 @@ describe("remote nodes", () => {
       },
     }));
     const session = { ...clusterSession([{ name: "m1", root }]), places: [place] };
-    const facts = mergePlaceFacts(session, await readStored(session, now));
+    const { facts } = await readStored(session, now);
     expect(facts?.slots.get("m1/apiserver")?.key.state).toBe("present");
     expect(received.length).toBeGreaterThan(20);
     expect(received.every((bytes) => bytes.every((byte) => byte === 0))).toBe(true);
@@ -556,7 +556,7 @@ describe("facts of several nodes", () => {
   it("are merged only when they belong together", async () => {
     const read = async (name: string, at = now) => {
       const session = clusterSession([{ name, root: join(unpackFixtures(), "kubeadm-ha-expired", name) }]);
-      const facts = mergePlaceFacts(session, await readStored(session, at));
+      const { facts } = await readStored(session, at);
       if (facts === null) throw new TypeError("nothing was read");
       return facts;
     };
@@ -592,7 +592,7 @@ describe("two hundred nodes", () => {
     );
   });
 
-  const open = async (): Promise<Session> =>
+  const open = async (): Promise<Target> =>
     openCluster(await readClusterFile(path), {
       environment: {},
       allowLinksTo: [],
@@ -607,7 +607,7 @@ describe("two hundred nodes", () => {
     const session = await open();
     const before = process.memoryUsage.rss();
     const places = await readStored(session, now);
-    const facts = mergePlaceFacts(session, places);
+    const { facts } = places;
     const grownBytes = process.memoryUsage.rss() - before;
     expect(places.unread).toEqual([]);
     expect(facts?.inventory.nodes).toHaveLength(200);

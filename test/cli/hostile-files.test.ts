@@ -16,12 +16,11 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { leftOverTemporaries } from "../../src/app/queries/check/check.ts";
 import { en } from "../../src/report/messages/en.ts";
 import { cliEn } from "../../src/report/messages/cli-en.ts";
 import { reasonText } from "../../src/report/reason-text.ts";
 import { builtCli } from "../support/cli.ts";
-import { leftOverTemporaries } from "../../src/app/snapshot/leftover-files.ts";
-import { checked as resultOf, nodeAt } from "../support/control-plane.ts";
 import { fixture } from "../support/fixtures.ts";
 import {
   ask,
@@ -34,6 +33,8 @@ import {
   today,
 } from "../support/hostile.ts";
 import { needs } from "../support/prerequisites.ts";
+import { nodeSession } from "../support/sessions.ts";
+import { readStored } from "../support/snapshots.ts";
 import { snapshotTree } from "../support/tree.ts";
 import { useDisk } from "../support/use-disk.ts";
 import {
@@ -271,8 +272,9 @@ describe("files that are easy to overlook", () => {
     writeFileSync(join(root, pki, ".perennial.conf"), "x");
     const checked = await checkTree(root);
     expect(namesOf(checked, "left-over-temporary")).toEqual([`/etc/kubernetes/pki/${left}`]);
-    const result = await resultOf(root);
-    expect(await leftOverTemporaries(nodeAt(root), result, ["20260101T000000Z-abcdef"])).toEqual([]);
+    const [node] = (await readStored(nodeSession(root), Date.now())).nodes;
+    expect(leftOverTemporaries(node!, [])).toHaveLength(1);
+    expect(leftOverTemporaries(node!, ["20260101T000000Z-abcdef"])).toEqual([]);
     rmSync(join(root, pki, left));
     expect(namesOf(await checkTree(root), "left-over-temporary")).toEqual([]);
   });

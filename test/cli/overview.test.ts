@@ -2,6 +2,7 @@
 import { mkdirSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { withNextStep } from "../../src/app/queries/check/check.ts";
 import { type Address, fileAddress } from "../../src/core/model/address.ts";
 import { check } from "../../src/core/policy/check.ts";
 import type { Facts } from "../../src/core/policy/facts.ts";
@@ -17,7 +18,6 @@ import { zh } from "../../src/report/messages/zh.ts";
 import { factsOf, nodeAt } from "../support/control-plane.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
-import { withNextStep } from "../../src/app/queries/check/with-next-step.ts";
 import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 
 const now = Date.UTC(2026, 10, 22, 16);
@@ -88,7 +88,7 @@ describe("the first line", () => {
     const text = renderOverview(
       await withNextStep(
         { ...stored, findings, worst: "critical" },
-        { session: null, facts: null, withinMs: 0 },
+        { target: null, facts: null, withinMs: 0 },
       ),
       [],
       options,
@@ -170,7 +170,7 @@ describe("files that the user may not read", () => {
     expect(text).toContain("sudo perennial check");
     const diagnoses = diagnose([], nodeKnowledge(nodeAt(root), facts, result));
     const overview = renderOverview(
-      await withNextStep(result, { session: null, facts, withinMs: 0 }),
+      await withNextStep(result, { target: null, facts, withinMs: 0 }),
       diagnoses,
       { lang: "en", hasColor: false, width: null },
     );

@@ -20,7 +20,7 @@ import type {
 } from "../../src/core/model/key-rotation.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
 import type { RunRecord } from "../../src/core/model/run-record.ts";
-import { closeSession, openNode } from "../../src/app/target/target.ts";
+import { closeTarget, openNode } from "../../src/app/target/target.ts";
 import * as runCopies from "../../src/app/target/run-copies.ts";
 import { parseWorkload } from "../../src/cli/copies-request.ts";
 import { buildMark } from "../../src/core/plan/rotation/approval.ts";
@@ -53,7 +53,7 @@ beforeAll(async () => {
   };
   const session = openNode(root, { ...options, choice });
   renewal = await runs.readRunRecord(session, "last");
-  await closeSession(session);
+  await closeTarget(session);
 });
 
 afterEach(() => void vi.restoreAllMocks());

@@ -5,14 +5,12 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { fetchCondaPackage } from "../../scripts/conda.mjs";
 import { findProgram } from "../../scripts/programs.mjs";
-import { gatherLive } from "../../src/app/snapshot/gather.ts";
 import { systemPorts } from "../../src/app/target/engine-ports.ts";
 import type { EtcdAccess } from "../../src/core/model/live-step.ts";
 import type { MemberStatus } from "../../src/core/model/quorum.ts";
 import { isReasonOrText } from "../../src/core/model/reason.ts";
 import { etcdAccess } from "../../src/core/plan/etcd-access.ts";
 import * as shell from "../../src/core/shell/shell.gen.ts";
-import { discoverLive } from "../../src/drivers/discovery/live.ts";
 import { openEtcdMember } from "../../src/drivers/health/etcd-member.ts";
 import { isEtcdDenial } from "../../src/engine/steps/processes/etcd-denial.ts";
 import { withEtcdTarget } from "../../src/engine/steps/processes/etcd-target.ts";
@@ -21,6 +19,7 @@ import { choice, controlPlane, nodeAt, pki } from "../support/control-plane.ts";
 import { errorOf } from "../support/errors.ts";
 import { type EtcdProcess, freePorts, startEtcd } from "../support/etcd-server.ts";
 import { freshFolder } from "../support/fixtures.ts";
+import { gatherLive } from "../support/snapshots.ts";
 import { byDefault } from "./tags.ts";
 
 /** conda-forge has no 3.5, so it comes from Debian 13, through the cache of the cluster harness. */
@@ -156,7 +155,6 @@ describe.each(releases)("etcd $version", byDefault, ({ version, fetch }) => {
     made.root = await controlPlane();
     const { facts, live } = await gatherLive(nodeAt(made.root), choice, {
       at: Date.now(),
-      discover: discoverLive,
     });
     made.access = etcdAccess(facts, { inventory: live, processes: new Map(), served: new Map() })!;
     const ports = await freePorts(6);

@@ -1,6 +1,5 @@
 // The last section of a script and of a runbook: the work in the cluster's API.
 import { describe, expect, it } from "vitest";
-import { planFor } from "../../src/app/operations/renew/plan.ts";
 import { tryParseObjectName } from "../../src/core/model/api-object.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
 import type { Survey } from "../../src/core/model/stage.ts";
@@ -13,6 +12,7 @@ import { needs } from "../support/prerequisites.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { runScript } from "../support/script-run.ts";
 import { nodeSession } from "../support/sessions.ts";
+import { planFor } from "../support/snapshots.ts";
 
 const empty: Survey = { stage: "copies", isReached: true, copies: [], workloads: [], unchecked: [] };
 const unreached: Survey = {

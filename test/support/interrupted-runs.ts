@@ -3,9 +3,9 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { checkPlaces } from "../../src/app/queries/check/check.ts";
+import { checkTarget } from "../../src/app/queries/check/check.ts";
 import type { Place } from "../../src/app/target/place.ts";
-import { verifyPlaces } from "../../src/app/queries/verify/verify.ts";
+import { verifyTarget } from "../../src/app/queries/verify/verify.ts";
 import type { AnyFinding } from "../../src/core/model/finding.ts";
 import { openStateDirectory } from "../../src/drivers/shared/files/state-directory.ts";
 import { renderFinding } from "../../src/report/finding-text.ts";
@@ -83,7 +83,7 @@ export async function verified({ roots, of }: Scene, operator = "second"): Promi
   const session = { ...clusterSession(nodesAt(roots)), stateDirectory: of(operator) };
   const { signal } = new AbortController();
   const request = { at: Date.now(), withinMs: 0, isReadOnly: true, signal };
-  const { check: result } = await verifyPlaces(asDialled(session), request);
+  const { check: result } = await verifyTarget(asDialled(session), request);
   return result.findings.filter(({ code }) => ofRuns.has(code));
 }
 
@@ -95,7 +95,7 @@ function nodesAt(roots: Scene["roots"]): Parameters<typeof clusterSession>[0] {
 export async function checkedOverSsh({ roots, of }: Scene, change?: (place: Place) => Partial<Place>) {
   const places = names.map((name) => fakeRemotePlace(name, roots[name], change));
   const session = { ...clusterSession(nodesAt(roots)), places, stateDirectory: of("second") };
-  const result = await checkPlaces(session, { at: Date.now(), withinMs: 0 });
+  const result = await checkTarget(session, { at: Date.now(), withinMs: 0 });
   const reported = result.findings.filter(({ code }) => ofRuns.has(code));
   const context = { ...result, targetArgs: ["-f", "prod.yaml"] };
   return { result, told: reported, texts: reported.map((one) => renderFinding(one, context, "en")) };

@@ -1,14 +1,12 @@
 // Fake live facts for a control plane whose processes are healthy, started after the last write, and serve the stored
 // certificates.
-import { gatherLive } from "../../src/app/snapshot/gather.ts";
 import type { LiveFacts, ProcessFacts, ServedFacts } from "../../src/core/model/live.ts";
 import type { CertificateSlot } from "../../src/core/model/inventory.ts";
 import type { Facts, SlotFacts } from "../../src/core/policy/facts.ts";
 import type { Certificate } from "../../src/core/pki/certificate.ts";
 import { sha256Hex } from "../../src/core/pki/fingerprints.ts";
-import { discoverLive } from "../../src/drivers/discovery/live.ts";
-import { discoverRemains } from "../../src/drivers/discovery/remains.ts";
 import { choice, day, issuedAt, nodeAt, today } from "./control-plane.ts";
+import { gatherLive } from "./snapshots.ts";
 
 export interface FakeLiveScan {
   readonly facts: Facts;
@@ -29,8 +27,7 @@ export async function fakeLiveScan(
   const node = { ...nodeAt(root), ...(nodeName === undefined ? {} : { nodeName }) };
   const gathered = await gatherLive(node, profile, {
     at,
-    discover: discoverLive,
-    findRecreationSources: discoverRemains,
+    recreationSources: "always",
   });
   const slots = [...gathered.facts.slots].map(([id, slot]) => [id, writtenThen(slot, writtenAt)] as const);
   const facts = { ...gathered.facts, slots: new Map(slots) };

@@ -1,14 +1,14 @@
 // Plans for disposable control planes, to test the scripts of `plan --script`.
-import { planFor as planOf } from "../../src/app/operations/renew/plan.ts";
+import { planRenewal } from "../../src/app/operations/renew/renewal.ts";
 import type { RestartStep, VerifyLiveStep } from "../../src/core/model/live-step.ts";
 import type { Plan, RenewRequest } from "../../src/core/model/plan.ts";
 import { renewRequest } from "./renew-request.ts";
 import { nodeSession } from "./sessions.ts";
 
 /** Returns the plan that the command line would create now, with ECDSA keys for speed. */
-export function planFor(root: string, wish: Partial<RenewRequest> = {}): Promise<Plan> {
+export async function planFor(root: string, wish: Partial<RenewRequest> = {}): Promise<Plan> {
   const request = { ...renewRequest, keyAlgorithm: "ECDSA-P256", ...wish } as const;
-  return planOf(nodeSession(root), { request, at: Date.now() });
+  return (await planRenewal(nodeSession(root), { request, at: Date.now() })).plan;
 }
 
 /** Adds a restart of kube-apiserver to the plan, with a listener on this port that must serve the new certificate. */

@@ -4,10 +4,10 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Place, openLocalPlace } from "../../src/app/target/place.ts";
-import { openNode, type Session, type SessionOptions } from "../../src/app/target/target.ts";
+import { openNode, type Target, type TargetOptions } from "../../src/app/target/target.ts";
 import type { Cluster, ClusterNode, NodeRole } from "../../src/core/model/cluster.ts";
 
-const options: SessionOptions = {
+const options: TargetOptions = {
   environment: {},
   allowLinksTo: [],
   live: null,
@@ -17,15 +17,15 @@ const options: SessionOptions = {
 };
 
 /** Opens a session on a single node, whose runs are stored below its own root. */
-export function nodeSession(root: string, change: Partial<SessionOptions> = {}): Session {
+export function nodeSession(root: string, change: Partial<TargetOptions> = {}): Target {
   return openNode(root, { ...options, ...change });
 }
 
 /** Opens a session with trees as the nodes of a cluster, and the operator's state in a fresh directory. */
 export function clusterSession(
   nodes: readonly { readonly name: string; readonly root: string; readonly roles?: readonly NodeRole[] }[],
-  change: Partial<Pick<Session, "environment">> & { readonly name?: string } = {},
-): Session {
+  change: Partial<Pick<Target, "environment">> & { readonly name?: string } = {},
+): Target {
   const { environment = {}, name = "prod" } = change;
   const described = nodes.map(({ name: node, root, roles = ["control-plane", "etcd"] }): ClusterNode => ({
     name: node,
@@ -44,7 +44,7 @@ export function clusterSession(
     nodes: described,
     upkeep: defaultRenewalPolicy,
   };
-  return { ...options, cluster, places, stateDirectory, environment };
+  return { ...options, kind: "cluster", cluster, places, stateDirectory, environment };
 }
 
 /** Returns a place that treats a tree as the root of a remote machine. `change` receives that place and returns overrides. */
@@ -66,6 +66,6 @@ export function fakeRemotePlace(
 }
 
 /** Marks the session's places as live nodes, although no process runs in a tree. */
-export function asDialled(session: Session): Session {
+export function asDialled(session: Target): Target {
   return { ...session, places: session.places.map((place) => ({ ...place, canConnect: true })) };
 }

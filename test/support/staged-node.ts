@@ -1,8 +1,7 @@
 // A node's files, renewed for real, whose later stage works on a real API server. No process of the node runs.
 import { readFileSync } from "node:fs";
-import { planFor } from "../../src/app/operations/renew/plan.ts";
-import { previewStages } from "../../src/app/operations/renew/plan-stages.ts";
-import type { Session } from "../../src/app/target/target.ts";
+import { previewStages } from "../../src/app/snapshot/api/stage-previews.ts";
+import type { Target } from "../../src/app/target/target.ts";
 import type { Plan, RenewRequest } from "../../src/core/model/plan.ts";
 import type { CopyStage } from "../../src/core/model/stage.ts";
 import { draftStages, replacedSlots, withStages } from "../../src/core/plan/copies/stages.ts";
@@ -10,8 +9,9 @@ import { pki } from "./control-plane.ts";
 import { fakeLiveScan } from "./live-facts.ts";
 import { renewRequest } from "./renew-request.ts";
 import { asDialled, nodeSession } from "./sessions.ts";
+import { planFor } from "./snapshots.ts";
 
-export function stagedSession(root: string, failpoint?: string): Session {
+export function stagedSession(root: string, failpoint?: string): Target {
   return asDialled(nodeSession(root, { environment: { PERENNIAL_FAILPOINT: failpoint } }));
 }
 
@@ -36,7 +36,11 @@ export async function planWithApi(
   );
   const store = session.places[0]!.openStore(live.inventory.node);
   try {
-    return withStages(plan, stages, await previewStages(session, { facts, live: [live], store }, stages));
+    return withStages(
+      plan,
+      stages,
+      await previewStages({ target: session, facts, live: [live], store }, stages),
+    );
   } finally {
     store.close();
   }

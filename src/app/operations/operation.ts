@@ -2,6 +2,7 @@
 import type { Plan } from "../../core/model/plan.ts";
 import type { RunOptions } from "../../engine/run/run-context.ts";
 import type { RunResult } from "../../engine/run/run-result.ts";
+import type { RecentReads } from "../snapshot/live.ts";
 import type { OperationRun } from "../snapshot/stored-runs.ts";
 
 export interface PlannedRun<Preview = never> {
@@ -11,6 +12,8 @@ export interface PlannedRun<Preview = never> {
   readonly preview?: Preview | undefined;
   /** The bytes of the plan's `supplied` contents. They are zeroed after the run. */
   readonly supplied?: ReadonlyMap<string, Uint8Array>;
+  /** What the run can take over from the plan's snapshot. */
+  readonly recent?: RecentReads | undefined;
   /** True if the operation ends with this run, so that the cluster need not be read again. */
   readonly isLast?: boolean;
 }

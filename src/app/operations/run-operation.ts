@@ -1,18 +1,16 @@
 // The loop that approves, applies, resumes and rolls back every operation.
-import type { Plan } from "../../core/model/plan.ts";
 import type { RunId } from "../../core/model/run.ts";
 import { checkSignal } from "../../engine/run/run-context.ts";
 import type { RunResult } from "../../engine/run/run-result.ts";
 import { applyPlan, type ApplyOptions } from "./run/apply.ts";
 import { resume, type ResumeOptions, rollback } from "./run/runs.ts";
-import type { Session } from "../target/target.ts";
+import type { Target } from "../target/target.ts";
 import type { ExecutedRun, Next, Operation, PlannedRun } from "./operation.ts";
 import type { OperationRun } from "../snapshot/stored-runs.ts";
 
-export interface Interrupted {
+export interface Interrupted extends OperationRun {
   /** The run that the operator named, or null for the unfinished one. */
   readonly run: RunId | null;
-  readonly plan: Plan;
 }
 
 export interface OperationControls<Preview> {
@@ -39,7 +37,7 @@ type Move<Preview> =
 
 /** @throws AppError the refusals of the operation, the errors from before a run starts, and the failed gate of a run that has ended */
 export async function runOperation<Snapshot, Preview, Status>(
-  session: Session,
+  target: Target,
   operation: Operation<Snapshot, Preview, Status>,
   controls: OperationControls<Preview>,
 ): Promise<OperationResult<Status>> {
@@ -60,7 +58,7 @@ export async function runOperation<Snapshot, Preview, Status>(
     let run: ExecutedRun | null;
     try {
       if (runs.length > 0) checkSignal({ signal: controls.run.signal });
-      run = await execute(session, operation, move, controls);
+      run = await execute(target, operation, move, controls);
     } finally {
       if (move.type === "plan") for (const bytes of move.supplied?.values() ?? []) bytes.fill(0);
     }
@@ -77,7 +75,7 @@ export async function runOperation<Snapshot, Preview, Status>(
 
 /** Returns null if another operator has completed the interrupted run meanwhile. */
 async function execute<Preview>(
-  session: Session,
+  target: Target,
   operation: Pick<Operation<unknown, Preview, unknown>, "beforeRun">,
   move: Move<Preview>,
   controls: OperationControls<Preview>,
@@ -85,16 +83,19 @@ async function execute<Preview>(
   const run = { action: move.type === "plan" ? "apply" : move.type, plan: move.plan } as const;
   const start = (): typeof controls.run => ({ ...controls.run, ...operation.beforeRun?.(run) });
   if (move.type === "resume") {
-    const resumed = await resume(session, move.run, start());
+    const resumed = await resume(target, move.run, start(), move);
     return resumed && { ...run, ...resumed };
   }
   if (move.type === "undo") {
     const acceptExpired = controls.rollback?.acceptExpired === true;
-    return { ...run, result: await rollback(session, move.view.run, { ...start(), acceptExpired }) };
+    return { ...run, result: await rollback(target, move.view.run, { ...start(), acceptExpired }) };
   }
-  const { plan, preview, supplied = new Map<string, Uint8Array>() } = move;
+  const { plan, preview, recent, supplied = new Map<string, Uint8Array>() } = move;
   if (preview !== undefined) await controls.approve?.(preview);
-  return { ...run, result: await applyPlan(session, plan, { ...start(), supplied }) };
+  return {
+    ...run,
+    result: await applyPlan(target, plan, { ...start(), supplied, ...(recent && { recent }) }),
+  };
 }
 
 function canContinue(

@@ -4,7 +4,7 @@ import type { RunView } from "../../engine/journal/derive-run.ts";
 import type { RunOptions } from "../../engine/run/run-context.ts";
 import type { RunResult } from "../../engine/run/run-result.ts";
 import type { ResumeOptions } from "./run/runs.ts";
-import type { Session } from "../target/target.ts";
+import type { Target } from "../target/target.ts";
 import type { Operation } from "./operation.ts";
 import { type Interrupted, type OperationControls, runOperation } from "./run-operation.ts";
 import type { OperationRun } from "../snapshot/stored-runs.ts";
@@ -14,7 +14,7 @@ import type { OperationRun } from "../snapshot/stored-runs.ts";
  * completed that run meanwhile.
  */
 async function runSinglePlan(
-  session: Session,
+  target: Target,
   { plan, view }: { readonly plan: Plan; readonly view?: RunView },
   controls: OperationControls<Plan>,
 ): Promise<RunResult | null> {
@@ -23,34 +23,34 @@ async function runSinglePlan(
     next: async () => (view ? { type: "end" } : { type: "plan", plan, preview: plan, isLast: true }),
     listRunsToUndo: async () => (view ? [{ plan, view }] : []),
   };
-  const end = await runOperation(session, operation, controls);
+  const end = await runOperation(target, operation, controls);
   if (end.outcome === "stopped") return end.result;
   return "runs" in end ? (end.runs[0]?.result ?? null) : null;
 }
 
 export async function applySinglePlan(
-  session: Session,
+  target: Target,
   plan: Plan,
   controls: Pick<OperationControls<Plan>, "run" | "approve">,
 ): Promise<RunResult> {
-  return requireResult(await runSinglePlan(session, { plan }, controls));
+  return requireResult(await runSinglePlan(target, { plan }, controls));
 }
 
 export function resumeSinglePlan(
-  session: Session,
-  interrupted: Interrupted & OperationRun,
+  target: Target,
+  interrupted: Interrupted,
   run: ResumeOptions,
 ): Promise<RunResult | null> {
-  return runSinglePlan(session, interrupted, { run, interrupted });
+  return runSinglePlan(target, interrupted, { run, interrupted });
 }
 
 /** The caller has confirmed the rollback, including any expired certificates that it restores. */
 export async function rollBackSinglePlan(
-  session: Session,
+  target: Target,
   stored: OperationRun,
   run: RunOptions,
 ): Promise<RunResult> {
-  return requireResult(await runSinglePlan(session, stored, { run, rollback: { acceptExpired: true } }));
+  return requireResult(await runSinglePlan(target, stored, { run, rollback: { acceptExpired: true } }));
 }
 
 function requireResult(result: RunResult | null): RunResult {

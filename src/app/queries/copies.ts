@@ -1,6 +1,7 @@
 // Implements `copies`: finds where a certificate, its key or a CA is stored, on nodes and in the Kubernetes API.
 import { existsSync } from "node:fs";
 import { formatAddress, type Address } from "../../core/model/address.ts";
+import type { KubeconfigSelection } from "../../core/model/cluster.ts";
 import type { CopiesResult, CopyLocation } from "../../core/model/copies.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { InspectedItem } from "../../core/model/inspect.ts";
@@ -8,12 +9,10 @@ import { toFailureReason } from "../../core/model/error-reason.ts";
 import { inspect } from "../../core/policy/inspect.ts";
 import type { Facts } from "../../core/policy/facts.ts";
 import { publicKeyFingerprint, sha256Hex } from "../../core/pki/fingerprints.ts";
-import { type KubeClientOptions, openKubeClient } from "../../drivers/kubernetes/client/open-kube-client.ts";
-import { gather } from "../snapshot/gather.ts";
-import { listApiValues, listThroughNodes } from "../snapshot/api/pem-values.ts";
+import { readPemValues } from "../snapshot/api/pem-values.ts";
 import { inspectFile } from "../snapshot/inspect.ts";
-import { type ReadPlace, readPlaces } from "../snapshot/snapshot.ts";
-import type { Session } from "../target/target.ts";
+import { type Needs, type NodeSnapshot, type Snapshot, withSnapshot } from "../snapshot/snapshot.ts";
+import type { Target } from "../target/target.ts";
 
 /** A public key to search for, and the hash of its certificate if one was named. */
 interface SearchTarget {
@@ -28,26 +27,31 @@ export interface CopiesRequest {
   /** The current time, in ms since the epoch. */
   readonly at: number;
   /** The cluster whose API is searched, or null for the cluster that the nodes belong to. */
-  readonly cluster: Pick<KubeClientOptions, "kubeconfig" | "context"> | null;
+  readonly cluster: KubeconfigSelection | null;
 }
 
 /**
- * Searches the session's nodes and a cluster's API for the requested certificates and their keys.
+ * Searches the target's nodes and a cluster's API for the requested certificates and their keys.
  * @throws AppError `name-unknown` for a name that is not a known certificate, a file or a fingerprint
  */
-export async function findCopies(session: Session, request: CopiesRequest): Promise<CopiesResult> {
-  const { at, cluster, names } = request;
-  const places = await readPlaces(session, async (place): Promise<ReadPlace> => {
-    const { facts } = await gather(place, session.choice, at);
-    return { place, name: facts.inventory.nodes[0]?.node ?? "", facts };
-  });
-  const wanted = (await Promise.all(names.map((name) => wantedBy(name, places.read, at)))).flat();
+export function findCopies(target: Target, request: CopiesRequest): Promise<CopiesResult> {
+  const usesNodes = request.cluster === null && target.kind !== "hosted";
+  const needs: Needs = {
+    at: request.at,
+    allowsMixedProfiles: true,
+    ...(usesNodes && { live: { processes: "configured" } }),
+  };
+  return withSnapshot(target, needs, (snapshot) => searchSnapshot(snapshot, request));
+}
+
+async function searchSnapshot(
+  snapshot: Snapshot,
+  { at, cluster, names }: CopiesRequest,
+): Promise<CopiesResult> {
+  const wanted = (await Promise.all(names.map((name) => wantedBy(name, snapshot.nodes, at)))).flat();
   const found: CopyLocation[] = [];
-  for (const read of places.read) found.push(...(await holdingsOn(read, wanted)));
-  const api =
-    cluster === null
-      ? await listThroughNodes(session, places.read, at)
-      : await listApiValues(await openKubeClient({ ...cluster, environment: session.environment }));
+  for (const read of snapshot.nodes) found.push(...(await holdingsOn(read, wanted)));
+  const api = await readPemValues(snapshot, cluster);
   const inApi = "values" in api ? api : emptyResult;
   for (const { where, bytes, isKept } of inApi.values)
     found.push(...holdingsIn(bytes, wanted, { place: inApi.place, where, ...(isKept ? { isKept } : {}) }));
@@ -55,7 +59,11 @@ export async function findCopies(session: Session, request: CopiesRequest): Prom
     at,
     holdings: found,
     unread: [
-      ...places.unread.map(({ name, error }) => ({ place: name, what: "", reason: toFailureReason(error) })),
+      ...snapshot.unread.map(({ name, error }) => ({
+        place: name,
+        what: "",
+        reason: toFailureReason(error),
+      })),
       ...inApi.unread.map(({ kind, reason }) => ({ place: inApi.place, what: kind, reason })),
     ],
     ...("reason" in api && { apiSkipped: api }),
@@ -66,7 +74,7 @@ const emptyResult = { place: "", values: [], unread: [] } as const;
 
 async function wantedBy(
   name: string,
-  read: readonly ReadPlace[],
+  read: readonly NodeSnapshot[],
   at: number,
 ): Promise<readonly SearchTarget[]> {
   const known = read.flatMap(({ facts }) => certificatesOf(facts));
@@ -103,9 +111,9 @@ function certificatesOf({ slots, authorities }: Facts) {
   return [...signers, ...leaves];
 }
 
-/** Searches every file that the node's facts refer to, reading each once. */
+/** Searches every file that the node's facts refer to. */
 async function holdingsOn(
-  { place, name, facts }: ReadPlace,
+  { files, name, facts }: NodeSnapshot,
   wanted: readonly SearchTarget[],
 ): Promise<readonly CopyLocation[]> {
   const objects = [...facts.slots.values()].flatMap((one) => one.objects.map(({ address }) => address));
@@ -113,18 +121,14 @@ async function holdingsOn(
   const addresses = new Map<string, Address>(
     [...ofAuthorities, ...objects].map((address) => [formatAddress(address), address]),
   );
-  const store = place.openStore(name);
-  try {
-    const held: CopyLocation[] = [];
-    for (const address of addresses.values()) {
-      const observation = await store.read(address);
-      if (observation.state === "present")
-        held.push(...holdingsIn(observation.bytes, wanted, { place: name, where: address.path }));
-    }
-    return held;
-  } finally {
-    store.close();
+
+  const held: CopyLocation[] = [];
+  for (const address of addresses.values()) {
+    const observation = await files.read(address);
+    if (observation.state === "present")
+      held.push(...holdingsIn(observation.bytes, wanted, { place: name, where: address.path }));
   }
+  return held;
 }
 
 function holdingsIn(

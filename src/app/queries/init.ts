@@ -1,13 +1,15 @@
 // Implements `init`: drafts a cluster file from the information about the cluster that is available on one node.
 import type { ClusterDraft, ClusterSource, DraftNode } from "../../core/model/cluster-draft.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
+import type { NextStep } from "../../core/model/next-step.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import type { NodeRole } from "../../core/model/cluster.ts";
-import { type ClusterHints, discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
+
 import { type ClusterNodes, findClusterNodes } from "../snapshot/cluster-nodes.ts";
-import { gatherClusterSigns } from "../snapshot/gather.ts";
+import { type Needs, withSnapshot } from "../snapshot/snapshot.ts";
 import type { Place } from "../target/place.ts";
-import { type Session, singlePlace } from "../target/target.ts";
+import { type Target, singlePlace } from "../target/target.ts";
+import { checkNeeds, checkSnapshot } from "./check/check.ts";
 
 export interface NamedNode {
   readonly name: string;
@@ -20,25 +22,51 @@ export interface InitRequest {
   readonly named: readonly NamedNode[];
   /** The current time, in ms since the epoch. */
   readonly at: number;
+  readonly withinMs: number;
   readonly signal: AbortSignal;
 }
+
+export interface InitOutcome {
+  readonly draft: ClusterDraft;
+  /** The next step for the node on which `init` ran. Null if it did not run on a node. */
+  readonly next: NextStep | null;
+}
+
+type ClusterHints = ClusterNodes["hints"];
 
 /**
  * Drafts a cluster file by reading the node and, if it is running, querying etcd and the API. Changes nothing.
  * On a machine that is not a node, the draft contains only the nodes named in `request`.
  * @throws AppError `not-a-node`, `value-invalid`
  */
-export async function draftCluster(session: Session, request: InitRequest): Promise<ClusterDraft> {
-  const { named } = request;
-  const { choice } = session;
-  const place = singlePlace(session);
-  const signs = await gatherClusterSigns(place, choice, discoverClusterHints).catch((error: unknown) => {
-    if (isNoNode(error) && named.some((node) => !node.isWorker)) return null;
-    throw error;
+export async function draftCluster(target: Target, request: InitRequest): Promise<InitOutcome> {
+  const { at, named, withinMs, signal } = request;
+  const needs: Needs = {
+    ...checkNeeds,
+    at,
+    requiresRenewable: true,
+    allowsUnreadNode: true,
+    live: { processes: "probed" },
+  };
+  return withSnapshot(target, needs, async (snapshot) => {
+    const [node] = snapshot.nodes;
+    if (node === undefined) {
+      const error = snapshot.unread[0]?.error;
+      if (!isNoNode(error) || named.every((one) => one.isWorker)) throw error;
+      return { draft: draftOfNamed(named, target.choice), next: null };
+    }
+    const draft = draftOfNode(target, await findClusterNodes(node, signal), named);
+    return { draft, next: (await checkSnapshot(snapshot, { withinMs, skipsProbe: true })).next ?? null };
   });
-  if (signs === null) return draftOfNamed(named, choice);
-  const { members, registered, noMemberList } = await findClusterNodes(session, signs, request);
-  const own = ownNode(place, signs);
+}
+
+function draftOfNode(
+  target: Target,
+  { hints: signs, members, registered, noMemberList }: ClusterNodes,
+  named: readonly NamedNode[],
+): ClusterDraft {
+  const { choice } = target;
+  const own = ownNode(singlePlace(target), signs);
   assertOwnAddress(own, named);
   const memberNodes = members.flatMap((member) => memberNode(member, signs, registered) ?? []);
   const others = withoutRepeats([own, ...memberNodes, ...registeredNodes(registered)])
@@ -83,7 +111,7 @@ function isNoNode(error: unknown): boolean {
   return isAppError(error) && error.code === "not-a-node" && !("cause" in error.params);
 }
 
-function draftOfNamed(named: readonly NamedNode[], { id, params }: Session["choice"]): ClusterDraft {
+function draftOfNamed(named: readonly NamedNode[], { id, params }: Target["choice"]): ClusterDraft {
   const signs = { hasEtcd: true, hasApiServer: true };
   return {
     name: { value: "kubernetes", source: { kind: "default" } },

@@ -2,38 +2,29 @@
 import { type Address, formatAddress, parseAddress, resolveAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { makeReason } from "../../core/model/reason.ts";
-import type { Facts, SuppliedAuthorityKey, ObjectReading } from "../../core/policy/facts.ts";
+import type { SuppliedAuthorityKey, ObjectReading } from "../../core/policy/facts.ts";
 import { readKeyAt } from "../../core/policy/observe.ts";
 import type { Observation } from "../../engine/ports/store.ts";
 import { toObjectFacts, unreadableReason } from "./node-view.ts";
 import { readSignedFile } from "../target/routed-store.ts";
-import type { Stores } from "../target/engine-ports.ts";
+import type { NodeSnapshot } from "./snapshot.ts";
 
-/**
- * Reads the CA private key at `location` (see `formatAddress`), and returns `facts` with the matching public key added. Returns
- * `facts` unchanged if `location` is undefined.
- * @throws AppError `input-unreadable` if the address names a node outside the cluster
- */
-export async function withAuthorityKey(
-  facts: Facts,
-  location: string | undefined,
-  stores: Stores,
-): Promise<Facts> {
-  return location === undefined ? facts : { ...facts, authorityKey: await givenKey(location, stores) };
-}
-
-async function givenKey(location: string, stores: Stores): Promise<SuppliedAuthorityKey> {
+/** `location` is a formatted address. @throws AppError `input-unreadable` if it names a node outside the cluster */
+export async function readAuthorityKey(
+  location: string,
+  nodes: readonly NodeSnapshot[],
+): Promise<SuppliedAuthorityKey> {
   const address = resolveAddress(parseAddress(location));
-  const reading = await readingOf(address, stores);
+  const reading = await readingOf(address, nodes);
   const key = readKeyAt(address, new Map([[formatAddress(address), reading]]));
   if (reading.state !== "present") return { key, object: null };
   reading.bytes.fill(0);
   return { key, object: reading.facts };
 }
 
-async function readingOf(address: Address, stores: Stores): Promise<ObjectReading> {
+async function readingOf(address: Address, nodes: readonly NodeSnapshot[]): Promise<ObjectReading> {
   try {
-    const observation = await read(address, stores);
+    const observation = await read(address, nodes);
     return observation.state === "absent"
       ? { ...observation, address }
       : { state: "present", bytes: observation.bytes, facts: toObjectFacts(observation) };
@@ -44,9 +35,9 @@ async function readingOf(address: Address, stores: Stores): Promise<ObjectReadin
   }
 }
 
-async function read(address: Address, stores: Stores): Promise<Observation> {
+async function read(address: Address, nodes: readonly NodeSnapshot[]): Promise<Observation> {
   if (address.store === "answer") return readSignedFile(address);
-  const store = stores.get(address.node);
+  const store = nodes.find(({ name }) => name === address.node)?.files;
   if (store === undefined)
     throw new AppError("input-unreadable", {
       path: address.path,

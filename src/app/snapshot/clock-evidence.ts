@@ -13,10 +13,12 @@ import {
   newestChange,
 } from "../../drivers/discovery/newest-change.ts";
 import { systemClock } from "../../drivers/shared/system-ports.ts";
-import { newestEntry } from "../../engine/journal/runs.ts";
+import { newestEntry, type ReadableState } from "../../engine/journal/runs.ts";
 import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 import type { Place } from "../target/place.ts";
-import { mainState, placeOfNode, type Session } from "../target/target.ts";
+import { mainState, placeOfNode, type Target } from "../target/target.ts";
+import type { FileReader } from "./file-cache.ts";
+import { remembered } from "./run-records.ts";
 
 /**
  * Directories that a running node writes to regularly, each with its search depth. systemd-timesyncd and chrony update a file
@@ -44,6 +46,8 @@ export interface ClockSource {
   readonly place: Place;
   readonly name: NodeName;
   readonly objects: readonly DatedFile[];
+  /** The node's files, if they have been read already. */
+  readonly files?: FileReader;
 }
 
 /**
@@ -54,20 +58,27 @@ export function toClockSource(place: Place, { slots, authorities, inventory }: F
   return { place, name: inventory.nodes[0]?.node ?? "", objects };
 }
 
+interface ClockOptions {
+  readonly state?: ReadableState;
+  /** The URLs of the API servers that have not responded. They are not queried, and further ones are added. */
+  readonly silentServers?: Set<string>;
+}
+
 /**
  * Collects timestamps from journals, files and other machines to detect a wrong system clock.
- * Returns undefined if the session's time is simulated.
+ * Returns undefined if the target's time is simulated.
  * A `--root` directory is treated like `/`, because it may be a node's disk mounted in a rescue system whose own clock is wrong.
  */
 export async function collectClockEvidence(
-  session: Session,
+  target: Target,
   nodes: readonly ClockSource[],
+  { state, silentServers = new Set() }: ClockOptions = {},
 ): Promise<readonly ClockWitness[] | undefined> {
-  if (!session.isMachineClock) return undefined;
+  if (!target.isMachineClock) return undefined;
   const [run, ...nodeEvidence] = await Promise.all([
-    newestEntry(mainState(session)),
+    newestEntry(state ?? remembered(mainState(target))),
     inParallel(nodes, maxConcurrentNodes, (node) =>
-      node.place.isLocal ? localClockEvidence(node) : remoteClockEvidence(node),
+      node.place.isLocal ? localClockEvidence(node, silentServers) : remoteClockEvidence(node),
     ),
   ]);
   return [...nodeEvidence.flat(2), ...(run === null ? [] : [{ kind: "run", ...run } as const])];
@@ -76,25 +87,29 @@ export async function collectClockEvidence(
 /**
  * Checks the system clock before a saved plan is applied, and returns a refusal (a reason not to apply it) for each sign of skew.
  */
-export async function findClockRefusals(session: Session, plan: Plan): Promise<readonly Refusal[]> {
+export async function findClockRefusals(
+  target: Target,
+  plan: Plan,
+  silent?: ReadonlySet<string>,
+): Promise<readonly Refusal[]> {
   const addresses = plan.guards
     .map(({ address }) => parseAddress(address))
     .filter(({ store }) => store === "file");
   const names = [...new Set(addresses.map(({ node }) => node))];
   const nodes = names.map((name): ClockSource => ({
-    place: placeOfNode(session, name),
+    place: placeOfNode(target, name),
     name,
     objects: addresses.filter(({ node }) => node === name).map((address) => ({ address })),
   }));
-  const witnesses = await collectClockEvidence(session, nodes);
+  const witnesses = await collectClockEvidence(target, nodes, { silentServers: new Set(silent) });
   return checkClockWitnesses(witnesses ?? [], { node: names[0] ?? "", at: systemClock.now() });
 }
 
-async function localClockEvidence(node: ClockSource): Promise<readonly ClockWitness[]> {
+async function localClockEvidence(node: ClockSource, silent: Set<string>): Promise<readonly ClockWitness[]> {
   const file = newestFile(node);
   return [
     ...(file === null ? [] : [{ kind: "file", node: node.name, ...file } as const]),
-    ...(node.place.canConnect ? await queryPeerTimes(node) : []),
+    ...(node.place.canConnect ? await queryPeerTimes(node, silent) : []),
   ];
 }
 
@@ -139,20 +154,22 @@ export function newestFile(
 }
 
 /** Queries the time of the API servers in the node's kubeconfigs. The node's own server simply agrees with the local clock. */
-async function queryPeerTimes(node: ClockSource): Promise<readonly ClockWitness[]> {
+async function queryPeerTimes(node: ClockSource, silent: Set<string>): Promise<readonly ClockWitness[]> {
   const { fetchPeerTime } = await import("../../drivers/health/peer-clock.ts");
-  const responses = await Promise.all((await serversOf(node)).map((url) => fetchPeerTime(url)));
+  const urls = (await serversOf(node)).filter((url) => !silent.has(url));
+  const responses = await Promise.all(urls.map((url) => fetchPeerTime(url)));
+  for (const [index, url] of urls.entries()) if (responses[index] === null) silent.add(url);
   return responses.flatMap((answer) => (answer === null ? [] : [{ kind: "peer", ...answer } as const]));
 }
 
-async function serversOf({ place, name, objects }: ClockSource): Promise<readonly string[]> {
+async function serversOf({ place, name, objects, files: read }: ClockSource): Promise<readonly string[]> {
   const files = new Map(
     objects.flatMap(({ address }) =>
       address.path.endsWith(".conf") ? [[formatAddress(address), address]] : [],
     ),
   );
   const servers = new Set<string>();
-  const store = place.openStore(name);
+  const store = read ? { ...read, close: () => {} } : place.openStore(name);
   try {
     for (const address of files.values()) {
       for (const url of await serversIn(store, address)) servers.add(url);
@@ -168,7 +185,7 @@ const maxPeers = 4;
 
 /** Returns the server URLs in a kubeconfig. Empty for a missing, unreadable or invalid file, which the plan itself reports. */
 async function serversIn(
-  store: ReturnType<Place["openStore"]>,
+  store: FileReader,
   { store: kind, node, path }: StoredAddress,
 ): Promise<readonly string[]> {
   try {

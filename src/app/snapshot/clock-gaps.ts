@@ -11,14 +11,14 @@ import type { Facts } from "../../core/policy/facts.ts";
 import { isExpired } from "../../core/model/validity.ts";
 import { newestFile, type ClockSource, toClockSource } from "./clock-evidence.ts";
 import type { Place } from "../target/place.ts";
-import type { Session } from "../target/target.ts";
+import type { Target } from "../target/target.ts";
 
 /**
  * Returns `facts` with any evidence that the system clock jumped forward, if a single node is checked and one of its certificates
  * appears expired. This is not done for a cluster, because the nodes' clocks are compared with each other instead.
  */
-export function withClockGaps(session: Session, place: Place, facts: Facts): Facts {
-  if (!session.isMachineClock || session.cluster !== null || !hasExpiredCertificate(facts)) return facts;
+export function withClockGaps(target: Target, place: Place, facts: Facts): Facts {
+  if (!target.isMachineClock || target.kind === "cluster" || !hasExpiredCertificate(facts)) return facts;
   // A read-only distribution issues certificates by its node's clock. A copy of the node's files has no evidence about that
   // clock.
   if (place.root !== "/" && facts.inventory.nodes.some(({ owner }) => owner !== undefined)) return facts;

@@ -6,28 +6,25 @@ import type { RegisteredNode } from "../../core/model/registered-node.ts";
 import type { ObservationResult } from "../../core/model/verification.ts";
 import { etcdAccess } from "../../core/plan/etcd-access.ts";
 import { findReadinessApis } from "../../core/plan/readiness.ts";
-import { type ClusterHints, parseUrlHost } from "../../drivers/discovery/cluster-hints.ts";
+import {
+  type ClusterHints,
+  parseUrlHost,
+  discoverClusterHints,
+} from "../../drivers/discovery/cluster-hints.ts";
 import { listRegisteredNodes } from "../../drivers/kubernetes/probes/node-reports.ts";
 import { type ListedMember, listEtcdMembers } from "../../drivers/health/etcd-members.ts";
 import { readStoredMembers } from "../../drivers/shared/etcd/stored-members.ts";
 import { readStoredNodes } from "../../drivers/shared/etcd/stored-nodes.ts";
 import { withEtcdTarget } from "../../engine/steps/processes/etcd-target.ts";
-import { storeOfNodes } from "../target/node-ports.ts";
-import { readRunning } from "./live.ts";
-import { type Session, singlePlace } from "../target/target.ts";
-import { withStores, systemPorts } from "../target/engine-ports.ts";
+import { systemPorts } from "../target/engine-ports.ts";
+import type { NodeSnapshot } from "./snapshot.ts";
 
 export interface ClusterNodes extends Pick<ClusterDraft, "noMemberList"> {
+  readonly hints: ClusterHints;
   /** The etcd members, including the one on this node. */
   readonly members: readonly { readonly name: string; readonly address: SourcedValue | null }[];
   /** The cluster's Node objects; null if none could be read. */
   readonly registered: { readonly nodes: readonly RegisteredNode[]; readonly source: ClusterSource } | null;
-}
-
-interface Request {
-  /** The current time, in ms since the epoch. */
-  readonly at: number;
-  readonly signal: AbortSignal;
 }
 
 interface LiveResults {
@@ -37,21 +34,16 @@ interface LiveResults {
 
 const notQueried: LiveResults = { members: { state: "skipped" }, nodes: null };
 
-export async function findClusterNodes(
-  session: Session,
-  signs: ClusterHints,
-  request: Request,
-): Promise<ClusterNodes> {
-  const isServer = signs.hasEtcd || signs.hasApiServer;
-  const live =
-    isServer && singlePlace(session).canConnect ? await askServers(session, signs, request) : notQueried;
-  return { ...(await findMembers(signs, live)), registered: await findRegistered(signs, live) };
+export async function findClusterNodes(node: NodeSnapshot, signal: AbortSignal): Promise<ClusterNodes> {
+  const hints = await node.discovery.readHints(discoverClusterHints);
+  const live = hints.hasEtcd || hints.hasApiServer ? await askServers(node, hints, signal) : notQueried;
+  return { hints, ...(await findMembers(hints, live)), registered: await findRegistered(hints, live) };
 }
 
 async function findMembers(
   { hasEtcd, database, members: inManifest }: ClusterHints,
   { members: listed }: LiveResults,
-): Promise<Omit<ClusterNodes, "registered">> {
+): Promise<Omit<ClusterNodes, "registered" | "hints">> {
   if (!hasEtcd) return { members: [], noMemberList: "no-etcd" };
   if (listed.state === "seen") {
     // A member without a name was added and has never started.
@@ -98,32 +90,28 @@ async function findRegistered(
 }
 
 async function askServers(
-  session: Session,
+  node: NodeSnapshot,
   { hasEtcd }: ClusterHints,
-  { at, signal }: Request,
+  signal: AbortSignal,
 ): Promise<LiveResults> {
-  const { read } = await readRunning(session, { at, commands: {} });
-  const [node] = read;
-  if (!node?.live) return notQueried;
+  if (!node.live) return notQueried;
   const etcd = hasEtcd ? etcdAccess(node.facts, node.live.facts) : null;
   const [api] = findReadinessApis(node.facts, [node.live.facts], new Set()).apis;
-  return withStores(read, async (stores) => {
-    const store = storeOfNodes(stores);
-    const listNodes = async (): Promise<LiveResults["nodes"]> => {
-      const found = api && (await store.read(parseAddress(api.kubeconfig)));
-      if (!api || found?.state !== "present") return null;
-      try {
-        return await listRegisteredNodes({ ...api, kubeconfig: found.bytes }, signal);
-      } finally {
-        found.bytes.fill(0);
-      }
-    };
-    const [members, nodes] = await Promise.all([
-      etcd === null
-        ? notQueried.members
-        : withEtcdTarget({ ...systemPorts(), store }, etcd, (target) => listEtcdMembers(target, signal)),
-      listNodes(),
-    ]);
-    return { members, nodes };
-  });
+  const store = node.files;
+  const listNodes = async (): Promise<LiveResults["nodes"]> => {
+    const found = api && (await store.read(parseAddress(api.kubeconfig)));
+    if (!api || found?.state !== "present") return null;
+    try {
+      return await listRegisteredNodes({ ...api, kubeconfig: found.bytes }, signal);
+    } finally {
+      found.bytes.fill(0);
+    }
+  };
+  const [members, nodes] = await Promise.all([
+    etcd === null
+      ? notQueried.members
+      : withEtcdTarget({ ...systemPorts(), store }, etcd, (target) => listEtcdMembers(target, signal)),
+    listNodes(),
+  ]);
+  return { members, nodes };
 }

@@ -1,40 +1,42 @@
-// Probes the API server of the node that this program runs on.
+// Reads the evidence that only certain findings call for, so that the check of a healthy node stays fast.
 import type { AnyFinding } from "../../core/model/finding.ts";
+import type { Peers } from "../../core/model/next-step.ts";
 import type { ApiOutage } from "../../core/model/outage.ts";
 import { mayExplainOutage } from "../../core/policy/api-outage.ts";
-import type { Facts } from "../../core/policy/facts.ts";
-import type { Place } from "../target/place.ts";
-import type { ReadPlaces } from "./snapshot.ts";
-import type { Session } from "../target/target.ts";
+import { isThisMachine } from "../target/place.ts";
+import type { Snapshot } from "./snapshot.ts";
 
-export interface CheckedNode {
-  readonly place: Place;
-  readonly facts: Facts;
-  readonly findings: readonly AnyFinding[];
+/** What the choice of the next step needs in addition to a snapshot and its findings. */
+export interface Evidence {
+  readonly outage?: ApiOutage | undefined;
+  /** The other nodes that must be renewed together with a single node. */
+  readonly peers?: Peers | null;
 }
 
 /**
- * Probes the API server on this machine and describes its outage. Returns null if the API server is healthy.
- * Also returns null, without connecting, if the node is a directory or another machine, has no API server, or already has a
- * finding that explains an outage.
+ * Probes the API server on this machine and describes its outage. Returns undefined if it is healthy. Also returns undefined,
+ * without connecting, if this machine is not among `nodes`, has no API server, or if `findings` already explain an outage.
  */
-export async function findApiOutage(session: Session, node: CheckedNode): Promise<ApiOutage | null> {
-  const { place, findings } = node;
-  const isRunningHere = place.isLocal === true && place.root === "/" && place.canConnect;
-  if (!isRunningHere || !session.isMachineClock || mayExplainOutage(findings)) return null;
-  const { probeApiServer } = await import("./probes/probe-api-server.ts");
-  return probeApiServer(node, session.choice);
-}
-
-/**
- * Probes the API server on this machine, if this machine is one of the nodes in `read`, and describes the outage if the server is
- * unhealthy. `findings` are the problems found in the files of all nodes.
- */
-export async function findLocalApiOutage(
-  session: Session,
-  { read }: ReadPlaces,
+export async function readApiOutage(
+  { target, nodes }: Pick<Snapshot, "target" | "nodes">,
   findings: readonly AnyFinding[],
 ): Promise<ApiOutage | undefined> {
-  const outages = await Promise.all(read.map((node) => findApiOutage(session, { ...node, findings })));
-  return outages.find((outage) => outage !== null);
+  const node = nodes.find(({ place }) => isThisMachine(place) && place.canConnect);
+  if (node === undefined || !target.isMachineClock || mayExplainOutage(findings)) return undefined;
+  const { probeApiServer } = await import("./probes/probe-api-server.ts");
+  return (await probeApiServer(node)) ?? undefined;
+}
+
+/** Returns the other nodes that probably have the same findings as a single node, or null. */
+export async function readPeers(
+  { target, nodes: [node] }: Snapshot,
+  findings: readonly AnyFinding[],
+): Promise<Peers | null> {
+  if (
+    target.kind === "cluster" ||
+    node === undefined ||
+    findings.every(({ severity }) => severity === "info")
+  )
+    return null;
+  return (await (await import("./peers.ts")).searchPeers(node, findings)).peers;
 }

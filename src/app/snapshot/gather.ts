@@ -14,7 +14,7 @@ import { type Address, fileAddress, formatAddress } from "../../core/model/addre
 import { AppError, attempt, isAppError } from "../../core/model/errors.ts";
 import { type Inventory, type NodeInventory, isIssued } from "../../core/model/inventory.ts";
 import type { LiveInventory } from "../../core/model/live.ts";
-import { type Facts, type RecreationSources } from "../../core/policy/facts.ts";
+import type { Facts } from "../../core/policy/facts.ts";
 import { objectsOfSlot, observe } from "../../core/policy/observe.ts";
 import { type Profile, resolveParams, substitute } from "../../core/profile/profile.ts";
 import { listDetectionFiles } from "../../core/profile/recognition.ts";
@@ -30,8 +30,8 @@ import {
 } from "../../drivers/discovery/node-name.ts";
 import { discoverNode, nodeMatchesProfile } from "../../drivers/discovery/node.ts";
 import type { FoundOwner } from "../../drivers/discovery/owned.ts";
-import type { discoverRemains } from "../../drivers/discovery/remains.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
+import { type FileCache, openFileCache, unnamed } from "./file-cache.ts";
 import { type CachingView, openNodeView } from "./node-view.ts";
 import { expectedRecordPaths, withOpenRotation } from "./open-rotation.ts";
 import type { ReadableNode } from "../target/place.ts";
@@ -50,85 +50,88 @@ export interface ProfileChoice {
   readonly params: Readonly<Record<string, string>>;
 }
 
-/** A node's certificate data, together with the processes that its configuration describes. */
-export interface GatheredLive extends Gathered {
-  readonly live: LiveInventory;
-}
-
 export interface GatherOptions {
-  /**
-   * The function that searches for old versions of missing files. Planning passes it in, so that other commands need not load it.
-   */
-  readonly findRecreationSources?: typeof discoverRemains;
-  /** Searches for old versions of files only if a file is missing or damaged. The planner needs them to recommend a next step. */
-  readonly recreationSourcesOnlyIfLost?: true;
-  /** Overwrites the bytes that were read once the facts are derived, so that private keys do not stay in memory. */
-  readonly wipe?: true;
-  /** Additional files that the operator specified. Their certificates are included as if the profile listed them. */
-  readonly paths?: readonly string[];
-}
-
-export interface GatherLiveOptions extends GatherOptions {
+  /** The time at which the certificates are evaluated, in ms since the epoch. */
   readonly at: number;
-  readonly discover: typeof discoverLive;
+  /** When to search for what missing files can be recreated from. A plan always needs that, and a next step if a file is lost. */
+  readonly recreationSources?: "always" | "if-lost";
+  /** The certificates that the operator names. Paths among them are included as if the profile listed them. */
+  readonly names?: readonly string[];
 }
 
-/**
- * Reads a node's files once and returns its certificate data, evaluated at the time `at` (ms since the epoch).
- * @throws AppError `not-a-node` if no profile matches the node; `not-kubeadm` if `findRecreationSources` is set for planning and the node's
- *   distribution renews its own certificates
- */
+/** A node whose profile is known. The caller passes in the larger discovery functions, so that `check` need not load them. */
+export interface NodeDiscovery {
+  readonly view: NodeView;
+  /** The `not-kubeadm` error of a distribution that renews its own certificates. `readProcesses` and `readHints` throw it. */
+  readonly readOnlyError: AppError | null;
+  readFacts(options: GatherOptions): Promise<Facts>;
+  /** Returns the processes that the configuration describes, without contacting them. */
+  readProcesses(discover: typeof discoverLive, facts?: Facts): Promise<LiveInventory>;
+  /** Returns what the files reveal about the node's cluster, such as the addresses of other nodes. */
+  readHints(discover: typeof discoverClusterHints): Promise<ClusterHints>;
+}
+
+/** Selects the profile of a node. @throws AppError `not-a-node` if none matches */
+export async function identifyNode(
+  local: ReadableNode,
+  choice: ProfileChoice,
+  files: FileCache,
+): Promise<NodeDiscovery> {
+  const view = openNodeView(files.shared, unnamed, local);
+  const chosen = await chooseProfile(view, local, choice);
+  if ("path" in chosen) {
+    const readOnlyError = await readOnlyDistributionError(local, chosen);
+    return {
+      view,
+      readOnlyError,
+      readFacts: async ({ at }) => observedOwned(view.named(await nameOfOwned(view, local)), chosen, at),
+      readProcesses: () => Promise.reject(readOnlyError),
+      readHints: () => Promise.reject(readOnlyError),
+    };
+  }
+  const node = await recognise(view, local, { ...choice, resolved: chosen });
+  return {
+    view,
+    readOnlyError: null,
+    readFacts: (options) => observed(node, files, options),
+    readProcesses: async (discover, facts) =>
+      runningOf(node.view, node, facts?.inventory.nodes[0] ?? (await inventoryOf(node.view, node)), discover),
+    readHints: (discover) => discover(node.view, node.profile, node.params),
+  };
+}
+
+/** Runs `use` on a node that belongs to no snapshot, such as the output of `collect`. */
+export async function withDiscovery<T>(
+  local: ReadableNode,
+  choice: ProfileChoice,
+  use: (discovery: NodeDiscovery) => Promise<T>,
+): Promise<T> {
+  const files = openFileCache(local);
+  try {
+    return await use(await identifyNode(local, choice, files));
+  } finally {
+    files.close();
+  }
+}
+
+/** Returns the certificate data of a node that belongs to no snapshot. */
 export async function gather(
   local: ReadableNode,
   choice: ProfileChoice,
   at: number,
-  options: GatherOptions = {},
+  options: Omit<GatherOptions, "at"> = {},
 ): Promise<Gathered> {
-  return read(
-    local,
-    choice,
-    (view, recognised) => observed(view, recognised, { at, ...options }),
-    options.findRecreationSources === undefined ? (view, found) => observedOwned(view, found, at) : undefined,
-  );
+  const facts = await withDiscovery(local, choice, (discovery) => discovery.readFacts({ ...options, at }));
+  return { facts, inventory: facts.inventory };
 }
 
-/**
- * Returns a node's certificate data and the processes that its configuration describes. It does not connect to those processes.
- */
-export async function gatherLive(
+/** Returns only the processes that a node's configuration describes, without evaluating its certificates. */
+export function gatherLiveInventory(
   local: ReadableNode,
   choice: ProfileChoice,
-  options: GatherLiveOptions,
-): Promise<GatheredLive> {
-  return read(local, choice, (view, recognised) => observedLive(view, recognised, options));
-}
-
-/**
- * Returns a node's certificate data and configured processes, like {@link gatherLive}. It also accepts a distribution that renews
- * its own certificates, for which `live` is null. Do not use the result to create a plan.
- */
-export async function gatherLiveOrOwned(
-  local: ReadableNode,
-  choice: ProfileChoice,
-  options: GatherLiveOptions,
-): Promise<GatheredLive | (Gathered & { readonly live: null })> {
-  return read<GatheredLive | (Gathered & { readonly live: null })>(
-    local,
-    choice,
-    (view, recognised) => observedLive(view, recognised, options),
-    async (view, found) => ({ ...(await observedOwned(view, found, options.at)), live: null }),
-  );
-}
-
-async function observedLive(
-  view: CachingView,
-  recognised: IdentifiedNode,
-  { discover, ...options }: GatherLiveOptions,
-): Promise<GatheredLive> {
-  const gathered = await observed(view, recognised, options);
-  const [own] = gathered.inventory.nodes;
-  if (!own) throw new TypeError("a node was read and is not in the inventory");
-  return { ...gathered, live: await runningOf(view, recognised, own, discover) };
+  discover: typeof discoverLive,
+): Promise<LiveInventory> {
+  return withDiscovery(local, choice, (discovery) => discovery.readProcesses(discover));
 }
 
 /** Discovers the inventory: from API objects for a hosted control plane, otherwise from the node's files. */
@@ -164,50 +167,6 @@ async function runningOf(
   return addDeclaredProcesses({ view, profile, params }, inventory, found);
 }
 
-/** Returns only the processes that a node's configuration describes, without evaluating its certificates. */
-export async function gatherLiveInventory(
-  local: ReadableNode,
-  choice: ProfileChoice,
-  discover: typeof discoverLive,
-): Promise<LiveInventory> {
-  return read(local, choice, async (view, recognised) =>
-    runningOf(view, recognised, await inventoryOf(view, recognised), discover),
-  );
-}
-
-/**
- * Returns the information about a node's cluster that is in the node's files, such as the addresses of other nodes, for `init`.
- */
-export async function gatherClusterSigns(
-  local: ReadableNode,
-  choice: ProfileChoice,
-  discover: typeof discoverClusterHints,
-): Promise<ClusterHints> {
-  return read(local, choice, async (view, { profile, params }) => discover(view, profile, params));
-}
-
-async function read<T>(
-  local: ReadableNode,
-  choice: ProfileChoice,
-  action: (view: CachingView, recognised: IdentifiedNode) => Promise<T>,
-  readOwned?: (view: CachingView, found: FoundOwner) => Promise<T>,
-): Promise<T> {
-  const store = local.openStore(unnamed);
-  const view = openNodeView(store, unnamed, local);
-  try {
-    const chosen = await chooseProfile(view, local, choice);
-    if ("path" in chosen) {
-      if (readOwned !== undefined) return await readOwned(view.named(await nameOfOwned(view, local)), chosen);
-      throw await readOnlyDistributionError(local, chosen);
-    }
-    const recognised = await recognise(view, local, { ...choice, resolved: chosen });
-    return await action(recognised.view, recognised);
-  } finally {
-    view.discardPrefetched();
-    store.close();
-  }
-}
-
 /** Returns the `not-kubeadm` error for a read-only distribution, with that distribution's own renewal procedure. */
 async function readOnlyDistributionError(
   { root }: ReadableNode,
@@ -221,17 +180,13 @@ async function nameOfOwned(view: NodeView, local: ReadableNode): Promise<string>
   return local.nodeName ?? (await readHostnameFile(view)) ?? hostNameOf(local);
 }
 
-async function observedOwned(
-  view: CachingView,
-  { profile, digest }: FoundOwner,
-  at: number,
-): Promise<Gathered> {
+async function observedOwned(view: CachingView, { profile, digest }: FoundOwner, at: number): Promise<Facts> {
   const { discoverOwned } = await import("../../drivers/discovery/owned.ts");
   const found = await discoverOwned(view, profile);
   return factsOf(view, { cluster: "local", profile: { id: profile.id, digest }, nodes: [found] }, at);
 }
 
-async function factsOf(view: CachingView, inventory: Inventory, at: number): Promise<Gathered> {
+async function factsOf(view: CachingView, inventory: Inventory, at: number): Promise<Facts> {
   for (const { path } of objectsOf(inventory)) await view.read(path);
   const facts = observe(inventory, view.readings(), at);
   // The CA file that a kubeconfig refers to is known only after the kubeconfig has been parsed, so read those files now.
@@ -239,35 +194,32 @@ async function factsOf(view: CachingView, inventory: Inventory, at: number): Pro
     isIssued(slot) && cluster?.named?.certificates.length === 0 ? [cluster.named.file.path] : [],
   );
   for (const path of unread) await view.read(path);
-  return { facts: unread.length === 0 ? facts : observe(inventory, view.readings(), at), inventory };
+  return unread.length === 0 ? facts : observe(inventory, view.readings(), at);
 }
 
 async function observed(
-  view: CachingView,
-  { profile, reference, params, isRemote, cluster, root }: Omit<IdentifiedNode, "view">,
-  {
-    at,
-    findRecreationSources: given,
-    recreationSourcesOnlyIfLost,
-    wipe,
-    paths,
-  }: GatherOptions & { readonly at: number },
-): Promise<Gathered> {
+  { view, profile, reference, params, isRemote, cluster, root }: IdentifiedNode,
+  files: FileCache,
+  { at, recreationSources, names }: GatherOptions,
+): Promise<Facts> {
+  const paths = names?.filter((name) => name.includes("/"));
   const found = await inventoryOf(view, { profile, params }, paths);
   // With `--profile`, detection was skipped. An empty inventory must not be reported as healthy.
   if (profile.place === undefined && isEmpty(found)) throw new AppError("not-a-node", { root });
   const inventory: Inventory = { cluster, profile: reference, nodes: [found] };
   if (isRemote)
     await view.prefetch([...objectsOf(inventory).map(({ path }) => path), ...expectedRecordPaths(found)], []);
-  const facts = await withOpenRotation(view, { ...(await factsOf(view, inventory, at)).facts, profile });
-  const remains =
-    given ??
-    (recreationSourcesOnlyIfLost === true && hasLostFiles(facts)
-      ? (await import("../../drivers/discovery/remains.ts")).discoverRemains
-      : undefined);
-  const old = await remains?.(view, profile, params, facts);
-  if (wipe === true) wipeBytes(view, old);
-  return { facts: old === undefined ? facts : { ...facts, recreationSources: old }, inventory };
+  const facts = await withOpenRotation(view, { ...(await factsOf(view, inventory, at)), profile });
+  if (recreationSources === undefined || (recreationSources === "if-lost" && !hasLostFiles(facts)))
+    return facts;
+  const { discoverRemains } = await import("../../drivers/discovery/remains.ts");
+  const sources = await discoverRemains(view, profile, params, facts);
+  const backups = [
+    ...[...sources.certificates.values()].flat(),
+    ...[...sources.authorities.values()].flat().flatMap(({ certificate, key }) => [certificate, key]),
+  ];
+  for (const backup of backups) if (backup) files.retain(backup.bytes);
+  return { ...facts, recreationSources: sources };
 }
 
 function hasLostFiles({ slots, authorities, keyPairs }: Facts): boolean {
@@ -283,25 +235,6 @@ function hasLostFiles({ slots, authorities, keyPairs }: Facts): boolean {
 function isEmpty({ authorities, certificates, processes, notes }: NodeInventory): boolean {
   return authorities.length + certificates.length + notes.length + (processes?.length ?? 0) === 0;
 }
-
-/**
- * Overwrites the view's own copies of the bytes that were read, which include private keys. It keeps the old versions of lost
- * files, which the planner still needs.
- */
-function wipeBytes(view: CachingView, remains: RecreationSources | undefined): void {
-  const old = [
-    ...[...(remains?.certificates.values() ?? [])].flat(),
-    ...[...(remains?.authorities.values() ?? [])]
-      .flat()
-      .flatMap(({ certificate, key }) => [certificate, key]),
-  ];
-  const needed = new Set(old.map((remain) => remain?.bytes));
-  for (const reading of view.readings().values())
-    if (reading.state === "present" && !needed.has(reading.bytes)) reading.bytes.fill(0);
-}
-
-/** The placeholder for a node's name until it has been read from the node's files. */
-const unnamed = "unnamed";
 
 type ProfileWithParams = Pick<IdentifiedNode, "profile" | "params">;
 

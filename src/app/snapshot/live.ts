@@ -1,113 +1,207 @@
-// Reads the files, processes, listeners and etcd members of all nodes, for planning and verification.
-import type { CommandsByProcess, LiveFacts } from "../../core/model/live.ts";
-import { toFailureReason } from "../../core/model/error-reason.ts";
-import type { MemberReading } from "../../core/model/quorum.ts";
+// Reads the part of a snapshot that is not in the nodes' files: processes, listeners, etcd, clocks and the inputs of a plan.
+import type { NodeName } from "../../core/model/address.ts";
+import {
+  type CommandsByProcess,
+  type LiveFacts,
+  type LiveInventory,
+  hasHealthyApiServer,
+} from "../../core/model/live.ts";
+import type { ConfiguredValidity } from "../../core/model/plan.ts";
+import type { MemberReading, OutsideMember } from "../../core/model/quorum.ts";
 import { etcdAccess } from "../../core/plan/etcd-access.ts";
-import type { Facts } from "../../core/policy/facts.ts";
+import type { SignedInput } from "../../core/plan/match-signed-certificates.ts";
+import type { Facts, SuppliedAuthorityKey } from "../../core/policy/facts.ts";
 import { discoverLive } from "../../drivers/discovery/live.ts";
-import { discoverRemains } from "../../drivers/discovery/remains.ts";
-import { type EtcdPorts, withEtcdTarget } from "../../engine/steps/processes/etcd-target.ts";
+import { systemClock } from "../../drivers/shared/system-ports.ts";
+import { withEtcdTarget } from "../../engine/steps/processes/etcd-target.ts";
 import { orUnreachable } from "../../engine/steps/processes/members.ts";
-import type { LiveNodePorts } from "../../engine/ports/live.ts";
-import { gather, gatherLive, gatherLiveOrOwned } from "./gather.ts";
-import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
+import { allInOrder, inParallel, maxConcurrentNodes } from "../in-parallel.ts";
+import { buildReaders, systemPorts } from "../target/engine-ports.ts";
 import { hasOnlyExpiredCertificates, readLiveFacts, refuseUnknownProcesses } from "../target/live.ts";
-import type { Place } from "../target/place.ts";
-import { type ReadPlace, type ReadPlaces, readPlaces } from "./snapshot.ts";
-import type { Session } from "../target/target.ts";
+import { pendingStates } from "../target/target.ts";
+import { readAuthorityKey } from "./authority-key.ts";
+import { collectClockEvidence, toClockSource } from "./clock-evidence.ts";
+import { withClockGaps } from "./clock-gaps.ts";
+import { readConfiguredValidity } from "./configured-validity.ts";
+import { probeOutsideMembers } from "./probes/outside-members.ts";
+import { readSignedCertificates } from "./signed-certificates.ts";
+import {
+  type Needs,
+  type NodeSnapshot,
+  type Snapshot,
+  type SnapshotWithFacts,
+  mergeNodes,
+  orUnread,
+} from "./snapshot.ts";
 
-export interface RunningPlace extends ReadPlace {
-  /**
-   * The state of the node's processes, and the interfaces that control them. Null in files-only mode and for a read-only
-   * distribution.
-   */
-  readonly live: { readonly facts: LiveFacts; readonly port: LiveNodePorts } | null;
+export interface LiveNeeds {
+  /** `configured` finds the processes and their listeners in the files. `probed` also queries their state. */
+  readonly processes?: "configured" | "probed";
+  /** The operator's custom process commands, for all nodes. */
+  readonly commands?: CommandsByProcess | undefined;
+  /** The state of the etcd member on each node. */
+  readonly members?: boolean;
+  /** The availability of the etcd members on other nodes, if those on the target's nodes have no quorum. */
+  readonly outsideMembers?: boolean;
+  readonly clocks?: boolean;
+  /** The certificate lifetime from the cluster file or from kubeadm's configuration. */
+  readonly validity?: boolean;
+  /** The address of a CA key that the operator supplies. */
+  readonly authorityKey?: string | undefined;
+  /** A directory of certificates that an external CA has signed. */
+  readonly signed?: string | undefined;
+  /** Called with the name of a process that has not responded for a second. */
+  readonly onWait?: ((process: string) => void) | undefined;
 }
 
-export interface RunningRequest {
-  /** The time of the facts, in ms since the epoch. */
-  readonly at: number;
-  /** The operator's custom process commands, for all nodes. Null skips processes and listeners entirely. */
-  readonly commands: CommandsByProcess | null;
-  /** The certificates that the operator names. Paths among them are read on every node. */
-  readonly names?: readonly string[];
-  /** True if no plan will be created. Distributions that renew their own certificates are then accepted too. */
-  readonly isReadOnly?: true;
-  /** Called with each node's certificate data before its processes are queried. */
-  readonly onStored?: (facts: Facts) => void;
+/** The results for {@link LiveNeeds}. Whatever was not needed is empty or absent. */
+export interface LiveState {
+  readonly live: readonly LiveFacts[];
+  readonly members: readonly MemberReading[];
+  readonly outsideMembers: readonly OutsideMember[];
+  readonly clock?: Facts["clock"];
+  readonly validity?: ConfiguredValidity | null;
+  readonly authorityKey?: SuppliedAuthorityKey | undefined;
+  readonly signed?: SignedInput | undefined;
+  readonly recent?: RecentReads;
+}
+
+/** What a run need not find out again if it starts right after its snapshot. No guard compares these values. */
+export interface RecentReads {
+  /** The monotonic time of the snapshot, in ms. */
+  readonly elapsedMs: number;
+  readonly inventories: ReadonlyMap<NodeName, LiveInventory>;
+  /** The URLs of the API servers that did not report their time during an outage. */
+  readonly silentServers: ReadonlySet<string>;
+}
+
+/** Adds the processes that a node's configuration describes, without contacting them. */
+export async function withProcesses(
+  node: NodeSnapshot,
+  { processes, commands = {} }: LiveNeeds,
+): Promise<NodeSnapshot> {
+  const { place, discovery, facts, files } = node;
+  if (processes === undefined || !place.canConnect || discovery.readOnlyError) return node;
+  const inventory = await discovery.readProcesses(discoverLive, facts);
+  const port = await place.live(inventory, commands, files);
+  return { ...node, live: port && { port, facts: { inventory, processes: new Map(), served: new Map() } } };
 }
 
 /**
- * Reads the files of every node. Unless only files are to be used, it also reads the state of the node's processes and listeners.
- * @throws AppError `value-invalid` if `commands` names a process that no node has
+ * Completes a snapshot of files. All queries run in parallel, so that their timeouts do not add up during an outage.
+ * @throws AppError `value-invalid` if `commands` names a process that no node has; `input-unreadable`
  */
-export async function readRunning(
-  session: Session,
-  { at, commands, isReadOnly, onStored, names = [] }: RunningRequest,
-): Promise<ReadPlaces<RunningPlace>> {
-  const { choice } = session;
-  const paths = names.filter((name) => name.includes("/"));
-  const places = await readPlaces(session, async (place): Promise<RunningPlace> => {
-    if (commands === null || !place.canConnect)
-      return named(
-        place,
-        (await gather(place, choice, at, { findRecreationSources: discoverRemains, paths })).facts,
-        null,
-      );
-    const gatherOptions = { at, discover: discoverLive, findRecreationSources: discoverRemains, paths };
-    const { facts, live } = await (isReadOnly === true ? gatherLiveOrOwned : gatherLive)(
-      place,
-      choice,
-      gatherOptions,
-    );
-    if (live === null) return named(place, facts, null);
-    onStored?.(facts);
-    const port = await place.live(live, commands);
-    const found = port && { facts: await readLiveFacts(port, live, hasOnlyExpiredCertificates(facts)), port };
-    return named(place, facts, found);
-  });
-  const known = places.read.flatMap(({ live }) => live?.facts.inventory.processes ?? []);
-  if (commands !== null && places.read.length > 0) refuseUnknownProcesses(commands, known);
-  return places;
+export async function readLive(stored: Snapshot, needs: Needs): Promise<Snapshot> {
+  const { facts, nodes } = stored;
+  const { live: wanted = {} } = needs;
+  if (facts === null) return stored;
+  const inventories = new Map(
+    nodes.flatMap(({ name, live }) => (live ? [[name, live.facts.inventory] as const] : [])),
+  );
+  refuseUnknownProcesses(
+    wanted.commands ?? {},
+    [...inventories.values()].flatMap(({ processes }) => processes),
+  );
+  const silentServers = new Set<string>();
+  const [clock, etcd, probed, signed] = await allInOrder([
+    wanted.clocks === true ? readClocks({ ...stored, facts }, silentServers) : undefined,
+    readEtcd({ ...stored, facts }, wanted),
+    probeNodes(stored, needs),
+    wanted.signed === undefined ? undefined : readSigned(stored, wanted.signed),
+  ]);
+  // Outside an outage, a missed response was an accident, and the run must query that server again.
+  if (probed.live.some(hasHealthyApiServer)) silentServers.clear();
+  // A path that the operator names can add processes, which a resumed run would not find.
+  if (needs.names?.some((name) => name.includes("/")) === true) inventories.clear();
+  return {
+    ...probed,
+    ...etcd,
+    clock,
+    signed,
+    recent: { elapsedMs: systemClock.elapsedMs(), inventories, silentServers },
+  };
 }
 
-function named(place: Place, facts: Facts, live: RunningPlace["live"]): RunningPlace {
-  return { place, name: facts.inventory.nodes[0]?.node ?? "", facts, live };
+async function probeNodes(stored: Snapshot, needs: Needs): Promise<Snapshot> {
+  const { target } = stored;
+  const results = await inParallel(stored.nodes, maxConcurrentNodes, (node) =>
+    orUnread(target, needs, node.place, async () => {
+      if (node.live === null || needs.live?.processes !== "probed") return node;
+      const { port, facts } = node.live;
+      const found = await readLiveFacts(port, facts.inventory, hasOnlyExpiredCertificates(node.facts));
+      return { ...node, live: { port, facts: found } };
+    }),
+  );
+  const nodes = results.filter((result) => "facts" in result);
+  const probed = {
+    ...stored,
+    ...(nodes.length === results.length
+      ? { nodes }
+      : mergeNodes(target, needs, [...stored.unread, ...results])),
+    live: nodes.flatMap(({ live }) => live?.facts ?? []),
+  };
+  return needs.live?.validity === true
+    ? { ...probed, validity: await readConfiguredValidity(probed) }
+    : probed;
+}
+
+async function readClocks(
+  { target, nodes, facts, state }: SnapshotWithFacts,
+  silentServers: Set<string>,
+): Promise<Facts["clock"]> {
+  const sources = nodes.map((node) => ({ ...toClockSource(node.place, node.facts), files: node.files }));
+  const clock = await collectClockEvidence(target, sources, { state, silentServers });
+  return clock && nodes[0] && withClockGaps(target, nodes[0].place, { ...facts, clock }).clock;
+}
+
+async function readEtcd(
+  snapshot: SnapshotWithFacts,
+  needs: LiveNeeds,
+): Promise<Pick<LiveState, "members" | "outsideMembers" | "authorityKey">> {
+  const { nodes } = snapshot;
+  const authorityKey =
+    needs.authorityKey === undefined ? undefined : await readAuthorityKey(needs.authorityKey, nodes);
+  const facts = { ...snapshot.facts, ...(authorityKey && { authorityKey }) };
+  const read = (): Promise<readonly MemberReading[]> => readMembers({ ...snapshot, facts }, needs);
+  const members = needs.members === true ? await read() : null;
+  const outsideMembers =
+    needs.outsideMembers === true
+      ? await probeOutsideMembers(facts, nodes, async () => members ?? read())
+      : [];
+  return { members: members ?? [], outsideMembers, authorityKey };
 }
 
 /** The time after which an unresponsive member is reported through `onWait`. */
 const waitNoticeMs = 1000;
 
-/** Queries the etcd member on every node that may be probed. Returns an empty list if none of those nodes runs etcd. */
-export async function readEtcd(
-  ports: EtcdPorts,
-  facts: Facts,
-  { read }: ReadPlaces<RunningPlace>,
-  onWait: (process: string) => void = () => {},
+async function readMembers(
+  { nodes, facts, store }: SnapshotWithFacts,
+  { onWait }: LiveNeeds,
 ): Promise<readonly MemberReading[]> {
-  const readings = await inParallel(
-    read,
-    maxConcurrentNodes,
-    async ({ live, name }): Promise<readonly MemberReading[]> => {
-      const access = live && etcdAccess(facts, live.facts);
-      if (!live || !access) return [];
-      const waiting = setTimeout(() => onWait(`${name} etcd`), waitNoticeMs);
-      try {
-        const status = await orUnreachable(() =>
-          withEtcdTarget(ports, access, (target) => live.port.etcd.readStatus(target)),
-        );
-        return [{ node: name, answer: status }];
-      } finally {
-        clearTimeout(waiting);
-      }
-    },
-  );
+  const ports = { ...systemPorts(), store };
+  const readings = await inParallel(nodes, maxConcurrentNodes, async ({ live, name }) => {
+    const access = live && etcdAccess(facts, live.facts);
+    if (!live || !access) return [];
+    const waiting = setTimeout(() => onWait?.(`${name} etcd`), waitNoticeMs);
+    try {
+      const answer = await orUnreachable(() =>
+        withEtcdTarget(ports, access, (member) => live.port.etcd.readStatus(member)),
+      );
+      return [{ node: name, answer }];
+    } finally {
+      clearTimeout(waiting);
+    }
+  });
   return readings.flat();
 }
 
-/** Returns the member status "unreachable" for each etcd node that could not be read. */
-export function absentMembers({ unread }: ReadPlaces): readonly MemberReading[] {
-  return unread.flatMap(({ place: { node }, name, error }) =>
-    node?.roles.includes("etcd") ? [{ node: name, answer: { unreachable: toFailureReason(error) } }] : [],
-  );
+/** Reads the signed certificates on this machine, and the pending keys in the nodes' state directories. */
+function readSigned({ target, nodes }: Snapshot, directory: string): Promise<SignedInput> {
+  const { pending } = buildReaders(target, new Map(nodes.map(({ name, files }) => [name, files])));
+  return readSignedCertificates({
+    directory,
+    answersNode: target.kind === "cluster" ? "" : (nodes[0]?.name ?? ""),
+    nodes: nodes.map(({ name }) => name),
+    places: pendingStates(target, nodes).map((state) => ({ state, read: pending })),
+  });
 }

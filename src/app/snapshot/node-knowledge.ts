@@ -2,9 +2,10 @@
 import type { CheckResult } from "../../core/model/check.ts";
 import type { Facts, ObjectFacts } from "../../core/policy/facts.ts";
 import type { NodeKnowledge } from "../../core/policy/diagnose/knowledge.ts";
+import { componentStarts, listeningPorts, ownAddresses } from "../../drivers/discovery/local-processes.ts";
 import { type NewestChange, newestChange } from "../../drivers/discovery/newest-change.ts";
 import { isCollected } from "../target/collected-node.ts";
-import type { ReadableNode } from "../target/place.ts";
+import { type ReadableNode, isThisMachine } from "../target/place.ts";
 
 /**
  * Returns the information about a node that a diagnosis needs in addition to logs.
@@ -32,4 +33,15 @@ function newestOf(node: ReadableNode, objects: readonly ObjectFacts[]): NewestCh
     if (at === undefined || (newest !== null && at <= newest.at)) return newest;
     return { path, at };
   }, null);
+}
+
+/** Returns the processes, listeners and addresses of this machine, if it is the node. */
+export function liveKnowledge(
+  local: ReadableNode,
+  files: readonly string[],
+): Partial<Pick<NodeKnowledge, "areLogsRead" | "startedAt" | "localNetwork" | "canProbe">> {
+  const areLogsRead = files.length === 0;
+  if (!isThisMachine(local)) return { areLogsRead, ...(local.logs ? { canProbe: true } : {}) };
+  const localNetwork = { listening: listeningPorts(), addresses: ownAddresses() };
+  return { areLogsRead, startedAt: componentStarts(), localNetwork };
 }

@@ -15,8 +15,6 @@ export interface CachingView extends NodeView {
   named(node: string): CachingView;
   /** Prefetches files and directory listings in parallel. A prefetched file appears in `readings` only after it has been read. */
   prefetch(paths: readonly string[], directories: readonly string[]): Promise<void>;
-  /** Wipes and discards the prefetched files that were never read. */
-  discardPrefetched(): void;
 }
 
 type ListRunningCommands = () => Promise<readonly RunningCommand[]>;
@@ -98,10 +96,6 @@ function viewAs(remembered: ViewCache, node: string): CachingView {
           .filter((path) => !listings.has(path))
           .map(async (path) => listings.set(path, await listOnce(store, addressAt(opened, path)))),
       ]);
-    },
-    discardPrefetched() {
-      for (const reading of expected.values()) if (reading.state === "present") reading.bytes.fill(0);
-      expected.clear();
     },
   };
 }

@@ -1,13 +1,18 @@
 // Reads and caches a node's run records while its connection is open, so that they can be evaluated after it is closed.
 // Reads, below the node's var/lib/perennial: runs/*/journal.jsonl, clusters/NAME/runs/*/journal.jsonl, lock/*
+import { lstatSync } from "node:fs";
+import { join } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
+import { getOrCompute } from "../../core/model/memoize.ts";
 import { type LivenessCheck, systemProcesses } from "../../drivers/shared/processes.ts";
 import type { ProcessLiveness } from "../../engine/ports/state.ts";
 import type { LockRecord } from "../../engine/lock/lock.ts";
 import type { ReadableState } from "../../engine/journal/runs.ts";
 import { clusterStateSubdirectory, nodeStateDirectory } from "../../core/model/state-paths.ts";
 import type { Place } from "../target/place.ts";
-import type { ReadPlace } from "./snapshot.ts";
+import { type Target, mainState } from "../target/target.ts";
+import type { RunGroupState } from "./run-states.ts";
+import type { NodeSnapshot } from "./snapshot.ts";
 
 /** A lock that has not been released, and whether its holder is still running. */
 export interface HeldLock {
@@ -25,7 +30,7 @@ export interface CachedRunRecords {
 }
 
 /** The run journals and the run lock that were read from a node. `runs` is null if no run is recorded on the node. */
-export interface NodeRunRecords extends Pick<ReadPlace, "place" | "name"> {
+export interface NodeRunRecords extends Pick<NodeSnapshot, "place" | "name"> {
   readonly runs: CachedRunRecords | null;
 }
 
@@ -34,7 +39,7 @@ export const checkHolderLocally: LivenessCheck = async (actor) => systemProcesse
 
 /**
  * Reads a node's journals and lock. Returns null if no run is recorded on the node. If reading a file fails with an AppError, the
- * error is thrown later, when the caller accesses that file. `clusterName` is the name of the session's cluster, whose journal
+ * error is thrown later, when the caller accesses that file. `clusterName` is the name of the target's cluster, whose journal
  * copies are looked up even if the node does not list that cluster.
  */
 export async function readRunRecords(
@@ -87,7 +92,7 @@ function hasValidFields({ what, sinceAt, holder }: LockRecord): boolean {
  * Opens a state directory. If opening fails, returns a placeholder that throws the error on every read.
  * `path` is used in messages.
  */
-export function openOrDeferError(open: () => ReadableState, path: string): ReadableState {
+function openOrDeferError(open: () => ReadableState, path: string): ReadableState {
   try {
     return open();
   } catch (error) {
@@ -99,24 +104,15 @@ export function openOrDeferError(open: () => ReadableState, path: string): Reada
   }
 }
 
-function remembered(state: ReadableState): ReadableState {
+/** Returns a view of a state directory that reads each file and lists each directory once. */
+export function remembered(state: ReadableState): ReadableState {
   const lists = new Map<string, Promise<readonly string[]>>();
   const files = new Map<string, Promise<Uint8Array | null>>();
   return {
     path: state.path,
-    list: (directory) => once(lists, directory, (key) => state.list(key)),
-    read: (file) => once(files, file, (key) => state.read(key)),
+    list: (directory) => getOrCompute(lists, directory, (key) => state.list(key)),
+    read: (file) => getOrCompute(files, file, (key) => state.read(key)),
   };
-}
-
-function once<T>(
-  cache: Map<string, Promise<T>>,
-  key: string,
-  load: (cacheKey: string) => Promise<T>,
-): Promise<T> {
-  const result = cache.get(key) ?? load(key);
-  cache.set(key, result);
-  return result;
 }
 
 export async function orError<T>(result: Promise<T>): Promise<T | AppError> {
@@ -125,5 +121,43 @@ export async function orError<T>(result: Promise<T>): Promise<T | AppError> {
   } catch (error) {
     if (isAppError(error)) return error;
     throw error;
+  }
+}
+
+/** Opens the target's state directory for one snapshot. If it is on one of the nodes, the reads of that node are reused. */
+export function openMainState(target: Target, nodes: readonly NodeRunRecords[]): ReadableState {
+  const { stateDirectory: path, cluster } = target;
+  const prefix = cluster ? `${clusterStateSubdirectory(cluster.name)}/` : "";
+  const own = nodes.find(
+    ({ place, runs }) => (!cluster || place.isLocal) && `${runs?.state.path}/${prefix}` === `${path}/`,
+  )?.runs?.state;
+  if (own)
+    return {
+      path,
+      list: (directory) => own.list(prefix + directory),
+      read: (file) => own.read(prefix + file),
+    };
+  // Most snapshots need no journal, so the directory is opened on first use.
+  let state: ReadableState | undefined;
+  const open = (): ReadableState => (state ??= openOrDeferError(() => mainState(target), path));
+  return remembered({ path, list: (directory) => open().list(directory), read: (file) => open().read(file) });
+}
+
+/** Returns the state of the runs on `nodes` and in `main`. To keep checks fast, the journal reader is loaded only if there are runs. */
+export async function readRuns(
+  target: Target,
+  nodes: readonly NodeRunRecords[] = [],
+  main = openMainState(target, nodes),
+): Promise<readonly RunGroupState[]> {
+  if (nodes.every(({ runs }) => runs === null) && !mayHaveRuns(target.stateDirectory)) return [];
+  return (await import("./run-states.ts")).readRunStates(target, nodes, main);
+}
+
+/** Returns false only if the directory certainly has no runs. */
+function mayHaveRuns(directory: string): boolean {
+  try {
+    return lstatSync(join(directory, "runs"), { throwIfNoEntry: false }) !== undefined;
+  } catch {
+    return true;
   }
 }

@@ -36,7 +36,7 @@ export interface PendingPlace {
 export interface SignedCertificatesRequest {
   /** The directory that contains the signed certificates. */
   readonly directory: string;
-  /** The node name to use in the addresses of those files. Empty for the operator's machine in a cluster session. */
+  /** The node name to use in the addresses of those files. Empty for the operator's machine in a cluster target. */
   readonly answersNode: NodeName;
   /** The nodes of the plan. Pending keys of other nodes are returned in `elsewhere`. */
   readonly nodes: readonly NodeName[];

@@ -2,28 +2,36 @@
 import type { Plan } from "../../core/model/plan.ts";
 import type { RunView } from "../../engine/journal/derive-run.ts";
 import { listRuns } from "../../engine/journal/runs.ts";
-import { findRuns, readRunPlan, runPlaces } from "../target/run-copies.ts";
-import { mainState, type Session } from "../target/target.ts";
+import { allInOrder } from "../in-parallel.ts";
+import { findRuns, readRunPlan, runPlaces, type RunPlace } from "../target/run-copies.ts";
+import type { Target } from "../target/target.ts";
+import { remembered } from "./run-records.ts";
 
 export interface OperationRun {
   readonly plan: Plan;
   readonly view: RunView;
 }
 
+/** Returns the directories with the target's runs, the operator's first. Each reads a file once, so use them for one decision. */
+export function openRunPlaces(target: Target): readonly RunPlace[] {
+  return runPlaces(target).map(({ node, state }) => ({ node, state: remembered(state) }));
+}
+
 /** Returns the state of every run, newest first, including those that another machine started. */
-export async function listRunViews(session: Session): Promise<readonly RunView[]> {
-  const listed = [
-    ...(await listRuns(mainState(session))),
-    ...(await findRuns(runPlaces(session), () => false)),
-  ];
+export async function listRunViews(places: readonly RunPlace[]): Promise<readonly RunView[]> {
+  const [own, found] = await allInOrder([
+    places[0] ? listRuns(places[0].state) : [],
+    findRuns(places, () => false),
+  ]);
+  const listed = [...own, ...found];
   const views = new Map(listed.flatMap(({ run, view }) => (view === null ? [] : [[run, view] as const])));
   return [...views.values()].toSorted((a, b) => b.startedAt - a.startedAt);
 }
 
 /** Returns every run with its plan, newest first. */
-export async function listStoredRuns(session: Session): Promise<readonly OperationRun[]> {
-  const places = runPlaces(session);
-  const views = await listRunViews(session);
+export async function listStoredRuns(target: Target): Promise<readonly OperationRun[]> {
+  const places = openRunPlaces(target);
+  const views = await listRunViews(places);
   return Promise.all(views.map(async (view) => ({ view, plan: await readRunPlan(places, view.run) })));
 }
 

@@ -2,28 +2,34 @@
 import { formatObjectName, isSameObject } from "../../core/model/api-object.ts";
 import { distinctBy } from "../../core/model/distinct.ts";
 import { isAppError } from "../../core/model/errors.ts";
+import { clusterStateSubdirectory } from "../../core/model/state-paths.ts";
 import type { TrustHistory } from "../../core/policy/verify/pod-trust.ts";
 import type { RunView } from "../../engine/journal/derive-run.ts";
+import { stateSubdirectory } from "../../engine/journal/runs.ts";
 import { stageOutcomes } from "../../engine/stages/outcomes.ts";
+import type { Snapshot } from "./snapshot.ts";
 import { listRunViews } from "./stored-runs.ts";
-import { readRunPlan, runPlaces } from "../target/run-copies.ts";
-import type { Session } from "../target/target.ts";
-import { orError } from "./run-records.ts";
+import { readRunPlan } from "../target/run-copies.ts";
+import { orError, remembered } from "./run-records.ts";
 
 /** Skips unreadable runs, which `check` reports. */
-export async function readTrustHistory(session: Session): Promise<TrustHistory> {
-  const views = await orError(listRunViews(session));
+export async function readTrustHistory({ target, state, nodes }: Snapshot): Promise<TrustHistory> {
+  const directory = clusterStateSubdirectory(target.cluster?.name ?? "");
+  const copies = (target.kind === "cluster" ? nodes : []).map(({ name, place, runs }) => ({
+    node: name,
+    state: runs ? stateSubdirectory(runs.state, directory) : remembered(place.state(directory)),
+  }));
+  const places = [{ node: null, state }, ...copies];
+  const views = await orError(listRunViews(places));
   if (isAppError(views)) return { rotations: [], updates: [] };
   // Every rotation has a stage that issues no certificate, so the plans of renewals need not be read.
   const plans = await Promise.all(
-    views
-      .filter(({ issued }) => issued.size === 0)
-      .map(({ run }) => orError(readRunPlan(runPlaces(session), run))),
+    views.filter(({ issued }) => issued.size === 0).map(({ run }) => orError(readRunPlan(places, run))),
   );
   const records = plans.flatMap((plan) => (isAppError(plan) ? [] : (plan.rotation?.record ?? [])));
   return {
     rotations: distinctBy(records, ({ id }) => id),
-    updates: views.filter(({ state }) => state === "succeeded").flatMap(listUpdates),
+    updates: views.filter((view) => view.state === "succeeded").flatMap(listUpdates),
   };
 }
 

@@ -6,17 +6,18 @@ import type { LiveInventory } from "../../core/model/live.ts";
 import { parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
 import type { ClientPair, ClientPairs } from "../../drivers/health/probes.ts";
 import type { Store } from "../../engine/ports/store.ts";
+import type { FileReader } from "../snapshot/file-cache.ts";
 
 /**
  * Returns a generator of the node's client certificates and keys for the API server.
- * Each call reads the files again, because a renewal replaces them.
+ * If `source` opens a store, each call reads the files again, because a renewal replaces them.
  */
 export function readApiClients(
   { node, apiClients = [] }: LiveInventory,
-  openStore: (node: string) => Store & { close(): void },
+  source: FileReader | ((node: string) => Store & { close(): void }),
 ): ClientPairs {
   return async function* () {
-    const store = openStore(node);
+    const store = typeof source === "function" ? source(node) : { ...source, close: () => {} };
     try {
       for (const holder of apiClients) {
         const pair = await readPair(store, holder);
@@ -29,7 +30,7 @@ export function readApiClients(
 }
 
 /** Returns null for a missing or malformed pair. `check` reports those, and the next pair may work. */
-async function readPair(store: Store, holder: Holder): Promise<ClientPair | null> {
+async function readPair(store: FileReader, holder: Holder): Promise<ClientPair | null> {
   const read = async (address: Address | null): Promise<Uint8Array | null> => {
     const found = address && (await store.read(address));
     return found?.state === "present" ? found.bytes : null;

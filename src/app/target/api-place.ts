@@ -19,7 +19,7 @@ import { openClusterStore } from "../../drivers/store/cluster.ts";
 import type { Processes } from "../../engine/ports/state.ts";
 import { systemTimer } from "./live.ts";
 import type { Place, PlaceOptions } from "./place.ts";
-import { openPlace, type Session, type SessionOptions } from "./target.ts";
+import { openPlace, type Target, type TargetOptions } from "./target.ts";
 import { collectionPath } from "../../drivers/kubernetes/objects.ts";
 import { parseDataObject } from "../../drivers/kubernetes/resources/data-objects.ts";
 import { readPod } from "../../drivers/kubernetes/resources/pods.ts";
@@ -109,32 +109,27 @@ function processesOf(client: KubeClient, namespace: string): Processes {
   };
 }
 
-export interface ApiOptions extends SessionOptions, Pick<KubeClientOptions, "kubeconfig" | "context"> {}
+export interface ApiOptions extends TargetOptions, Pick<KubeClientOptions, "kubeconfig" | "context"> {}
 
-/**
- * Connects to the hosted control plane that the profile's parameters select. The caller must close the returned session.
- * @throws AppError `place-unknown`, and the errors of the API client
- */
-export async function openHostedSession(profile: Profile, options: ApiOptions): Promise<Session> {
-  return (await connectHostedSession(profile, options)).session;
-}
-
-export interface HostedSession {
-  /** Closing the session also closes `client`. */
-  readonly session: Session;
+export interface HostedConnection {
+  /** Closing the target also closes `client`. */
+  readonly target: Target;
   readonly client: KubeClient;
   readonly chosen: HostedControlPlane;
 }
 
-/** Opens a session for a hosted control plane, and also returns the client for the cluster that hosts it. */
-export async function connectHostedSession(profile: Profile, options: ApiOptions): Promise<HostedSession> {
+/**
+ * Connects to the hosted control plane that the profile's parameters select. The caller must close the returned target.
+ * @throws AppError `place-unknown`, and the errors of the API client
+ */
+export async function connectHostedTarget(profile: Profile, options: ApiOptions): Promise<HostedConnection> {
   const { environment, kubeconfig, context, choice, live } = options;
   const client = await openKubeClient({ environment, kubeconfig, context });
   try {
     const chosen = await choosePlace(client, profile, choice);
     const { params, ...named } = chosen;
     const place = openApiPlace({ client, live, ...named });
-    return { client, chosen, session: openPlace(place, { ...options, choice: { ...choice, params } }) };
+    return { client, chosen, target: openPlace(place, { ...options, choice: { ...choice, params } }) };
   } catch (error) {
     client.close();
     throw error;
@@ -155,7 +150,7 @@ export interface HostedControlPlane {
 async function choosePlace(
   client: KubeClient,
   profile: Profile,
-  { id, params: givenParams }: SessionOptions["choice"],
+  { id, params: givenParams }: TargetOptions["choice"],
 ): Promise<HostedControlPlane> {
   const { place } = profile;
   if (place === undefined) throw new TypeError(`${profile.id} is not a profile for a hosted control plane`);

@@ -6,22 +6,23 @@ import type { ApiPlace } from "../../core/model/stage.ts";
 import type { ClusterApiOptions } from "../../drivers/kubernetes/cluster-api.ts";
 import type { KubeRequestOptions, KubeClient } from "../../drivers/kubernetes/client/client.ts";
 import { openKubeClient } from "../../drivers/kubernetes/client/open-kube-client.ts";
+import type { ShareLists } from "../../drivers/kubernetes/shared-lists.ts";
 import { failpointsFromEnvironment, systemClock } from "../../drivers/shared/system-ports.ts";
 import type { ClusterApi, ClusterApis } from "../../engine/ports/cluster-api.ts";
 import type { Store } from "../../engine/ports/store.ts";
 import { systemTimer } from "./live.ts";
-import { placeOfNode, type Session, selectedKubeconfig } from "./target.ts";
+import { placeOfNode, type Target, selectedKubeconfig } from "./target.ts";
 
 type Reader = Pick<Store, "read">;
 
 const gateDeadlineMs = 3000;
 
-export function openClusterApis(session: Session, store: Reader): ClusterApis {
+export function openClusterApis(target: Target, store: Reader, share?: ShareLists): ClusterApis {
   return {
     timer: systemTimer,
     async connect(place, path, signal) {
-      const client = await connectToPlace(session, store, { place, path, ...(signal && { signal }) });
-      return toClusterApi(session, client, { kubectl: toKubectlOptions(place), signal });
+      const client = await connectToPlace(target, store, { place, path, ...(signal && { signal }) });
+      return toClusterApi(target, share?.(client) ?? client, { kubectl: toKubectlOptions(place), signal });
     },
   };
 }
@@ -30,17 +31,13 @@ export function openClusterApis(session: Session, store: Reader): ClusterApis {
  * Connects to the API that a plan's own steps change. The kubeconfig of this command takes precedence over the plan's, so that a
  * saved plan can be applied on another machine. The plan's UIDs tie it to its cluster.
  */
-export async function connectPlanApi(
-  session: Session,
-  store: Reader,
-  planned: ApiPlace,
-): Promise<ClusterApi> {
-  const selection = selectedKubeconfig(session);
+export async function connectPlanApi(target: Target, store: Reader, planned: ApiPlace): Promise<ClusterApi> {
+  const selection = selectedKubeconfig(target);
   const place: ApiPlace = selection ? { ...selection, id: "global" } : planned;
   const client = await (place.id === "global"
-    ? openKubeClient({ ...place, environment: session.environment })
-    : connectToPlace(session, store, { place, path: "/readyz" }));
-  return toClusterApi(session, client, { kubectl: toKubectlOptions(place), retriesAdmission: true });
+    ? openKubeClient({ ...place, environment: target.environment })
+    : connectToPlace(target, store, { place, path: "/readyz" }));
+  return toClusterApi(target, client, { kubectl: toKubectlOptions(place), retriesAdmission: true });
 }
 
 function toKubectlOptions(place: ApiPlace): readonly string[] {
@@ -53,7 +50,7 @@ function toKubectlOptions(place: ApiPlace): readonly string[] {
 }
 
 async function toClusterApi(
-  { environment }: Session,
+  { environment }: Target,
   client: KubeClient,
   options: Omit<ClusterApiOptions, "timer" | "clock" | "failpoints">,
 ): Promise<ClusterApi> {
@@ -65,8 +62,8 @@ async function toClusterApi(
 type PlaceRequest = KubeRequestOptions & { readonly place: ApiPlace; readonly path: string };
 
 /** Returns a client for the first server of `place` that is ready and serves `path`. @throws AppError the last server's error */
-export function connectToPlace(session: Session, store: Reader, request: PlaceRequest): Promise<KubeClient> {
-  return tryServers(session, store, request, (client) => Promise.resolve(client));
+export function connectToPlace(target: Target, store: Reader, request: PlaceRequest): Promise<KubeClient> {
+  return tryServers(target, store, request, (client) => Promise.resolve(client));
 }
 
 /**
@@ -75,15 +72,15 @@ export function connectToPlace(session: Session, store: Reader, request: PlaceRe
  * @throws AppError the last server's error; `value-invalid` immediately, because every server would reject the value
  */
 export async function tryServers<T>(
-  session: Session,
+  target: Target,
   store: Reader,
   { place, path, ...requestOptions }: PlaceRequest,
   use: (client: KubeClient) => Promise<T>,
 ): Promise<T> {
   const candidates =
     place.id === "global"
-      ? [() => openKubeClient({ ...place, environment: session.environment })]
-      : place.servers.map((server) => () => openThroughNode(session, store, server));
+      ? [() => openKubeClient({ ...place, environment: target.environment })]
+      : place.servers.map((server) => () => openThroughNode(target, store, server));
   let failure: unknown = new TypeError("a place without a server");
   for (const open of candidates) {
     try {
@@ -119,13 +116,13 @@ async function whenServed(
 
 /** Opens a Kubernetes API client with a kubeconfig that is stored on a node. */
 export async function openThroughNode(
-  session: Session,
+  target: Target,
   store: Reader,
   { node, kubeconfig, user, endpoint }: ApiAccess,
 ): Promise<KubeClient> {
   const address = parseAddress(kubeconfig);
   const observation = await store.read(address);
   if (observation.state === "absent") throw new AppError("kubeconfig-missing", { tried: [address.path] });
-  const { dial } = placeOfNode(session, node);
+  const { dial } = placeOfNode(target, node);
   return openKubeClient({ kubeconfig: observation.bytes, path: address.path, user, endpoint, dial });
 }

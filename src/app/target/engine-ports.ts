@@ -1,4 +1,5 @@
 // Builds the interfaces (ports) that the engine needs for a run, from the real drivers.
+import type { RecentReads } from "../snapshot/live.ts";
 import { profileOfPlan } from "./profile-registry.ts";
 import { parseAddress, type NodeName } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
@@ -26,7 +27,7 @@ import { stateOfNodes, storeOfNodes } from "./node-ports.ts";
 import type { Place, PlaceStore } from "./place.ts";
 import { type Readers, localReaders, readersOfNodes, routedStore } from "./routed-store.ts";
 import { runCopies } from "./run-copies.ts";
-import { mainState, placeOfNode, type Session, singlePlace } from "./target.ts";
+import { mainState, placeOfNode, type Target, singlePlace } from "./target.ts";
 import { toolVersion } from "../version.ts";
 
 /** A node's name and the connection through which its files and processes are accessed, locally or over SSH. */
@@ -55,50 +56,51 @@ export async function withStores<T>(
  * A node that is needed only to query its etcd member is neither locked nor written to.
  */
 export async function withPlan<T>(
-  session: Session,
+  target: Target,
   plan: Plan,
   action: (ports: EnginePorts, stores: Stores) => Promise<T>,
+  known?: RecentReads["inventories"],
 ): Promise<T> {
   const own = listAffectedNodes(plan);
-  const all = resolvePlaces(session, [...own, ...plannedEtcdMembers({ plan }).map(({ node }) => node)]);
-  const live = hasLiveSteps(plan) ? await livePorts(all, plan, session.choice) : null;
-  const nodes = resolvePlaces(session, own);
+  const all = resolvePlaces(target, [...own, ...plannedEtcdMembers({ plan }).map(({ node }) => node)]);
+  const live = hasLiveSteps(plan) ? await livePorts(all, plan, target.choice, known) : null;
+  const nodes = resolvePlaces(target, own);
   // Also open nodes that are only read. Querying an etcd member needs a certificate from the CA on its node, and the API stages
   // read certificates and kubeconfigs of further nodes. These nodes are neither locked nor written to.
-  const read = resolvePlaces(session, [
+  const read = resolvePlaces(target, [
     ...all.map(({ name }) => name),
     ...(plan.stages ?? []).flatMap(nodesOfStage),
     ...(plan.repair?.place.id === "cluster" ? plan.repair.place.servers.map(({ node }) => node) : []),
   ]);
   return withStores(read, async (stores) => {
-    const ports = buildEnginePorts(session, { nodes, stores, live });
+    const ports = buildEnginePorts(target, { nodes, stores, live });
     if (plan.repair) {
       const { connectPlanApi } = await import("./cluster-apis.ts");
-      const api = await connectPlanApi(session, ports.store, plan.repair.place);
+      const api = await connectPlanApi(target, ports.store, plan.repair.place);
       return action({ ...ports, api }, stores).finally(() => api.close());
     }
     const archives = await archivesOfPlan(plan, ports.failpoints);
-    return action({ ...ports, ...archives, ...(await apiPorts(session, plan, ports)) }, stores);
+    return action({ ...ports, ...archives, ...(await apiPorts(target, plan, ports)) }, stores);
   });
 }
 
 async function apiPorts(
-  session: Session,
+  target: Target,
   { stages }: Plan,
   { store }: EnginePorts,
 ): Promise<Pick<EnginePorts, "apis">> {
-  if (stages === undefined || !session.places.some(({ canConnect }) => canConnect)) return {};
-  return { apis: (await import("./cluster-apis.ts")).openClusterApis(session, store) };
+  if (stages === undefined || !target.places.some(({ canConnect }) => canConnect)) return {};
+  return { apis: (await import("./cluster-apis.ts")).openClusterApis(target, store) };
 }
 
 /** Runs `action` with interfaces that access only the files on a plan's nodes. No process is contacted. */
 export async function withFilesOf<T>(
-  session: Session,
+  target: Target,
   plan: Plan,
   action: (ports: EnginePorts) => Promise<T>,
 ): Promise<T> {
-  const nodes = resolvePlaces(session, listAffectedNodes(plan));
-  return withStores(nodes, (stores) => action(buildEnginePorts(session, { nodes, stores, live: null })));
+  const nodes = resolvePlaces(target, listAffectedNodes(plan));
+  return withStores(nodes, (stores) => action(buildEnginePorts(target, { nodes, stores, live: null })));
 }
 
 /**
@@ -117,11 +119,11 @@ export function listAffectedNodes(plan: Plan): readonly NodeName[] {
 }
 
 /**
- * Returns the session's nodes that are named in `names`, sorted and without duplicates.
+ * Returns the target's nodes that are named in `names`, sorted and without duplicates.
  * @throws AppError `plan-invalid` for an unknown node
  */
-export function resolvePlaces(session: Session, names: readonly NodeName[]): readonly NamedPlace[] {
-  return [...new Set(names)].toSorted().map((name) => ({ name, place: placeOfNode(session, name) }));
+export function resolvePlaces(target: Target, names: readonly NodeName[]): readonly NamedPlace[] {
+  return [...new Set(names)].toSorted().map((name) => ({ name, place: placeOfNode(target, name) }));
 }
 
 interface Opened {
@@ -135,20 +137,20 @@ interface Opened {
  * access to certificates or processes.
  */
 export function statePorts(
-  session: Session,
-  names: readonly NodeName[] = session.places.map(({ nodeName = "" }) => nodeName),
+  target: Target,
+  names: readonly NodeName[] = target.places.map(({ nodeName = "" }) => nodeName),
 ): EnginePorts {
-  return buildEnginePorts(session, { nodes: resolvePlaces(session, names), stores: new Map(), live: null });
+  return buildEnginePorts(target, { nodes: resolvePlaces(target, names), stores: new Map(), live: null });
 }
 
-export function buildEnginePorts(session: Session, { nodes, stores, live }: Opened): EnginePorts {
+export function buildEnginePorts(target: Target, { nodes, stores, live }: Opened): EnginePorts {
   return {
     ...systemPorts(),
-    store: routedStore(storeOfNodes(stores), buildReaders(session, stores)),
-    ...(session.cluster === null
-      ? singleNodePorts(session)
-      : clusterRunPorts(session, session.cluster.name, nodes)),
-    failpoints: failpointsFromEnvironment(session.environment),
+    store: routedStore(storeOfNodes(stores), buildReaders(target, stores)),
+    ...(target.kind !== "cluster"
+      ? singleNodePorts(target)
+      : clusterRunPorts(target, target.cluster.name, nodes)),
+    failpoints: failpointsFromEnvironment(target.environment),
     audience: { emit: () => {} },
     findPlanProfile: (plan) => profileOfPlan(plan)?.profile ?? null,
     toolVersion,
@@ -162,24 +164,27 @@ export function systemPorts(): Omit<EtcdPorts, "store"> {
 
 /**
  * Returns the functions that read externally signed certificates and their private keys.
- * The keys are read from the session's state directory for a single node, and from each node for a cluster.
+ * The keys are read from the target's state directory for a single node, and from each node for a cluster.
  */
-export function buildReaders({ cluster, stateDirectory }: Session, stores: Stores): Readers {
-  return cluster === null ? localReaders(stateDirectory) : readersOfNodes(stores);
+export function buildReaders(
+  { kind, stateDirectory }: Target,
+  stores: Parameters<typeof readersOfNodes>[0],
+): Readers {
+  return kind === "cluster" ? readersOfNodes(stores) : localReaders(stateDirectory);
 }
 
 type RunPorts = Pick<EnginePorts, "state" | "locks" | "copies" | "processes">;
 
 /**
  * Returns the run ports for a single node. The lock is in the node's own state directory, even if runs are stored elsewhere.
- * A session with only a kubeconfig has its lock in the session's state directory.
+ * A target with only a kubeconfig has its lock in the target's state directory.
  */
-function singleNodePorts(session: Session): RunPorts {
-  if (session.kubeconfigOnly) return { processes: systemProcesses(), state: mainState(session) };
+function singleNodePorts(target: Target): RunPorts {
+  if (target.kind === "kubeconfig") return { processes: systemProcesses(), state: mainState(target) };
   return {
-    processes: singlePlace(session).processes ?? systemProcesses(),
-    state: mainState(session),
-    locks: session.places.map((place) => ({ node: null, state: place.state("") })),
+    processes: singlePlace(target).processes ?? systemProcesses(),
+    state: mainState(target),
+    locks: target.places.map((place) => ({ node: null, state: place.state("") })),
   };
 }
 
@@ -187,13 +192,13 @@ function singleNodePorts(session: Session): RunPorts {
  * Returns the run ports for a cluster. The operator's machine stores plans and journals. Each node stores its backups, its
  * pending keys, a lock, and copies from which another operator can take over.
  */
-function clusterRunPorts(session: Session, cluster: string, nodes: readonly NamedPlace[]): RunPorts {
-  const main = mainState(session);
+function clusterRunPorts(target: Target, cluster: string, nodes: readonly NamedPlace[]): RunPorts {
+  const main = mainState(target);
   const part = clusterStateSubdirectory(cluster);
   const runs = new Map(nodes.map(({ place, name }) => [name, place.state(part)]));
   const own = new Map(nodes.map(({ place, name }) => [name, place.state("")]));
   // The same path on another machine is a different directory.
-  const isHere = (name: NodeName): boolean => placeOfNode(session, name).isRemote !== true;
+  const isHere = (name: NodeName): boolean => placeOfNode(target, name).isRemote !== true;
   // If Perennial runs on one of the nodes, that node's state directory is the main one and needs no copy.
   const copied = [...runs].flatMap(([name, { path }]) => (isHere(name) && path === main.path ? [] : [name]));
   return {
@@ -224,6 +229,7 @@ async function livePorts(
   nodes: readonly NamedPlace[],
   plan: Plan,
   { params }: ProfileChoice,
+  known: RecentReads["inventories"] | undefined,
 ): Promise<ReadonlyMap<NodeName, LiveNodePorts> | null> {
   const { discoverLive } = await import("../../drivers/discovery/live.ts");
   const commands = commandsInPlan(plan);
@@ -231,11 +237,12 @@ async function livePorts(
   const choice = { id: plan.profile.id, params, ...(loaded && { loaded }) };
   const dialled = nodes.filter(({ place }) => place.canConnect);
   const found = await inParallel(dialled, maxConcurrentNodes, async ({ place, name }) => {
-    const inventory = async (): Promise<LiveInventory> =>
-      withPlannedProcesses(await gatherLiveInventory(place, choice, discoverLive), plan, name);
-    const port = await place.live(await inventory(), commands);
+    const discover = (): Promise<LiveInventory> => gatherLiveInventory(place, choice, discoverLive);
+    const open = (inventory: LiveInventory) =>
+      place.live(withPlannedProcesses(inventory, plan, name), commands);
+    const port = await open(known?.get(name) ?? (await discover()));
     const isComplete = port === null || (await port.processes.restore()).length === 0;
-    const whole = isComplete ? port : await place.live(await inventory(), commands);
+    const whole = isComplete ? port : await open(await discover());
     return whole === null ? [] : [[name, whole] as const];
   });
   return dialled.length === 0 ? null : new Map(found.flat());

@@ -1,9 +1,9 @@
-// Opens a session for the cluster of a kubeconfig. It includes this machine only if that is a node of the same cluster.
+// Opens a target for the cluster of a kubeconfig. It includes this machine only if that is a node of the same cluster.
 import { join, resolve } from "node:path";
 import type { ClusterAccess } from "../../core/kubeconfig/cluster-access.ts";
 import type { KubeconfigSelection } from "../../core/model/cluster.ts";
 import { isAppError } from "../../core/model/errors.ts";
-import type { SkippedNodes } from "../../core/model/named-cluster.ts";
+import type { SkippedNodes, NamedCluster } from "../../core/model/named-cluster.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type { Facts } from "../../core/policy/facts.ts";
@@ -12,11 +12,20 @@ import { certificatesIn } from "../../core/policy/observe.ts";
 import { isForbidden } from "../../core/policy/unreadable.ts";
 import { kubeSource, openKubeSource } from "../../drivers/kubernetes/client/kube-source.ts";
 import { readPem } from "../../drivers/kubernetes/client/kubeconfig-files.ts";
-import { gather } from "../snapshot/gather.ts";
-import { type Session, type SessionOptions, singlePlace, userStateDirectory } from "./target.ts";
+import { identifyNode } from "../snapshot/gather.ts";
+import { type FileCache, openTargetFiles } from "../snapshot/file-cache.ts";
+import { readSnapshot } from "../snapshot/snapshot.ts";
+import {
+  type Target,
+  type TargetOptions,
+  singlePlace,
+  userStateDirectory,
+  type KubeconfigTarget,
+  type SingleNodeTarget,
+} from "./target.ts";
 
-export type KubeconfigSessionOptions = Pick<
-  SessionOptions,
+export type KubeconfigTargetOptions = Pick<
+  TargetOptions,
   "environment" | "stateDirectory" | "isMachineClock"
 >;
 
@@ -27,18 +36,18 @@ interface KubeconfigCluster {
 }
 
 /**
- * Opens a session without nodes for the cluster of a kubeconfig, without connecting to it.
+ * Opens a target without nodes for the cluster of a kubeconfig, without connecting to it.
  * @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable`
  */
-export async function openKubeconfigSession(
+export async function openKubeconfigTarget(
   selection: KubeconfigSelection,
-  options: KubeconfigSessionOptions,
-): Promise<Session> {
+  options: KubeconfigTargetOptions,
+): Promise<KubeconfigTarget> {
   const cluster = await readKubeconfigCluster(selection, options);
   return withoutNodes(cluster, { because: "not-a-node" }, options);
 }
 
-export interface SelectionOptions extends KubeconfigSessionOptions {
+export interface SelectionOptions extends KubeconfigTargetOptions {
   readonly at: number;
   /** True if no option names the kubeconfig. A node is then still usable if there is no usable kubeconfig. */
   readonly isImplied: boolean;
@@ -49,16 +58,16 @@ export interface SelectionOptions extends KubeconfigSessionOptions {
 }
 
 /**
- * Returns `local`, the session of this machine, if the machine is a node of the kubeconfig's cluster. With an implied kubeconfig,
- * it is enough that no CA contradicts this. Otherwise, returns a session without nodes, which a read-only command on a node
- * gets as `otherCluster` of `local`.
+ * Returns `local`, the target of this machine, if the machine is a node of the kubeconfig's cluster. With an implied kubeconfig,
+ * it is enough that no CA contradicts this. Otherwise, returns a target without nodes, which a read-only command on a node
+ * gets as `selected` of `local`.
  * @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable`
  */
 export async function selectByKubeconfig(
-  local: Session,
+  local: SingleNodeTarget,
   selection: KubeconfigSelection,
   options: SelectionOptions,
-): Promise<Session> {
+): Promise<Target> {
   const node = await readLocalNode(local, options.at);
   let cluster: KubeconfigCluster;
   try {
@@ -68,29 +77,47 @@ export async function selectByKubeconfig(
     throw error;
   }
   if (typeof node === "string") return withoutNodes(cluster, { because: node }, options);
-  const name = node.inventory.nodes[0]?.node ?? "";
-  const compared = compareWithNodes(cluster.trusted, [{ name, facts: node }]);
-  const isKept = compared.match === "same" || (compared.match === "unknown" && options.isImplied);
-  const { context, cluster: entry } = cluster.access;
-  const named = { context: context ?? "", kubeconfig: entry.place.path, server: entry.server, ...compared };
+  const named = compareClusters(cluster, [{ name: node.inventory.nodes[0]?.node ?? "", facts: node }]);
+  const isKept = named.match === "same" || (named.match === "unknown" && options.isImplied);
   const isUnreadable =
     named.match !== "different" && (options.isForRuns || !isKept) && hasForbiddenFiles(node);
   if (!isKept || isUnreadable) {
     const skipped: SkippedNodes = isUnreadable
       ? { because: "unreadable" }
       : { because: "other-cluster", named };
-    const session = withoutNodes(cluster, skipped, options);
+    const target = withoutNodes(cluster, skipped, options);
     const readsNode = options.isQuery && !(options.isForRuns && hasForbiddenFiles(node));
-    return readsNode ? { ...local, otherCluster: { session, named } } : session;
+    return readsNode ? { ...local, named, selected: { is: "other", target } } : target;
   }
   // The clusters may differ. A check then covers only the node, and a repair only the cluster that kubectl would change.
   if (named.match === "unknown" && !options.isForRuns) return local;
-  return { ...local, sameCluster: { selection, named } };
+  return { ...local, ...(!options.isImplied && { named }), selected: { is: "same", kubeconfig: selection } };
+}
+
+/**
+ * Compares the CAs that a kubeconfig trusts with those of the target's nodes. The cluster's API is not contacted.
+ * @throws AppError the errors of the kubeconfig, or the error that prevents reading a single node
+ */
+export async function compareNamedCluster(
+  target: Target,
+  selection: KubeconfigSelection,
+  at: number,
+): Promise<NamedCluster> {
+  const cluster = await readKubeconfigCluster(selection, target);
+  return compareClusters(cluster, (await readSnapshot(target, { at, allowsMixedProfiles: true })).nodes);
+}
+
+function compareClusters(
+  { access: { context, cluster }, trusted }: KubeconfigCluster,
+  nodes: Parameters<typeof compareWithNodes>[1],
+): NamedCluster {
+  const { place, server } = cluster;
+  return { context: context ?? "", kubeconfig: place.path, server, ...compareWithNodes(trusted, nodes) };
 }
 
 async function readKubeconfigCluster(
   { kubeconfig, context }: KubeconfigSelection,
-  { environment }: KubeconfigSessionOptions,
+  { environment }: KubeconfigTargetOptions,
 ): Promise<KubeconfigCluster> {
   const access = await openKubeSource(kubeSource({ environment, kubeconfig }), { environment, context });
   const { authority, place } = access.cluster;
@@ -98,17 +125,21 @@ async function readKubeconfigCluster(
   return { selection: { kubeconfig, context }, access, trusted };
 }
 
-async function readLocalNode(local: Session, at: number): Promise<Facts | "not-a-node" | "unreadable"> {
+async function readLocalNode(local: Target, at: number): Promise<Facts | "not-a-node" | "unreadable"> {
   const place = singlePlace(local);
   // A running kube-apiserver alone does not make a node: test environments start one on a workstation.
   const { running: _, ...filesOnly } = place;
+  let files: FileCache | undefined;
   try {
-    return (await gather(local.choice.id === null ? filesOnly : place, local.choice, at, { wipe: true }))
-      .facts;
+    files = openTargetFiles(local, place);
+    const node = local.choice.id === null ? filesOnly : place;
+    return await (await identifyNode(node, local.choice, files)).readFacts({ at });
   } catch (error) {
     if (isAppError(error, "not-a-node")) return "not-a-node";
     if (isAppError(error, "store-unreadable")) return "unreadable";
     throw error;
+  } finally {
+    files?.close();
   }
 }
 
@@ -124,16 +155,16 @@ function hasForbiddenFiles({ slots, authorities }: Facts): boolean {
 function withoutNodes(
   cluster: KubeconfigCluster,
   skippedNodes: SkippedNodes,
-  { environment, stateDirectory, isMachineClock }: KubeconfigSessionOptions,
-): Session {
+  { environment, stateDirectory, isMachineClock }: KubeconfigTargetOptions,
+): KubeconfigTarget {
   return {
-    cluster: null,
+    kind: "kubeconfig",
     places: [],
     choice: { id: null, params: {} },
     stateDirectory: resolve(stateDirectory ?? join(userStateDirectory(environment), stateName(cluster))),
     environment,
     isMachineClock,
-    kubeconfigOnly: cluster.selection,
+    kubeconfig: cluster.selection,
     skippedNodes,
   };
 }

@@ -19,6 +19,7 @@ import type { LiveNodePorts } from "../../engine/ports/live.ts";
 import type { Processes, StateDirectory } from "../../engine/ports/state.ts";
 import type { ListingStore, PreflightStore, WritableStore } from "../../engine/ports/store.ts";
 
+import type { FileReader } from "../snapshot/file-cache.ts";
 import type { CollectRequest } from "./collect.ts";
 import { withDatabases } from "./with-databases.ts";
 
@@ -68,8 +69,13 @@ export interface Place extends ReadableNode {
   readonly checkLiveness?: LivenessCheck;
   /**
    * Opens the drivers for the node's processes with the operator's custom commands, without connecting. Null in files-only mode.
+   * Probes take their client certificates from `files`, or else read them again each time.
    */
-  live(inventory: LiveInventory, commands: CommandsByProcess): Promise<LiveNodePorts | null>;
+  live(
+    inventory: LiveInventory,
+    commands: CommandsByProcess,
+    files?: FileReader,
+  ): Promise<LiveNodePorts | null>;
   /** Measures the offset of the node's clock from this machine's. Returns null if it has no separate clock. */
   clock(): Promise<{ readonly offsetMs: number; readonly uncertaintyMs: number } | null>;
   /** Returns the output of `perennial collect` for the node. Undefined for a hosted control plane. */
@@ -90,7 +96,7 @@ export interface PlaceOptions {
   readonly allowLinksTo: readonly string[];
   /** The options for finding processes. Null selects files-only mode. */
   readonly live: LiveChoice | null;
-  /** The subdirectory of a node's `var/lib/perennial` that holds its data for the session's runs. */
+  /** The subdirectory of a node's `var/lib/perennial` that holds its data for the target's runs. */
   readonly runsIn?: string;
 }
 
@@ -128,16 +134,21 @@ export function openLocalPlace(options: LocalPlaceOptions): Place {
     openStore,
     ...(root === "/" ? { running: async () => Promise.resolve(listRunningCommands("/proc")) } : {}),
     state: (path) => openStateDirectory(join(own, path), { failpoints }),
-    live: async (inventory, commands) => {
+    live: async (inventory, commands, files) => {
       if (live === null) return null;
       const { openLive } = await import("./live.ts");
       const { readApiClients } = await import("./api-clients.ts");
       const stateDirectory = options.stateDirectory ?? own;
-      const clients = readApiClients(inventory, openStore);
+      const clients = readApiClients(inventory, files ?? openStore);
       return openLive({ root, stateDirectory, ...live, commands, clients }, inventory);
     },
     clock: async () => Promise.resolve(null),
     collect: async (request) => (await import("./collect.ts")).collectFacts({ ...request, root }),
     close: async () => {},
   };
+}
+
+/** Checks whether the node is the machine that this program runs on. */
+export function isThisMachine({ isLocal, root }: ReadableNode): boolean {
+  return isLocal === true && root === "/";
 }

@@ -2,13 +2,13 @@
 import type { Plan } from "../../core/model/plan.ts";
 import { parseRemembered, rememberedName } from "../../drivers/discovery/remembered-paths.ts";
 import { pathOnNode } from "../../drivers/discovery/requested-files.ts";
-import type { Session } from "./target.ts";
+import type { Target } from "./target.ts";
 import { listAffectedNodes, resolvePlaces } from "./engine-ports.ts";
 
-export async function rememberPaths(session: Session, plan: Plan): Promise<void> {
+export async function rememberPaths(target: Target, plan: Plan): Promise<void> {
   const names = plan.request.names.filter((name) => name.includes("/") && !name.includes("\n"));
   const changed = plan.decisions.filter(({ action }) => action === "renew").map(({ slot }) => slot);
-  for (const { name: node, place } of resolvePlaces(session, listAffectedNodes(plan))) {
+  for (const { name: node, place } of resolvePlaces(target, listAffectedNodes(plan))) {
     // A certificate that has no name in the profile is named after its path, followed by `#USER` for some kubeconfigs.
     const paths = names
       .map((name) => pathOnNode(name, node))

@@ -1,10 +1,13 @@
-// Extends a node's store with the read-only inputs of a plan: pending keys and externally signed certificates.
+// Gives access to the files that are exchanged with an external CA: CSRs, pending keys and signed certificates.
 import { posix } from "node:path";
 import { fileAddress, type NodeName, type StoredAddress } from "../../core/model/address.ts";
 import { isAppError } from "../../core/model/errors.ts";
+import { writeCsrFile } from "../../drivers/shared/files/csr-directory.ts";
 import type { Observation, ReadOptions, WritableStore } from "../../engine/ports/store.ts";
 import { openFileStore } from "../../drivers/store/files.ts";
 import { nodeStateDirectory } from "../../core/model/state-paths.ts";
+import { encodeFileName } from "../../engine/steps/files/pending-keys.ts";
+import type { Target } from "./target.ts";
 
 type Read = WritableStore["read"];
 
@@ -68,4 +71,14 @@ async function readBelow(root: string, address: StoredAddress, options?: ReadOpt
     if (isAppError(error, "not-a-node")) return { state: "absent", address, danglingLink: null };
     throw error;
   }
+}
+
+export type CsrWriter = (csr: { readonly node: NodeName; readonly name: string }, pem: string) => string;
+
+/** Returns a function that writes a CSR to `directory` as `NAME.csr`, or as `NODE.NAME.csr` for a cluster, and returns its path. */
+export function openCsrDirectory({ kind }: Target, directory: string): CsrWriter {
+  return ({ node, name }, pem) => {
+    const parts = kind === "cluster" ? [node, name] : [name];
+    return writeCsrFile(directory, `${parts.map(encodeFileName).join(".")}.csr`, Buffer.from(pem));
+  };
 }

@@ -14,7 +14,7 @@ import { readJournal } from "../../engine/journal/read-journal.ts";
 import { isRunId, type ReadableState, runTimestamp, readRunDetails } from "../../engine/journal/runs.ts";
 import { clusterStateSubdirectory } from "../../core/model/state-paths.ts";
 import { copiesOnNodes } from "./node-ports.ts";
-import { mainState, type Session } from "./target.ts";
+import { mainState, type Target } from "./target.ts";
 
 /** A state directory that contains runs. `node` is null for the directory on the operator's machine. */
 export interface RunPlace {
@@ -23,11 +23,11 @@ export interface RunPlace {
 }
 
 /** Returns the operator's state directory and, for a cluster, each node's directory with copies of the plans and journals. */
-export function runPlaces(session: Session): readonly RunPlace[] {
-  const { cluster, places } = session;
-  const copies = cluster === null ? [] : places;
+export function runPlaces(target: Target): readonly RunPlace[] {
+  const { cluster, places } = target;
+  const copies = target.kind === "cluster" ? places : [];
   return [
-    { node: null, state: mainState(session) },
+    { node: null, state: mainState(target) },
     ...copies.map((place) => ({
       node: place.nodeName ?? "",
       state: place.state(clusterStateSubdirectory(cluster?.name ?? "")),

@@ -74,14 +74,14 @@ export function openHostPlace(
       const holderState = await checkHolderLocally(actor);
       return holderState === "unknown" ? checkRemoteLiveness(host, actor) : holderState;
     },
-    live: async (inventory, commands) =>
+    live: async (inventory, commands, files) =>
       Promise.resolve(
         live === null
           ? null
           : openRemoteLive(host, { ...live, commands }, inventory, {
               stateDirectory,
               runs: posix.join(stateDirectory, runsIn),
-              clients: readApiClients(inventory, openStore),
+              clients: readApiClients(inventory, files ?? openStore),
             }),
       ),
     collect: async (request) => (await import("./collect.ts")).collectOn(host, { ...request, root: "/" }),

@@ -7,7 +7,7 @@ import { diskSpaceAt, type DiskSpace } from "../../drivers/shared/files/disk-spa
 import { nodesOfSteps, snapshotSteps } from "../../core/plan/steps.ts";
 import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
 import type { Store } from "../../engine/ports/store.ts";
-import type { Session } from "./target.ts";
+import type { Target } from "./target.ts";
 
 /**
  * Checks that there is enough free disk space for the state directory and the local lock files. For a cluster, backups are stored
@@ -15,13 +15,13 @@ import type { Session } from "./target.ts";
  * @throws AppError `state-full`
  */
 export async function preflightState(
-  session: Session,
+  target: Target,
   plan: Plan,
   { store, live }: Pick<EnginePorts, "store" | "live">,
 ): Promise<void> {
-  const { cluster, places, stateDirectory: path } = session;
+  const { kind, places, stateDirectory: path } = target;
   const space = diskSpaceAt(path);
-  const sizes = cluster === null ? await readWrittenSizes(plan, store) : new Map<string, number>();
+  const sizes = kind !== "cluster" ? await readWrittenSizes(plan, store) : new Map<string, number>();
   refuseFull(space, estimateStateSpace(plan, sizes, space.blockBytes, await savedBytes(plan, live)), {
     path,
     keeps: "run",

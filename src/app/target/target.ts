@@ -1,5 +1,4 @@
-// Defines a session: the target of one command (a single node, the nodes of a cluster file, or only the API of a cluster) and its
-// state directory.
+// Defines the target of a command, and where its runs are stored. `openTarget` selects and opens one.
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import type { NodeName } from "../../core/model/address.ts";
@@ -17,33 +16,67 @@ import { failpointsFromEnvironment } from "../../drivers/shared/system-ports.ts"
 import type { StateDirectory } from "../../engine/ports/state.ts";
 import type { ProfileChoice } from "../snapshot/gather.ts";
 import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
-import { type LiveChoice, type Place, type PlaceOptions, openLocalPlace } from "./place.ts";
+import type { FileCache } from "../snapshot/file-cache.ts";
+import {
+  type LiveChoice,
+  type Place,
+  type PlaceOptions,
+  openLocalPlace,
+  type ReadableNode,
+} from "./place.ts";
 
-export interface Session {
-  /** The cluster file, or null for a single node. */
-  readonly cluster: Cluster | null;
-  /** The nodes, in the order of the cluster file. Without a cluster file, there is one, or none with `kubeconfigOnly`. */
+export type Target = SingleNodeTarget | ClusterTarget | HostedTarget | KubeconfigTarget;
+
+interface BaseTarget {
+  /** The nodes, in the order of the cluster file. A single node or a hosted control plane is a list of one. */
   readonly places: readonly Place[];
   /** The profile selection for the nodes. */
   readonly choice: ProfileChoice;
-  /** The absolute path of the directory that stores the session's plans and journals. */
+  /** The absolute path of the directory that stores the target's plans and journals. */
   readonly stateDirectory: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** False if the time is simulated. The machine's files and other clocks are then not compared with it. */
   readonly isMachineClock: boolean;
-  /** Set if the session has no nodes, and reaches its cluster only with this kubeconfig. */
-  readonly kubeconfigOnly?: KubeconfigSelection;
-  /** With `kubeconfigOnly`, the cluster file that names the kubeconfig. `cluster` is null, because the file has no nodes. */
-  readonly kubeconfigFile?: Pick<Cluster, "name" | "scope">;
-  /** With `kubeconfigOnly`, why the local machine is not part of the session. */
-  readonly skippedNodes?: SkippedNodes;
-  /** Set if the operator selected a kubeconfig, and the local machine is a node of its cluster or, for a run, might be. */
-  readonly sameCluster?: { readonly selection: KubeconfigSelection; readonly named: NamedCluster };
-  /** Set for a read-only command on a node that is not confirmed to belong to the selected cluster. `session` has no nodes. */
-  readonly otherCluster?: { readonly session: Session; readonly named: NamedCluster };
+  /** The comparison of the nodes with the cluster that the operator's kubeconfig selects. */
+  readonly named?: NamedCluster;
+  /** For a read-only command, the files that this comparison has read. Snapshots use them until the target is closed. */
+  readonly files?: Map<ReadableNode, FileCache>;
 }
 
-export interface SessionOptions {
+/** This machine or a directory, without a cluster file. */
+export interface SingleNodeTarget extends BaseTarget {
+  readonly kind: "node";
+  readonly cluster?: never;
+  /** The cluster that the operator's kubeconfig selects. Only a read-only command can select another one than the node's. */
+  readonly selected?:
+    | { readonly is: "same"; readonly kubeconfig: KubeconfigSelection }
+    | { readonly is: "other"; readonly target: KubeconfigTarget };
+}
+
+/** The nodes of a cluster file. */
+export interface ClusterTarget extends BaseTarget {
+  readonly kind: "cluster";
+  readonly cluster: Cluster;
+}
+
+/** A control plane that runs in the pods of another cluster, and stores its runs there. */
+export interface HostedTarget extends BaseTarget {
+  readonly kind: "hosted";
+  readonly cluster?: never;
+}
+
+/** A cluster that is reached only through its API. It has no places. */
+export interface KubeconfigTarget extends BaseTarget {
+  readonly kind: "kubeconfig";
+  readonly cluster?: never;
+  readonly kubeconfig: KubeconfigSelection;
+  /** The cluster file that names the kubeconfig. */
+  readonly file?: Pick<Cluster, "name" | "scope">;
+  /** Why this machine is not part of the target. */
+  readonly skippedNodes: SkippedNodes;
+}
+
+export interface TargetOptions {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly allowLinksTo: readonly string[];
   /** The options for finding processes. Null selects files-only mode. */
@@ -54,7 +87,7 @@ export interface SessionOptions {
   readonly isMachineClock: boolean;
 }
 
-export interface ClusterOptions extends SessionOptions {
+export interface ClusterOptions extends TargetOptions {
   /** True with `--probe`, which also contacts the processes of nodes that are given as local directories. */
   readonly isProbed: boolean;
   /** The passwords that the operator entered, once for all nodes. */
@@ -67,28 +100,29 @@ export interface Passwords {
 }
 
 /**
- * Opens a session for the node whose root directory is `root`, without reading anything.
+ * Opens a target for the node whose root directory is `root`, without reading anything.
  * By default, runs are stored in `var/lib/perennial` below `root`.
  */
-export function openNode(root: string, options: SessionOptions): Session {
+export function openNode(root: string, options: TargetOptions): SingleNodeTarget {
   const { environment, choice, isMachineClock } = options;
   const stateDirectory = resolve(options.stateDirectory ?? join(root, nodeStateDirectory));
   const place = openLocalPlace({ ...options, root, node: null, stateDirectory });
-  return { cluster: null, places: [place], choice, stateDirectory, environment, isMachineClock };
+  return { kind: "node", places: [place], choice, stateDirectory, environment, isMachineClock };
 }
 
-/** Opens a session for a single target that stores its own runs, such as a hosted control plane. */
-export function openPlace(place: Place, options: Omit<SessionOptions, "live">): Session {
+/** Returns the target for a place that stores its own runs, such as a hosted control plane. */
+export function openPlace(place: Place, options: Omit<TargetOptions, "live">): HostedTarget {
   const { environment, choice, isMachineClock } = options;
   const stateDirectory = place.state("").path;
-  return { cluster: null, places: [place], choice, stateDirectory, environment, isMachineClock };
+  return { kind: "hosted", places: [place], choice, stateDirectory, environment, isMachineClock };
 }
 
-/** Opens a session for the nodes of a cluster file, without connecting to them. The caller closes it. */
-export async function openCluster(cluster: Cluster, options: ClusterOptions): Promise<Session> {
+/** Opens a target for the nodes of a cluster file, without connecting to them. The caller closes it. */
+export async function openCluster(cluster: Cluster, options: ClusterOptions): Promise<ClusterTarget> {
   const { environment, choice, isMachineClock } = options;
   const runsIn = clusterStateSubdirectory(cluster.name);
   return {
+    kind: "cluster",
     cluster,
     places: await Promise.all(cluster.nodes.map((node) => openNodePlace(node, { ...options, runsIn }))),
     choice,
@@ -111,64 +145,76 @@ async function openNodePlace(node: ClusterNode, options: ClusterOptions & PlaceO
   return openLocalPlace({ environment, allowLinksTo, live, root: isTree ? reach.root : "/", node });
 }
 
-export async function closeSession({ places }: Session): Promise<void> {
+export async function closeTarget({ places, files }: Target): Promise<void> {
+  for (const read of files?.values() ?? []) read.close();
   await inParallel(places, maxConcurrentNodes, (place) => place.close());
 }
 
 /** Returns a cluster's default state directory: below /var/lib/perennial for root, otherwise below the XDG state directory. */
-function defaultStateDirectory(name: string, environment: SessionOptions["environment"]): string {
+function defaultStateDirectory(name: string, environment: TargetOptions["environment"]): string {
   if (process.getuid?.() === 0) return clusterStateDirectory(name);
   return join(userStateDirectory(environment), name);
 }
 
 /** Returns Perennial's directory below the user's XDG state directory. */
-export function userStateDirectory(environment: SessionOptions["environment"]): string {
+export function userStateDirectory(environment: TargetOptions["environment"]): string {
   const base = environment["XDG_STATE_HOME"];
   const home = environment["HOME"] ?? homedir();
   return join(base === undefined || base === "" ? join(home, ".local/state") : base, "perennial");
 }
 
-/** Returns the operator's kubeconfig for the session's cluster, or null if its API is reached through the nodes. */
-export function selectedKubeconfig({ kubeconfigOnly, sameCluster }: Session): KubeconfigSelection | null {
-  return kubeconfigOnly ?? sameCluster?.selection ?? null;
+/** Returns the operator's kubeconfig for the target's cluster, or null if its API is reached through the nodes. */
+export function selectedKubeconfig(target: Target): KubeconfigSelection | null {
+  if (target.kind === "kubeconfig") return target.kubeconfig;
+  return target.kind === "node" && target.selected?.is === "same" ? target.selected.kubeconfig : null;
+}
+
+/** Returns the cluster that the operator's kubeconfig selects, if the target is a node of another one. */
+export function findOtherCluster(target: Target): KubeconfigTarget | null {
+  return target.kind === "node" && target.selected?.is === "other" ? target.selected.target : null;
+}
+
+/** Returns the names of the nodes that the cluster file lists as workers only. */
+export function listWorkers({ cluster }: Target): readonly NodeName[] {
+  return (cluster?.nodes ?? [])
+    .filter(({ roles }) => roles.every((role) => role === "worker"))
+    .map(({ name }) => name);
 }
 
 /**
- * Rejects a session that has only a kubeconfig.
+ * Rejects a target that has only a kubeconfig.
  * @throws AppError `cluster-mismatch` on a node of another cluster, otherwise `needs-nodes`
  */
-export function requireNodes({
-  kubeconfigOnly,
-  skippedNodes,
-}: Pick<Session, "kubeconfigOnly" | "skippedNodes">): void {
-  if (kubeconfigOnly === undefined) return;
-  if (skippedNodes?.because === "other-cluster") throw new AppError("cluster-mismatch", skippedNodes.named);
-  throw new AppError("needs-nodes", { isUnreadable: skippedNodes?.because === "unreadable" });
+export function requireNodes(target: Target): void {
+  if (target.kind !== "kubeconfig") return;
+  const { skippedNodes } = target;
+  if (skippedNodes.because === "other-cluster") throw new AppError("cluster-mismatch", skippedNodes.named);
+  throw new AppError("needs-nodes", { isUnreadable: skippedNodes.because === "unreadable" });
 }
 
-/** Opens the state directory that holds the session's lock, plans and journals. */
-export function mainState({ cluster, places, stateDirectory, environment }: Session): StateDirectory {
+/** Opens the state directory that holds the target's lock, plans and journals. */
+export function mainState({ kind, places, stateDirectory, environment }: Target): StateDirectory {
   const [place] = places;
-  if (cluster === null && place?.keepsRuns) return place.state("");
+  if (kind === "hosted" && place?.keepsRuns) return place.state("");
   return openStateDirectory(stateDirectory, { failpoints: failpointsFromEnvironment(environment) });
 }
 
-/** Returns the only node of a single-node session. @throws the errors of {@link requireNodes} */
-export function singlePlace(session: Pick<Session, "places" | "kubeconfigOnly" | "skippedNodes">): Place {
-  requireNodes(session);
-  const [place] = session.places;
+/** Returns the only node of a single-node target. @throws the errors of {@link requireNodes} */
+export function singlePlace(target: Target): Place {
+  requireNodes(target);
+  const [place] = target.places;
   if (place) return place;
-  throw new TypeError("a session without a place");
+  throw new TypeError("a target without a place");
 }
 
 /**
- * Returns the session's node that has the name `node`.
+ * Returns the target's node that has the name `node`.
  * @throws AppError `plan-invalid` if the cluster has no such node
  */
-export function placeOfNode(session: Session, node: NodeName): Place {
+export function placeOfNode(target: Target, node: NodeName): Place {
   // A single node takes its name from its own files, so any name matches.
-  if (session.cluster === null) return singlePlace(session);
-  const place = session.places.find(({ nodeName }) => nodeName === node);
+  if (target.kind !== "cluster") return singlePlace(target);
+  const place = target.places.find(({ nodeName }) => nodeName === node);
   if (place) return place;
   throw new AppError("plan-invalid", {
     path: node,
@@ -177,12 +223,12 @@ export function placeOfNode(session: Session, node: NodeName): Place {
 }
 
 /**
- * Returns the state directories that store private keys waiting for an external CA: the session's directory for a single node, or
+ * Returns the state directories that store private keys waiting for an external CA: the target's directory for a single node, or
  * one directory on each node for a cluster.
  */
 export function pendingStates(
-  session: Session,
-  nodes: readonly { readonly place: Place }[] = session.places.map((place) => ({ place })),
+  target: Target,
+  nodes: readonly { readonly place: Place }[] = target.places.map((place) => ({ place })),
 ): readonly StateDirectory[] {
-  return session.cluster === null ? [mainState(session)] : nodes.map(({ place }) => place.state(""));
+  return target.kind !== "cluster" ? [mainState(target)] : nodes.map(({ place }) => place.state(""));
 }

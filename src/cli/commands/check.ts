@@ -1,20 +1,19 @@
 // `perennial check`.
 import { basename } from "node:path";
-import { checkResult } from "../../app/queries/check/check-result.ts";
-import { checkPlaces, type CheckRequest } from "../../app/queries/check/check.ts";
-import { gather } from "../../app/snapshot/gather.ts";
-import type { Session } from "../../app/target/target.ts";
+import {
+  checkTarget,
+  type CheckRequest,
+  checkCollected,
+  hasSelectedCluster,
+} from "../../app/queries/check/check.ts";
 import { toolVersion } from "../../app/version.ts";
 import type { CheckResult } from "../../core/model/check.ts";
-import type { NamedCluster } from "../../core/model/named-cluster.ts";
-import { namedClusterFinding, withStepForNamedCluster } from "../../core/policy/named-cluster.ts";
 import { withSharedAuthorities } from "../../core/policy/shared-authorities.ts";
 import { checkToJson } from "../../report/check-json.ts";
 import { renderCheck } from "../../report/check-text.ts";
-import { checkNodesAndApi, checkOnlyApi, loadKubeconfigText } from "../check-with-api.ts";
 import { parseDuration, parseTimestampOption } from "../durations.ts";
 import { exitCodeOfFindings } from "../exit-codes.ts";
-import { refuseScope, type ScopeOptions, withScopeArguments } from "../in-cluster-options.ts";
+import { refuseScope, type ScopeOptions, withScopeArguments, parseScope } from "../in-cluster-options.ts";
 import type { Io } from "../io.ts";
 import { type NodeOptions, nodeArguments } from "../options.ts";
 import { loadFactsNode, parseProfileChoice } from "../requests.ts";
@@ -22,13 +21,12 @@ import {
   type QueryResult,
   type ClusterOutcomes,
   combineOutcomes,
-  eachSession,
-  guardCluster,
+  eachTarget,
   singleOutcome,
   printOutcomes,
+  loadKubeconfigText,
 } from "../targets.ts";
 import { whileReading } from "../status-line.ts";
-import { withNextStep } from "../../app/queries/check/with-next-step.ts";
 
 export interface CheckOptions extends NodeOptions, ScopeOptions {
   readonly at?: string;
@@ -47,9 +45,14 @@ export async function runCheck(options: CheckOptions, io: Io): Promise<number> {
   if (file !== undefined) refuseScope(options, io);
   const found =
     file === undefined
-      ? await checkSessions(options, { at, withinMs, skipsProbe }, io)
+      ? await checkTargets(options, { at, withinMs, skipsProbe }, io)
       : singleOutcome(
-          answered(await checkFacts(file, { at, withinMs, options }, io)),
+          answered(
+            await checkCollected(await loadFactsNode(file, io, options), parseProfileChoice(options), {
+              at,
+              withinMs,
+            }),
+          ),
           nodeArguments(options),
         );
   const compared = compareClusters(found);
@@ -78,30 +81,15 @@ export async function runCheck(options: CheckOptions, io: Io): Promise<number> {
 }
 
 /** Reads the nodes even if `--kubeconfig` or `--context` names another cluster, and reports which cluster it read. */
-function checkSessions(
+function checkTargets(
   options: CheckOptions,
   request: CheckRequest,
   io: Io,
 ): Promise<ClusterOutcomes<CheckResult>> {
-  const compared = new Map<Session, NamedCluster | null>();
-  const guard = async (session: Session, own: NodeOptions): Promise<void> => {
-    compared.set(session, await guardCluster(session, own, io));
-  };
-  return eachSession({ ...options, guard }, io, async (session) => {
-    const named = compared.get(session);
-    const checkNodes = async (): Promise<CheckResult> => {
-      const result = await checkPlaces(session, request);
-      return named ? withStepForNamedCluster(result, named) : result;
-    };
-    const withApi = { at: request.at, withinMs: request.withinMs, options, io };
-    const result = await whileReading(io, () =>
-      session.kubeconfigOnly === undefined
-        ? checkNodesAndApi(session, withApi, checkNodes)
-        : checkOnlyApi(session, withApi),
-    );
-    if (!named) return answered(result);
-    // Put this finding first, because it states which cluster the other findings are about.
-    return answered({ ...result, findings: [namedClusterFinding(named), ...result.findings] });
+  return eachTarget(options, io, async (target) => {
+    if (!hasSelectedCluster(target)) refuseScope(options, io);
+    const inCluster = parseScope(options, target, io);
+    return answered(await whileReading(io, () => checkTarget(target, { ...request, inCluster })));
   });
 }
 
@@ -135,27 +123,4 @@ async function printMetrics(found: ClusterOutcomes<CheckResult>, at: number, io:
 
 function answered(answer: CheckResult): QueryResult<CheckResult> {
   return { answer, exitCode: exitCodeOfFindings(answer.worst) };
-}
-
-interface FactsCheckOptions {
-  readonly at: number;
-  readonly withinMs: number;
-  readonly options: CheckOptions;
-}
-
-async function checkFacts(
-  file: string,
-  { at, withinMs, options }: FactsCheckOptions,
-  io: Io,
-): Promise<CheckResult> {
-  const collected = { node: await loadFactsNode(file, io, options), choice: parseProfileChoice(options) };
-  const { facts } = await gather(collected.node, collected.choice, at, {
-    recreationSourcesOnlyIfLost: true,
-  });
-  return withNextStep(checkResult(facts, { withinMs, root: "/" }), {
-    session: null,
-    facts,
-    withinMs,
-    collected,
-  });
 }

@@ -10,7 +10,7 @@ import { formatError } from "../../report/error-text.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { type NodeOptions, nodeArguments } from "../options.ts";
-import { withSession } from "../targets.ts";
+import { withTarget } from "../targets.ts";
 import { writeOut } from "../write-out.ts";
 
 export interface CollectOptions extends NodeOptions {
@@ -106,7 +106,7 @@ async function captureTranscript(
 
 /** Collects the facts of every node. For a node that fails, the bundle contains the error instead. */
 async function collectNodeFacts({ options, io, logLines }: BundleContext): Promise<readonly BundledText[]> {
-  return withSession({ ...options, isAboutThisMachine: true, isQuery: true }, io, async ({ places }) => {
+  return withTarget({ ...options, isAboutThisMachine: true, isQuery: true }, io, async ({ places }) => {
     const texts = places.map(async (place): Promise<readonly BundledText[]> => {
       if (!place.collect) return [];
       const name = place.node?.name ?? "node";

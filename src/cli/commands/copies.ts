@@ -5,7 +5,7 @@ import { copiesToJson, renderCopies } from "../../report/copies-text.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import type { NodeOptions } from "../options.ts";
-import { eachSession, printOutcomes } from "../targets.ts";
+import { eachTarget, printOutcomes } from "../targets.ts";
 import { whileReading } from "../status-line.ts";
 
 export interface CopiesOptions extends NodeOptions {
@@ -21,9 +21,8 @@ export async function runCopies(names: readonly string[], options: CopiesOptions
   const at = io.now();
   const cluster = kubeconfig === null && context === null ? null : { kubeconfig, context };
   // Do not require `--kubeconfig` to match the nodes, because the operator may be searching another cluster for copies.
-  const guard = async (): Promise<void> => {};
-  const found = await eachSession({ ...options, guard, isAboutThisMachine: true }, io, async (session) => {
-    const answer = await whileReading(io, () => findCopies(session, { names, at, cluster }));
+  const found = await eachTarget({ ...options, ignoresKubeconfig: true }, io, async (target) => {
+    const answer = await whileReading(io, () => findCopies(target, { names, at, cluster }));
     return { answer, exitCode: answer.unread.length > 0 ? exitCodes.attention : exitCodes.ok };
   });
   const forms = {

@@ -20,7 +20,7 @@ import { findRepair } from "../find-repair.ts";
 import type { Io } from "../io.ts";
 import { defaultWithin, type PlanningOptions, type RenewOptions, nodeArguments } from "../options.ts";
 import { buildRenewRequest } from "../requests.ts";
-import { withSession } from "../targets.ts";
+import { withTarget } from "../targets.ts";
 
 export interface RequestCommandOptions extends RenewOptions {
   readonly out: string;
@@ -37,16 +37,16 @@ export async function runCsrCommand(
   io: Io,
 ): Promise<number> {
   refuseMixed(options);
-  return withSession(options, io, async (session) => {
+  return withTarget(options, io, async (target) => {
     // This rejects a repair target, because --csr-dir has no effect on it.
-    await findRepair(names, { options, io, session });
-    const requested = await requestCertificates(session, buildRenewRequest(names, options), {
+    await findRepair(names, { options, io, target });
+    const requested = await requestCertificates(target, buildRenewRequest(names, options), {
       directory: options.out,
       at: io.now(),
       breakLock: options.breakLock === true,
       skipsUnreachable: options.skipUnreachable === true,
     });
-    const pending = session.cluster === null ? join(session.stateDirectory, "pending") : null;
+    const pending = target.kind !== "cluster" ? join(target.stateDirectory, "pending") : null;
     return reportCsrResult(requested, { options, pending, io });
   });
 }

@@ -1,7 +1,6 @@
 // `perennial diagnose [FILE...|-]`.
 import { diagnoseNode } from "../../app/queries/diagnose/diagnose.ts";
-import { type Diagnoses, diagnosePlaces } from "../../app/queries/diagnose/diagnose-places.ts";
-import { requireNodes } from "../../app/target/target.ts";
+import { type Diagnoses, diagnoseTarget } from "../../app/queries/diagnose/diagnose-places.ts";
 import { toolVersion } from "../../app/version.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { needsAttention } from "../../core/policy/diagnose/diagnose.ts";
@@ -15,7 +14,7 @@ import { loadFactsNode, parseProfileChoice } from "../requests.ts";
 import {
   type QueryResult,
   type ClusterOutcomes,
-  eachSession,
+  eachTarget,
   singleOutcome,
   printOutcomes,
 } from "../targets.ts";
@@ -60,9 +59,8 @@ async function runDiagnoses(
   const request = { files, at, withinMs: parseDuration(options.within) * 1000 };
   const inputs = { input: () => io.input(), signal: io.signal };
   if (facts === undefined)
-    return eachSession({ ...options, isAboutThisMachine: files.length > 0 }, io, async (session) => {
-      requireNodes(session);
-      return answered(await whileReading(io, () => diagnosePlaces(session, request, inputs)));
+    return eachTarget({ ...options, isAboutThisMachine: files.length > 0 }, io, async (target) => {
+      return answered(await whileReading(io, () => diagnoseTarget(target, request, inputs)));
     });
   const node = await loadFactsNode(facts, io, options);
   const result = await diagnoseNode(node, { ...request, choice: parseProfileChoice(options) }, inputs);

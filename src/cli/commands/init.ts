@@ -3,16 +3,14 @@ import { writeFileSync } from "node:fs";
 import { basename, dirname, isAbsolute, relative, resolve } from "node:path";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
 import { parseCluster } from "../../app/target/cluster-files.ts";
-import { checkPlaces } from "../../app/queries/check/check.ts";
-import { type NamedNode, draftCluster } from "../../app/queries/init.ts";
-import type { ClusterDraft, SourcedValue, DraftNode } from "../../core/model/cluster-draft.ts";
+import { type NamedNode, draftCluster, type InitOutcome } from "../../app/queries/init.ts";
+import type { SourcedValue, DraftNode } from "../../core/model/cluster-draft.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { clusterNamePattern } from "../../core/profile/config-values.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { renderClusterDraft } from "../../report/cluster-draft.ts";
 import { safeText } from "../../report/escape.ts";
 import { renewalArguments } from "../../report/advice/next-step.ts";
-import type { NextStep } from "../../core/model/next-step.ts";
 import { shellQuote } from "../../report/shell.ts";
 import { toolCommand } from "../../report/tool-command.ts";
 import { parseDuration } from "../durations.ts";
@@ -21,7 +19,7 @@ import type { Io } from "../io.ts";
 import { whileReading } from "../status-line.ts";
 import type { NodeOptions } from "../options.ts";
 import { defaultWithin, nodeArguments } from "../options.ts";
-import { withSession } from "../targets.ts";
+import { withTarget } from "../targets.ts";
 
 const defaultOut = "cluster.yaml";
 
@@ -37,29 +35,19 @@ export interface InitOptions extends NodeOptions {
  */
 export async function runInit(options: InitOptions, io: Io): Promise<number> {
   const named = namedNodes(options);
-  const at = io.now();
-  const { draft, next } = await withSession(
+  const request = { named, at: io.now(), withinMs: parseDuration(defaultWithin) * 1000, signal: io.signal };
+  const { draft: found, next } = await withTarget(
     { ...options, isAboutThisMachine: true, isQuery: true },
     io,
-    (session) =>
+    (target) =>
       // This can take a while, because control-plane nodes that are down have to time out.
-      whileReading(io, async () => {
-        const found = await draftCluster(session, { named, at, signal: io.signal });
-        const drafted = {
-          ...found,
-          name: nameByFile(options.out) ?? found.name,
-          profile: profileSeenFrom(options.out, found.profile),
-        };
-        const isOnNode = drafted.nodes.some(({ reach }) => reach !== null);
-        const withinMs = parseDuration(defaultWithin) * 1000;
-        return {
-          draft: drafted,
-          next: isOnNode
-            ? ((await checkPlaces(session, { at, withinMs, skipsProbe: true })).next ?? null)
-            : null,
-        };
-      }),
+      whileReading(io, () => draftCluster(target, request)),
   );
+  const draft = {
+    ...found,
+    name: nameByFile(options.out) ?? found.name,
+    profile: profileSeenFrom(options.out, found.profile),
+  };
   const text = renderClusterDraft(draft, io.lang);
   // Validate the draft, because a name taken from a manifest may not be a valid node name.
   parseCluster(text, resolve(options.out));
@@ -80,12 +68,6 @@ function profileSeenFrom(clusterFile: string, profile: string | null): string | 
   if (profile === null || !isProfilePath(profile) || isAbsolute(profile)) return profile;
   const path = relative(dirname(clusterFile), profile);
   return path.startsWith("../") ? path : `./${path}`;
-}
-
-interface InitOutcome {
-  readonly draft: ClusterDraft;
-  /** The next step for the node on which `init` ran. Null if it did not run on a node. */
-  readonly next: NextStep | null;
 }
 
 function closing({ draft, next }: InitOutcome, options: InitOptions, io: Io): string {

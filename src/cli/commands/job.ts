@@ -1,14 +1,15 @@
 // `perennial job`: prints the Job's manifests, writes them as a kustomize base, or applies them and follows the Job.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { applyObjects, metadataName } from "../../app/target/job-objects.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
 import { apiProfileIds, findProfile, isReadOnly } from "../../app/target/profile-registry.ts";
-import { type HostedSession, connectHostedSession } from "../../app/target/api-place.ts";
+import { type HostedConnection, connectHostedTarget } from "../../app/target/api-place.ts";
 import { followJob } from "../../app/target/follow-job.ts";
-import { applyObjects, metadataName, planJob } from "../../app/operations/job/job.ts";
+import { planJob } from "../../app/operations/job/job.ts";
 import type { JobManifests } from "../../app/operations/job/job-manifests.ts";
 import { systemTimer } from "../../app/target/live.ts";
-import { closeSession } from "../../app/target/target.ts";
+import { closeTarget } from "../../app/target/target.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Json } from "../../core/model/untrusted-json.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
@@ -46,7 +47,7 @@ export async function runJob(options: JobOptions, io: Io): Promise<number> {
   if (run && kustomize !== undefined)
     throw new AppError("usage", { reason: usage.excludes("--run", "--kustomize") });
   const { environment, isMachineClock } = io;
-  const reached = await connectHostedSession(profile, {
+  const reached = await connectHostedTarget(profile, {
     environment,
     isMachineClock,
     choice,
@@ -72,13 +73,13 @@ export async function runJob(options: JobOptions, io: Io): Promise<number> {
     } else writeBase(kustomize, jobContext);
     return exitCodes.ok;
   } finally {
-    await closeSession(reached.session);
+    await closeTarget(reached.target);
   }
 }
 
 /** Returns the arguments of every pod: resume any interrupted run, then renew the certificates that are due. */
 function podArguments(
-  { chosen, session }: HostedSession,
+  { chosen, target }: HostedConnection,
   { options: { within }, io }: { readonly options: JobOptions; readonly io: Io },
 ): readonly string[] {
   return [
@@ -86,7 +87,7 @@ function podArguments(
     "--resume",
     "--yes",
     "--profile",
-    session.choice.id ?? "",
+    target.choice.id ?? "",
     ...Object.entries(chosen.params).flatMap(([name, value]) => ["--set", `${name}=${value}`]),
     ...(within === defaultWithin ? [] : ["--within", within]),
     "--lang",
@@ -98,7 +99,7 @@ interface JobContext {
   readonly options: JobOptions;
   readonly io: Io;
   readonly manifests: JobManifests;
-  readonly reached: HostedSession;
+  readonly reached: HostedConnection;
 }
 
 function kubectl({ options: { kubeconfig, context } }: Pick<JobContext, "options">): string {

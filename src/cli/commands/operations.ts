@@ -1,7 +1,7 @@
 // The prompts and reports with which `resume` and `rollback` handle the operation of a stored run.
 import type { Interrupted } from "../../app/operations/run-operation.ts";
 import type { OperationRun } from "../../app/snapshot/stored-runs.ts";
-import type { Session } from "../../app/target/target.ts";
+import type { Target } from "../../app/target/target.ts";
 import type { Io } from "../io.ts";
 import type { NodeOptions, PlanningOptions } from "../options.ts";
 import type { RunCommandOptions } from "../run-output.ts";
@@ -13,13 +13,13 @@ export type StoredRunOptions = NodeOptions &
 export interface RunCall {
   readonly options: StoredRunOptions;
   readonly io: Io;
-  readonly session: Session;
+  readonly target: Target;
 }
 
 /** `resume` and `rollBack` return the exit code. */
 export interface OperationCommands {
   /** `isRun` is true if `stored` is the run to resume, and false if the operation stopped between two runs. */
-  resume(stored: Interrupted & OperationRun & { readonly isRun: boolean }, call: RunCall): Promise<number>;
+  resume(stored: Interrupted & { readonly isRun: boolean }, call: RunCall): Promise<number>;
   rollBack(stored: OperationRun, call: RunCall): Promise<number>;
   /** Returns how to continue the operation after `renew --resume` has ended only one of its runs. */
   adviseRest?(stored: OperationRun, call: RunCall): Promise<readonly string[]>;

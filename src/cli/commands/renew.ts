@@ -1,13 +1,11 @@
 // `perennial plan`, `renew` and `apply`.
+import { type PlannedRenewal, type RenewalRequest, planRenewal } from "../../app/operations/renew/renewal.ts";
 import { scriptCommands } from "../../report/advice/commands/saved-files.ts";
 import { planCapabilities } from "../../core/model/profile-ref.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
 import { checkWindow, refuseWhileOpen, dryRunPlan } from "../../app/operations/run/apply.ts";
-import { checkPlaces } from "../../app/queries/check/check.ts";
-import { mayHaveOtherNodes } from "../../app/snapshot/peers.ts";
-import { planFor, type PlanRequest } from "../../app/operations/renew/plan.ts";
 import { readInputFile } from "../../app/read-input-file.ts";
-import type { Session } from "../../app/target/target.ts";
+import type { Target } from "../../app/target/target.ts";
 import { slotsWithPendingCsr } from "../../app/operations/renew/signing-requests.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { tryParseRepairTarget } from "../../core/model/in-cluster.ts";
@@ -32,16 +30,14 @@ import { withAbsoluteRoot, planExitCode, type PlanOptions, showAndApply, printPl
 import type { RepairOptions } from "../repair-options.ts";
 import { parseArchiveOptions, buildRenewRequest } from "../requests.ts";
 import { parseWindow } from "../durations.ts";
-import { withRunSession, withSession } from "../targets.ts";
+import { withRunTarget, withTarget } from "../targets.ts";
 import { findRepair, refuseSuspendFlag } from "../find-repair.ts";
 import { writeOut } from "../write-out.ts";
 import { externalCaAdvice, runCsrCommand } from "./csr.ts";
 import { resumeFirst } from "./runs.ts";
 import { withJsonErrors, type RunCommandOptions } from "../run-output.ts";
 import { whileReading } from "../status-line.ts";
-import { isDueCaShared, markSharedCaRefusals } from "../../app/operations/renew/ca-scope.ts";
 import { createKeyPregenerator } from "../../app/target/key-pregenerator.ts";
-import type { NextStep } from "../../core/model/next-step.ts";
 
 export async function runPlanCommand(
   names: readonly string[],
@@ -58,16 +54,16 @@ export async function runPlanCommand(
     });
   const marked = markRepair(options, names);
   // A repair is planned for the cluster that the kubeconfig selects, and a renewal for the nodes.
-  return withSession({ ...marked, isQuery: marked.isForRuns !== true }, io, async (session) => {
-    const selected = await findRepair(names, { options, io, session });
-    if (selected !== null) return (await loadRepair()).printRepairPlan(selected, { options, io, session });
+  return withTarget({ ...marked, isQuery: marked.isForRuns !== true }, io, async (target) => {
+    const selected = await findRepair(names, { options, io, target });
+    if (selected !== null) return (await loadRepair()).printRepairPlan(selected, { options, io, target });
     if (options.script === true)
-      return writeScript(await makePlan(names, session, { options, io }), session, { options, io });
-    const advice: { step?: NextStep } = {};
+      return writeScript((await makePlan(names, target, { options, io })).plan, target, { options, io });
+
     const isShown = options.output === "table" && options.runbook !== true && options.out === undefined;
-    const onNextStep = (step: NextStep): void => void (advice.step = step);
-    const plan = await makePlan(names, session, { options, io, ...(isShown && { onNextStep }) });
-    return printPlan(plan, { options, io, session, ...advice });
+    const advice = isShown && options.signed === undefined ? "next-step" : undefined;
+    const { plan, step } = await makePlan(names, target, { options, io, advice });
+    return printPlan(plan, { options, io, target, ...(step && { step }) });
   });
 }
 
@@ -85,25 +81,23 @@ interface CommandCall<T> {
 /** Plans a renewal, or with `--signed` the installation of certificates that an external CA has signed. */
 async function makePlan(
   names: readonly string[],
-  session: Session,
+  target: Target,
   {
     options,
     io,
     keys,
-    onNextStep,
-    onUnwritable,
+    advice,
   }: CommandCall<(PlanOptions | RenewCommandOptions) & PlanningOptions> &
-    Pick<PlanRequest, "keys" | "onNextStep" | "onUnwritable">,
-): Promise<Plan> {
+    Pick<RenewalRequest, "keys" | "advice">,
+): Promise<PlannedRenewal> {
   const archive = await parseArchiveOptions(options);
   const request = { ...buildRenewRequest(names, options), ...(archive ? { archive } : {}) };
   const { signed, batch } = options;
   if (signed !== undefined) refuseChoice(names, request);
-  const plan = await whileReading(io, (onWait) =>
-    planFor(session, {
+  return whileReading(io, (onWait) =>
+    planRenewal(target, {
       onWait,
-      ...(onNextStep && signed === undefined && { onNextStep }),
-      ...(onUnwritable && { onUnwritable }),
+      advice,
       request,
       at: io.now(),
       ...(signed === undefined ? keys && { keys } : { signed }),
@@ -114,7 +108,6 @@ async function makePlan(
       ...(batch === undefined ? {} : { batch: parseBatch(batch) }),
     }),
   );
-  return markSharedCaRefusals(session, plan, io.now());
 }
 
 /**
@@ -138,7 +131,7 @@ function refuseChoice(names: readonly string[], request: RenewRequest): void {
 /** Prints the plan as a script, or writes it to an executable file. */
 function writeScript(
   plan: Plan,
-  { stateDirectory }: Session,
+  { stateDirectory }: Target,
   { options, io }: CommandCall<PlanOptions>,
 ): number {
   const script = renderScript(plan, {
@@ -177,23 +170,25 @@ export async function runRenew(
     throw new AppError("usage", { reason: cliMessages(io.lang).usage.excludes("--csr-dir", selection) });
   if (csrDir !== undefined) return runCsrCommand(names, { ...options, out: csrDir }, io);
   const keys = createKeyPregenerator();
-  const renew = async (session: Session, printNext: PrintNext): Promise<number> => {
-    const selected = await findRepair(names, { options, io, session });
-    if (selected !== null) return (await loadRepair()).runRepair(selected, { options, io, session });
+  const renew = async (target: Target, printNext: PrintNext): Promise<number> => {
+    const selected = await findRepair(names, { options, io, target });
+    if (selected !== null) return (await loadRepair()).runRepair(selected, { options, io, target });
     const resumed =
-      options.resume === true ? await resumeFirst(session, options, io, printNext) : exitCodes.ok;
+      options.resume === true ? await resumeFirst(target, options, io, printNext) : exitCodes.ok;
     if (resumed !== exitCodes.ok) return resumed;
-    const unwritable: AppError[] = [];
-    const onUnwritable = (errors: readonly AppError[]): void => void unwritable.push(...errors);
-    const plan = await makePlan(names, session, { options, io, keys, onUnwritable });
+    const planned = await makePlan(names, target, { options, io, keys, advice: "after-run" });
+    const { plan, unwritable, recent, isCaShared = false } = planned;
     if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
-    if (hasChanges(plan)) await refuseWhileOpen(session, plan);
-    const code = await showAndApply(plan, { options, io, session, command: "renew", printNext }, keys);
+    if (hasChanges(plan)) await refuseWhileOpen(target, plan);
+    const code = await showAndApply(
+      plan,
+      { options, io, target, command: "renew", printNext },
+      { keyGenerator: keys, recent },
+    );
     if (options.signed !== undefined) return reportUnmatchedCertificates(plan, code, io);
-    const waiting = (): ReturnType<typeof slotsWithPendingCsr> => slotsWithPendingCsr(session);
+    const waiting = (): ReturnType<typeof slotsWithPendingCsr> => slotsWithPendingCsr(target);
     const advice = await externalCaAdvice(findSkippedCertificates(plan), waiting, { options, io });
-    const outputContext = { options: withAbsoluteRoot(options, session), io };
-    const isCaShared = await isDueCaShared(session, plan, io.now());
+    const outputContext = { options: withAbsoluteRoot(options, target), io };
     const exitCode = reportLeftOut(plan, code, {
       ...outputContext,
       isPlanSaved: false,
@@ -201,29 +196,25 @@ export async function runRenew(
       unwritable,
       isCaShared,
     });
-    if (code === exitCodes.ok) await printWorkerNextStep(plan, session, outputContext);
+    if (code === exitCodes.ok) printWorkerNextStep(planned, outputContext);
     const isAllClear = exitCode === exitCodes.ok && !hasChanges(plan) && options.output !== "json";
-    if (isAllClear && (await mayHaveOtherNodes(session)))
+    if (isAllClear && planned.mayHaveOtherNodes === true)
       io.out(`${otherNodesLine(toolCommand(nodeArguments(outputContext.options)), "renew", io.lang)}\n`);
     return exitCode;
   };
   return withJsonErrors({ options, io }, () =>
     withNextStepLast(io, (printNext) =>
-      withSession(markRepair(options, names), io, (session) => renew(session, printNext)),
+      withTarget(markRepair(options, names), io, (target) => renew(target, printNext)),
     ),
   ).finally(() => keys.close());
 }
 
 /** If the plan for a single worker skipped certificates, prints the advice to renew them from a control-plane node. */
-async function printWorkerNextStep(
-  plan: Plan,
-  session: Session,
+function printWorkerNextStep(
+  { remaining: result }: PlannedRenewal,
   { options, io }: CommandCall<NodeOptions>,
-): Promise<void> {
-  if (session.cluster !== null || findSkippedCertificates(plan).length === 0) return;
-  const request = { at: io.now(), withinMs: plan.request.withinSeconds * 1000, skipsProbe: true };
-  const result = await checkPlaces(session, request);
-  if (result.next?.code !== "use-control-plane") return;
+): void {
+  if (result?.next?.code !== "use-control-plane") return;
   for (const line of nextStepLines(result.next, { ...result, targetArgs: nodeArguments(options) }, io.lang))
     io.err(`hint: ${line}\n`);
 }
@@ -266,15 +257,15 @@ async function applySaved(path: string, givenOptions: ApplyOptions, io: Io): Pro
   // The plan contains its profile. The profile file is needed only to locate a hosted control plane.
   const { profile, ...withoutProfile } = options;
   const isUnneeded = profile !== undefined && isProfilePath(profile) && !planCapabilities(plan).storesObjects;
-  return withRunSession(isUnneeded ? withoutProfile : options, io, async (session) => {
+  return withRunTarget(isUnneeded ? withoutProfile : options, io, async (target) => {
     if (root !== givenOptions.root) io.err(`hint: ${cliMessages(io.lang).planRoot(safeText(root))}\n`);
     if (isDryRun(options)) {
-      await dryRunPlan(session, plan, { acceptClock: options.acceptClock === true });
-      return printPlan(plan, { options, io, session });
+      await dryRunPlan(target, plan, { acceptClock: options.acceptClock === true });
+      return printPlan(plan, { options, io, target });
     }
-    if (hasChanges(plan)) await refuseWhileOpen(session, plan);
+    if (hasChanges(plan)) await refuseWhileOpen(target, plan);
     return withNextStepLast(io, async (printNext) => {
-      const code = await showAndApply(plan, { options, io, session, command: "apply", printNext });
+      const code = await showAndApply(plan, { options, io, target, command: "apply", printNext });
       if (installSteps(plan).length > 0) return reportUnmatchedCertificates(plan, code, io);
       return reportLeftOut(plan, code, { options, io, isPlanSaved: true });
     });

@@ -3,7 +3,7 @@ import { planRepairFor } from "../../app/operations/repair/plan-repair-for.ts";
 import type { SortedNames } from "../../app/operations/repair/repair-targets.ts";
 import { applySinglePlan } from "../../app/operations/single-plan.ts";
 import { dryRunPlan, refuseUnfinishedRun, refuseWhileOpen } from "../../app/operations/run/apply.ts";
-import type { Session } from "../../app/target/target.ts";
+import type { Target } from "../../app/target/target.ts";
 import { AppError } from "../../core/model/errors.ts";
 import {
   formatRepairTarget,
@@ -36,14 +36,14 @@ import {
 } from "../repair-options.ts";
 import { buildRenewRequest } from "../requests.ts";
 import { reportRun, type RunCommandOptions, runWithProgress, withJsonErrors } from "../run-output.ts";
-import { withRunSession, withSession } from "../targets.ts";
+import { withRunTarget, withTarget } from "../targets.ts";
 import { whileReading } from "../status-line.ts";
 import { resumeFirst } from "./runs.ts";
 
 interface RepairCall<T> {
   readonly options: RepairOptions & T;
   readonly io: Io;
-  readonly session: Session;
+  readonly target: Target;
 }
 
 type RunOptions = RunCommandOptions & { readonly output: string };
@@ -87,20 +87,20 @@ function runOnTargets(
 ): Promise<number> {
   const selected = { targets, certificates: [] };
   return withJsonErrors({ options, io }, () =>
-    withSession({ ...options, isForRuns: true }, io, (session) => {
-      refuseHostedProfile(targets, session, io);
+    withTarget({ ...options, isForRuns: true }, io, (target) => {
+      refuseHostedProfile(targets, target, io);
       refuseUnusedOptions(selected, options, io);
-      return (isDryRun(options) ? printRepairPlan : runRepair)(selected, { options, io, session });
+      return (isDryRun(options) ? printRepairPlan : runRepair)(selected, { options, io, target });
     }),
   );
 }
 
 async function makePlan(
   { targets }: SortedNames,
-  { options, io, session }: RepairCall<PlanOptions>,
+  { options, io, target }: RepairCall<PlanOptions>,
 ): Promise<RepairPlan> {
   const plan = await whileReading(io, () =>
-    planRepairFor(session, {
+    planRepairFor(target, {
       targets,
       request: buildRenewRequest([], options),
       suspendsWebhooks: options.suspendWebhooks === true,
@@ -123,12 +123,12 @@ export async function runRepair(
   selected: SortedNames,
   call: RepairCall<RepairCommandOptions>,
 ): Promise<number> {
-  const { options, io, session } = call;
+  const { options, io, target } = call;
   refuseYesForCsrs(selected.targets, options, io);
-  const resumed = options.resume === true ? await resumeFirst(session, options, io) : exitCodes.ok;
+  const resumed = options.resume === true ? await resumeFirst(target, options, io) : exitCodes.ok;
   if (resumed !== exitCodes.ok) return resumed;
   // A half-finished repair would distort the diagnosis, and could lead to a misleading refusal.
-  await refuseUnfinishedRun(session);
+  await refuseUnfinishedRun(target);
   return confirmAndApply(await makePlan(selected, call), call, repairVerb(selected.targets));
 }
 
@@ -141,10 +141,10 @@ export function applyRepair(
   refuseUnusedOptions({ targets: repair.targets, certificates: [] }, given, io);
   refuseSuspension(plan, given, io);
   const options = { ...given, ...selectionOfPlan(plan, repair, given) };
-  return withRunSession(options, io, async (session) => {
-    if (!isDryRun(options)) return confirmAndApply({ ...plan, repair }, { options, io, session }, "apply");
-    await dryRunPlan(session, plan, { signal: io.signal });
-    return printPlan(plan, { options, io, session });
+  return withRunTarget(options, io, async (target) => {
+    if (!isDryRun(options)) return confirmAndApply({ ...plan, repair }, { options, io, target }, "apply");
+    await dryRunPlan(target, plan, { signal: io.signal });
+    return printPlan(plan, { options, io, target });
   });
 }
 
@@ -160,7 +160,7 @@ async function confirmAndApply(
   call: RepairCall<RunOptions>,
   command: string,
 ): Promise<number> {
-  const { options, io, session } = call;
+  const { options, io, target } = call;
   const { repair } = plan;
   const isJson = options.output === "json";
   if (!hasChanges(plan)) {
@@ -168,19 +168,19 @@ async function confirmAndApply(
     io.out(isJson ? `${JSON.stringify(nothing)}\n` : planText(plan, call, {}));
     return exitCodeOfSkipped(plan);
   }
-  await refuseWhileOpen(session, plan);
+  await refuseWhileOpen(target, plan);
   if (!isJson) io.out(`${planText(plan, call, {})}\n`);
   const isYes = skipsPrompt(plan, { ...options, isSaved: command === "apply", targets: repair.targets }, io);
   // Standard output has only JSON, but nobody should confirm a plan without seeing it.
   if (isJson && !isYes && io.isInteractive) io.err(`${planText(plan, call, {})}\n`);
-  const look = ["plan", ...repair.targets.map((target) => shellQuote(formatRepairTarget(target)))];
+  const look = ["plan", ...repair.targets.map((one) => shellQuote(formatRepairTarget(one)))];
   const preview = isJson && command !== "apply" && { look: look.join(" ") };
   const approve = (): Promise<void> =>
     confirm(cliMessages(io.lang).ask.apply, { isYes, command, io, ...preview });
   const result = await runWithProgress(call, (run, pause) =>
-    applySinglePlan(session, plan, { run, approve: () => pause(approve) }),
+    applySinglePlan(target, plan, { run, approve: () => pause(approve) }),
   );
-  const code = reportRun(result, { plan, options: withAbsoluteRoot(options, session), io });
+  const code = reportRun(result, { plan, options: withAbsoluteRoot(options, target), io });
   return code === exitCodes.ok ? exitCodeOfSkipped(plan) : code;
 }
 

@@ -4,7 +4,7 @@ import {
   hasOpenRotation,
   findOwnStage,
   readProgressOfRun,
-  readRollbackSelection,
+  selectForRollback,
 } from "../../app/operations/rotate/rotation-runs.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { inheritOptions } from "../../core/plan/rotation/approval.ts";
@@ -32,8 +32,9 @@ import type { OperationCommands } from "./operations.ts";
 export const rotationCommands: OperationCommands = {
   /** Continues with the options of the newest run. A rollback that needs consent advises `rollback`, because `resume` does not prompt. */
   async resume(stored, call) {
-    const { options, io, session } = call;
-    const { newest, isRollingBack } = await readProgressOfRun(session, stored);
+    const { options, io, target } = call;
+    const progress = await readProgressOfRun(target, stored);
+    const { newest, isRollingBack } = progress;
     const { mark } = newest;
     const approved = inheritOptions(parseStageOptions(options), mark);
     const first = {
@@ -48,7 +49,7 @@ export const rotationCommands: OperationCommands = {
       if (stage !== null) print(call, [stageLine(stage, io.lang)]);
       return runStages(
         context,
-        (own) => continueRotation(session, { ...own, ...approved, ...first, approvedFor: mark.id }),
+        (own) => continueRotation(target, { ...own, ...approved, ...first, approvedFor: mark.id }),
         (result) => reportResumedRotation(result, stored.isRun ? mark : undefined, context),
       );
     }
@@ -59,7 +60,7 @@ export const rotationCommands: OperationCommands = {
       snapshot: true,
     });
     const context = { ...call, retry, forward: rotateKeysCommand(mark.keys, toolFor(call)) };
-    const selection = await readRollbackSelection(session, mark, parseStageOptions(options));
+    const selection = selectForRollback(progress, parseStageOptions(options));
     const withoutConsent = { finishes: false, trustsOldKeys: false, acceptExpired: false };
     print(call, [
       rotationMessages(io.lang).continuingRollback(safeText(mark.id)),
@@ -68,7 +69,7 @@ export const rotationCommands: OperationCommands = {
     return runStages(
       context,
       (own) =>
-        rollBackRotation(session, mark, { ...own, ...selection, ...first, ...withoutConsent }).catch(
+        rollBackRotation(target, mark, { ...own, ...selection, ...first, ...withoutConsent }).catch(
           keepExpired,
         ),
       (result) => reportRotationRollback(result, context),
@@ -77,10 +78,11 @@ export const rotationCommands: OperationCommands = {
 
   /** Asks for one confirmation, and for a second one if the rollback restores expired certificates. */
   async rollBack(stored, call) {
-    const { options, io, session } = call;
-    const { newest, isRollingBack } = await readProgressOfRun(session, stored);
+    const { options, io, target } = call;
+    const progress = await readProgressOfRun(target, stored);
+    const { newest, isRollingBack } = progress;
     const { mark } = newest;
-    const selection = await readRollbackSelection(session, mark, parseStageOptions(options));
+    const selection = selectForRollback(progress, parseStageOptions(options));
     const forward = isRollingBack && { forward: rotateKeysCommand(mark.keys, toolFor(call)) };
     const context: RotationContext = { ...call, ...forward, retry: commandLine(io.args, []) };
     const isYes = options.yes === true;
@@ -93,7 +95,7 @@ export const rotationCommands: OperationCommands = {
     return runStages(
       context,
       async (own, pauseDisplay) => {
-        const result = await rollBackRotation(session, mark, {
+        const result = await rollBackRotation(target, mark, {
           ...own,
           ...consent,
           acceptExpired: isYes,
@@ -103,18 +105,16 @@ export const rotationCommands: OperationCommands = {
           io.err(`${renderError(result, io.lang).error}\n`);
           return confirm(outlookMessages[io.lang].ask, { ...confirmOptions, word: wordForExpired });
         });
-        return rollBackRotation(session, mark, { ...own, ...consent, acceptExpired: true });
+        return rollBackRotation(target, mark, { ...own, ...consent, acceptExpired: true });
       },
       (result) => reportRotationRollback(result, context),
     );
   },
 
   async adviseRest(stored, call) {
-    if (!(await hasOpenRotation(call.session))) return [];
+    if (!(await hasOpenRotation(call.target))) return [];
     const { stageOfOpen, next } = rotationMessages(call.io.lang);
-    const advise = (await readProgressOfRun(call.session, stored)).isRollingBack
-      ? next.rollBack
-      : next.resume;
+    const advise = (await readProgressOfRun(call.target, stored)).isRollingBack ? next.rollBack : next.resume;
     return [stageOfOpen(stored.view.run), advise(safeText(toolFor(call)("resume")))];
   },
 };

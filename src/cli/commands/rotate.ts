@@ -30,7 +30,7 @@ import {
   writeKubeconfig,
 } from "../rotate-output.ts";
 import { withJsonErrors } from "../run-output.ts";
-import { withSession } from "../targets.ts";
+import { withTarget } from "../targets.ts";
 
 /** Ends a dry run at the point of approval. */
 class DryRunEnd extends Error {}
@@ -39,16 +39,16 @@ export function runRotate(names: readonly string[], options: RotateCommandOption
   return withJsonErrors({ options, io }, () => {
     const request = parseStartRequest(names, options, io);
     return withRotationContext(options, io, async (context) => {
-      const { session } = context;
+      const { target } = context;
       // Continuing an open rotation can update the API before there is a stage to approve.
-      const open = isDryRun(options) ? await readRotationStatus(session) : null;
+      const open = isDryRun(options) ? await readRotationStatus(target) : null;
       if (open !== null) return printStatus(open, context);
       const finishes = options.finish === true;
       try {
         return await runStages(
           context,
           (stageOptions, pauseDisplay) =>
-            startRotation(session, request, {
+            startRotation(target, request, {
               ...stageOptions,
               finishes,
               approve: (preview) => pauseDisplay(() => approve(preview, "rotate", context)),
@@ -72,7 +72,7 @@ export function runRotateFinish(options: RotateCommandOptions, io: Io): Promise<
       return runStages(
         context,
         (stageOptions, pauseDisplay) =>
-          continueRotation(context.session, {
+          continueRotation(context.target, {
             ...stageOptions,
             finishes: true,
             approve: (preview) => pauseDisplay(() => approve(preview, "rotate finish", context)),
@@ -92,7 +92,7 @@ export function runRotateStatus(options: RotateCommandOptions, io: Io): Promise<
   return withJsonErrors({ options, io }, () => withRotationContext(query, io, showStatus));
 }
 
-/** Validates the options before any node is contacted, and runs `action` in a session. */
+/** Validates the options before any node is contacted, and runs `action` in a target. */
 async function withRotationContext(
   options: RotateCommandOptions,
   io: Io,
@@ -101,8 +101,8 @@ async function withRotationContext(
   parseStageOptions(options);
   checkKubeconfigOut(options, io);
   try {
-    return await withSession(options, io, (session) =>
-      action({ options, io, session, retry: commandLine(io.args, []) }),
+    return await withTarget(options, io, (target) =>
+      action({ options, io, target, retry: commandLine(io.args, []) }),
     );
   } catch (error) {
     throw refuseReadOnlyProfile(error) ?? error;
@@ -120,7 +120,7 @@ async function approve(preview: RotationPreview, command: string, context: Rotat
 }
 
 async function showStatus(context: RotationContext): Promise<number> {
-  return printStatus(await readRotationStatus(context.session), context);
+  return printStatus(await readRotationStatus(context.target), context);
 }
 
 async function printStatus(status: RotationStatus | null, context: RotationContext): Promise<number> {

@@ -10,8 +10,7 @@ import {
   findRunToResume,
   findRunToUndo,
 } from "../../app/operations/run/runs.ts";
-import { clusterRunsOn } from "../../app/queries/check/run-findings.ts";
-import type { Session } from "../../app/target/target.ts";
+import type { Target } from "../../app/target/target.ts";
 import { renderFinding } from "../../report/finding-text.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { renderJson, renderYaml } from "../../report/data-text.ts";
@@ -31,8 +30,8 @@ import { parseMinReadyOption } from "../min-ready.ts";
 import type { PrintNext } from "../next-step-last.ts";
 import { type NodeOptions, nodeArguments } from "../options.ts";
 import { withJsonErrors, runWithProgress } from "../run-output.ts";
-import { findSessionOfRun, listSelectedRuns } from "../../app/queries/selected-runs.ts";
-import { withRunSession } from "../targets.ts";
+import { findTargetOfRun, listSelectedRuns, clusterRunsOn } from "../../app/queries/selected-runs.ts";
+import { withRunTarget } from "../targets.ts";
 import { writeOut } from "../write-out.ts";
 import type { OperationCommands, StoredRunOptions } from "./operations.ts";
 import { reportResume, singlePlanCommands } from "./single-plan.ts";
@@ -40,32 +39,31 @@ import { reportResume, singlePlanCommands } from "./single-plan.ts";
 export function runResume(run: string | undefined, options: StoredRunOptions, io: Io): Promise<number> {
   // Reject an invalid value before any node is contacted.
   parseMinReadyOption(options);
-  const action = async (session: Session): Promise<number> => {
-    const named = await findRunToResume(session, run ?? null);
+  const action = async (target: Target): Promise<number> => {
+    const named = await findRunToResume(target, run ?? null);
     const stored =
       named ??
-      (await (await import("../../app/operations/rotate/rotation-runs.ts")).findOpenRotationRun(session));
+      (await (await import("../../app/operations/rotate/rotation-runs.ts")).findOpenRotationRun(target));
     if (stored === null) return reportResume(null, options, io);
     return (await loadCommands(stored)).resume(
       { ...stored, run: run ?? null, isRun: named !== null },
-      { options, io, session },
+      { options, io, target },
     );
   };
-  return withJsonErrors({ options, io }, () => withRunSession(options, io, action));
+  return withJsonErrors({ options, io }, () => withRunTarget(options, io, action));
 }
 
 /** Resumes an interrupted run before a new run starts, and returns the exit code. Prints nothing if no run was interrupted. */
 export async function resumeFirst(
-  session: Session,
+  target: Target,
   options: StoredRunOptions,
   io: Io,
   printNext: PrintNext = (text) => io.out(text),
 ): Promise<number> {
-  const call = { options, io, session };
-  const stored = await findRunToResume(session, null);
+  const call = { options, io, target };
+  const stored = await findRunToResume(target, null);
   const result =
-    stored &&
-    (await runWithProgress(call, (own) => resumeSinglePlan(session, { ...stored, run: null }, own)));
+    stored && (await runWithProgress(call, (own) => resumeSinglePlan(target, { ...stored, run: null }, own)));
   if (stored === null || result === null) return exitCodes.ok;
   const code = reportResume({ plan: stored.plan, result }, options, io);
   // The hints of an unfinished run already name `resume` and `rollback`.
@@ -78,9 +76,9 @@ export async function resumeFirst(
 
 export function runRollback(run: string, options: StoredRunOptions, io: Io): Promise<number> {
   return withJsonErrors({ options, io }, () =>
-    withRunSession(options, io, async (session) => {
-      const stored = await findRunToUndo(session, run);
-      return (await loadCommands(stored)).rollBack(stored, { options, io, session });
+    withRunTarget(options, io, async (target) => {
+      const stored = await findRunToUndo(target, run);
+      return (await loadCommands(stored)).rollBack(stored, { options, io, target });
     }),
   );
 }
@@ -98,24 +96,24 @@ function loadCommands({ plan }: OperationRun): Promise<OperationCommands> {
 export type RunsOptions = NodeOptions & { readonly output: string };
 
 export async function runRunsList(options: RunsOptions, io: Io): Promise<number> {
-  return withRunSession({ ...options, isQuery: true }, io, async (session) => {
-    const list = await listSelectedRuns(session);
-    const isOneNode = session.cluster === null && session.places.length > 0;
+  return withRunTarget({ ...options, isQuery: true }, io, async (target) => {
+    const list = await listSelectedRuns(target);
+    const isOneNode = target.kind !== "cluster" && target.places.length > 0;
     const { noRuns, noRunsOfCluster } = cliMessages(io.lang);
     if (options.output === "json") io.out(renderJson(list));
     else if (options.output === "yaml") io.out(renderYaml(list));
     else if (list.length > 0) io.out(renderRuns(list, { lang: io.lang }));
     else io.out(`${isOneNode ? noRuns : noRunsOfCluster}\n`);
-    if (isOneNode) await printClusterRuns(session, options, io);
+    if (isOneNode) await printClusterRuns(target, options, io);
     return exitCodes.ok;
   });
 }
 
 /** Prints the unfinished cluster-wide runs that include this node. They are not in the list of the node's own runs. */
-async function printClusterRuns(session: Session, options: RunsOptions, io: Io): Promise<void> {
-  const root = session.places[0]?.root ?? "/";
+async function printClusterRuns(target: Target, options: RunsOptions, io: Io): Promise<void> {
+  const root = target.places[0]?.root ?? "/";
   const context = { at: io.now(), nodes: [], root, targetArgs: nodeArguments(options) };
-  for (const finding of await clusterRunsOn(session)) {
+  for (const finding of await clusterRunsOn(target)) {
     const { sentence, next } = renderFinding(finding, context, io.lang);
     if (options.output !== "table") io.err(`hint: ${sentence}\n`);
     else io.out([`\n${sentence}`, ...next.map((line) => `  ${line}`), ""].join("\n"));
@@ -123,8 +121,8 @@ async function printClusterRuns(session: Session, options: RunsOptions, io: Io):
 }
 
 export async function runRunsShow(run: string, options: RunsOptions, io: Io): Promise<number> {
-  const summary = await withRunSession({ ...options, isQuery: true }, io, async (session) =>
-    readRunSummary(await findSessionOfRun(session, run), run),
+  const summary = await withRunTarget({ ...options, isQuery: true }, io, async (target) =>
+    readRunSummary(await findTargetOfRun(target, run), run),
   );
   if (options.output === "json") io.out(renderJson(summary));
   else if (options.output === "yaml") io.out(renderYaml(summary));
@@ -136,10 +134,10 @@ export type RunsReportOptions = NodeOptions & { readonly output: "md" | "html"; 
 
 /** Runs `runs report`. Prints the report unless `--out` names a file. */
 export async function runRunsReport(run: string, options: RunsReportOptions, io: Io): Promise<number> {
-  const text = await withRunSession({ ...options, isQuery: true }, io, async (selected) => {
-    const session = await findSessionOfRun(selected, run);
-    const { stateDirectory } = session;
-    return renderRunReport(await readRunRecord(session, run), {
+  const text = await withRunTarget({ ...options, isQuery: true }, io, async (selected) => {
+    const target = await findTargetOfRun(selected, run);
+    const { stateDirectory } = target;
+    return renderRunReport(await readRunRecord(target, run), {
       lang: io.lang,
       format: options.output,
       stateDirectory,
@@ -156,8 +154,8 @@ export async function runRunsReport(run: string, options: RunsReportOptions, io:
 export function runRunsClose(run: string, options: StoredRunOptions, io: Io): Promise<number> {
   const messages = cliMessages(io.lang);
   const tool = toolCommand(nodeArguments(options));
-  return withRunSession(options, io, async (session) => {
-    const { summary, plan } = await readRunRecord(session, run);
+  return withRunTarget(options, io, async (target) => {
+    const { summary, plan } = await readRunRecord(target, run);
     const id = summary.run;
     await confirm(messages.ask.close(id), {
       isYes: options.yes === true,
@@ -165,8 +163,8 @@ export function runRunsClose(run: string, options: StoredRunOptions, io: Io): Pr
       look: `runs show ${id}`,
       io,
     });
-    const { skippedNodes, isUnreleased } = await runWithProgress({ options, io, session }, (runOptions) =>
-      closeOpenRun(session, id, runOptions),
+    const { skippedNodes, isUnreleased } = await runWithProgress({ options, io, target }, (runOptions) =>
+      closeOpenRun(target, id, runOptions),
     );
     if (skippedNodes.length > 0)
       io.out(`${messages.closedWithout(skippedNodes.map(safeText), tool("resume"))}\n`);
@@ -196,13 +194,13 @@ export async function runRunsPrune(options: PruneOptions, io: Io): Promise<numbe
     throw new AppError("usage", {
       reason: messages.minutesNotMonths("--older-than", options.olderThan, months),
     });
-  const pruned = await withRunSession(options, io, async (session) => {
-    const old = await prunableRuns(session, choice);
+  const pruned = await withRunTarget(options, io, async (target) => {
+    const old = await prunableRuns(target, choice);
     if (old.length === 0) return old;
     io.out(renderPrunable(old, { lang: io.lang }));
     const isYes = options.yes === true;
     await confirm(messages.ask.prune(old.length), { isYes, command: "runs prune", io });
-    return prune(session, { ...choice, only: new Set(old.map(({ run }) => run)) });
+    return prune(target, { ...choice, only: new Set(old.map(({ run }) => run)) });
   });
   io.out(`${messages.pruned(pruned.length)}\n`);
   return exitCodes.ok;

@@ -28,23 +28,23 @@ import type { OperationCommands, StoredRunOptions } from "./operations.ts";
 
 export const singlePlanCommands: OperationCommands = {
   async resume(stored, call) {
-    const { options, io, session } = call;
+    const { options, io, target } = call;
     const result = await runWithProgress(call, (own) =>
-      resumeSinglePlan(session, stored, { ...own, ...parseMinReadyOption(options) }),
+      resumeSinglePlan(target, stored, { ...own, ...parseMinReadyOption(options) }),
     );
     return reportResume(result && { plan: stored.plan, result }, options, io);
   },
 
   async rollBack(stored, call) {
-    const { options, io, session } = call;
+    const { options, io, target } = call;
     const { plan, view } = stored;
-    const impact = await rollbackOutlook(session, view.run);
+    const impact = await rollbackOutlook(target, view.run);
     const lines = operationText(plan, io.lang).rollbackPreview?.(
-      await readRunRecord(session, view.run),
+      await readRunRecord(target, view.run),
       impact,
     );
     await (lines ? confirmPreview({ lines, impact }, options, io) : confirmRollback(impact, options, io));
-    const result = await runWithProgress(call, (own) => rollBackSinglePlan(session, stored, own));
+    const result = await runWithProgress(call, (own) => rollBackSinglePlan(target, stored, own));
     const authorities = impact.ended.flatMap(({ name, isAuthority }) => (isAuthority ? [name] : []));
     return reportRollback(result, { plan, authorities, options, io });
   },

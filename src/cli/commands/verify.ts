@@ -1,14 +1,13 @@
 // `perennial verify`.
-import { isHosted, type VerifyResult, verifyPlaces } from "../../app/queries/verify/verify.ts";
+import { type VerifyResult, verifyTarget } from "../../app/queries/verify/verify.ts";
 import { toolVersion } from "../../app/version.ts";
 import { renderVerify, verifyToJson } from "../../report/verify-text.ts";
-import { checkNodesAndApi, checkOnlyApi, loadKubeconfigText } from "../check-with-api.ts";
 import { parseDuration } from "../durations.ts";
 import { exitCodeOfFindings } from "../exit-codes.ts";
 import { parseScope, refuseScope, type ScopeOptions, withScopeArguments } from "../in-cluster-options.ts";
 import type { Io } from "../io.ts";
 import type { NodeOptions } from "../options.ts";
-import { eachSession, printOutcomes } from "../targets.ts";
+import { eachTarget, printOutcomes, loadKubeconfigText } from "../targets.ts";
 import { whileReading } from "../status-line.ts";
 
 export interface VerifyOptions extends NodeOptions, ScopeOptions {
@@ -29,19 +28,10 @@ export async function runVerify(options: VerifyOptions, io: Io): Promise<number>
     isReadOnly: options.readOnly === true,
     signal: io.signal,
   };
-  const found = await eachSession(options, io, async (session) => {
-    const answer = await whileReading(io, async (): Promise<VerifyResult> => {
-      const withApi = { at, withinMs: request.withinMs, options, io };
-      if (session.kubeconfigOnly !== undefined)
-        return { check: await checkOnlyApi(session, withApi), proofs: [] };
-      if (isHosted(session)) refuseScope({ ...options, probe: true }, io);
-      const verified = await verifyPlaces(session, {
-        ...request,
-        scope: parseScope(options, session, io).scope,
-      });
-      if (session.otherCluster === undefined) return verified;
-      return { ...verified, check: await checkNodesAndApi(session, withApi, async () => verified.check) };
-    });
+  const found = await eachTarget(options, io, async (target) => {
+    if (target.kind === "hosted") refuseScope({ ...options, probe: true }, io);
+    const inCluster = parseScope(options, target, io);
+    const answer = await whileReading(io, () => verifyTarget(target, { ...request, inCluster }));
     return { answer, exitCode: exitCodeOfFindings(answer.check.worst) };
   });
   const text = { lang: io.lang, wide: options.output === "wide", color: io.hasColor };

@@ -71,7 +71,7 @@ export interface CheckResult extends Capabilities {
   readonly findings: readonly AnyFinding[];
   /** The worst severity among the findings; null when there are none. */
   readonly worst: Severity | null;
-  /** The recommended next step. Absent until app/queries/check/with-next-step.ts has run the planner. */
+  /** The recommended next step. Absent until app/queries/check/next-step.ts has run the planner. */
   readonly next?: NextStep;
   /** Set if this machine's API server is down or not ready, and no stored file explains the outage. */
   readonly outage?: ApiOutage;

@@ -65,3 +65,8 @@ export function formatSelector(selector: LabelSelector): string {
   });
   return parts.toSorted().join(",");
 }
+
+export const ownLabel = "app.kubernetes.io/managed-by";
+
+/** The labels of every object that this tool creates in a cluster. */
+export const ownLabels = { [ownLabel]: "perennial" };

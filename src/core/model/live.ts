@@ -285,3 +285,8 @@ export type RestartDecision = { readonly node?: NodeName; readonly consumer: str
   | { readonly action: "bounce"; readonly reasons: readonly RestartReason[] }
   | { readonly action: "await" | "keep"; readonly reasons: readonly KeepRunningReason[] }
 );
+
+export function hasHealthyApiServer({ processes }: LiveFacts): boolean {
+  const server = processes.get("kube-apiserver");
+  return server?.state === "running" && server.ailment === null;
+}

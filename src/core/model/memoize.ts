@@ -11,3 +11,14 @@ export function memoize<Key extends object, Result extends object>(
     return result;
   };
 }
+
+/** Returns the value of `key` in `cache`, and computes it on first use. */
+export function getOrCompute<Key, Value>(
+  cache: Map<Key, Value>,
+  key: Key,
+  compute: (key: Key) => Value,
+): Value {
+  const value = cache.get(key) ?? compute(key);
+  cache.set(key, value);
+  return value;
+}

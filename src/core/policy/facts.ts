@@ -308,3 +308,14 @@ export interface RecreationSources {
   /** Set if kubeadm configures the cluster. `validity` comes from its configuration file on a node. */
   readonly kubeadm?: { readonly validity: ConfiguredValidity | null };
 }
+
+/**
+ * Returns false for an optional certificate that is missing, such as kubeadm's super-admin.conf, which exists on one node only.
+ */
+export function isExpectedOrPresent(slot: SlotFacts): boolean {
+  return !(
+    slot.slot.optional &&
+    slot.certificate.state === "missing" &&
+    slot.certificate.danglingLink === null
+  );
+}

@@ -123,7 +123,7 @@ export function parseClusterFile(source: string, path: string, profiles: KnownPr
     mapping({ ...common, ...hostedFields }, aliases),
     v.transform((fields) => toCluster(fields, { nodes: [], api: toKubeconfig(fields, path) })),
   );
-  const kubeconfigOnly: ConfigSchema<Cluster> = v.pipe(
+  const withoutNodes: ConfigSchema<Cluster> = v.pipe(
     mapping({ ...common, ...kubeconfigFields }, Object.keys(renewalFields)),
     v.transform((fields) =>
       toCluster(fields, {
@@ -144,7 +144,7 @@ export function parseClusterFile(source: string, path: string, profiles: KnownPr
     ),
   );
   const result = parseConfig(source, {
-    schema: (root) => (hasOnlyKubeconfig(root) ? kubeconfigOnly : isHosted(root) ? hosted : onNodes),
+    schema: (root) => (hasOnlyKubeconfig(root) ? withoutNodes : isHosted(root) ? hosted : onNodes),
     rules: (root, findLine) => [
       ...findRepeatedPolicy(root, findLine),
       ...findInvalidLabelKeys(root, findLine),

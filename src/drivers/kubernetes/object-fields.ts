@@ -1,6 +1,7 @@
 // Extracts the fields that may hold PEM data from an API object, and determines which tool manages the object.
 import { pemMarks } from "../../core/codec/object-field.ts";
 import type { ApiObject, Field, ObjectOwner, ObjectRef } from "../../core/model/api-object.ts";
+import { ownLabels, ownLabel } from "../../core/model/labels.ts";
 import {
   arrayOrEmpty,
   isObject,
@@ -110,10 +111,6 @@ export function findOwner(metadata: Json): ObjectOwner | null {
   const found = candidates.find(([, name]) => stringOrEmpty(name) !== "");
   return found === undefined ? null : { tool: found[0], name: stringOrEmpty(found[1]) };
 }
-
-const ownLabel = "app.kubernetes.io/managed-by";
-/** The labels of every object that this tool creates in a cluster. */
-export const ownLabels = { [ownLabel]: "perennial" };
 
 /** Returns true if a Kubernetes object has the label that Perennial sets on the objects it creates. */
 export function isOwn({ metadata }: Json): boolean {

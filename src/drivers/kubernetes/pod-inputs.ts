@@ -16,20 +16,16 @@ import { parseTime } from "./resources/schema.ts";
 export const metadataOnly =
   "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 
+export const rootCaQuery = { fieldSelector: `metadata.name=${rootCa}` };
+export const tokenQuery = { fieldSelector: "type=kubernetes.io/service-account-token", accept: metadataOnly };
+
 export async function listPodInputs(
   client: KubeClient,
   requestOptions: KubeRequestOptions,
 ): Promise<{ readonly pods: readonly Pod[]; readonly published: readonly PublishedCa[] }> {
   const [published, secrets] = await Promise.all([
-    readAll(client, "/api/v1/configmaps", parsePublished, {
-      ...requestOptions,
-      fieldSelector: `metadata.name=${rootCa}`,
-    }),
-    readAll(client, "/api/v1/secrets", parseDataObject, {
-      ...requestOptions,
-      fieldSelector: "type=kubernetes.io/service-account-token",
-      accept: metadataOnly,
-    }),
+    readAll(client, "/api/v1/configmaps", parsePublished, { ...requestOptions, ...rootCaQuery }),
+    readAll(client, "/api/v1/secrets", parseDataObject, { ...requestOptions, ...tokenQuery }),
   ]);
   const tokens = new Set(secrets.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
   const all = await listPods(client, null, { ...requestOptions, tokens });

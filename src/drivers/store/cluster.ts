@@ -12,6 +12,13 @@ import {
   workloadResources,
 } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
+import {
+  type ObjectPath,
+  formatHostedPath,
+  isDataObjectKind,
+  isWorkload,
+  parseHostedPath,
+} from "../../core/model/hosted-path.ts";
 import { isObject } from "../../core/model/untrusted-json.ts";
 import type { StagedFile } from "../../core/model/run.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
@@ -30,14 +37,7 @@ import type {
 } from "../../engine/ports/store.ts";
 import { type Committed, createCommitMethods } from "../shared/commits.ts";
 import type { KubeClient } from "../kubernetes/client/client.ts";
-import {
-  isDataObjectKind,
-  isWorkload,
-  parseHostedPath,
-  type ObjectPath,
-  formatHostedPath,
-  objectApiPath,
-} from "../kubernetes/paths.ts";
+import { objectApiPath } from "../kubernetes/paths.ts";
 import { buildWorkloadPod } from "../kubernetes/pod-of-workload.ts";
 import { type ObjectReader, openObjectReader, type HostedObject } from "../kubernetes/read-objects.ts";
 import { type DataObjectName, updateValues, type Values, writeValues } from "../kubernetes/write-values.ts";

@@ -79,7 +79,7 @@ export async function findLastUndoableRun(state: StateDirectory): Promise<RunId>
 
 /** Returns the run and time of the newest entry in all readable journals; null if there is none. */
 export async function newestEntry(
-  state: StateDirectory,
+  state: ReadableState,
 ): Promise<{ readonly run: RunId; readonly at: number } | null> {
   const readable = (await listRuns(state)).filter(({ view }) => view !== null);
   // Read in parallel, so that a remote state directory needs only one round trip.

@@ -4,13 +4,13 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, w
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { checkResult } from "../../../src/app/queries/check/check-result.ts";
-import { gather, gatherLive } from "../../../src/app/snapshot/gather.ts";
+import { gather } from "../../../src/app/snapshot/gather.ts";
 import type { CheckResult } from "../../../src/core/model/check.ts";
-import { discoverLive } from "../../../src/drivers/discovery/live.ts";
 import { certificatePem, keyPem, makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import { choice, nodeAt } from "../../support/control-plane.ts";
 import { etcdUnitHost, masterWithout } from "../../support/external-etcd.ts";
 import { fixture } from "../../support/fixtures.ts";
+import { gatherLive } from "../../support/snapshots.ts";
 
 /** No certificate has expired or is due. */
 const at = Date.parse("2025-09-20T00:00:00Z");
@@ -109,7 +109,7 @@ describe("a host with a systemd-managed etcd", () => {
     await expect(checkOf(root)).rejects.toMatchObject({ code: "not-a-node" });
     const params = { etcdUnit: "etcd3.service" };
     expect((await checkOf(root, params)).certificates).toHaveLength(2);
-    const { live } = await gatherLive(nodeAt(root), { id: null, params }, { at, discover: discoverLive });
+    const { live } = await gatherLive(nodeAt(root), { id: null, params }, { at });
     expect(live.processes.find(({ consumer }) => consumer === "etcd")).toMatchObject({
       manifest: null,
       unit: "etcd3.service",
@@ -246,7 +246,7 @@ describe("an etcd unit is ignored", () => {
 
 it("discovers etcd as a systemd process, and queries it with its own key pair", async () => {
   const root = etcdUnitHost("m1", "flags");
-  const { live } = await gatherLive(nodeAt(root), choice, { at, discover: discoverLive });
+  const { live } = await gatherLive(nodeAt(root), choice, { at });
   expect(live.processes.map(({ consumer, manifest, unit }) => [consumer, manifest, unit])).toEqual([
     ["etcd", null, "etcd.service"],
   ]);

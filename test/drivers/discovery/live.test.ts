@@ -2,12 +2,11 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { gatherLive } from "../../../src/app/snapshot/gather.ts";
 import type { Endpoint, LiveInventory, ProcessSlot } from "../../../src/core/model/live.ts";
 import { restartOrder } from "../../../src/core/policy/consumers.ts";
-import { discoverLive } from "../../../src/drivers/discovery/live.ts";
 import { choice, controlPlane, edit, nodeAt, today } from "../../support/control-plane.ts";
 import { fixture } from "../../support/fixtures.ts";
+import { gatherLive } from "../../support/snapshots.ts";
 
 /** Its kube-proxy is a regular pod that authenticates with a token. */
 const ofKubeadm = restartOrder.filter((name) => name !== "kube-proxy");
@@ -16,7 +15,7 @@ const manifests = "etc/kubernetes/manifests";
 const kubeletConfig = "var/lib/kubelet/config.yaml";
 
 async function liveOf(root: string): Promise<LiveInventory> {
-  return (await gatherLive(nodeAt(root), choice, { at: today, discover: discoverLive })).live;
+  return (await gatherLive(nodeAt(root), choice, { at: today })).live;
 }
 
 function processOf({ processes }: LiveInventory, name: string): ProcessSlot {

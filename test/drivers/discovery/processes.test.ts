@@ -5,10 +5,9 @@ import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, write
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { checkResult } from "../../../src/app/queries/check/check-result.ts";
-import { gather, gatherLive } from "../../../src/app/snapshot/gather.ts";
+import { gather } from "../../../src/app/snapshot/gather.ts";
 import { parseRunning } from "../../../src/core/kubeconfig/running-commands.ts";
 import type { CheckResult } from "../../../src/core/model/check.ts";
-import { discoverLive } from "../../../src/drivers/discovery/live.ts";
 import { listRunningCommands } from "../../../src/drivers/process/running-commands.ts";
 import { running as runningScript } from "../../../src/core/shell/shell.gen.ts";
 import { renderFindingGroups } from "../../../src/report/finding-text.ts";
@@ -28,6 +27,7 @@ import {
 } from "../../support/control-plane.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { needs } from "../../support/prerequisites.ts";
+import { gatherLive } from "../../support/snapshots.ts";
 
 const afterTheEnd = issuedAt + 366 * day;
 
@@ -101,7 +101,7 @@ describe("an API server that is not a static pod", () => {
       ["/srv/k8s/apiserver.crt", "--tls-cert-file"],
       ["/srv/k8s/node.crt", "tlsCertFile"],
     ]);
-    const { live } = await gatherLive(nodeAt(root), choice, { at: today, discover: discoverLive });
+    const { live } = await gatherLive(nodeAt(root), choice, { at: today });
     const kubelet = live.processes.find(({ consumer }) => consumer === "kubelet");
     expect([kubelet?.unit, kubelet?.endpoints[0]?.endpoint.port]).toEqual(["fjord-node.service", 12345]);
   });

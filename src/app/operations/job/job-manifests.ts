@@ -1,7 +1,7 @@
 // Builds the manifests for in-cluster renewal: a ServiceAccount with its Role, the state Secrets, a Job and a CronJob.
 import { createHash } from "node:crypto";
+import { ownLabels } from "../../../core/model/labels.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
-import { ownLabels } from "../../../drivers/kubernetes/object-fields.ts";
 
 export interface JobManifestOptions {
   readonly namespace: string;

@@ -15,7 +15,6 @@ import {
 } from "../../../core/pki/keys.ts";
 import { isSamePublicKey } from "../../../core/pki/public-keys.ts";
 import { encodePem } from "../../../core/pki/pem.ts";
-import { writeCsrFile } from "../../../drivers/shared/files/csr-directory.ts";
 import type { EnginePorts } from "../../../engine/ports/engine-ports.ts";
 import type { Lock } from "../../../engine/lock/lock.ts";
 import { refuseIfUnfinished } from "../../../engine/run/run-plan.ts";
@@ -27,6 +26,7 @@ import {
   type PendingState,
 } from "../../../engine/steps/files/pending-keys.ts";
 import { embeddedKey } from "../../../core/codec/kubeconfig.ts";
+import type { CsrWriter } from "../../target/routed-store.ts";
 
 /** A certificate signing request (CSR) that has been written to a file. It contains no private key. */
 export interface SigningRequest {
@@ -51,10 +51,8 @@ export interface CsrOptions {
   /** The state directories that may already contain pending keys. */
   readonly waiting: readonly PendingState[];
   readonly breakLock: boolean;
-  /** The directory to which the CSRs are written. */
-  readonly directory: string;
-  /** Returns the file name of a CSR in that directory. */
-  readonly fileName: (csr: Pick<SigningRequest, "node" | "name">) => string;
+  /** Writes a CSR to this machine, and returns its path. */
+  readonly write: CsrWriter;
 }
 
 /**
@@ -69,22 +67,13 @@ export async function writeCsrs(ports: EnginePorts, options: CsrOptions): Promis
     const prepared = options.keepKey
       ? await Promise.all(options.wanted.map(async (each) => prepareWithCurrentKey(ports, each)))
       : await prepareWithPendingKeys(ports, options, fence);
-    return written(ports, options, prepared);
+    const csrs: SigningRequest[] = [];
+    for (const { csrPem, ...csr } of prepared) {
+      csrs.push({ ...csr, file: options.write(csr, csrPem) });
+      await ports.failpoints.hit("pending.after-request");
+    }
+    return csrs;
   });
-}
-
-async function written(
-  ports: EnginePorts,
-  options: CsrOptions,
-  prepared: readonly PreparedCsr[],
-): Promise<readonly SigningRequest[]> {
-  const csrs: SigningRequest[] = [];
-  for (const { csrPem, ...csr } of prepared) {
-    const bytes = new TextEncoder().encode(csrPem);
-    csrs.push({ ...csr, file: writeCsrFile(options.directory, options.fileName(csr), bytes) });
-    await ports.failpoints.hit("pending.after-request");
-  }
-  return csrs;
 }
 
 type PreparedCsr = Omit<SigningRequest, "file"> & { readonly csrPem: string };

@@ -4,12 +4,14 @@ import type { Decision } from "../../../core/model/decision.ts";
 import type { RenewRequest } from "../../../core/model/plan.ts";
 import { clockRefusals } from "../../../core/plan/clock-refusals.ts";
 import { planCsrs } from "../../../core/plan/requests.ts";
-import { encodeFileName, readPending } from "../../../engine/steps/files/pending-keys.ts";
+import { readPending } from "../../../engine/steps/files/pending-keys.ts";
 import { inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
+import { readSnapshot } from "../../snapshot/snapshot.ts";
+import { openCsrDirectory } from "../../target/routed-store.ts";
 import { writeCsrs, type SigningRequest } from "./pending-requests.ts";
 import { withPathsResolved } from "../../../core/plan/named.ts";
-import { readForPlan, unreachableNodes } from "./plan.ts";
-import { pendingStates, type Session } from "../../target/target.ts";
+import { unreachableNodes, planFileNeeds, withPlanFacts } from "./plan.ts";
+import { pendingStates, type Target } from "../../target/target.ts";
 import { buildEnginePorts, withStores } from "../../target/engine-ports.ts";
 
 export interface CsrResult {
@@ -34,46 +36,46 @@ export interface RequestOptions {
  * @throws AppError `refused`, `locked`, `run-unfinished`, `store-write-failed`, `name-unknown`
  */
 export async function requestCertificates(
-  session: Session,
+  target: Target,
   renewRequest: RenewRequest,
   { directory, at, breakLock, skipsUnreachable = false }: RequestOptions,
 ): Promise<CsrResult> {
-  const { places, facts } = await readForPlan(session, { at, commands: null, names: renewRequest.names });
+  const needs = { ...planFileNeeds, at, names: renewRequest.names, live: { clocks: true } };
+  const snapshot = withPlanFacts(await readSnapshot(target, needs));
+  const { facts } = snapshot;
   const request = withPathsResolved(facts, renewRequest);
   const { wanted, refusals: own, leftOut } = planCsrs(facts, request);
   const refusals = [
     // With a wrong clock, the wrong certificates would be selected for renewal.
     ...(request.acceptClock === true ? [] : clockRefusals(facts)),
-    ...(skipsUnreachable ? [] : unreachableNodes(places)),
+    ...(skipsUnreachable ? [] : unreachableNodes(snapshot)),
     ...own,
   ];
   if (refusals.length > 0) throw new AppError("refused", { refusals });
   if (wanted.length === 0) return { requests: [], leftOut };
   const names = new Set(wanted.map(({ slot }) => slot.slot.node));
-  const nodes = places.read
+  const nodes = snapshot.nodes
     .filter(({ name }) => names.has(name))
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
   return withStores(nodes, async (stores) => {
-    const requests = await writeCsrs(buildEnginePorts(session, { nodes, stores, live: null }), {
+    const requests = await writeCsrs(buildEnginePorts(target, { nodes, stores, live: null }), {
       wanted,
       keepKey: request.keepKey,
-      waiting: pendingStates(session, nodes),
+      waiting: pendingStates(target, nodes),
       breakLock,
-      directory,
-      fileName: ({ node, name }) =>
-        `${session.cluster === null ? "" : `${encodeFileName(node)}.`}${encodeFileName(name)}.csr`,
+      write: openCsrDirectory(target, directory),
     });
     return { requests, leftOut };
   });
 }
 
 /** Returns the IDs of the certificate locations whose CSR is waiting for an external CA. Unreachable nodes are skipped. */
-export async function slotsWithPendingCsr(session: Session): Promise<ReadonlySet<string>> {
-  const all = await inParallel(pendingStates(session), maxConcurrentNodes, async (state) => {
+export async function slotsWithPendingCsr(target: Target): Promise<ReadonlySet<string>> {
+  const all = await inParallel(pendingStates(target), maxConcurrentNodes, async (state) => {
     try {
       return (await readPending(state)).map(({ record }) => record.slot);
     } catch (error) {
-      if (session.cluster !== null && isAppError(error)) return [];
+      if (target.kind === "cluster" && isAppError(error)) return [];
       throw error;
     }
   });

@@ -1,11 +1,11 @@
-// Reads the certificates inside a session's cluster, and plans the repair of webhooks and APIs or the approval of kubelet CSRs.
+// Reads the certificates inside a target's cluster, and plans the repair of webhooks and APIs or the approval of kubelet CSRs.
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { formatRepairTarget, type RepairTarget, wholeCluster } from "../../../core/model/in-cluster.ts";
 import type { RenewRequest } from "../../../core/model/plan.ts";
 import { planRepair } from "../../../core/plan/repair/plan-repair.ts";
 import { toRepairPlan, type RepairPlan } from "../../../core/plan/repair/to-plan.ts";
 import { type InClusterReading, readInClusterFacts } from "../../snapshot/api/in-cluster.ts";
-import type { Session } from "../../target/target.ts";
+import type { Target } from "../../target/target.ts";
 import { toolVersion } from "../../version.ts";
 import { refuseShortRequest } from "../../../core/plan/short-lifetime.ts";
 
@@ -28,16 +28,16 @@ const noProfile = { id: "in-cluster", digest: "" };
  * Returns the plan of a repair. Changes nothing.
  * @throws AppError `repair-refused`, `repair-needs-api`, `lifetime-too-short`, and the errors of `readInClusterFacts`
  */
-export async function planRepairFor(session: Session, repairRequest: RepairRequest): Promise<RepairPlan> {
+export async function planRepairFor(target: Target, repairRequest: RepairRequest): Promise<RepairPlan> {
   const { targets, request, suspendsWebhooks, typed, at } = repairRequest;
-  const { facts, place, server } = await readCluster(session, repairRequest);
+  const { facts, place, server } = await readCluster(target, repairRequest);
   const reason = facts.connection?.failure ?? null;
   if (reason !== null) {
-    const refusals = targets.map((target) => ({ code: "not-read", target, what: server, reason }) as const);
+    const refusals = targets.map((one) => ({ code: "not-read", target: one, what: server, reason }) as const);
     throw new AppError("repair-refused", { refusals, typed });
   }
   const existing = facts.stored.flatMap(({ fields }) => fields.flatMap(({ certificates }) => certificates));
-  refuseShortRequest(request, { policy: session.cluster?.upkeep, existing });
+  refuseShortRequest(request, { policy: target.cluster?.upkeep, existing });
   const validitySeconds = request.validityIsExplicit ? request.validitySeconds : null;
   const planned = planRepair(facts, {
     targets,
@@ -49,8 +49,11 @@ export async function planRepairFor(session: Session, repairRequest: RepairReque
   const { guards, backends, skippedCsrs, steps } = planned;
   return toRepairPlan({
     toolVersion,
-    cluster: (session.cluster ?? session.kubeconfigFile)?.name ?? facts.connection?.context ?? server,
-    root: session.cluster === null ? (session.places[0]?.root ?? "/") : "/",
+    cluster:
+      (target.kind === "kubeconfig" ? target.file : target.cluster)?.name ??
+      facts.connection?.context ??
+      server,
+    root: target.kind !== "cluster" ? (target.places[0]?.root ?? "/") : "/",
     profile: noProfile,
     request: { ...request, names: [] },
     repair: { place, server, targets, guards, backends, skippedCsrs },
@@ -60,13 +63,13 @@ export async function planRepairFor(session: Session, repairRequest: RepairReque
 }
 
 async function readCluster(
-  session: Session,
+  target: Target,
   { targets, at, signal }: RepairRequest,
 ): Promise<InClusterReading> {
   // Webhooks outside the targets can share their backend or block the repair, so the scope is never narrowed.
   const probes = targets.some(({ kind }) => kind !== "csr" && kind !== "kubelet-csrs");
   try {
-    return await readInClusterFacts(session, { at, scope: wholeCluster, probes, signal });
+    return await readInClusterFacts(target, { at, scope: wholeCluster, probes, signal });
   } catch (error) {
     if (!isAppError(error, "needs-probe") && !isAppError(error, "not-a-node")) throw error;
     throw new AppError("repair-needs-api", { targets: targets.map(formatRepairTarget) }, { cause: error });

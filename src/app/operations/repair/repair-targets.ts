@@ -1,8 +1,8 @@
 // Decides which arguments of `plan` and `renew` are repair targets. A certificate's name, ID or path takes precedence.
 import { isAppError } from "../../../core/model/errors.ts";
 import { type RepairTarget, tryParseRepairTarget } from "../../../core/model/in-cluster.ts";
-import { readRunning } from "../../snapshot/live.ts";
-import type { Session } from "../../target/target.ts";
+import { readSnapshot } from "../../snapshot/snapshot.ts";
+import type { Target } from "../../target/target.ts";
 
 export interface SortedNames {
   readonly targets: readonly RepairTarget[];
@@ -11,34 +11,35 @@ export interface SortedNames {
 }
 
 /** Separates repair targets from certificates. For example, `csr/apiserver` is a certificate if a node is named `csr`. */
-export async function sortNames(
-  session: Session,
-  names: readonly string[],
-  at: number,
-): Promise<SortedNames> {
+export async function sortNames(target: Target, names: readonly string[], at: number): Promise<SortedNames> {
   const unique = [...new Set(names)];
   const ambiguous = unique.filter((name) => tryParseRepairTarget(name) !== null);
-  const taken = ambiguous.length === 0 ? [] : await findCertificateNames(session, ambiguous, at);
+  const taken = ambiguous.length === 0 ? [] : await findCertificateNames(target, ambiguous, at);
   const parsed = unique.map((name) => ({
     name,
-    target: taken.includes(name) ? null : tryParseRepairTarget(name),
+    repair: taken.includes(name) ? null : tryParseRepairTarget(name),
   }));
   return {
-    targets: parsed.flatMap(({ target }) => target ?? []),
-    certificates: parsed.flatMap(({ name, target }) => (target === null ? name : [])),
+    targets: parsed.flatMap(({ repair }) => repair ?? []),
+    certificates: parsed.flatMap(({ name, repair }) => (repair === null ? name : [])),
   };
 }
 
 async function findCertificateNames(
-  session: Session,
+  target: Target,
   names: readonly string[],
   at: number,
 ): Promise<readonly string[]> {
-  if (session.places.length === 0) return [];
+  if (target.places.length === 0) return [];
   try {
-    const { read, unread } = await readRunning(session, { at, commands: null, names });
+    const { nodes, unread } = await readSnapshot(target, {
+      at,
+      names,
+      requiresRenewable: true,
+      allowsMixedProfiles: true,
+    });
     const known = new Set(
-      read.flatMap(({ facts }) => [
+      nodes.flatMap(({ facts }) => [
         ...[...facts.slots.values(), ...facts.authorities.values()].flatMap(({ slot }) => [
           slot.id,
           slot.name,

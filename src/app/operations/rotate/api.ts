@@ -17,7 +17,7 @@ import { listTokenDependants } from "../../../core/policy/key-rotation/token-sec
 import type { ClusterApi } from "../../../engine/ports/cluster-api.ts";
 import { readCopies, readPodSurvey, readPods } from "../../../engine/steps/rotation/read-api.ts";
 import { openClusterApis } from "../../target/cluster-apis.ts";
-import { refuse, type Snapshot } from "./snapshot.ts";
+import { refuse, type RotationSnapshot } from "./snapshot.ts";
 
 export interface ApiSurvey extends RestartPreview {
   /** Includes the ignored ones. */
@@ -28,11 +28,15 @@ export interface ApiSurvey extends RestartPreview {
 }
 
 /** Returns a function that connects to the API, or null if no node has a kubeconfig of an administrator. */
-export function findApi({ session, facts, places, store }: Snapshot): (() => Promise<ClusterApi>) | null {
-  const live = places.read.flatMap((place) => place.live?.facts ?? []);
+export function findApi({
+  target,
+  facts,
+  live,
+  store,
+}: RotationSnapshot): (() => Promise<ClusterApi>) | null {
   const servers = findServers({ facts, live, replaced: new Set() });
   if (servers.length === 0) return null;
-  return () => openClusterApis(session, store).connect({ id: "cluster", servers }, "/readyz", undefined);
+  return () => openClusterApis(target, store).connect({ id: "cluster", servers }, "/readyz", undefined);
 }
 
 const outsideUsers = {

@@ -9,10 +9,10 @@ import { readInputFile } from "../../read-input-file.ts";
 import { systemPorts } from "../../target/engine-ports.ts";
 import type { StageTask } from "./plan-stage.ts";
 import type { StartRequest } from "./request.ts";
-import { refuse, type Snapshot } from "./snapshot.ts";
+import { refuse, type RotationSnapshot } from "./snapshot.ts";
 
 /** @throws AppError `rotation-refused` if the profile cannot rotate a requested key */
-export function resolveKeys({ facts }: Snapshot, { keys }: StartRequest): readonly RotatedKeyName[] {
+export function resolveKeys({ facts }: RotationSnapshot, { keys }: StartRequest): readonly RotatedKeyName[] {
   const { nodes, profile } = facts.inventory;
   const known = sharedCapabilities(nodes).storesObjects ? [] : listRotatableKeys(facts);
   if (known.length === 0) throw refuse({ why: "profile", profile: profile.id });
@@ -37,7 +37,7 @@ export function refuseReadOnlyProfile(error: unknown): AppError | null {
 
 /** @throws AppError `rotation-refused`, `input-unreadable`, `key-malformed` */
 export async function prepareRotation(
-  snapshot: Snapshot,
+  snapshot: RotationSnapshot,
   request: StartRequest,
 ): Promise<Pick<StageTask, "record" | "newKeys">> {
   const { facts, files } = snapshot;

@@ -16,14 +16,14 @@ import { isOutage, planFollowingRun, planRotationStage, type StageTask } from ".
 import type { RotateOptions } from "./request.ts";
 import { canFollowFiles } from "./rotated-keys.ts";
 import { findMissedRestarts, findOwnStage } from "./rotation-runs.ts";
-import { refuse, refuseOtherRotation, type Snapshot } from "./snapshot.ts";
+import { refuse, refuseOtherRotation, type RotationSnapshot } from "./snapshot.ts";
 import { type RotationSurvey, surveyRotation } from "./status.ts";
 
 export type Rotation = Omit<StageTask, "stage" | "missedRestarts">;
 
 /** @throws AppError `rotation-refused` if the next stage would break something, and the errors of planning */
 export async function findNextRun(
-  snapshot: Snapshot,
+  snapshot: RotationSnapshot,
   requested: Rotation,
   { done, needsApproval }: { readonly done: readonly ExecutedRun[]; readonly needsApproval: boolean },
 ): Promise<Next<RotationPreview, RotationStatus>> {
@@ -38,13 +38,13 @@ export async function findNextRun(
   const rotation = { ...requested, options };
   const applied = done.flatMap(({ action, plan }) => (action === "apply" ? (findOwnStage(plan) ?? []) : []));
   // The files do not show that a closed run has left processes with the previous keys. No gate would pass until they restart.
-  const missed = applied.length === 0 ? await findMissedRestarts(snapshot.session, record.id) : null;
+  const missed = applied.length === 0 ? await findMissedRestarts(snapshot.target, record.id) : null;
   const stage = rotationStages.find((one) => one === status.next || one === missed?.stage) ?? status.next;
   if (applied.includes(stage)) throw refuse({ why: "no-progress", stage });
   const canFollow = missed === null && canFollowFiles(snapshot, record);
   const previous = rotationStages[rotationStages.indexOf(stage) - 1];
   if (previous !== undefined && canFollow && !hasFollowedFiles(done.at(-1), options)) {
-    const plan = await planFollowingRun(snapshot, {
+    const plan = planFollowingRun(snapshot, {
       ...buildMark(record, previous, options),
       follows: "stage",
     });
@@ -62,7 +62,7 @@ export async function findNextRun(
   const preview = needsApproval
     ? { ...buildPreview(snapshot, rotation, status), plan: planned.plan }
     : undefined;
-  return { type: "plan", ...planned, preview, isLast: stage === "close" };
+  return { type: "plan", ...planned, preview, recent: snapshot.recent, isLast: stage === "close" };
 }
 
 /** Checks whether this command has already made the API follow the files. A resumed run may have had fewer options, or no API stages. */
@@ -71,14 +71,14 @@ function hasFollowedFiles(last: ExecutedRun | undefined, options: StageOptions):
   return canonicalJson(last.plan.rotation?.options ?? null) === canonicalJson(pickStageOptions(options));
 }
 
-function refuseUnavailable(snapshot: Snapshot, { record, options }: Rotation): void {
-  if (snapshot.places.read.every(({ live }) => live === null)) throw refuse({ why: "not-running" });
+function refuseUnavailable(snapshot: RotationSnapshot, { record, options }: Rotation): void {
+  if (snapshot.nodes.every(({ live }) => live === null)) throw refuse({ why: "not-running" });
   const certificates = listExpiredLeaves(snapshot.facts, record).map(({ id }) => id);
   if (isOutage(snapshot, record) && !options.acceptOutage) throw refuse({ why: "outage", certificates });
 }
 
 function buildPreview(
-  snapshot: Snapshot,
+  snapshot: RotationSnapshot,
   { record, options }: Rotation,
   status: RotationSurvey,
 ): RotationPreview {
@@ -99,7 +99,7 @@ function buildPreview(
 
 /** Previews the stages behind a run that only updates the API. The first is planned, so that its refusals precede any change. */
 async function previewAhead(
-  snapshot: Snapshot,
+  snapshot: RotationSnapshot,
   rotation: Rotation,
   status: RotationSurvey,
 ): Promise<RotationPreview | undefined> {
@@ -132,12 +132,12 @@ function refuseBlindSpots({ record, next, blindSpots }: RotationStatus, { ignore
 }
 
 /** Node objects reveal missing nodes only while the API is readable. etcd's member count is also in its files. */
-function refuseUnknownMembers({ facts, places }: Snapshot, { ignored }: RotateOptions): void {
+function refuseUnknownMembers({ facts, nodes, unread }: RotationSnapshot, { ignored }: RotateOptions): void {
   const absent = new Set([
-    ...places.unread.map(({ name }) => `node/${name}`),
+    ...unread.map(({ name }) => `node/${name}`),
     ...ignored.filter((name) => name.startsWith("node/")),
   ]);
-  for (const { name } of places.read) absent.delete(`node/${name}`);
+  for (const { name } of nodes) absent.delete(`node/${name}`);
   const consumers = facts.inventory.nodes.flatMap((node) => node.consumers);
   const members = findUncoveredMembers(consumers, absent.size);
   if (members !== null) throw refuse({ why: "other-nodes", nodes: [], members });

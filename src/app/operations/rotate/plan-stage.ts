@@ -7,10 +7,9 @@ import type {
   RotationStage,
   RotationMark,
 } from "../../../core/model/key-rotation.ts";
-import type { Plan } from "../../../core/model/plan.ts";
+import { type Plan, type RenewRequest, defaultValiditySeconds } from "../../../core/model/plan.ts";
 import type { PrivateKey } from "../../../core/pki/keys.ts";
 import type { PlanFrame } from "../../../core/plan/build.ts";
-import type { StageInput } from "../../../core/plan/copies/stages.ts";
 import { digestOfPlan } from "../../../core/plan/digest.ts";
 import { planWithoutFiles, withKeyStages } from "../../../core/plan/rotation/api-stages.ts";
 import { buildMark } from "../../../core/plan/rotation/approval.ts";
@@ -22,9 +21,24 @@ import { composeStage } from "../../../core/plan/rotation/stage-changes.ts";
 import { planSuppliedStage } from "../../../core/plan/rotation/stage-plan.ts";
 import { listOutageRestarts } from "../../../core/plan/rotation/stage-restarts.ts";
 import { adoptKubeletServing } from "../../../core/policy/adoption.ts";
-import { checkConfiguredLifetime, frameOf, planFrom, type PlanRequest, workersOf } from "../renew/plan.ts";
+import { listWorkers } from "../../target/target.ts";
+import { checkConfiguredLifetime, planFrom, type PlanRequest, buildFrame } from "../renew/plan.ts";
 import type { RotateOptions } from "./request.ts";
-import { type Snapshot, stageRequest } from "./snapshot.ts";
+import type { RotationSnapshot } from "./snapshot.ts";
+
+/** The renewal options of every stage. Leaves get new keys, because their old ones may have leaked. */
+export const stageRequest: RenewRequest = {
+  names: [],
+  all: false,
+  withinSeconds: 0,
+  validitySeconds: defaultValiditySeconds,
+  validityIsExplicit: false,
+  keepKey: false,
+  keyAlgorithm: null,
+  addSans: [],
+  allowLinksTo: [],
+  copies: "none",
+};
 
 export interface PlannedStage {
   readonly plan: Plan;
@@ -43,47 +57,40 @@ export interface StageTask {
 }
 
 /** Checks whether no process can become healthy before the leaves are renewed. */
-export function isOutage(snapshot: Snapshot, record: RotationRecord): boolean {
+export function isOutage(snapshot: RotationSnapshot, record: RotationRecord): boolean {
   return needsOutage(record, listExpiredLeaves(snapshot.facts, record));
 }
 
 /** @throws AppError `refused` or `rotation-refused` if the stage cannot run safely */
-export async function planRotationStage(snapshot: Snapshot, task: StageTask): Promise<PlannedStage> {
+export async function planRotationStage(snapshot: RotationSnapshot, task: StageTask): Promise<PlannedStage> {
   refuseDamagedFiles(snapshot.facts, { ...task.record, ignored: task.options.ignored });
   const planned = await draftStage(snapshot, task);
   const { refusals } = planned.plan;
   if (refusals.length > 0) throw new AppError("refused", { refusals });
-  return task.stage === "close"
-    ? planned
-    : { ...planned, plan: withKeyStages(planned.plan, readNodes(snapshot)) };
+  return task.stage === "close" ? planned : { ...planned, plan: withKeyStages(planned.plan, snapshot) };
 }
 
 /** Plans a run that changes no file, and only makes the API and the pods follow the files. */
-export async function planFollowingRun(
-  snapshot: Snapshot,
+export function planFollowingRun(
+  snapshot: RotationSnapshot,
   mark: RotationMark,
   { testsListeners = true } = {},
-): Promise<Plan> {
-  const { session, facts, places } = snapshot;
-  const request = { request: stageRequest, at: facts.at, skipsUnreachable: places.unread.length > 0 };
-  const frame = await frameOf(session, { request, places, facts, members: [] });
+): Plan {
+  const { target, facts } = snapshot;
+  const frame = buildFrame(snapshot, { request: stageRequest });
   const plan = planWithoutFiles(facts, frame, {
     mark,
     request: stageRequest,
-    isCluster: session.cluster !== null,
+    isCluster: target.kind === "cluster",
   });
-  return withKeyStages(plan, readNodes(snapshot), testsListeners);
-}
-
-function readNodes({ facts, places }: Snapshot): Pick<StageInput, "facts" | "live"> {
-  return { facts, live: places.read.flatMap((place) => place.live?.facts ?? []) };
+  return withKeyStages(plan, snapshot, testsListeners);
 }
 
 async function draftStage(
-  snapshot: Snapshot,
+  snapshot: RotationSnapshot,
   { record, stage, newKeys, options, missedRestarts }: StageTask,
 ): Promise<PlannedStage> {
-  const { session, facts, files, places, extraResult: members = [] } = snapshot;
+  const { target, facts, files, unread } = snapshot;
   const mark = buildMark(record, stage, options);
   const isDown = isOutage(snapshot, record);
   const takesSnapshot = !options.noSnapshot && stage === (isDown ? "clients" : "trust");
@@ -96,31 +103,28 @@ async function draftStage(
     at: facts.at,
     acceptOutage: options.acceptOutage,
     // The caller has checked that the operator ignores each of them by name.
-    skipsUnreachable: places.unread.length > 0,
+    skipsUnreachable: unread.length > 0,
   };
   if (stage === "clients" || stage === "servers") {
     const names = isDown
-      ? listOutageRenewals(facts, record, { request: asked.request, workers: workersOf(session) })
+      ? listOutageRenewals(facts, record, { request: asked.request, workers: listWorkers(target) })
       : listOldLeaves(facts, record)
           .filter((leaf) => leaf.isRenewable && leaf.stage === stage)
           .map(({ slot }) => slot.slot.id);
     const request = { ...asked.request, names };
     const forced = isDown ? listOutageRestarts(facts, record) : missedRestarts;
-    const marked = {
-      ...(await planFrom(
-        session,
-        { ...asked, request, forced, isDown },
-        { ...snapshot, facts: adoptKubeletServing(facts) },
-      )),
-      rotation: mark,
-    };
+    const { plan } = await planFrom(
+      { ...snapshot, facts: adoptKubeletServing(facts) },
+      { ...asked, request, forced, isDown },
+    );
+    const marked = { ...plan, rotation: mark };
     return { plan: { ...marked, digest: digestOfPlan(marked) }, supplied: new Map() };
   }
   // Refuse the lifetime of the later stages before the first one changes anything.
-  if (stage === "trust") await checkConfiguredLifetime(session, asked.request, snapshot);
+  if (stage === "trust") checkConfiguredLifetime(snapshot, asked.request);
   const changes = composeStage(facts, files, { record, stage, newKeys });
   refuseDuplicateManifests(facts, changes);
-  const frame = await frameOf(session, { request: asked, places, facts, members });
+  const frame = buildFrame(snapshot, asked);
   return {
     plan: planSuppliedStage(facts, isDown ? withoutProcesses(frame) : frame, {
       mark,

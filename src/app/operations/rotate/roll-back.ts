@@ -8,37 +8,61 @@ import { readStageProgress } from "../../../core/plan/rotation/stage-progress.ts
 import { findUndoRefusal, isCatchUp, listNewCertificates } from "../../../core/plan/rotation/undo.ts";
 import { listRestartSteps } from "../../../core/plan/steps.ts";
 import { canBeUndone, isOpen } from "../../../engine/journal/derive-run.ts";
-import { mergePlaceFacts } from "../../snapshot/snapshot.ts";
-import { readStoredFacts } from "../../snapshot/stored-facts.ts";
+import { readSnapshot } from "../../snapshot/snapshot.ts";
 import { systemPorts } from "../../target/engine-ports.ts";
-import type { Session } from "../../target/target.ts";
-import type { ExecutedRun, PlannedRun } from "../operation.ts";
+import type { Target } from "../../target/target.ts";
+import type { ExecutedRun, PlannedRun, Operation } from "../operation.ts";
 import type { OperationRun } from "../../snapshot/stored-runs.ts";
+import { findRunToUndo } from "../run/runs.ts";
 import { findApi, listNewKeyUsers } from "./api.ts";
 import { isOutage, planFollowingRun } from "./plan-stage.ts";
 import type { RotateOptions } from "./request.ts";
 import { canFollowFiles, readKeyPolicy } from "./rotated-keys.ts";
 import { findOwnStage, listRotationRuns, type RotationRun } from "./rotation-runs.ts";
-import { refuse, type Snapshot, withSnapshot } from "./snapshot.ts";
+import { refuse, type RotationSnapshot, withRotationSnapshot } from "./snapshot.ts";
 
 export interface Undoing {
-  readonly session: Session;
+  readonly target: Target;
   readonly record: RotationRecord;
   readonly options: RotateOptions & { readonly trustsOldKeys: boolean };
 }
 
+/** Returns the part of a rotation that rolls it back. It reads all runs once, and then only those that it has undone. */
+export function createRollback(
+  undoing: Undoing,
+): Pick<Operation<unknown, unknown, unknown>, "listRunsToUndo" | "beforeUndo"> {
+  let stored: readonly RotationRun[] = [];
+  return {
+    async listRunsToUndo() {
+      stored = await listRotationRuns(undoing.target);
+      return listStagesToUndo(undoing, stored);
+    },
+    async beforeUndo(remaining, done) {
+      const last = done.at(-1);
+      if (last?.action === "undo") {
+        const { view } = await findRunToUndo(undoing.target, last.result.run);
+        stored = stored.map((run) => (run.view.run === view.run ? { ...run, view } : run));
+      }
+      return prepareUndo(undoing, stored, remaining, done);
+    },
+  };
+}
+
 /** @throws AppError `rotation-refused` if the rotation cannot be rolled back */
-export async function listStagesToUndo(undoing: Undoing): Promise<readonly RotationRun[]> {
-  const { session, record, options } = undoing;
-  const all = (await listRotationRuns(session)).filter(({ view }) => view.state !== "abandoned");
+async function listStagesToUndo(
+  undoing: Undoing,
+  stored: readonly RotationRun[],
+): Promise<readonly RotationRun[]> {
+  const { target, record, options } = undoing;
+  const all = stored.filter(({ view }) => view.state !== "abandoned");
   const own = all.filter(({ mark }) => mark.id === record.id);
   const runs = own.filter(({ mark }) => mark.follows === undefined);
   const pending = runs.filter(({ view }) => canBeUndone(view));
   if (pending.length === 0 && all[0]?.mark.id !== record.id) throw refuse({ why: "not-open" });
   refuseUndo(undoing, runs);
-  const stored = mergePlaceFacts(session, await readStoredFacts(session, systemPorts().clock.now()));
+  const { facts } = await readSnapshot(target, { at: systemPorts().clock.now() });
   const progress = pending.map(({ plan, view }) => readStageProgress(plan, view));
-  if (stored !== null) refuseDamagedRollback(stored, { ...record, ignored: options.ignored }, progress);
+  if (facts !== null) refuseDamagedRollback(facts, { ...record, ignored: options.ignored }, progress);
   // Undoing a run that changed no file only marks it. An open one must end before any other run can be undone.
   const others = own.filter(({ mark, view }) => mark.follows !== undefined && canBeUndone(view));
   return [
@@ -66,24 +90,23 @@ function refuseUndo({ record, options }: Undoing, runs: readonly RotationRun[]):
  * checks that the next undo breaks nothing, and returns null.
  * @throws AppError `rotation-refused`
  */
-export async function prepareUndo(
+async function prepareUndo(
   undoing: Undoing,
+  stored: readonly RotationRun[],
   remaining: readonly OperationRun[],
   done: readonly ExecutedRun[],
 ): Promise<PlannedRun | null> {
-  const { session, record, options } = undoing;
+  const { target, record, options } = undoing;
   const pending = remaining.filter(({ plan }) => findOwnStage(plan) !== null);
   const last = done.findLast(({ action, plan }) => action === "apply" || findOwnStage(plan) !== null);
   if (remaining.some(({ view }) => isOpen(view)) || (pending.length === 0 && last?.action === "apply"))
     return null;
-  const runs = (await listRotationRuns(session)).filter(
-    ({ mark }) => mark.id === record.id && mark.follows === undefined,
-  );
+  const runs = stored.filter(({ mark }) => mark.id === record.id && mark.follows === undefined);
   const marks = pending.flatMap(({ plan }) => plan.rotation ?? []);
   const undone = runs.findLast(
     ({ view }) => view.rollback === "operator" && view.startedAt > (pending[0]?.view.startedAt ?? 0),
   );
-  return withSnapshot(session, async (snapshot): Promise<PlannedRun | null> => {
+  const decide = async (snapshot: RotationSnapshot): Promise<PlannedRun | null> => {
     // Undoing `trust` alone leaves no state that a lagging node could contradict.
     if (
       undone === undefined &&
@@ -99,19 +122,20 @@ export async function prepareUndo(
       // A repeated command tests no listener, because a failed gate must not prevent a rollback.
       return {
         type: "plan",
-        plan: await planFollowingRun(snapshot, mark, { testsListeners: justUndone !== null }),
+        plan: planFollowingRun(snapshot, mark, { testsListeners: justUndone !== null }),
       };
     }
     const [next, ...older] = marks;
     if (next && !isCatchUp(next.stage, older))
       await refuseNewDependants(snapshot, undoing, { runs, stage: next.stage });
     return null;
-  });
+  };
+  return withRotationSnapshot(target, decide, { processes: "probed" });
 }
 
 /** Pods can depend on a new CA only after `distrust`, and on a new token or certificate only after `signer`. */
 async function refuseNewDependants(
-  snapshot: Snapshot,
+  snapshot: RotationSnapshot,
   { record, options }: Undoing,
   { runs, stage }: { readonly runs: readonly RotationRun[]; readonly stage: RotationStage },
 ): Promise<void> {

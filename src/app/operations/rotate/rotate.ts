@@ -9,16 +9,16 @@ import { formatCopyName } from "../../../core/policy/key-rotation/api-bundles.ts
 import type { RotatedKeys } from "../../../engine/ports/key-objects.ts";
 import { refuseUnfinishedRun } from "../run/apply.ts";
 import type { ResumeOptions } from "../run/runs.ts";
-import type { Session } from "../../target/target.ts";
+import type { Target } from "../../target/target.ts";
 import type { Operation } from "../operation.ts";
 import { type OperationControls, runOperation } from "../run-operation.ts";
 import { prepareRotation, resolveKeys } from "./begin.ts";
 import { findNextRun, type Rotation } from "./next-run.ts";
 import type { RotateOptions, RotationResult, StartRequest } from "./request.ts";
-import { listStagesToUndo, prepareUndo, type Undoing } from "./roll-back.ts";
+import { type Undoing, createRollback } from "./roll-back.ts";
 import { readRotatedKeys } from "./rotated-keys.ts";
 import { findOwnStage } from "./rotation-runs.ts";
-import { refuse, type Snapshot, withSnapshot } from "./snapshot.ts";
+import { refuse, type RotationSnapshot, withRotationSnapshot } from "./snapshot.ts";
 
 type Controls = RotateOptions &
   Pick<OperationControls<RotationPreview>, "approve" | "interrupted" | "onResumed">;
@@ -36,35 +36,35 @@ interface RotationTask extends Controls, Pick<OperationControls<RotationPreview>
  * @throws AppError `rotation-refused`, and the errors of planning and applying
  */
 export async function startRotation(
-  session: Session,
+  target: Target,
   request: StartRequest,
   options: RotateOptions & { readonly approve: (preview: RotationPreview) => Promise<void> },
 ): Promise<RotationResult> {
-  await refuseUnfinishedRun(session);
-  return requireOpen(await runRotation(session, { ...options, request }));
+  await refuseUnfinishedRun(target);
+  return requireOpen(await runRotation(target, { ...options, request }));
 }
 
 /** Continues the open rotation. Returns null if there is none. @throws AppError as {@link startRotation} does */
 export async function continueRotation(
-  session: Session,
+  target: Target,
   options: Controls & Pick<RotationTask, "approvedFor">,
 ): Promise<RotationResult | null> {
-  if (options.interrupted === undefined) await refuseUnfinishedRun(session);
-  return runRotation(session, options);
+  if (options.interrupted === undefined) await refuseUnfinishedRun(target);
+  return runRotation(target, options);
 }
 
 /** Undoes the runs of a rotation, newest first. @throws AppError `rotation-refused`, and the errors of `rollback` */
 export async function rollBackRotation(
-  session: Session,
+  target: Target,
   mark: RotationMark,
   options: Controls & { readonly trustsOldKeys: boolean; readonly acceptExpired: boolean },
 ): Promise<RotationResult> {
   const record =
     mark.record ??
-    (await withSnapshot(session, async ({ facts, files }) => findRotationRecord(facts, files)));
+    (await withRotationSnapshot(target, async ({ facts, files }) => findRotationRecord(facts, files), {}));
   if (record?.id !== mark.id) throw refuse({ why: "not-open" });
   return requireOpen(
-    await runRotation(session, { ...options, rollback: options, undoing: { session, record, options } }),
+    await runRotation(target, { ...options, rollback: options, undoing: { target, record, options } }),
   );
 }
 
@@ -73,11 +73,12 @@ function requireOpen(result: RotationResult | null): RotationResult {
   return result;
 }
 
-async function runRotation(session: Session, task: RotationTask): Promise<RotationResult | null> {
+async function runRotation(target: Target, task: RotationTask): Promise<RotationResult | null> {
   const { undoing, onEvent } = task;
   const found: { rotation?: Rotation | null } = {};
-  const operation: Operation<Snapshot, RotationPreview, RotationStatus> = {
-    withSnapshot: (use) => withSnapshot(session, use),
+  const rollback = undoing && createRollback(undoing);
+  const operation: Operation<RotationSnapshot, RotationPreview, RotationStatus> = {
+    withSnapshot: (use) => withRotationSnapshot(target, use),
     async next(snapshot, done) {
       found.rotation ??= await openRotation(snapshot, task);
       const needsApproval = task.approve !== undefined && done.length === 0;
@@ -85,12 +86,12 @@ async function runRotation(session: Session, task: RotationTask): Promise<Rotati
         ? findNextRun(snapshot, found.rotation, { done, needsApproval })
         : { type: "end" };
     },
-    listRunsToUndo: async () => (undoing ? listStagesToUndo(undoing) : []),
-    beforeUndo: async (pending, done) => (undoing ? prepareUndo(undoing, pending, done) : null),
+    listRunsToUndo: async () => [],
+    ...rollback,
     beforeRun({ action, plan }) {
       const stage = findOwnStage(plan);
       if (action === "apply" && stage !== null) onEvent({ type: "stage-started", stage });
-      return buildRunOptions(session, plan, task);
+      return buildRunOptions(target, plan, task);
     },
     afterRun({ plan, result: { run, outcome } }) {
       const stage = findOwnStage(plan);
@@ -98,7 +99,7 @@ async function runRotation(session: Session, task: RotationTask): Promise<Rotati
         onEvent({ type: outcome === "succeeded" ? "stage-ended" : "stage-rolled-back", stage, run });
     },
   };
-  const end = await runOperation(session, operation, task);
+  const end = await runOperation(target, operation, task);
   if (end.outcome === "paused" || end.outcome === "stopped") return end;
   const closed = end.runs.find(({ plan }) => findOwnStage(plan) === "close");
   const record = undoing?.record ?? closed?.plan.rotation?.record;
@@ -106,7 +107,7 @@ async function runRotation(session: Session, task: RotationTask): Promise<Rotati
 }
 
 /** Returns the open rotation, or else the requested one with new keys, or else null. */
-async function openRotation(snapshot: Snapshot, options: RotationTask): Promise<Rotation | null> {
+async function openRotation(snapshot: RotationSnapshot, options: RotationTask): Promise<Rotation | null> {
   const { request, approvedFor } = options;
   const open = findRotationRecord(snapshot.facts, snapshot.files);
   if (open !== null) {
@@ -126,14 +127,14 @@ async function openRotation(snapshot: Snapshot, options: RotationTask): Promise<
   return { record, newKeys, options };
 }
 
-function buildRunOptions(session: Session, { rotation }: Plan, options: RotateOptions): ResumeOptions {
+function buildRunOptions(target: Target, { rotation }: Plan, options: RotateOptions): ResumeOptions {
   const { record, follows } = rotation ?? {};
   const approvedLeaves = rotation?.options?.approvedLeaves;
   let keys: Promise<RotatedKeys | null> | undefined;
   return {
     ignored: options.ignored,
     ...(record && {
-      readKeys: () => (keys ??= readRotatedKeys(session, record, { ...options, approvedLeaves })),
+      readKeys: () => (keys ??= readRotatedKeys(target, record, { ...options, approvedLeaves })),
     }),
     // A rollback does not depend on the clock.
     ...(follows === "rollback" && { acceptClock: true }),

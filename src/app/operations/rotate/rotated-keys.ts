@@ -9,15 +9,15 @@ import type { KeyPolicy } from "../../../core/policy/key-rotation/pod-credential
 import type { RotatedKeys } from "../../../engine/ports/key-objects.ts";
 import { storeOfNodes } from "../../target/node-ports.ts";
 import { withStores } from "../../target/engine-ports.ts";
-import type { Session } from "../../target/target.ts";
+import type { Target } from "../../target/target.ts";
 import { awaitListeners } from "../../snapshot/probes/key-listeners.ts";
 import { findApi } from "./api.ts";
 import { isOutage } from "./plan-stage.ts";
 import type { RotateOptions } from "./request.ts";
-import { refuseOtherRotation, type Snapshot, withSnapshot } from "./snapshot.ts";
+import { refuseOtherRotation, type RotationSnapshot, withRotationSnapshot } from "./snapshot.ts";
 
 export function readKeyPolicy(
-  { facts, files, places }: Snapshot,
+  { facts, files, nodes }: RotationSnapshot,
   record: RotationRecord,
   {
     finishes = false,
@@ -36,25 +36,25 @@ export function readKeyPolicy(
     namedWorkloads,
     approvedLeaves,
     // `resume` inherits `--ignore node/NAME`, but the pods of a node that has returned must be restarted like all others.
-    ignored: ignored.filter((item) => !places.read.some(({ name }) => item === `node/${name}`)),
+    ignored: ignored.filter((item) => !nodes.some(({ name }) => item === `node/${name}`)),
   };
 }
 
 /** Nothing can follow the files during an outage, and the files of disagreeing nodes look like a rollback. */
-export function canFollowFiles(snapshot: Snapshot, record: RotationRecord): boolean {
+export function canFollowFiles(snapshot: RotationSnapshot, record: RotationRecord): boolean {
   return !isOutage(snapshot, record) && !doNodesDisagree(snapshot.facts, snapshot.files, record);
 }
 
 /** Implements `RunOptions.readKeys`. */
 export function readRotatedKeys(
-  session: Session,
+  target: Target,
   record: RotationRecord,
   options: RotateOptions,
 ): Promise<RotatedKeys | null> {
-  return withSnapshot(session, async (snapshot): Promise<RotatedKeys | null> => {
+  const derive = async (snapshot: RotationSnapshot): Promise<RotatedKeys | null> => {
     refuseOtherRotation(snapshot, record);
     if (!canFollowFiles(snapshot, record)) return null;
-    const { facts, files, places } = snapshot;
+    const { facts, files, nodes } = snapshot;
     const policy = readKeyPolicy(snapshot, record, options);
     const privateKeys = new Map(
       record.keys.map((key) => [
@@ -69,9 +69,9 @@ export function readRotatedKeys(
       privateKey,
       usesApi: !isSkipped && !awaitsClients(record, listExpiredLeaves(facts, record)),
       testListeners: () =>
-        withStores(places.read, async (stores) => {
+        withStores(nodes, async (stores) => {
           const probes = await awaitListeners({
-            places,
+            nodes,
             facts,
             store: storeOfNodes(stores),
             states: policy.states,
@@ -81,10 +81,12 @@ export function readRotatedKeys(
           options.onEvent({ type: "gate-passed", probes });
         }),
     };
-  });
+  };
+  // No plan follows, so etcd and the clocks are not queried.
+  return withRotationSnapshot(target, derive, { processes: "probed" });
 }
 
-async function canConnect(snapshot: Snapshot): Promise<boolean> {
+async function canConnect(snapshot: RotationSnapshot): Promise<boolean> {
   try {
     const api = await findApi(snapshot)?.();
     api?.close();

@@ -6,13 +6,14 @@ import { inheritWorkloads } from "../../../core/plan/rotation/approval.ts";
 import type { StageChanges } from "../../../core/plan/rotation/changes.ts";
 import { readStageProgress } from "../../../core/plan/rotation/stage-progress.ts";
 import { isOpen } from "../../../engine/journal/derive-run.ts";
-import { readRunPlan, runPlaces } from "../../target/run-copies.ts";
-import type { Session } from "../../target/target.ts";
+import { readRunPlan } from "../../target/run-copies.ts";
+import type { Target } from "../../target/target.ts";
 import {
   isBeingRolledBack,
   listRunViews,
   listStoredRuns,
   type OperationRun,
+  openRunPlaces,
 } from "../../snapshot/stored-runs.ts";
 
 export interface RotationRun extends OperationRun {
@@ -25,20 +26,21 @@ export function findOwnStage({ rotation }: Plan): RotationStage | null {
 }
 
 /** Returns the runs of all rotations, newest first, including those that another machine started. */
-export async function listRotationRuns(session: Session): Promise<readonly RotationRun[]> {
-  return (await listStoredRuns(session)).flatMap((run) =>
+export async function listRotationRuns(target: Target): Promise<readonly RotationRun[]> {
+  return (await listStoredRuns(target)).flatMap((run) =>
     run.plan.rotation ? [{ ...run, mark: run.plan.rotation }] : [],
   );
 }
 
 /** Returns a run of the rotation that has started and not ended. Returns null if there is none, or the journals cannot be read. */
-export async function findOpenRotationRun(session: Session): Promise<OperationRun | null> {
+export async function findOpenRotationRun(target: Target): Promise<OperationRun | null> {
   try {
+    const places = openRunPlaces(target);
     // `trust` and `close` issue no certificate, so the plans of renewals need not be read.
-    for (const view of await listRunViews(session)) {
+    for (const view of await listRunViews(places)) {
       const isPartial = view.state === "closed" && view.allStaged;
       if ((view.state !== "succeeded" && !isPartial) || view.issued.size > 0) continue;
-      const plan = await readRunPlan(runPlaces(session), view.run);
+      const plan = await readRunPlan(places, view.run);
       const stage = findOwnStage(plan);
       if (stage !== null) return isPartial || stage !== "close" ? { plan, view } : null;
     }
@@ -49,21 +51,22 @@ export async function findOpenRotationRun(session: Session): Promise<OperationRu
   }
 }
 
-export async function hasOpenRotation(session: Session): Promise<boolean> {
-  return (await findOpenRotationRun(session)) !== null;
+export async function hasOpenRotation(target: Target): Promise<boolean> {
+  return (await findOpenRotationRun(target)) !== null;
 }
 
 export interface RotationProgress {
   /** The newest run that went forward. */
   readonly newest: RotationRun;
   readonly isRollingBack: boolean;
+  /** The marks of all its runs. */
+  readonly marks: readonly RotationMark[];
 }
 
 /** Returns the progress of the rotation `id`, or null if none of its runs is found. */
-export async function readRotationProgress(session: Session, id: string): Promise<RotationProgress | null> {
-  const runs = (await listRotationRuns(session)).filter(
-    ({ mark }) => mark.id === id && mark.follows !== "rollback",
-  );
+export async function readRotationProgress(target: Target, id: string): Promise<RotationProgress | null> {
+  const all = (await listRotationRuns(target)).filter(({ mark }) => mark.id === id);
+  const runs = all.filter(({ mark }) => mark.follows !== "rollback");
   const [newest] = runs;
   if (newest === undefined) return null;
   // A `rotate finish` that stopped before it changed a file has left the rotation paused, so `resume` must not finish it.
@@ -72,24 +75,26 @@ export async function readRotationProgress(session: Session, id: string): Promis
     true;
   const { options } = newest.mark;
   const mark = { ...newest.mark, ...(options && { options: { ...options, finishes } }) };
-  return { newest: { ...newest, mark }, isRollingBack: isBeingRolledBack(runs) };
+  return {
+    newest: { ...newest, mark },
+    isRollingBack: isBeingRolledBack(runs),
+    marks: all.map((run) => run.mark),
+  };
 }
 
 /** Returns the progress of the rotation to which a run belongs. */
-export async function readProgressOfRun(session: Session, run: OperationRun): Promise<RotationProgress> {
+export async function readProgressOfRun(target: Target, run: OperationRun): Promise<RotationProgress> {
   const mark = run.plan.rotation;
   if (mark === undefined) throw new TypeError("the run belongs to no rotation");
-  const alone = { newest: { ...run, mark }, isRollingBack: mark.follows === "rollback" };
-  return (await readRotationProgress(session, mark.id)) ?? alone;
+  const alone = { newest: { ...run, mark }, isRollingBack: mark.follows === "rollback", marks: [mark] };
+  return (await readRotationProgress(target, mark.id)) ?? alone;
 }
 
 /** Adds to `own` every workload that a run of the rotation was allowed to restart, because it may hold a new key. */
-export async function readRollbackSelection(
-  session: Session,
-  mark: RotationMark,
+export function selectForRollback(
+  { newest: { mark }, marks }: RotationProgress,
   own: WorkloadSelection,
-): Promise<WorkloadSelection> {
-  const marks = (await listRotationRuns(session)).map((run) => run.mark).filter(({ id }) => id === mark.id);
+): WorkloadSelection {
   return marks.reduce(inheritWorkloads, inheritWorkloads(own, mark));
 }
 
@@ -100,9 +105,9 @@ export interface MissedRestarts {
 }
 
 /** Returns the restarts that the runs which were closed since the last completed stage have left undone, or null. */
-export async function findMissedRestarts(session: Session, id: string): Promise<MissedRestarts | null> {
+export async function findMissedRestarts(target: Target, id: string): Promise<MissedRestarts | null> {
   let missed: MissedRestarts | null = null;
-  for (const { mark, plan, view } of await listRotationRuns(session)) {
+  for (const { mark, plan, view } of await listRotationRuns(target)) {
     if (mark.follows !== undefined) continue;
     if (mark.id !== id || view.state === "succeeded") break;
     if (view.state !== "closed") continue;

@@ -17,25 +17,26 @@ import {
   needsFinish,
 } from "../../../core/plan/rotation/sequence.ts";
 import type { RestartPreview } from "../../../core/policy/key-rotation/api-workloads.ts";
-import type { Session } from "../../target/target.ts";
+import type { Target } from "../../target/target.ts";
 import { surveyApi, findApi } from "./api.ts";
 import { readKeyPolicy } from "./rotated-keys.ts";
 import { readRotationProgress } from "./rotation-runs.ts";
-import { type Snapshot, withSnapshot } from "./snapshot.ts";
+import { type RotationSnapshot, withRotationSnapshot } from "./snapshot.ts";
 
 /** Returns null if no rotation is open. Changes nothing. */
-export function readRotationStatus(session: Session): Promise<RotationStatus | null> {
-  return withSnapshot(session, async (snapshot) => {
+export function readRotationStatus(target: Target): Promise<RotationStatus | null> {
+  const survey = async (snapshot: RotationSnapshot): Promise<RotationStatus | null> => {
     const record = findRotationRecord(snapshot.facts, snapshot.files);
     if (record === null) return null;
     // The rest of the status does not depend on the journals.
-    const progress = await readRotationProgress(session, record.id).catch((error: unknown) => {
+    const progress = await readRotationProgress(target, record.id).catch((error: unknown) => {
       if (isAppError(error)) return null;
       throw error;
     });
     const status = { ...(await surveyRotation(snapshot, record)), approved: progress?.newest.mark.options };
     return progress?.isRollingBack === true ? { ...status, isPaused: false, isRollingBack: true } : status;
-  });
+  };
+  return withRotationSnapshot(target, survey, { processes: "configured" });
 }
 
 export type RotationSurvey = RotationStatus &
@@ -45,7 +46,7 @@ export type RotationSurvey = RotationStatus &
   };
 
 export async function surveyRotation(
-  snapshot: Snapshot,
+  snapshot: RotationSnapshot,
   record: RotationRecord,
   options: Partial<StageOptions> = {},
 ): Promise<RotationSurvey> {
@@ -61,7 +62,7 @@ export async function surveyRotation(
     // An unread node may run another member.
     finishNeedsOutage:
       next === "distrust" &&
-      snapshot.places.unread.length === 0 &&
+      snapshot.unread.length === 0 &&
       losesQuorumInDistrust(
         record,
         snapshot.facts.inventory.nodes.flatMap(({ consumers }) => consumers),
@@ -79,15 +80,15 @@ export async function surveyRotation(
   };
 }
 
-/** Returns the nodes that could not be read, and the registered nodes that the session does not include. */
+/** Returns the nodes that could not be read, and the registered nodes that the target does not include. */
 function listAbsentNodes(
-  { places }: Snapshot,
+  { nodes, unread }: RotationSnapshot,
   { keys }: RotationRecord,
   registered: readonly string[],
 ): readonly Dependant[] {
-  const known = new Set([...places.read, ...places.unread].map(({ name }) => name));
+  const known = new Set([...nodes, ...unread].map(({ name }) => name));
   const absent = [
-    ...places.unread.map(({ name }) => ({ name, why: "unreachable" as const })),
+    ...unread.map(({ name }) => ({ name, why: "unreachable" as const })),
     ...registered
       .filter((name) => !known.has(name))
       .map((name) => ({ name, why: "not-in-cluster-file" as const })),
@@ -99,7 +100,7 @@ function listAbsentNodes(
     );
 }
 
-function listOldCertificates({ facts }: Snapshot, record: RotationRecord): readonly Dependant[] {
+function listOldCertificates({ facts }: RotationSnapshot, record: RotationRecord): readonly Dependant[] {
   return listOldLeaves(facts, record).map(({ slot: { slot }, key }) => ({
     kind: "certificate",
     name: `certificate/${slot.id}`,

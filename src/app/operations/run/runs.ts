@@ -7,7 +7,6 @@ import type { RunId, RunSummary } from "../../../core/model/run.ts";
 import type { RunRecord } from "../../../core/model/run-record.ts";
 import { refuseDamagedResume } from "../../../core/plan/rotation/damage.ts";
 import { readStageProgress } from "../../../core/plan/rotation/stage-progress.ts";
-import { systemClock } from "../../../drivers/shared/system-ports.ts";
 import { closeRun } from "../../../engine/run/close-run.ts";
 import type { RunView } from "../../../engine/journal/derive-run.ts";
 import { lockDirectory } from "../../../engine/lock/lock.ts";
@@ -25,13 +24,12 @@ import {
   unfinishedRun,
 } from "../../../engine/journal/runs.ts";
 import { endStaleCopies } from "../../../engine/journal/foreign-runs.ts";
+import { readSnapshot } from "../../snapshot/snapshot.ts";
 import type { OperationRun } from "../../snapshot/stored-runs.ts";
-import { mergePlaceFacts } from "../../snapshot/snapshot.ts";
-import { readStoredFacts } from "../../snapshot/stored-facts.ts";
 import { checkClockForRun, refuseOtherTarget } from "./apply.ts";
 import { findRuns, findOpenRun, runPlaces, readFromFirstPlace } from "../../target/run-copies.ts";
 import { summarizeRun } from "./run-summary.ts";
-import { mainState, placeOfNode, type Session } from "../../target/target.ts";
+import { mainState, placeOfNode, type Target } from "../../target/target.ts";
 import {
   listAffectedNodes,
   buildEnginePorts,
@@ -39,6 +37,7 @@ import {
   withFilesOf,
   withPlan,
   withStores,
+  systemPorts,
 } from "../../target/engine-ports.ts";
 import { refuseStrandedRun } from "./stranded-run.ts";
 import { inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
@@ -52,38 +51,39 @@ export interface Resumed {
 export type ResumeOptions = RunOptions & { readonly ignored?: readonly string[] | undefined };
 
 /** Reads `run`, or the unfinished run if `run` is null. Returns null if there is none. */
-export async function findRunToResume(session: Session, run: string | null): Promise<OperationRun | null> {
-  const id = run === null ? await unfinishedId(session) : await idOf(session, run);
-  if (id !== null) return showRunOf(session, id);
-  await bringCopiesUpToDate(session);
+export async function findRunToResume(target: Target, run: string | null): Promise<OperationRun | null> {
+  const id = run === null ? await unfinishedId(target) : await idOf(target, run);
+  if (id !== null) return showRunOf(target, id);
+  await bringCopiesUpToDate(target);
   return null;
 }
 
 /** Reads the run that {@link undoableRun} selects. */
-export async function findRunToUndo(session: Session, run: string): Promise<OperationRun> {
-  return showRunOf(session, await undoableRun(session, run));
+export async function findRunToUndo(target: Target, run: string): Promise<OperationRun> {
+  return showRunOf(target, await undoableRun(target, run));
 }
 
 /**
  * Resumes `run`, or the unfinished run if `run` is null. A run that was started on another machine is taken over from its copies
- * on the nodes. Returns null if there is nothing to resume.
+ * on the nodes. Returns null if there is nothing to resume. `stored` is that run, if the caller has just read it.
  */
 export async function resume(
-  session: Session,
+  target: Target,
   run: string | null,
   options: ResumeOptions,
+  stored?: OperationRun,
 ): Promise<Resumed | null> {
-  const found = await findRunToResume(session, run);
+  const found = stored ?? (await findRunToResume(target, run));
   if (found === null) return null;
   const { plan, view } = found;
   const id = view.run;
-  refuseOtherTarget(session, plan);
-  await refuseStrandedRun(session, { run: id, plan, view });
-  await refuseDamagedStage(session, { plan, view }, options.ignored);
+  refuseOtherTarget(target, plan);
+  await refuseStrandedRun(target, { run: id, plan, view });
+  await refuseDamagedStage(target, { plan, view }, options.ignored);
   // A rollback does not depend on the clock.
-  const overruled = view.state === "rolling-back" ? [] : await checkClockForRun(session, plan, options);
+  const overruled = view.state === "rolling-back" ? [] : await checkClockForRun(target, plan, options);
   try {
-    const result = await withPlan(session, plan, (ports) => resumeRun(ports, id, { ...options, overruled }));
+    const result = await withPlan(target, plan, (ports) => resumeRun(ports, id, { ...options, overruled }));
     return { result, plan };
   } catch (error) {
     // Another operator has finished the run in the meantime.
@@ -97,26 +97,26 @@ export async function resume(
  * @throws AppError `rotation-refused`
  */
 async function refuseDamagedStage(
-  session: Session,
+  target: Target,
   { plan, view }: { readonly plan: Plan; readonly view: RunView },
   ignored: readonly string[] = [],
 ): Promise<void> {
   const { record, options } = plan.rotation ?? {};
   if (record === undefined || view.state !== "running-or-crashed") return;
-  const facts = mergePlaceFacts(session, await readStoredFacts(session, systemClock.now()));
+  const facts = (await readSnapshot(target, { at: systemPorts().clock.now() })).facts;
   const scope = { ...record, ignored: [...(options?.ignored ?? []), ...ignored] };
   if (facts !== null) refuseDamagedResume(facts, scope, readStageProgress(plan, view));
 }
 
-async function unfinishedId(session: Session): Promise<RunId | null> {
-  const found = findOpenRun(await findRuns(runPlaces(session)));
-  return found?.run ?? (await unfinishedRun(mainState(session)))?.run ?? null;
+async function unfinishedId(target: Target): Promise<RunId | null> {
+  const found = findOpenRun(await findRuns(runPlaces(target)));
+  return found?.run ?? (await unfinishedRun(mainState(target)))?.run ?? null;
 }
 
 /** Resolves `last` to the newest run, on whichever machine it was started. @throws AppError `run-unknown` */
-async function idOf(session: Session, run: RunId): Promise<RunId> {
+async function idOf(target: Target, run: RunId): Promise<RunId> {
   if (run !== "last") return run;
-  const [newest] = await findRuns(runPlaces(session));
+  const [newest] = await findRuns(runPlaces(target));
   if (!newest) throw new AppError("run-unknown", { run });
   return newest.run;
 }
@@ -124,14 +124,14 @@ async function idOf(session: Session, run: RunId): Promise<RunId> {
 /**
  * Updates stale journal copies. A node that was unreachable when a run ended still sees it as open, and would refuse new runs.
  */
-async function bringCopiesUpToDate(session: Session): Promise<void> {
-  if (session.cluster === null || (await listRuns(mainState(session))).length === 0) return;
-  await endStaleCopies(statePorts(session));
+async function bringCopiesUpToDate(target: Target): Promise<void> {
+  if (target.kind !== "cluster" || (await listRuns(mainState(target))).length === 0) return;
+  await endStaleCopies(statePorts(target));
 }
 
 /** Reads a run from the first state directory that contains it. */
-function showRunOf(session: Session, run: RunId): ReturnType<typeof readRunDetails> {
-  return readFromFirstPlace(runPlaces(session), run, (state) => readRunDetails(state, run));
+function showRunOf(target: Target, run: RunId): ReturnType<typeof readRunDetails> {
+  return readFromFirstPlace(runPlaces(target), run, (state) => readRunDetails(state, run));
 }
 
 /**
@@ -139,30 +139,30 @@ function showRunOf(session: Session, run: RunId): ReturnType<typeof readRunDetai
  * whichever machine it was started. Any other value is returned unchanged.
  * @throws AppError `run-unknown`
  */
-export async function undoableRun(session: Session, run: string): Promise<RunId> {
+export async function undoableRun(target: Target, run: string): Promise<RunId> {
   if (run !== "last") return run;
-  const newest = (await findRuns(runPlaces(session))).find(({ view }) => view.state !== "abandoned");
+  const newest = (await findRuns(runPlaces(target))).find(({ view }) => view.state !== "abandoned");
   // `findRuns` returns only the newest of the operator's own runs, so search the older ones too.
-  return newest?.run ?? findLastUndoableRun(mainState(session));
+  return newest?.run ?? findLastUndoableRun(mainState(target));
 }
 
 /** Previews what {@link rollback} would restore. @throws AppError `run-unknown`, `store-mismatch` for a damaged backup */
-export async function rollbackOutlook(session: Session, run: RunId): Promise<RollbackImpact> {
-  const { plan, view } = await showRunOf(session, run);
-  refuseOtherTarget(session, plan);
-  return withFilesOf(session, plan, (ports) => forecastRollback({ ports, plan, run }, view));
+export async function rollbackOutlook(target: Target, run: RunId): Promise<RollbackImpact> {
+  const { plan, view } = await showRunOf(target, run);
+  refuseOtherTarget(target, plan);
+  return withFilesOf(target, plan, (ports) => forecastRollback({ ports, plan, run }, view));
 }
 
 /** Rolls back a run. `run` is an ID or `last`. @throws AppError `rollback-refused`, `rollback-expired`, `run-unknown` */
 export async function rollback(
-  session: Session,
+  target: Target,
   run: string,
   options: RunOptions & { readonly acceptExpired: boolean },
 ): Promise<RunResult> {
-  const id = await undoableRun(session, run);
-  const { plan } = await showRunOf(session, id);
-  refuseOtherTarget(session, plan);
-  return withPlan(session, plan, (ports) => rollbackRun(ports, id, options));
+  const id = await undoableRun(target, run);
+  const { plan } = await showRunOf(target, id);
+  refuseOtherTarget(target, plan);
+  return withPlan(target, plan, (ports) => rollbackRun(ports, id, options));
 }
 
 export interface ClosedRun {
@@ -176,12 +176,12 @@ export interface ClosedRun {
  * Marks an unfinished run as closed and keeps its changes.
  * @throws AppError `run-not-open`, `locked`
  */
-export async function closeOpenRun(session: Session, run: RunId, options: RunOptions): Promise<ClosedRun> {
-  const { plan, view } = await showRunOf(session, run);
+export async function closeOpenRun(target: Target, run: RunId, options: RunOptions): Promise<ClosedRun> {
+  const { plan, view } = await showRunOf(target, run);
   const needsRelease = view.allStaged && (plan.repair?.backends.length ?? 0) > 0;
   if (needsRelease) {
     try {
-      await withPlan(session, plan, (ports) => closeRun(ports, run, { ...options, nodes: [] }));
+      await withPlan(target, plan, (ports) => closeRun(ports, run, { ...options, nodes: [] }));
       return { skippedNodes: [], isUnreleased: false };
     } catch (error) {
       // The run must be closable without its API, because an open run blocks the renewal that may bring the API back.
@@ -191,17 +191,17 @@ export async function closeOpenRun(session: Session, run: RunId, options: RunOpt
   const names = [...new Set(listAffectedNodes(plan))].toSorted();
   const results = await inParallel(names, maxConcurrentNodes, async (name) => {
     try {
-      const place = placeOfNode(session, name);
+      const place = placeOfNode(target, name);
       await place.state("").list(lockDirectory);
       return [{ name, place }];
     } catch (error) {
-      if (isAppError(error) && session.cluster !== null) return [];
+      if (isAppError(error) && target.kind === "cluster") return [];
       throw error;
     }
   });
   const nodes = results.flat();
   const swept = await withStores(nodes, (stores) =>
-    closeRun(buildEnginePorts(session, { nodes, stores, live: null }), run, {
+    closeRun(buildEnginePorts(target, { nodes, stores, live: null }), run, {
       ...options,
       nodes: nodes.map(({ name }) => name),
     }),
@@ -212,8 +212,8 @@ export async function closeOpenRun(session: Session, run: RunId, options: RunOpt
 /**
  * Lists the runs in the operator's state directory, newest first. A damaged journal is an error, because it may hide an open run.
  */
-export async function listRunSummaries(session: Session): Promise<readonly RunSummary[]> {
-  const state = mainState(session);
+export async function listRunSummaries(target: Target): Promise<readonly RunSummary[]> {
+  const state = mainState(target);
   const listings = await listRuns(state);
   return Promise.all(
     listings.map(async ({ run, error }) => {
@@ -224,18 +224,18 @@ export async function listRunSummaries(session: Session): Promise<readonly RunSu
 }
 
 /** Returns the summary of a run. For a run that was started on another machine, it uses the copies on the nodes. */
-export async function readRunSummary(session: Session, run: string): Promise<RunSummary> {
-  return summarizeRun(await showRunOf(session, await idOf(session, run)));
+export async function readRunSummary(target: Target, run: string): Promise<RunSummary> {
+  return summarizeRun(await showRunOf(target, await idOf(target, run)));
 }
 
 /**
  * Returns a run's summary, plan and journal, for its report. @throws AppError `run-unknown`, `journal-damaged`, `plan-invalid`
  */
-export async function readRunRecord(session: Session, run: string): Promise<RunRecord> {
-  const details = await showRunOf(session, await idOf(session, run));
+export async function readRunRecord(target: Target, run: string): Promise<RunRecord> {
+  const details = await showRunOf(target, await idOf(target, run));
   const summary = summarizeRun(details);
   const { plan, entries } = details;
-  return { summary, plan, entries, folder: join(session.stateDirectory, "runs", summary.run) };
+  return { summary, plan, entries, folder: join(target.stateDirectory, "runs", summary.run) };
 }
 
 export interface PruneChoice {
@@ -249,14 +249,14 @@ export interface PruneChoice {
 export type PrunableRun = Pick<RunSummary, "run" | "startedAt" | "state" | "actor">;
 
 /** Returns the runs that {@link prune} would delete now. */
-export function prunableRuns(session: Session, options: PruneChoice): Promise<readonly PrunableRun[]> {
-  return findPrunableRuns(mainState(session), options, systemClock.now());
+export function prunableRuns(target: Target, options: PruneChoice): Promise<readonly PrunableRun[]> {
+  return findPrunableRuns(mainState(target), options, systemPorts().clock.now());
 }
 
 /**
  * Deletes old runs, including their backups and their journal copies on all nodes.
  * The locks of all nodes are taken first, so that a run is not deleted from only some of the nodes.
  */
-export function prune(session: Session, options: PruneChoice): Promise<readonly string[]> {
-  return pruneRuns(statePorts(session), options);
+export function prune(target: Target, options: PruneChoice): Promise<readonly string[]> {
+  return pruneRuns(statePorts(target), options);
 }

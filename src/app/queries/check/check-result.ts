@@ -9,6 +9,7 @@ import {
   type Stored,
   findSigningAuthority,
   isExternallyManaged,
+  isExpectedOrPresent,
 } from "../../../core/policy/facts.ts";
 import { attempt, isAppError } from "../../../core/model/errors.ts";
 import { extendedKeyUsages, subjectAltNames } from "../../../core/pki/extensions.ts";
@@ -26,7 +27,7 @@ export function checkResult(
   options: { readonly withinMs: number; readonly root: string },
 ): CheckResult {
   const findings = checkFacts(facts, options);
-  const shown = [...facts.slots.values()].filter((slot) => isShown(slot));
+  const shown = [...facts.slots.values()].filter(isExpectedOrPresent);
   return {
     at: facts.at,
     cluster: facts.inventory.cluster,
@@ -39,17 +40,6 @@ export function checkResult(
     findings,
     worst: findWorstSeverity(findings),
   };
-}
-
-/**
- * Returns false for an optional certificate that is missing, such as kubeadm's super-admin.conf, which exists on one node only.
- */
-function isShown(slot: SlotFacts): boolean {
-  return !(
-    slot.slot.optional &&
-    slot.certificate.state === "missing" &&
-    slot.certificate.danglingLink === null
-  );
 }
 
 function byName(a: { readonly name: string }, b: { readonly name: string }): number {

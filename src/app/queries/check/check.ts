@@ -4,24 +4,17 @@ import type { CheckResult } from "../../../core/model/check.ts";
 import { codedError } from "../../../core/model/errors.ts";
 import type { AnyFinding } from "../../../core/model/finding.ts";
 import { worstFirst, findWorstSeverity } from "../../../core/policy/check.ts";
+import { namedClusterFinding, withStepForNamedCluster } from "../../../core/policy/named-cluster.ts";
+import type { InClusterRequest } from "../../snapshot/api/in-cluster.ts";
+import { readApiOutage, readPeers } from "../../snapshot/evidence.ts";
+import { type ProfileChoice, withDiscovery } from "../../snapshot/gather.ts";
+import { type NodeSnapshot, type Snapshot, type UnreadNode, withSnapshot } from "../../snapshot/snapshot.ts";
+import type { ReadableNode } from "../../target/place.ts";
 import { checkResult } from "./check-result.ts";
-import { findLocalApiOutage } from "../../snapshot/evidence.ts";
-import { gather } from "../../snapshot/gather.ts";
-import { inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
-import { type NodeRunRecords, readRunRecords } from "../../snapshot/run-records.ts";
-import { leftOverTemporaries } from "../../snapshot/leftover-files.ts";
-import {
-  mergePlaceFacts,
-  type ReadPlace,
-  type ReadPlaces,
-  readPlaces,
-  type UnreadPlace,
-} from "../../snapshot/snapshot.ts";
-import { runFindings } from "./run-findings.ts";
-import { type Session, singlePlace } from "../../target/target.ts";
-import { withClockGaps } from "../../snapshot/clock-gaps.ts";
+import { type Target, singlePlace } from "../../target/target.ts";
 import { formatReach } from "../../target/format-reach.ts";
-import { withNextStep } from "./with-next-step.ts";
+import type { NextStepInput } from "./next-step.ts";
+import { evaluateRuns } from "./run-findings.ts";
 
 export interface CheckRequest {
   /** The time to check against, in ms since the epoch. */
@@ -29,99 +22,118 @@ export interface CheckRequest {
   readonly withinMs: number;
   /** Skips the health check of this machine's API server. That check affects only the recommended next step. */
   readonly skipsProbe?: boolean;
+  /** How to check the inside of a cluster that a kubeconfig selects. Default: all of it, with probes. */
+  readonly inCluster?: Omit<InClusterRequest, "at">;
 }
 
-export type StoredPlace = ReadPlace & NodeRunRecords;
+/** What the findings about files and runs, and their next step, are derived from. */
+export const checkNeeds = { runs: true, clockGaps: true, recreationSources: "if-lost" } as const;
 
 /**
- * Reads the selected nodes, and returns their certificates, the problems found and the recommended next step.
+ * Returns the certificates of a target, the problems found and the recommended next step.
  * @throws AppError `profiles-differ`, or the error that prevents reading a single node
  */
-export async function checkPlaces(session: Session, request: CheckRequest): Promise<CheckResult> {
-  return checkStored(session, await readStored(session, request.at), request);
+export async function checkTarget(target: Target, request: CheckRequest): Promise<CheckResult> {
+  const { named } = target;
+  const result = await withSelectedCluster(target, request, () =>
+    withSnapshot(target, { ...checkNeeds, at: request.at, disconnects: true }, async (snapshot) => {
+      const ofNodes = await checkSnapshot(snapshot, request);
+      return named ? withStepForNamedCluster(ofNodes, named) : ofNodes;
+    }),
+  );
+  // Put this finding first, because it states which cluster the other findings are about.
+  return named ? { ...result, findings: [namedClusterFinding(named), ...result.findings] } : result;
 }
 
-/** Checks the certificate data that has already been read from nodes, and returns the problems and the recommended next step. */
-export async function checkStored(
-  session: Session,
-  places: ReadPlaces<StoredPlace>,
+/** Returns the result of `checkNodes` if the target has nodes, and the findings inside a cluster that a kubeconfig selects. */
+export async function withSelectedCluster(
+  target: Target,
   request: CheckRequest,
+  checkNodes: () => Promise<CheckResult>,
 ): Promise<CheckResult> {
-  const { withinMs, skipsProbe = false } = request;
-  const result = await evaluateStored(session, places, request);
-  const outage = skipsProbe ? undefined : await findLocalApiOutage(session, places, result.findings);
-  return withNextStep(result, { session, facts: mergePlaceFacts(session, places), withinMs, outage });
+  if (!hasSelectedCluster(target)) return checkNodes();
+  return (await import("./check-in-cluster.ts")).checkSelectedCluster(target, request, checkNodes);
 }
 
-/** Adds each node's run journals and run lock to the certificate data in `read`, which {@link checkStored} needs as its input. */
-export async function withRunRecords(
-  { cluster }: Session,
-  { read, unread }: ReadPlaces,
-): Promise<ReadPlaces<StoredPlace>> {
-  const kept = await inParallel(read, maxConcurrentNodes, async ({ place, name, facts }) => ({
-    place,
-    name,
-    facts,
-    runs: await readRunRecords(place, cluster?.name ?? null),
-  }));
-  return { read: kept, unread };
+/** Checks whether a kubeconfig selects a cluster whose inside a check covers. */
+export function hasSelectedCluster(target: Target): boolean {
+  return target.kind === "kubeconfig" || (target.kind === "node" && target.selected !== undefined);
 }
 
-/**
- * Reads the certificate data and the journals of every node.
- * As soon as a node has been read, the contents of its files are erased from memory. Its connection is closed too, unless the
- * caller has more to read.
- */
-export function readStored(
-  session: Session,
-  at: number,
-  { staysConnected = false } = {},
-): Promise<ReadPlaces<StoredPlace>> {
-  return readPlaces(session, async (place) => {
-    try {
-      const { facts } = await gather(place, session.choice, at, {
-        wipe: true,
-        recreationSourcesOnlyIfLost: true,
-      });
-      const name = facts.inventory.nodes[0]?.node ?? "";
-      const seen = withClockGaps(session, place, facts);
-      return { place, name, facts: seen, runs: await readRunRecords(place, session.cluster?.name ?? null) };
-    } finally {
-      if (!staysConnected) await place.close();
-    }
+/** Checks the output of `collect`. */
+export function checkCollected(
+  node: ReadableNode,
+  choice: ProfileChoice,
+  { at, withinMs }: CheckRequest,
+): Promise<CheckResult> {
+  return withDiscovery(node, choice, async (discovery) => {
+    const facts = await discovery.readFacts({ ...checkNeeds, at });
+    const result = checkResult(facts, { withinMs, root: "/" });
+    const { searchPeers } = await import("../../snapshot/peers.ts");
+    const { peers } = await searchPeers({ facts, discovery }, result.findings);
+    return withNextStep(result, { target: null, facts, withinMs, peers });
   });
 }
 
-/**
- * Finds the problems in the certificate data that has already been read from nodes. Unlike {@link checkStored}, it does not
- * recommend a next step.
- */
-export async function evaluateStored(
-  session: Session,
-  places: ReadPlaces<StoredPlace>,
-  { at, withinMs }: CheckRequest,
+/** Returns the findings of a snapshot, and the next step for the evidence that they call for. */
+export async function checkSnapshot(
+  snapshot: Snapshot,
+  { withinMs, skipsProbe = false }: Omit<CheckRequest, "at">,
 ): Promise<CheckResult> {
-  const { cluster } = session;
-  const facts = mergePlaceFacts(session, places);
-  const root = cluster === null ? singlePlace(session).root : "/";
+  const result = evaluateSnapshot(snapshot, withinMs);
+  const [outage, peers] = await Promise.all([
+    skipsProbe ? undefined : readApiOutage(snapshot, result.findings),
+    readPeers(snapshot, result.findings),
+  ]);
+  return withNextStep(result, { ...snapshot, withinMs, outage, peers });
+}
+
+/** Adds the recommended next step to a result. Reads nothing, and loads the planner only if there is something to plan. */
+export async function withNextStep(result: CheckResult, input: NextStepInput): Promise<CheckResult> {
+  const isWorker = input.facts?.inventory.nodes.some((node) => node.isWorker === true) === true;
+  const { outage } = input;
+  if (!isWorker && outage === undefined && (result.worst === null || result.worst === "info"))
+    return { ...result, next: { code: "none" } };
+  const { decideNextStep } = await import("./next-step.ts");
+  return { ...result, ...(outage && { outage }), ...decideNextStep(result.findings, input) };
+}
+
+/** Returns the certificates in a snapshot, and the problems with its nodes, files and runs. Pure. */
+export function evaluateSnapshot(snapshot: Snapshot, withinMs: number): CheckResult {
+  const { target, facts, at, nodes, unread } = snapshot;
+  const { cluster } = target;
+  const root = cluster ? "/" : singlePlace(target).root;
   const stored: CheckResult =
     facts === null
       ? { ...nothingRead, at, profile: cluster?.profile ?? "" }
       : checkResult(facts, { withinMs, root });
-  const runs = await runFindings(session, places.read);
-  const left = await Promise.all(
-    places.read
-      .filter(({ place }) => place.isLocal)
-      .map(({ place, name }) => leftOverTemporaries(place, rowsOfNode(stored, name), runs.open)),
-  );
+  const runs = evaluateRuns(snapshot.runs);
   const findings = worstFirst([
-    ...places.unread.map(unreachableNodeFinding),
+    ...unread.map(unreachableNodeFinding),
     ...runs.findings,
-    ...left.flat(),
+    ...nodes.flatMap((node) => leftOverTemporaries(node, runs.open)),
     ...stored.findings,
   ]);
   const described = cluster && { cluster: cluster.name, nodes: cluster.nodes.map(({ name }) => name) };
   return { ...stored, ...described, findings, worst: findWorstSeverity(findings) };
+}
+
+/** Reports temporary files, except those of unfinished runs, which `resume` and `rollback` need. */
+export function leftOverTemporaries(
+  { name: node, temporaries }: NodeSnapshot,
+  openRuns: readonly string[],
+): readonly AnyFinding[] {
+  return temporaries
+    .filter(({ run }) => !openRuns.includes(run))
+    .map(({ path }) => ({
+      code: "left-over-temporary",
+      severity: "warning",
+      node,
+      slot: null,
+      name: path,
+      address: fileAddress(node, path),
+      params: { path },
+    }));
 }
 
 const nothingRead = {
@@ -134,23 +146,11 @@ const nothingRead = {
   worst: null,
 } as const;
 
-/** Returns a copy of `result` that has only the certificate and CA rows of `node`, and no findings. */
-function rowsOfNode(result: CheckResult, node: string): CheckResult {
-  return {
-    ...result,
-    nodes: [node],
-    certificates: result.certificates.filter((row) => row.node === node),
-    authorities: result.authorities.filter((row) => row.node === node),
-    findings: [],
-    worst: null,
-  };
-}
-
 /**
  * Returns the finding that reports an unreachable node. It is a warning for a worker. For any other node it is critical, because
  * the control plane may be down.
  */
-export function unreachableNodeFinding({ place: { node }, name, error }: UnreadPlace): AnyFinding {
+export function unreachableNodeFinding({ place: { node }, name, error }: UnreadNode): AnyFinding {
   const { roles, reach } = node ?? { roles: [], reach: { kind: "local" as const } };
   const isWorker = roles.length > 0 && roles.every((role) => role === "worker");
   return {

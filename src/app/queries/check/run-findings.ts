@@ -1,34 +1,130 @@
-// Adds findings about unfinished runs, runs in progress and unreadable journals to the result of a check.
-import { lstatSync } from "node:fs";
-import { join } from "node:path";
-import type { RunFindings } from "../../snapshot/run-states.ts";
-import { type NodeRunRecords, readRunRecords } from "../../snapshot/run-records.ts";
-import { type Session, singlePlace } from "../../target/target.ts";
+// Reports unfinished runs, runs in progress, and unreadable journals or locks. Pure.
+import { fileAddress } from "../../../core/model/address.ts";
+import { codedError } from "../../../core/model/errors.ts";
+import type { AnyFinding, LockHolderState } from "../../../core/model/finding.ts";
+import type { Actor } from "../../../core/model/run.ts";
+import type { RunInterval } from "../../../core/policy/diagnose/knowledge.ts";
+import type { HeldLock } from "../../snapshot/run-records.ts";
+import type { OpenRunState, RunGroupState } from "../../snapshot/run-states.ts";
+import type { RunPlace } from "../../target/run-copies.ts";
+
+export interface RunFindings {
+  readonly findings: readonly AnyFinding[];
+  /** The IDs of runs that are or may be unfinished. Their temporary files are not reported as leftovers. */
+  readonly open: readonly string[];
+  /** The start and end, in ms since the epoch, of the newest run that was verified on running processes. */
+  readonly proved: RunInterval | null;
+}
+
+/** Returns findings about unfinished runs and unreadable journals or locks. Those from the operator's machine have no node name. */
+export function evaluateRuns(groups: readonly RunGroupState[]): RunFindings {
+  const findings = groups.flatMap(({ open, held, faults, own, now }) => [
+    ...(open ? [openFinding(open, holderAmong(held), now)] : []),
+    ...faults.map((fault) => faultFinding(fault, own)),
+  ]);
+  return {
+    // A state directory that cannot be opened returns the same error for every read.
+    findings: [...new Map(findings.map((finding) => [findingKey(finding), finding])).values()],
+    open: groups.flatMap(({ open, faults }) => [
+      ...(open ? [open.run] : []),
+      ...faults.flatMap(({ run, isEnded }) => (run === null || isEnded ? [] : [run])),
+    ]),
+    proved: groups.flatMap(({ verified }) => verified).toSorted((a, b) => b.until - a.until)[0] ?? null,
+  };
+}
+
+function findingKey({ node, code, name, params }: AnyFinding): string {
+  return JSON.stringify([node, code, name, params]);
+}
 
 /**
- * Returns the findings about unfinished runs and unreadable journals.
- * To keep checks fast, the code that evaluates journals is loaded only if a node has runs.
+ * How long after its last activity a lock holder is assumed to be running, if its process cannot be checked. This is long because
+ * the journal copies are updated only after each node has been renewed.
  */
-export async function runFindings(session: Session, read: readonly NodeRunRecords[]): Promise<RunFindings> {
-  if (read.every(({ runs }) => runs === null) && !mayHaveRuns(session.stateDirectory))
-    return { findings: [], open: [], proved: null };
-  return (await import("../../snapshot/run-states.ts")).evaluateRuns(session, read);
-}
+const holderTimeoutMs = 30 * 60_000;
 
-/** For a command that targets a single node, returns findings about unfinished cluster-wide runs that include this node. */
-export async function clusterRunsOn(session: Session): Promise<RunFindings["findings"]> {
-  const place = singlePlace(session);
-  const runs = await readRunRecords(place, null);
-  if (runs === null) return [];
-  return (await (await import("../../snapshot/run-states.ts")).evaluateClusterRuns(session, { place, name: "", runs }))
-    .findings;
-}
-
-/** Returns false only if the directory certainly has no runs. */
-function mayHaveRuns(directory: string): boolean {
-  try {
-    return lstatSync(join(directory, "runs"), { throwIfNoEntry: false }) !== undefined;
-  } catch {
-    return true;
+function openFinding(open: OpenRunState, held: HeldLock | null, now: number): AnyFinding {
+  const { run, view, cluster } = open;
+  const { actor, startedAt } = view;
+  const whose = {
+    ...(open.own && { own: open.own }),
+    ...(cluster !== undefined && {
+      cluster: { name: cluster, user: formatUser(actor), host: actor.host, startedAt },
+    }),
+    ...(open.needsProbe && { needsProbe: true as const }),
+    ...(open.isRepair && { isRepair: true as const }),
+  };
+  const subject = subjectOf(open.from, run);
+  if (held === null) {
+    const params = {
+      run,
+      ...whose,
+      ...(open.isUntouched ? { isUntouched: true as const } : {}),
+      ...(view.hasStuckWorkers && { hasStuckWorkers: true as const }),
+    };
+    return { ...subject, code: "run-unfinished", severity: "critical", params };
   }
+  const { holder, sinceAt, what } = held.record;
+  const lastActiveAt = Math.max(open.heardAt, sinceAt);
+  const isRecentlyActive = now - lastActiveAt < holderTimeoutMs;
+  const life: LockHolderState = held.life === "alive" ? "alive" : isRecentlyActive ? "heard" : "silent";
+  const { host, pid } = holder;
+  return {
+    ...subject,
+    code: "run-locked",
+    severity: life === "silent" ? "critical" : "warning",
+    params: {
+      run,
+      ...whose,
+      what,
+      holder: formatUser(holder),
+      host,
+      pid,
+      sinceAt,
+      heardAt: lastActiveAt,
+      life,
+    },
+  };
+}
+
+/** Returns a lock whose holder may still be running. A holder that is known to have exited on one node is ignored on all nodes. */
+function holderAmong(held: readonly HeldLock[]): HeldLock | null {
+  const idOf = ({ holder }: HeldLock["record"]): string =>
+    [holder.host, holder.bootId, holder.pid, holder.processStart].join(" ");
+  const dead = new Set(held.filter(({ life }) => life === "dead").map(({ record }) => idOf(record)));
+  const others = held.filter(({ record }) => !dead.has(idOf(record)));
+  const newest = others.toSorted((a, b) => b.record.token - a.record.token);
+  return newest.find(({ life }) => life === "alive") ?? newest[0] ?? null;
+}
+
+function formatUser({ user, sudoUser }: Actor): string {
+  return sudoUser === null ? user : `${user} (${sudoUser})`;
+}
+
+function faultFinding(
+  { place, run, error, isEnded }: RunGroupState["faults"][number],
+  own: RunGroupState["own"],
+): AnyFinding {
+  const coded = codedError(error);
+  if (run === null)
+    return {
+      ...subjectOf(place, "runs"),
+      code: "runs-unreadable",
+      severity: "warning",
+      params: { error: coded },
+    };
+  return {
+    ...subjectOf(place, run),
+    code: "journal-unreadable",
+    severity: isEnded ? "warning" : "critical",
+    params: { run, ...(own && { own }), error: coded, isEnded },
+  };
+}
+
+function subjectOf(
+  { node, state }: RunPlace,
+  name: string,
+): Pick<AnyFinding, "node" | "slot" | "name" | "address"> {
+  const named = node ?? "";
+  return { node: named, slot: null, name, address: fileAddress(named, state.path) };
 }

@@ -1,33 +1,20 @@
-// Implements `diagnose` for all selected nodes, and the diagnoses without logs that the overview shows.
-import type { CheckResult } from "../../../core/model/check.ts";
-import type { DiagnoseResult, Diagnosis } from "../../../core/model/diagnosis.ts";
-import { isAppError, attempt } from "../../../core/model/errors.ts";
+// Implements `diagnose` for all nodes of a target.
+import type { DiagnoseResult } from "../../../core/model/diagnosis.ts";
+import { isAppError } from "../../../core/model/errors.ts";
 import type { AnyFinding } from "../../../core/model/finding.ts";
-import { diagnose } from "../../../core/policy/diagnose/diagnose.ts";
 import { correctUnaffected } from "../../../core/policy/diagnose/impact.ts";
-import type { NodeKnowledge } from "../../../core/policy/diagnose/knowledge.ts";
 import type { Facts } from "../../../core/policy/facts.ts";
 import { nodeDifferences } from "../../../core/policy/node-differences.ts";
-import {
-  type CheckRequest,
-  checkStored,
-  readStored,
-  type StoredPlace,
-  unreachableNodeFinding,
-} from "../check/check.ts";
+import type { LogInputs } from "../../snapshot/logs.ts";
+import { type Snapshot, withSnapshot } from "../../snapshot/snapshot.ts";
+import { unreachableNodeFinding, checkNeeds, checkSnapshot } from "../check/check.ts";
 import { collectClockEvidence, toClockSource } from "../../snapshot/clock-evidence.ts";
-import { type DiagnoseRequest, type LogInputs, diagnoseNode } from "./diagnose.ts";
-import { findApiOutage } from "../../snapshot/evidence.ts";
+import { evaluateRuns } from "../check/run-findings.ts";
+import { type DiagnoseRequest, diagnoseNode } from "./diagnose.ts";
 import { inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
-import { type NodeRunRecords, readRunRecords } from "../../snapshot/run-records.ts";
-import { nodeKnowledge } from "../../snapshot/node-knowledge.ts";
 import type { Place } from "../../target/place.ts";
-import { type ReadPlaces, mergePlaceFacts } from "../../snapshot/snapshot.ts";
-import { runFindings } from "../check/run-findings.ts";
-import { type Session, singlePlace } from "../../target/target.ts";
+import type { Target } from "../../target/target.ts";
 import { withClockGaps } from "../../snapshot/clock-gaps.ts";
-import type { NextStep } from "../../../core/model/next-step.ts";
-import { decideNextStep } from "../check/next-step.ts";
 
 export interface Diagnoses {
   /** The time of the diagnosis, in ms since the epoch. */
@@ -38,33 +25,50 @@ export interface Diagnoses {
   readonly failed: readonly AnyFinding[];
 }
 
-/** Diagnoses every node of the session. With a cluster file, unreachable nodes are returned as findings in `failed`. */
-export async function diagnosePlaces(
-  session: Session,
+/** Diagnoses every node of the target. With a cluster file, unreachable nodes are returned as findings in `failed`. */
+export async function diagnoseTarget(
+  target: Target,
   request: Omit<DiagnoseRequest, "choice">,
   inputs: LogInputs,
 ): Promise<Diagnoses> {
-  const { cluster, places, choice } = session;
-  const { withinMs } = request;
-  // The next step of a cluster depends on all of its nodes, so they are read first.
-  const stored = cluster && (await readStored(session, request.at, { staysConnected: true }));
-  const whole = stored && (await compareNodes(session, stored, request));
-  const decide = async (facts: Facts, findings: readonly AnyFinding[]): Promise<NextStep> =>
-    whole?.next ?? (await decideNextStep(findings, { session, facts, withinMs })).next;
-  const runs = await knownRuns(session, stored?.read ?? (await readOwnRuns(session)));
+  const needs = {
+    ...checkNeeds,
+    at: request.at,
+    clockGaps: false,
+    allowsMixedProfiles: true,
+    allowsUnreadNode: true,
+  };
+  return withSnapshot(target, needs, (snapshot) => diagnoseSnapshot(snapshot, request, inputs));
+}
+
+async function diagnoseSnapshot(
+  snapshot: Snapshot,
+  request: Omit<DiagnoseRequest, "choice">,
+  inputs: LogInputs,
+): Promise<Diagnoses> {
+  const { target, state } = snapshot;
+  const { cluster, places, choice } = target;
+  // Nodes that cannot be planned together have no merged facts, and are diagnosed one by one.
+  const merged = cluster && snapshot.facts;
+  // Skip the API server probe here, because the diagnosis of each node includes it.
+  const whole = merged && (await checkSnapshot(snapshot, { ...request, skipsProbe: true }));
+  const { findings, proved } = evaluateRuns(snapshot.runs);
+  const isBusy = findings.some(({ code }) => code === "run-unfinished" || code === "run-locked");
+  const known = {
+    snapshot,
+    next: whole?.next,
+    differences: merged ? nodeDifferences(merged) : [],
+    runs: { ...(isBusy && { isBusy }), ...(proved && { proved }) },
+  };
   const diagnoseOne = async (place: Place): Promise<DiagnoseResult | AnyFinding> => {
     const collectClockWitnesses = async (facts: Facts): ReturnType<typeof collectClockEvidence> => {
-      const clock = await collectClockEvidence(session, [toClockSource(place, facts)]);
-      return clock && withClockGaps(session, place, { ...facts, clock }).clock;
+      const clock = await collectClockEvidence(target, [toClockSource(place, facts)], { state });
+      return clock && withClockGaps(target, place, { ...facts, clock }).clock;
     };
-    const findOutage = (facts: Facts, findings: readonly AnyFinding[]) =>
-      findApiOutage(session, { place, facts, findings });
-    const read = [...(stored?.read ?? []), ...(stored?.unread ?? [])].find((one) => one.place === place);
-    const known = { runs, differences: whole?.differences ?? [], ...(read && { read }) };
     try {
       const result = await diagnoseNode(
         place,
-        { choice, collectClockWitnesses, findOutage, decide, ...known, ...request },
+        { choice, collectClockWitnesses, ...known, ...request },
         inputs,
       );
       const { node } = place;
@@ -73,7 +77,7 @@ export async function diagnosePlaces(
       const diagnoses = correctUnaffected(result.diagnoses, whole?.findings ?? []);
       return { ...result, diagnoses, node: node.name, ...(reach.kind === "ssh" ? { reach } : {}) };
     } catch (error) {
-      if (cluster === null || !isAppError(error)) throw error;
+      if (cluster === undefined || !isAppError(error)) throw error;
       return unreachableNodeFinding({ place, name: place.nodeName ?? "", error });
     }
   };
@@ -84,50 +88,4 @@ export async function diagnosePlaces(
     nodes: results.flatMap((result) => ("diagnoses" in result ? [result] : [])),
     failed: results.flatMap((result) => ("diagnoses" in result ? [] : [result])),
   };
-}
-
-interface ClusterKnowledge {
-  readonly next: NextStep | undefined;
-  readonly findings: readonly AnyFinding[];
-  readonly differences: readonly AnyFinding[];
-}
-
-/** Returns null if the nodes cannot be planned together. They are still diagnosed one by one. */
-async function compareNodes(
-  session: Session,
-  places: ReadPlaces<StoredPlace>,
-  { at, withinMs }: CheckRequest,
-): Promise<ClusterKnowledge | null> {
-  const facts = attempt(() => mergePlaceFacts(session, places));
-  if (facts === null || isAppError(facts)) return null;
-  // Skip the API server probe here, because the diagnosis of each node includes it.
-  const { next, findings } = await checkStored(session, places, { at, withinMs, skipsProbe: true });
-  return { next, findings, differences: nodeDifferences(facts) };
-}
-
-/** Reads the run records of a single node, which need not have any certificates. */
-async function readOwnRuns(session: Session): Promise<readonly NodeRunRecords[]> {
-  const place = singlePlace(session);
-  return [{ place, name: place.nodeName ?? "", runs: await readRunRecords(place, null) }];
-}
-
-/** Reads from the journals whether a run is unfinished or in progress, and when the last verified run took place. */
-async function knownRuns(
-  session: Session,
-  kept: readonly NodeRunRecords[],
-): Promise<Pick<NodeKnowledge, "isBusy" | "proved">> {
-  const { findings, proved } = await runFindings(session, kept);
-  const isBusy = findings.some(({ code }) => code === "run-unfinished" || code === "run-locked");
-  return { ...(isBusy ? { isBusy } : {}), ...(proved === null ? {} : { proved }) };
-}
-
-/** Diagnoses nodes from their certificates and configuration, without reading logs. The overview uses these diagnoses. */
-export function diagnoseWithoutLogs(
-  { read }: ReadPlaces,
-  { findings }: Pick<CheckResult, "findings">,
-): readonly Diagnosis[] {
-  return read.flatMap(({ place, name, facts }) => {
-    const own = findings.filter(({ node }) => node === name);
-    return correctUnaffected(diagnose([], nodeKnowledge(place, facts, { findings: own })), findings);
-  });
 }

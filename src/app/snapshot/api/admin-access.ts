@@ -3,6 +3,7 @@ import { type LiveFacts, formatEndpointUrl } from "../../../core/model/live.ts";
 import type { ObservationResult, RunningState, ClusterScan } from "../../../core/model/verification.ts";
 import { findAdminKubeconfig } from "../../../core/plan/live-steps.ts";
 import type { Facts } from "../../../core/policy/facts.ts";
+import type { ShareLists } from "../../../drivers/kubernetes/shared-lists.ts";
 import type { Dial } from "../../../drivers/shared/network/dial.ts";
 import { systemRandomness } from "../../../drivers/shared/system-ports.ts";
 import type { ApiServer, WriteCheckRequest } from "../../../engine/ports/live.ts";
@@ -64,8 +65,9 @@ export async function sweepCluster(
     startedAt,
     signal,
   }: { readonly at: number; readonly startedAt: number | null; readonly signal: AbortSignal },
+  share: ShareLists,
 ): Promise<ObservationResult<ClusterScan>> {
   const logsSince = Math.max(startedAt ?? 0, at - logSpanMs);
   const { sweepApi } = await import("../../../drivers/kubernetes/probes/api-sweep.ts");
-  return sweepApi({ ...proof, dial }, { signal, now: at, logsSince });
+  return sweepApi({ ...proof, dial }, { signal, now: at, logsSince, share });
 }

@@ -1,15 +1,17 @@
-// Reads the certificates inside a session's cluster: with the operator's kubeconfig, or with the admin kubeconfig of a node.
+// Reads the certificates inside a target's cluster: with the operator's kubeconfig, or with the admin kubeconfig of a node.
 import { resolve } from "node:path";
 import type { KubeconfigSelection } from "../../../core/model/cluster.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import type { InClusterScope } from "../../../core/model/in-cluster.ts";
 import type { ApiPlace } from "../../../core/model/stage.ts";
 import { findServers } from "../../../core/plan/copies/stages.ts";
 import type { InClusterFacts } from "../../../core/policy/in-cluster/facts.ts";
 import { readWithKubeconfig } from "../../../drivers/kubernetes/in-cluster/read-connection.ts";
-import { tryReadInCluster } from "../../../drivers/kubernetes/in-cluster/read-in-cluster.ts";
-import type { ReadNodes } from "../../operations/renew/plan-stages.ts";
-import { selectedKubeconfig, type Session } from "../../target/target.ts";
+import { tryReadInCluster, emptyFacts } from "../../../drivers/kubernetes/in-cluster/read-in-cluster.ts";
+import type { ShareLists } from "../../../drivers/kubernetes/shared-lists.ts";
+import { selectedKubeconfig, type Target } from "../../target/target.ts";
+import { type SnapshotWithFacts, withSnapshot } from "../snapshot.ts";
 
 export interface InClusterRequest {
   /** ms since the epoch. */
@@ -29,22 +31,20 @@ export interface InClusterReading {
 }
 
 /**
- * Reads the facts of the session's cluster. With the operator's kubeconfig, an API that cannot be queried is reported in
+ * Reads the facts of the target's cluster. With the operator's kubeconfig, an API that cannot be queried is reported in
  * `facts.connection.failure`. Through a node, it is an error.
  * @throws AppError `needs-probe`, `no-admin-kubeconfig`, and the errors of the kubeconfig and of the API client
  */
 export async function readInClusterFacts(
-  session: Session,
+  target: Target,
   request: InClusterRequest,
 ): Promise<InClusterReading> {
-  const selection = selectedKubeconfig(session);
-  return selection === null
-    ? readFromNodes(session, request)
-    : readFromKubeconfig(session, selection, request);
+  const selection = selectedKubeconfig(target);
+  return selection === null ? readFromNodes(target, request) : readFromKubeconfig(target, selection, request);
 }
 
 async function readFromKubeconfig(
-  { environment }: Session,
+  { environment }: Target,
   { kubeconfig, context }: KubeconfigSelection,
   request: InClusterRequest,
 ): Promise<InClusterReading> {
@@ -58,44 +58,36 @@ async function readFromKubeconfig(
   return { facts, place, server: facts.connection?.server ?? "" };
 }
 
-async function readFromNodes(session: Session, request: InClusterRequest): Promise<InClusterReading> {
-  const [{ readRunning }, { mergePlaceFacts }, { withStores }, { storeOfNodes }] = await Promise.all([
-    import("../live.ts"),
-    import("../snapshot.ts"),
-    import("../../target/engine-ports.ts"),
-    import("../../target/node-ports.ts"),
-  ]);
-  if (!session.places.some(({ canConnect }) => canConnect))
-    throw new AppError("needs-probe", { nodes: session.places.flatMap(({ nodeName }) => nodeName ?? []) });
-  const places = await readRunning(session, { at: request.at, commands: {}, isReadOnly: true });
-  const facts = mergePlaceFacts(session, places);
-  if (facts === null) throw places.unread[0]?.error ?? new TypeError("a session without a place");
-  const live = places.read.flatMap((node) => node.live?.facts ?? []);
-  return withStores(places.read, (stores) =>
-    readThroughNodes(session, { facts, live, store: storeOfNodes(stores) }, request),
-  );
+async function readFromNodes(target: Target, request: InClusterRequest): Promise<InClusterReading> {
+  if (!target.places.some(({ canConnect }) => canConnect))
+    throw new AppError("needs-probe", { nodes: target.places.flatMap(({ nodeName }) => nodeName ?? []) });
+  return withSnapshot(target, { at: request.at, live: { processes: "configured" } }, (snapshot) => {
+    const { facts, unread } = snapshot;
+    if (facts === null) throw unread[0]?.error ?? new TypeError("a target without a place");
+    return readThroughNodes({ ...snapshot, facts }, request);
+  });
 }
 
 /**
  * Reads the facts through the first ready API server of nodes that have already been read.
  * @throws AppError `no-admin-kubeconfig`, or the error of the last API server
  */
-export async function readThroughNodes(
-  session: Session,
-  nodes: ReadNodes,
+async function readThroughNodes(
+  nodes: SnapshotWithFacts,
   request: InClusterRequest,
+  share?: ShareLists,
 ): Promise<InClusterReading> {
   const { tryServers } = await import("../../target/cluster-apis.ts");
   const place = { id: "cluster", servers: findServers({ ...nodes, replaced: new Set() }) } as const;
   if (place.servers.length === 0)
     throw new AppError("no-admin-kubeconfig", { nodes: nodes.facts.inventory.nodes.map(({ node }) => node) });
   return tryServers(
-    session,
+    nodes.target,
     nodes.store,
     { place, path: "/readyz", signal: request.signal },
     async (client) => {
       try {
-        const facts = await tryReadInCluster(client, request);
+        const facts = await tryReadInCluster(share?.(client) ?? client, request);
         if (isAppError(facts)) throw facts;
         return { facts, place, server: client.server };
       } finally {
@@ -103,4 +95,52 @@ export async function readThroughNodes(
       }
     },
   );
+}
+
+/**
+ * Reads the inside of a cluster with the operator's kubeconfig. Unusable credentials are listed as unchecked, so that the result
+ * of a node is still printed.
+ * @throws AppError `value-invalid`
+ */
+export async function readSelectedCluster(
+  target: Target,
+  request: InClusterRequest,
+): Promise<InClusterFacts> {
+  try {
+    return (await readInClusterFacts(target, request)).facts;
+  } catch (error) {
+    if (!isAppError(error, "kubeconfig-unusable")) throw error;
+    const item = { what: error.params.path, reason: toFailureReason(error), isRequired: true } as const;
+    return { ...emptyFacts(request), unchecked: [item] };
+  }
+}
+
+const mainResources = [
+  "validatingwebhookconfigurations.admissionregistration.k8s.io",
+  "mutatingwebhookconfigurations.admissionregistration.k8s.io",
+  "apiservices.apiregistration.k8s.io",
+  "secrets",
+  "configmaps",
+];
+
+/**
+ * Reads the inside of the nodes' cluster. If no node can query the API, `isRead` is false and the objects are listed as unchecked.
+ * @throws AppError `value-invalid`; the signal's reason
+ */
+export async function readOwnCluster(
+  snapshot: SnapshotWithFacts,
+  request: InClusterRequest,
+  share?: ShareLists,
+): Promise<{ readonly facts: InClusterFacts; readonly isRead: boolean }> {
+  if (selectedKubeconfig(snapshot.target))
+    return { facts: await readSelectedCluster(snapshot.target, request), isRead: true };
+  try {
+    return { facts: (await readThroughNodes(snapshot, request, share)).facts, isRead: true };
+  } catch (error) {
+    request.signal.throwIfAborted();
+    if (!isAppError(error) || isAppError(error, "value-invalid")) throw error;
+    const reason = toFailureReason(error);
+    const unchecked = mainResources.map((what) => ({ what, reason, isRequired: true }) as const);
+    return { facts: { ...emptyFacts(request), unchecked }, isRead: false };
+  }
 }

@@ -19,8 +19,7 @@ import {
 import type { Dial } from "../../../drivers/shared/network/dial.ts";
 import type { Timer } from "../../../engine/ports/live.ts";
 import type { Store } from "../../../engine/ports/store.ts";
-import type { ReadPlaces } from "../snapshot.ts";
-import type { RunningPlace } from "../live.ts";
+import type { NodeSnapshot } from "../snapshot.ts";
 import { probeCertificate } from "./probe-certificate.ts";
 import { probeToken } from "./probe-token.ts";
 
@@ -29,7 +28,7 @@ const timeoutMs = 100_000;
 const pollMs = 2000;
 
 export interface GateRequest {
-  readonly places: ReadPlaces<RunningPlace>;
+  readonly nodes: readonly NodeSnapshot[];
   readonly facts: Facts;
   readonly store: Pick<Store, "read">;
   readonly states: readonly KeyState[];
@@ -52,7 +51,7 @@ interface Target {
  * @throws AppError `rotation-refused` with the failing probes; the signal's reason if aborted
  */
 export async function awaitListeners(request: GateRequest): Promise<ListenerProbe[]> {
-  const targets = await Promise.all(request.places.read.map((place) => listTargets(request, place)));
+  const targets = await Promise.all(request.nodes.map((place) => listTargets(request, place)));
   const probes = (await Promise.all(targets.flat().map((target) => awaitTarget(request, target)))).flat();
   request.signal?.throwIfAborted();
   const failing = probes.filter(isProbeFailing);
@@ -62,7 +61,7 @@ export async function awaitListeners(request: GateRequest): Promise<ListenerProb
 
 async function listTargets(
   { facts, store, states }: GateRequest,
-  { place, live }: RunningPlace,
+  { place, live }: NodeSnapshot,
 ): Promise<Target[]> {
   if (live === null) return [];
   const { processes } = live.facts.inventory;

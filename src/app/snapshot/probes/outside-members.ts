@@ -4,7 +4,7 @@ import type { MemberReading, OutsideMember, StoredMember } from "../../../core/m
 import { isExpired } from "../../../core/model/validity.ts";
 import type { Facts } from "../../../core/policy/facts.ts";
 import { countVoters } from "../../../core/policy/quorum.ts";
-import type { RunningPlace } from "../live.ts";
+import type { NodeSnapshot } from "../snapshot.ts";
 
 /**
  * Probes the peer port of each voting etcd member that is listed in etcd's database but runs on a node outside the plan.
@@ -12,7 +12,7 @@ import type { RunningPlace } from "../live.ts";
  */
 export async function probeOutsideMembers(
   facts: Facts,
-  places: readonly RunningPlace[],
+  places: readonly NodeSnapshot[],
   readMembers: () => Promise<readonly MemberReading[]>,
 ): Promise<readonly OutsideMember[]> {
   const stored = facts.inventory.nodes.flatMap(({ consumers }) =>

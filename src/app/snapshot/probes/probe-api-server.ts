@@ -6,26 +6,30 @@ import { discoverLive } from "../../../drivers/discovery/live.ts";
 import { componentStarts } from "../../../drivers/discovery/local-processes.ts";
 import { openProbes } from "../../../drivers/health/probes.ts";
 import { readApiClients } from "../../target/api-clients.ts";
-import { type ProfileChoice, gatherLiveInventory } from "../gather.ts";
-import type { Place } from "../../target/place.ts";
+import type { NodeSnapshot } from "../snapshot.ts";
 
 /** Probes a node's API server and describes its outage. Returns null if the API server is healthy or the node has none. */
-export async function probeApiServer(
-  { place, facts }: { readonly place: Place; readonly facts: Facts },
-  choice: ProfileChoice,
-): Promise<ApiOutage | null> {
+export async function probeApiServer({
+  facts,
+  live,
+  discovery,
+  files,
+}: NodeSnapshot): Promise<ApiOutage | null> {
   const [node] = facts.inventory.nodes;
   if (node?.owner !== undefined) return probeReadOnlyDistribution(facts);
   if (node?.consumers.some(({ name }) => name === "kube-apiserver") !== true) return null;
-  const inventory = await gatherLiveInventory(place, choice, discoverLive);
+  const inventory = live?.facts.inventory ?? (await discovery.readProcesses(discoverLive, facts));
   const find = (name: string) => inventory.processes.find(({ consumer }) => consumer === name);
   const [api, kubelet] = [find("kube-apiserver"), find("kubelet")?.health];
   if (api?.health.form !== "http") return null;
   const { endpoint, path } = api.health;
-  const probes = openProbes({ clients: readApiClients(inventory, (name) => place.openStore(name)) });
+  const probes = openProbes({ clients: readApiClients(inventory, files) });
+  // Use the results of the snapshot, so that a hanging server is not waited for twice.
+  const known = live?.facts.processes.get("kube-apiserver");
+  const [listener] = api.endpoints;
   const [healthError, served] = await Promise.all([
-    probes.checkHealth(endpoint, path),
-    probes.served(api.endpoints[0]?.endpoint ?? endpoint),
+    known?.state === "running" ? known.ailment : probes.checkHealth(endpoint, path),
+    live?.facts.served.get(listener?.id ?? "") ?? probes.served(listener?.endpoint ?? endpoint),
   ]);
   if (healthError === null && !presentsExpired(served, facts)) return null;
   const member = inventory.etcd?.clients.find(({ scheme }) => scheme === "https");

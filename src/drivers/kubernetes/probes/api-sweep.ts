@@ -9,6 +9,7 @@ import type {
   ScannedLog,
   ScannedNode,
 } from "../../../core/model/verification.ts";
+import type { ShareLists } from "../shared-lists.ts";
 import { findApiBackends } from "./api-backends.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import { type Node, listNodes } from "../resources/nodes.ts";
@@ -31,6 +32,7 @@ export interface SweepOptions {
   /** The time before which log lines are ignored, in milliseconds since the epoch. */
   readonly logsSince: number;
   readonly now: number;
+  readonly share?: ShareLists;
 }
 
 /**
@@ -38,8 +40,14 @@ export interface SweepOptions {
  * @throws the signal's reason
  */
 export function sweepApi(access: NodeLogin, options: SweepOptions): Promise<ObservationResult<ClusterScan>> {
-  const { signal } = options;
-  return attempted(() => withProbe(access, [signal], (probe) => scanCluster(probe, options)), signal);
+  const { signal, share } = options;
+  return attempted(
+    () =>
+      withProbe(access, [signal], (probe) =>
+        scanCluster({ ...probe, client: share?.(probe.client) ?? probe.client }, options),
+      ),
+    signal,
+  );
 }
 
 async function scanCluster(probe: Probe, { signal, logsSince, now }: SweepOptions): Promise<ClusterScan> {

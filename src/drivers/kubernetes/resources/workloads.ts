@@ -9,8 +9,8 @@ import {
   controllerKinds,
   type WorkloadName,
 } from "../../../core/model/cluster/workload.ts";
+import type { ObjectPath } from "../../../core/model/hosted-path.ts";
 import type { KubeClient, KubeRequestOptions } from "../client/client.ts";
-import type { ObjectPath } from "../paths.ts";
 import { podTemplate } from "./pod-spec.ts";
 import { findMarks, toPodTemplate } from "./pod-template.ts";
 import { listPods } from "./pods.ts";

@@ -2,6 +2,7 @@
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import type { Controller } from "../../../core/model/cluster/controller.ts";
 import { isRunning, type Pod } from "../../../core/model/cluster/pod.ts";
+import { type ObjectPath, formatHostedPath, parseHostedPath } from "../../../core/model/hosted-path.ts";
 import type { Startability } from "../../../core/model/live.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import type { Reason, ReasonOrText } from "../../../core/model/reason.ts";
@@ -20,7 +21,6 @@ import {
 } from "../../../core/policy/restart/restart-progress.ts";
 import type { RestartRequest } from "../../../engine/ports/cluster-api.ts";
 import type { KubeRequestOptions, KubeClient } from "../client/client.ts";
-import { parseHostedPath, type ObjectPath, formatHostedPath } from "../paths.ts";
 import { oldestStart } from "../resources/pods.ts";
 import { listSelectedPods, readController, toWorkloadName } from "../resources/workloads.ts";
 import { findStrictBudget, mayChangePods, readWorkloadState } from "./read-state.ts";

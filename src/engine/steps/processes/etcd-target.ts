@@ -19,7 +19,9 @@ const hourMs = 3_600_000;
  * The interfaces that are needed to sign a temporary etcd client certificate: file access, the clock, key generation and
  * randomness.
  */
-export type EtcdPorts = Pick<EnginePorts, "store" | "clock" | "keys" | "randomness">;
+export type EtcdPorts = Pick<EnginePorts, "clock" | "keys" | "randomness"> & {
+  readonly store: Pick<EnginePorts["store"], "read">;
+};
 
 /**
  * Runs `action` with the connection settings and temporary client credentials for an etcd member, then zeroes the client's

@@ -1,7 +1,7 @@
 // A control plane whose certificates have all expired, and whose cluster CA key is lost.
 import { rmSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { stageRequest } from "../../../../src/app/operations/rotate/snapshot.ts";
+import { stageRequest } from "../../../../src/app/operations/rotate/plan-stage.ts";
 import type { LiveFacts, ProcessFacts } from "../../../../src/core/model/live.ts";
 import { buildPlanCluster } from "../../../../src/core/plan/arrange.ts";
 import { buildPlan } from "../../../../src/core/plan/build.ts";

@@ -1,0 +1,86 @@
+// Implements `plan` and the planning of `renew`. One snapshot yields the plan and all advice that accompanies it.
+import type { CheckResult } from "../../../core/model/check.ts";
+import type { NextStep } from "../../../core/model/next-step.ts";
+import type { Plan } from "../../../core/model/plan.ts";
+import { replacedSlots } from "../../../core/plan/copies/stages.ts";
+import { withNamedSecrets, withPathsResolved } from "../../../core/plan/named.ts";
+import { findSkippedCertificates } from "../../../core/plan/skipped-certificates.ts";
+import { hasChanges } from "../../../core/plan/steps.ts";
+import { checkSnapshot, evaluateSnapshot, withNextStep } from "../../queries/check/check.ts";
+import type { RecentReads } from "../../snapshot/live.ts";
+import { searchPeers } from "../../snapshot/peers.ts";
+import { type Snapshot, withSnapshot } from "../../snapshot/snapshot.ts";
+import type { Target } from "../../target/target.ts";
+import { type DraftedPlan, type PlanRequest, listPlanNeeds, planFrom, withPlanFacts } from "./plan.ts";
+
+export interface RenewalRequest extends PlanRequest {
+  /** `next-step` accompanies a plan that is only printed, and `after-run` one that is applied. */
+  readonly advice?: "next-step" | "after-run" | undefined;
+}
+
+export interface PlannedRenewal extends DraftedPlan, SingleNodeAdvice {
+  /** The step that `check` would recommend. */
+  readonly step?: NextStep | undefined;
+  readonly recent: RecentReads | undefined;
+}
+
+interface SingleNodeAdvice {
+  /** The findings that the plan does not resolve, and their next step. Set only if the plan leaves something out. */
+  readonly remaining?: CheckResult;
+  /** True if the plan omits a CA that is due for renewal and that other nodes also have. */
+  readonly isCaShared?: boolean;
+  /** True if the plan is empty, and the node's cluster may have more nodes. */
+  readonly mayHaveOtherNodes?: boolean;
+}
+
+/**
+ * Reads the target and returns a plan. Changes nothing.
+ * @throws AppError `refused` if no node could be read; `profiles-differ`, `input-unreadable`, `name-unknown`, `value-invalid`
+ */
+export function planRenewal(target: Target, asked: RenewalRequest): Promise<PlannedRenewal> {
+  const hasStep = asked.advice === "next-step";
+  return withSnapshot(target, { ...listPlanNeeds(target, asked), runs: hasStep }, async (snapshot) => {
+    const whole = withPlanFacts(snapshot);
+    const request = withNamedSecrets(whole.facts, withPathsResolved(whole.facts, asked.request));
+    const { plan, unwritable } = await planFrom(whole, { ...asked, request });
+    const isRefused = plan.refusals.length > 0;
+    const advice = isRefused || asked.advice === "after-run" ? await adviseSingleNode(snapshot, plan) : {};
+    const checked =
+      hasStep && !isRefused
+        ? await checkSnapshot(snapshot, { withinMs: request.withinSeconds * 1000 })
+        : null;
+    // For a marked refusal, the operator is advised to renew all nodes together with a cluster file.
+    const refusals = plan.refusals.map((refusal) =>
+      refusal.code === "authority-expired" && advice.isCaShared === true
+        ? { ...refusal, isShared: true }
+        : refusal,
+    );
+    return {
+      plan: { ...plan, refusals },
+      unwritable,
+      ...advice,
+      step: checked?.next,
+      recent: snapshot.recent,
+    };
+  });
+}
+
+async function adviseSingleNode(snapshot: Snapshot, plan: Plan): Promise<SingleNodeAdvice> {
+  const [node] = snapshot.nodes;
+  if (snapshot.target.kind !== "node" || node === undefined) return {};
+  const isRefused = plan.refusals.length > 0;
+  const isCaDue =
+    plan.refusals.some(({ code }) => code === "authority-expired") ||
+    plan.notices.some(({ code }) => code === "authority-due");
+  const hasSkipped = !isRefused && findSkippedCertificates(plan).length > 0;
+  const countsNodes = !isRefused && !hasSkipped && !hasChanges(plan);
+  if (!isCaDue && !hasSkipped) return searchPeers(node, [], { countsNodes });
+  const withinMs = plan.request.withinSeconds * 1000;
+  const result = evaluateSnapshot(snapshot, withinMs);
+  const replaced = isRefused ? new Set<string>() : replacedSlots(plan);
+  const findings = result.findings.filter(({ slot }) => slot === null || !replaced.has(slot));
+  const { peers, mayHaveOtherNodes } = await searchPeers(node, findings, { countsNodes });
+  const remaining = await withNextStep({ ...result, findings }, { ...snapshot, withinMs, peers });
+  const isCaShared = isCaDue && remaining.next?.code === "renew" && remaining.next.peers !== undefined;
+  return { ...(hasSkipped && { remaining }), isCaShared, mayHaveOtherNodes };
+}
