@@ -180,6 +180,15 @@ describe("too few reporting kubelets", () => {
     expect(many.live("m1").elapsedMs - begin).toBeGreaterThan(45_000);
   });
 
+  it("are not counted by a recent heartbeat of a kubelet that did not return from its restart", async () => {
+    const scene = outage({ workers, batch: 2 });
+    scene.many.heartbeatAgeMs = 0;
+    scene.many.live("w2").behaviour("kubelet").canBeRevived = false;
+    const events: RunEvent[] = [];
+    await run(scene, { onEvent: (event) => events.push(event) });
+    expect(counts(events)["m1/ready/enough"]).toMatchObject({ ready: 7, silent: [{ node: "w2" }] });
+  });
+
   it("do not block a plan that waits for none", () => {
     const { plan } = outage({ minReady: null });
     expect(plan.phases.filter(({ id }) => id === "ready")).toEqual([]);

@@ -42,6 +42,8 @@ export class ManyWorld {
   });
   private readonly alive = new Set<number>();
   private readonly beats = new Map<string, string>();
+  /** The age that the API server reports for every heartbeat. */
+  heartbeatAgeMs: number | undefined;
   private nextPid = 500;
 
   constructor(masters: readonly string[], workers: readonly string[] = []) {
@@ -265,7 +267,13 @@ export class ManyWorld {
   private reports(): readonly NodeReport[] {
     return [...this.lives].map(([name, live]) => {
       if (live.isWell("kubelet")) this.beats.set(name, String(Math.floor(live.elapsedMs / 10_000)));
-      return { name, isReady: true, reason: "KubeletReady", heartbeat: this.beats.get(name) ?? "old" };
+      return {
+        name,
+        isReady: true,
+        reason: "KubeletReady",
+        heartbeat: this.beats.get(name) ?? "old",
+        heartbeatAgeMs: this.heartbeatAgeMs,
+      };
     });
   }
 

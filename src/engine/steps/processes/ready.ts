@@ -3,7 +3,7 @@
 // A node counts if it is Ready and has sent a heartbeat since the last restart, so the step never passes on old status. It passes
 // when all nodes count, or when enough do after the settle time. Otherwise it fails at the timeout.
 import { AppError } from "../../../core/model/errors.ts";
-import type { ReadyStep } from "../../../core/model/live-step.ts";
+import type { ReadyStep, RestartStep } from "../../../core/model/live-step.ts";
 import type { NodeReport, Readiness, ReadyCount } from "../../../core/model/readiness.ts";
 import { type ReasonOrText, joinReasons, makeReason } from "../../../core/model/reason.ts";
 import {
@@ -49,6 +49,19 @@ export async function noteHeartbeats(
     await pollReadiness(context, step, firstHeartbeats);
 }
 
+/** Discounts the heartbeats before a time: those of all nodes if the step restarts an API server, and its own for a kubelet. */
+export function discountHeartbeats(
+  context: RunContext,
+  { id, consumer }: RestartStep,
+  untilMs: number,
+): void {
+  const [{ memory }, node] = [context, nodeOf(context, id)];
+  if (consumer === "kube-apiserver") memory.heartbeatsValidFromMs = untilMs;
+  if (consumer !== "kubelet") return;
+  memory.kubeletRestartedMs.set(node, untilMs);
+  if (memory.firstHeartbeats.get(node) === null) memory.firstHeartbeats.delete(node);
+}
+
 /** Resumes the `ready` steps. Skips those for a single node that have already passed, but repeats the cluster-wide ones. */
 async function passRest(context: RunContext, steps: readonly ReadyStep[]): Promise<void> {
   const view = currentRunView(context);
@@ -63,6 +76,7 @@ async function passAll(context: RunContext, steps: readonly ReadyStep[]): Promis
     checkSignal(context);
     await context.ports.failpoints.hit("run.before-ready");
     const count = await pass(context, step);
+    if (step.of === "node") context.memory.kubeletRestartedMs.delete(nodeOf(context, step.id));
     await context.journal.append({ type: "nodes-ready", step: step.id, count });
     context.emit({ type: "nodes-ready", step: step.id, count });
     context.emit({ type: "step-done", phase: "ready", step, changed: false });
@@ -150,10 +164,14 @@ async function pollReadiness(
 ): Promise<ReadinessPoll> {
   const problems: ReasonOrText[] = [];
   const node = step.of === "node" ? nodeOf(context, step.id) : null;
-  const sinceRestartMs = context.ports.clock.elapsedMs() - context.memory.heartbeatsValidFromMs;
+  const { heartbeatsValidFromMs, kubeletRestartedMs } = context.memory;
+  const nowMs = context.ports.clock.elapsedMs();
+  const sinceRestartMs = (name: string): number =>
+    nowMs - Math.max(heartbeatsValidFromMs, kubeletRestartedMs.get(name) ?? 0);
   const evaluate = (reports: readonly NodeReport[]): Readiness => {
     for (const report of reports)
-      if (!first.has(report.name)) first.set(report.name, toInitialHeartbeat(report, sinceRestartMs));
+      if (!first.has(report.name))
+        first.set(report.name, toInitialHeartbeat(report, sinceRestartMs(report.name)));
     return withMissing(context, step, evaluateNodeReadiness(first, reports, step.without));
   };
   for (const api of step.apis) {

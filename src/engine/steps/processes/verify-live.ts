@@ -1,10 +1,12 @@
 // Step kind `prove-live`: verifies the running node. It checks every listener and etcd, and creates and deletes an API object.
 import { AppError } from "../../../core/model/errors.ts";
+import type { ServedFacts } from "../../../core/model/live.ts";
 import type { VerifyLiveStep } from "../../../core/model/live-step.ts";
 import { makeReason } from "../../../core/model/reason.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import { canonicalJson } from "../../../core/plan/digest.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
+import { mapInParallel } from "../../run/batches.ts";
 import {
   checkSignal,
   livePortsForStep,
@@ -47,19 +49,12 @@ async function verifyAll(context: RunContext, steps: readonly VerifyLiveStep[]):
   const last = steps.findLast(({ api }) => api !== null);
   // Every process has been restarted, so the wait for the kubelets can overlap with the verification.
   if (last !== undefined) await noteHeartbeats(context, ({ of }) => of === "cluster");
-  for (const step of steps) {
-    checkSignal(context);
-    await ports.failpoints.hit("run.before-prove-live");
-    const live = livePortsForStep(context, step);
-    const failure = await pollUntilPassing(
-      live,
-      maxWaitMs,
-      () => checkNode(context, live, step),
-      context.signal,
-    );
-    checkSignal(context);
-    if (failure) throw new AppError("live-proof-failed", { where: failure.where, reason: failure.reason });
-    const served = await Promise.all(step.demands.map(({ endpoint }) => live.probes.served(endpoint)));
+  for (const _ of steps) await ports.failpoints.hit("run.before-prove-live");
+  const verified = await mapInParallel(steps, async (step) => ({
+    step,
+    served: await verifyNode(context, step),
+  }));
+  for (const { step, served } of verified) {
     tell({
       type: "live-proved",
       ...eventNode(context, step.id),
@@ -72,6 +67,21 @@ async function verifyAll(context: RunContext, steps: readonly VerifyLiveStep[]):
     tell({ type: "step-done", phase: "prove-live", step, changed: false });
     await ports.failpoints.hit("run.after-prove-live");
   }
+}
+
+/** Waits until the node passes all checks, and returns the certificates that it serves. @throws AppError `live-proof-failed` */
+async function verifyNode(context: RunContext, step: VerifyLiveStep): Promise<readonly ServedFacts[]> {
+  checkSignal(context);
+  const live = livePortsForStep(context, step);
+  const failure = await pollUntilPassing(
+    live,
+    maxWaitMs,
+    () => checkNode(context, live, step),
+    context.signal,
+  );
+  checkSignal(context);
+  if (failure) throw new AppError("live-proof-failed", { where: failure.where, reason: failure.reason });
+  return Promise.all(step.demands.map(({ endpoint }) => live.probes.served(endpoint)));
 }
 
 function hashOf(value: unknown): string {
@@ -96,10 +106,11 @@ async function checkNode(
 async function writeShortfall(
   context: RunContext,
   live: LiveNodePorts,
-  { api }: VerifyLiveStep,
+  { id, api }: VerifyLiveStep,
 ): Promise<FailedLiveCheck | null> {
   if (api === null) return null;
-  const name = `perennial-proof-${context.run.toLowerCase()}`;
+  // Nodes are verified in parallel, so each needs its own object.
+  const name = `perennial-proof-${context.run.toLowerCase()}-${hashOf(id).slice(-6)}`;
   const failure = await asAdmin(context, api, (login) =>
     live.api.writeFailure({ ...login, name }, context.signal),
   );
