@@ -75,6 +75,10 @@ async function measureCheck(kubeconfig: string): Promise<Usage> {
 async function measureListing(args: readonly string[], count: number): Promise<Usage> {
   const { output, usage } = await measureProcess(perennial, [...args, "-o", "json"], [0, 3]);
   const { size } = new Set(output.match(/app-\d+/g));
-  if (size !== count) throw new Error(`${args.join(" ")} reported ${size} of ${count} Deployments`);
+  if (size !== count) {
+    // The end of the output has the reason why a list was not read.
+    const end = output.slice(-3000);
+    throw new Error(`${args.join(" ")} reported ${size} of ${count} Deployments\n${end}`);
+  }
   return usage;
 }
