@@ -1,6 +1,7 @@
 // Recovering several nodes from an outage: restart order, worker batches, enough kubelets before the
 // controller-managers, and the state after each failure.
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
+import { copiesOnNodes } from "../../src/app/target/node-ports.ts";
 import { digestOfPlan } from "../../src/core/plan/digest.ts";
 import type { RunEvent } from "../../src/core/model/event.ts";
 import type { ReadyCount } from "../../src/core/model/readiness.ts";
@@ -196,6 +197,20 @@ describe("too few reporting kubelets", () => {
 });
 
 describe("workers in batches", () => {
+  it("get the same number of journal copies however many batches there are, and the final one", async () => {
+    const countCopies = async (batch: number): Promise<number> => {
+      const { many, plan } = outage({ workers, batch });
+      const { ports } = many.spawn();
+      const { state } = many.spawnOnNode("w1").ports;
+      const replace = vi.fn(state.replace.bind(state));
+      const { update } = copiesOnNodes(ports.state, new Map([["w1", { ...state, replace }]]));
+      const { run: id } = await runPlan({ ...ports, copies: { ...ports.copies!, update } }, plan);
+      expect((await readRunDetails(state, id)).view.state).toBe("succeeded");
+      return replace.mock.calls.length;
+    };
+    expect(await countCopies(1)).toBe(await countCopies(5));
+  });
+
   it("fail individually: each is reported and rolled back or left, the others continue, and a resume retries it", async () => {
     const scene = outage({ workers, batch: 2 });
     const { many } = scene;

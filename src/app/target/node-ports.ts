@@ -7,6 +7,7 @@ import { encodeFileName } from "../../engine/steps/files/pending-keys.ts";
 import type { RunCopies } from "../../engine/ports/engine-ports.ts";
 import type { StateDirectory } from "../../engine/ports/state.ts";
 import type { WritableStore } from "../../engine/ports/store.ts";
+import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 
 /**
  * Combines the stores of several nodes into one store that forwards each call to the node named in the address.
@@ -113,13 +114,15 @@ export function copiesOnNodes(
   const planned = new Set<string>();
   const copies = [...nodes].filter(([node]) => names.includes(node));
   return {
-    update: async (run, fence) => {
+    update: async (run, fence, skipped) => {
       const [plan, journal] = await Promise.all(
         ["plan.json", "journal.jsonl"].map((name) => main.read(`runs/${run}/${name}`)),
       );
       await fence?.();
-      const missed = await Promise.all(
-        copies.map(async ([node, state]): Promise<readonly NodeName[]> => {
+      const missed = await inParallel(
+        copies.filter(([node]) => skipped?.has(node) !== true),
+        maxConcurrentNodes,
+        async ([node, state]): Promise<readonly NodeName[]> => {
           const key = `${run} ${node}`;
           const isDone = await copied(state, run, {
             plan: planned.has(key) ? null : (plan ?? null),
@@ -127,7 +130,7 @@ export function copiesOnNodes(
           });
           if (isDone) planned.add(key);
           return isDone ? [] : [node];
-        }),
+        },
       );
       return missed.flat();
     },

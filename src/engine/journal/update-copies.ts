@@ -1,4 +1,5 @@
 // Updates the nodes' copies of the journal and plan, so that the run can be resumed from another machine.
+import type { NodeName } from "../../core/model/address.ts";
 import type { RunContext } from "../run/run-context.ts";
 
 /**
@@ -6,13 +7,11 @@ import type { RunContext } from "../run/run-context.ts";
  * not stop the run.
  * @throws AppError `lock-lost`, because the copies then belong to the new lock holder
  */
-export async function updateCopies({
-  ports,
-  run,
-  lock,
-  emit: tell,
-}: Pick<RunContext, "ports" | "run" | "lock" | "emit">): Promise<void> {
+export async function updateCopies(
+  { ports, run, lock, emit: tell }: Pick<RunContext, "ports" | "run" | "lock" | "emit">,
+  skipped?: ReadonlySet<NodeName>,
+): Promise<void> {
   const fence = (): Promise<void> => lock.fence(undefined, { allowUnreachable: true });
-  const missed = (await ports.copies?.update(run, fence)) ?? [];
+  const missed = (await ports.copies?.update(run, fence, skipped)) ?? [];
   if (missed.length > 0) tell({ type: "copies-missed", nodes: missed });
 }

@@ -54,9 +54,13 @@ export interface LockPlace {
 export interface RunCopies {
   /**
    * Updates the copies and returns the nodes that could not be written to. A node's failure is never thrown. `fence` is called
-   * right before the writes.
+   * right before the writes. The nodes in `skipped` keep their older copies.
    */
-  update(run: RunId, fence?: () => Promise<void>): Promise<readonly NodeName[]>;
+  update(
+    run: RunId,
+    fence?: () => Promise<void>,
+    skipped?: ReadonlySet<NodeName>,
+  ): Promise<readonly NodeName[]>;
   /**
    * Replaces the local journal with a node's copy if that is newer or there is no local one, and appends an `adopted` entry.
    * Returns null if the local journal is the newest. Call it under the lock, before opening an existing run.

@@ -124,7 +124,10 @@ export async function runWorkerBatch(context: RunContext, phase: Phase, mode: Dr
   await inKubeletBatches(context, names, async (batch) => {
     const own = busy.filter(({ node }) => batch.includes(node));
     await mapInParallel(own, (each) => workOne(context, { phase, each, mode }));
-    await updateCopies(context);
+    // Sending the whole journal to every worker after every batch would take cubic time.
+    const workers = context.plan.phases.flatMap(({ id, nodes }) => (id === "workers" ? nodes : []));
+    const others = workers.map(({ node }) => node).filter((node) => !names.includes(node));
+    await updateCopies(context, new Set(others));
     const { tolerated = 0 } = context.plan.nodes?.workers ?? {};
     if (context.memory.failedWorkers.length > tolerated) throw workersFailed(context);
   });
