@@ -74,7 +74,8 @@ async function measureCheck(kubeconfig: string): Promise<Usage> {
 /** Measures a command that must report every Deployment. */
 async function measureListing(args: readonly string[], count: number): Promise<Usage> {
   const { output, usage } = await measureProcess(perennial, [...args, "-o", "json"], [0, 3]);
-  const { size } = new Set(output.match(/app-\d+/g));
+  // A plan lists a limited number of workloads, and counts the others.
+  const size = new Set(output.match(/app-\d+/g)).size + Number(/"omitted": (\d+)/.exec(output)?.[1] ?? 0);
   if (size !== count) {
     // The end of the output has the reason why a list was not read.
     const end = output.slice(-3000);
