@@ -26,11 +26,21 @@ export function openFileCache(node: ReadableNode): FileCache {
   const lists = new Map<string, Promise<readonly string[] | null>>();
   const contents = new Set<Uint8Array>();
   let isClosed = false;
+  const zeroContents = (): void => {
+    for (const bytes of contents) bytes.fill(0);
+    contents.clear();
+  };
+  const checkOpen = (): void => {
+    if (!isClosed) return;
+    zeroContents();
+    throw new TypeError("the snapshot is closed");
+  };
   const readShared: Store["read"] = (address) =>
     getOrCompute(reads, address.path, async () => {
-      if (isClosed) throw new TypeError("the snapshot is closed");
+      checkOpen();
       const found = await store.read(address);
       if (found.state === "present") contents.add(found.bytes);
+      checkOpen();
       return found;
     });
   return {
@@ -51,8 +61,7 @@ export function openFileCache(node: ReadableNode): FileCache {
     close() {
       if (isClosed) return;
       isClosed = true;
-      for (const bytes of contents) bytes.fill(0);
-      contents.clear();
+      zeroContents();
       reads.clear();
       store.close();
     },

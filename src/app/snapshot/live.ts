@@ -110,7 +110,8 @@ export async function readLive(stored: Snapshot, needs: Needs): Promise<Snapshot
     wanted.signed === undefined ? undefined : readSigned(stored, wanted.signed),
   ]);
   // Outside an outage, a missed response was an accident, and the run must query that server again.
-  if (probed.live.some(hasHealthyApiServer)) silentServers.clear();
+  const servers = probed.live.filter(({ processes }) => processes.has("kube-apiserver"));
+  if (servers.length === 0 || servers.some(hasHealthyApiServer)) silentServers.clear();
   // A path that the operator names can add processes, which a resumed run would not find.
   if (needs.names?.some((name) => name.includes("/")) === true) inventories.clear();
   return {

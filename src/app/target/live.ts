@@ -163,6 +163,8 @@ async function readProcessFacts(
       : health.form === "supervisor"
         ? (processes.describeWait?.(consumer) ?? null)
         : null;
+  // The result is not awaited for a process that is not running, so the probe can outlive the files that it reads.
+  healthResult?.catch(() => {});
   const found = await observe(processes, consumer);
   return { consumer, ...found, ailment: found.state === "running" ? await healthResult : null };
 }
