@@ -123,11 +123,7 @@ export interface RunMemory {
   /** For each restart step whose manifest changes, by id: the containers just before this process replaced or restored it. */
   readonly beforeManifest: Map<string, readonly ProcessInstance[]>;
   /** The heartbeat of each node when this process first saw it after the API servers were back. */
-  readonly firstHeartbeats: Map<string, string | null>;
-  /** When this process began the run, or last saw a new API server, as `Clock.elapsedMs`. */
-  heartbeatsValidFromMs: number;
-  /** When this process restarted each kubelet that it has not seen reporting since, as `Clock.elapsedMs`. */
-  readonly kubeletRestartedMs: Map<NodeName, number>;
+  readonly firstHeartbeats: Map<string, string>;
   /** True while a rollback restores expired etcd certificates. No quorum check could pass then, so they are skipped. */
   revivesExpired: boolean;
   /** The predicted effect of the rollback; null until one is prepared. */
@@ -173,8 +169,6 @@ export function createContext(
     beforeKubelet: new Map(),
     beforeManifest: new Map(),
     firstHeartbeats: new Map(),
-    kubeletRestartedMs: new Map(),
-    heartbeatsValidFromMs: ports.clock.elapsedMs(),
     revivesExpired: false,
     outlook: null,
   };

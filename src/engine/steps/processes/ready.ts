@@ -3,15 +3,12 @@
 // A node counts if it is Ready and has sent a heartbeat since the last restart, so the step never passes on old status. It passes
 // when all nodes count, or when enough do after the settle time. Otherwise it fails at the timeout.
 import { AppError } from "../../../core/model/errors.ts";
-import type { ReadyStep, RestartStep } from "../../../core/model/live-step.ts";
+import type { ReadyStep } from "../../../core/model/live-step.ts";
 import type { NodeReport, Readiness, ReadyCount } from "../../../core/model/readiness.ts";
 import { type ReasonOrText, joinReasons, makeReason } from "../../../core/model/reason.ts";
-import {
-  countRequiredNodes,
-  evaluateNodeReadiness,
-  toInitialHeartbeat,
-} from "../../../core/policy/readiness.ts";
-import { allSteps } from "../../../core/plan/steps.ts";
+import { countRequiredNodes, evaluateNodeReadiness } from "../../../core/policy/readiness.ts";
+import { isClient } from "../../../core/policy/consumers.ts";
+import { allSteps, listNodeSteps } from "../../../core/plan/steps.ts";
 import {
   checkSignal,
   livePortsForStep,
@@ -49,19 +46,6 @@ export async function noteHeartbeats(
     await pollReadiness(context, step, firstHeartbeats);
 }
 
-/** Discounts the heartbeats before a time: those of all nodes if the step restarts an API server, and its own for a kubelet. */
-export function discountHeartbeats(
-  context: RunContext,
-  { id, consumer }: RestartStep,
-  untilMs: number,
-): void {
-  const [{ memory }, node] = [context, nodeOf(context, id)];
-  if (consumer === "kube-apiserver") memory.heartbeatsValidFromMs = untilMs;
-  if (consumer !== "kubelet") return;
-  memory.kubeletRestartedMs.set(node, untilMs);
-  if (memory.firstHeartbeats.get(node) === null) memory.firstHeartbeats.delete(node);
-}
-
 /** Resumes the `ready` steps. Skips those for a single node that have already passed, but repeats the cluster-wide ones. */
 async function passRest(context: RunContext, steps: readonly ReadyStep[]): Promise<void> {
   const view = currentRunView(context);
@@ -76,7 +60,6 @@ async function passAll(context: RunContext, steps: readonly ReadyStep[]): Promis
     checkSignal(context);
     await context.ports.failpoints.hit("run.before-ready");
     const count = await pass(context, step);
-    if (step.of === "node") context.memory.kubeletRestartedMs.delete(nodeOf(context, step.id));
     await context.journal.append({ type: "nodes-ready", step: step.id, count });
     context.emit({ type: "nodes-ready", step: step.id, count });
     context.emit({ type: "step-done", phase: "ready", step, changed: false });
@@ -87,7 +70,7 @@ async function passAll(context: RunContext, steps: readonly ReadyStep[]): Promis
 /** Waits until enough nodes report. @throws AppError `nodes-not-ready` on timeout */
 async function pass(context: RunContext, step: ReadyStep): Promise<ReadyCount> {
   const { timer } = livePortsForStep(context, step);
-  const first = step.of === "node" ? new Map<string, string | null>() : context.memory.firstHeartbeats;
+  const first = step.of === "node" ? new Map<string, string>() : context.memory.firstHeartbeats;
   const begin = timer.elapsedMs();
   const until = (readiness: Readiness): boolean =>
     isPassed(
@@ -159,20 +142,15 @@ function refusal(
 async function pollReadiness(
   context: RunContext,
   step: ReadyStep,
-  first: Map<string, string | null>,
+  first: Map<string, string>,
   wait?: Wait<Readiness>,
 ): Promise<ReadinessPoll> {
   const problems: ReasonOrText[] = [];
   const node = step.of === "node" ? nodeOf(context, step.id) : null;
-  const { heartbeatsValidFromMs, kubeletRestartedMs } = context.memory;
-  const nowMs = context.ports.clock.elapsedMs();
-  const sinceRestartMs = (name: string): number =>
-    nowMs - Math.max(heartbeatsValidFromMs, kubeletRestartedMs.get(name) ?? 0);
+  const isUndisturbed = findUndisturbed(context, step);
   const evaluate = (reports: readonly NodeReport[]): Readiness => {
-    for (const report of reports)
-      if (!first.has(report.name))
-        first.set(report.name, toInitialHeartbeat(report, sinceRestartMs(report.name)));
-    return withMissing(context, step, evaluateNodeReadiness(first, reports, step.without));
+    for (const { name, heartbeat } of reports) if (!first.has(name)) first.set(name, heartbeat);
+    return withMissing(context, step, evaluateNodeReadiness(first, reports, step.without, isUndisturbed));
   };
   for (const api of step.apis) {
     const response = await queryAsAdmin(context, api, (server, login) =>
@@ -192,6 +170,25 @@ async function pollReadiness(
     return { readiness: evaluate(response.nodes), problem: null };
   }
   return { readiness: { ready: [], silent: [] }, problem: joinReasons(problems, "{}; {}") };
+}
+
+/**
+ * Returns a function that checks whether a node's earlier heartbeat still shows that it can report. That is the case if the run
+ * has restarted no API server, and either nothing that the node's kubelet may need, or has seen the node report afterwards.
+ */
+function findUndisturbed(context: RunContext, { of }: ReadyStep): (node: string) => boolean {
+  const { steps, adopted } = currentRunView(context);
+  // An adopted journal may lack restarts.
+  if (of === "node" || adopted) return () => false;
+  const disturbed = new Set<string>();
+  for (const { node, step } of listNodeSteps(context.plan)) {
+    const { instances = null, proof = null } = steps.get(step.id) ?? {};
+    if (step.kind === "ready" && step.of === "node" && proof !== null) disturbed.delete(node);
+    if (step.kind !== "bounce" || instances === null || isClient(step.consumer)) continue;
+    if (step.consumer === "kube-apiserver") return () => false;
+    disturbed.add(node);
+  }
+  return (node) => !disturbed.has(node);
 }
 
 /** Reports an awaited node that the API server does not know as `no-such-node`, instead of omitting it. */

@@ -42,7 +42,7 @@ import { awaitChangedManifest } from "./changed-manifest.ts";
 import { whileDrained } from "./drain.ts";
 import { withStaticPodsRecorded } from "./kubelet-restart.ts";
 import { releasePredecessorLease } from "./leader-election.ts";
-import { discountHeartbeats, noteHeartbeats } from "./ready.ts";
+import { noteHeartbeats } from "./ready.ts";
 import { prepareUndoRestarts } from "./undo-restarts.ts";
 import type { StepHandler } from "../step-handler.ts";
 
@@ -136,12 +136,9 @@ async function bounceOne(context: RunContext, step: RestartStep): Promise<boolea
   }
   const help = withKubeletRelease(context, { live, step }, createBackOffClearer(context, live, step));
   const restart = (): Promise<ProcessInstance> => replace(context, live, { step, help });
-  // The process may never return.
-  discountHeartbeats(context, step, Infinity);
   const instance = await (step.consumer === "kubelet"
     ? withStaticPodsRecorded(context, { live, kubelet: step }, restart)
     : restart());
-  discountHeartbeats(context, step, ports.clock.elapsedMs());
   reportProcessState(context, step, "returned");
   await releasePredecessorLease(context, step, instance);
   await ports.failpoints.hit("run.after-return");
