@@ -1,7 +1,7 @@
 // Reads and caches a node's run records while its connection is open, so that they can be evaluated after it is closed.
 // Reads, below the node's var/lib/perennial: runs/*/journal.jsonl, clusters/NAME/runs/*/journal.jsonl, lock/*
 import { lstatSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { getOrCompute } from "../../core/model/memoize.ts";
 import { type LivenessCheck, systemProcesses } from "../../drivers/shared/processes.ts";
@@ -128,9 +128,9 @@ export async function orError<T>(result: Promise<T>): Promise<T | AppError> {
 export function openMainState(target: Target, nodes: readonly NodeRunRecords[]): ReadableState {
   const { stateDirectory: path, cluster } = target;
   const prefix = cluster ? `${clusterStateSubdirectory(cluster.name)}/` : "";
-  const own = nodes.find(
-    ({ place, runs }) => (!cluster || place.isLocal) && `${runs?.state.path}/${prefix}` === `${path}/`,
-  )?.runs?.state;
+  const isMain = ({ place }: NodeRunRecords): boolean =>
+    place.isLocal ? resolve(place.root, nodeStateDirectory, prefix) === path : place.keepsRuns === true;
+  const own = nodes.find(isMain)?.runs?.state;
   if (own)
     return {
       path,
