@@ -82,7 +82,8 @@ async function main(rounds: number): Promise<void> {
       manualMs.push(await measure(cluster, () => renewByHand(cluster, clients.join(" "))));
     }
   } finally {
-    await kubectl(cluster, `delete --ignore-not-found namespace ${namespace}`).finally(() => cluster.down());
+    await kubectl(cluster, `delete --ignore-not-found namespace ${namespace}`).catch(console.error);
+    await cluster.down();
   }
   console.log(JSON.stringify({ version: cluster.version, perennialMs, manualMs } satisfies MeshResult));
 }
