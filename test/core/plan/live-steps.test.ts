@@ -233,7 +233,7 @@ describe("the plan of a live node whose certificates have expired", () => {
     expect(times).toEqual([
       ["kubelet", 30, 0, 90],
       ["etcd", 60, 5, 120],
-      ["kube-apiserver", 15, 0, 180],
+      ["kube-apiserver", 7, 0, 180],
       ["kube-scheduler", 30, 0, 90],
       ["kube-controller-manager", 30, 0, 90],
     ]);

@@ -270,12 +270,12 @@ describe("the kubelet", () => {
 
 describe("an API server with --shutdown-delay-duration", () => {
   it.each([
-    ["10s", 25],
-    ["1m10s", 85],
-    ["7.5s", 23],
-    ["1500ms", 17],
-    ["0", 15],
-    ["soon", 15],
+    ["10s", 17],
+    ["1m10s", 77],
+    ["7.5s", 15],
+    ["1500ms", 9],
+    ["0", 7],
+    ["soon", 7],
   ])("of %s gets a grace period of %i s", async (delay, seconds) => {
     const root = await controlPlane();
     addFlag(root, "kube-apiserver", `--shutdown-delay-duration=${delay}`);
