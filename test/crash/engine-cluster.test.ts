@@ -100,7 +100,7 @@ describe.each(["roll", "outage"] as const)("a killed %s", (name) => {
   });
 
   it("is resumed after a resume that was killed as well", async () => {
-    const { length } = traceOf(name).run;
+    const length = traceOf(name).run.indexOf("run.before-ended");
     for (const [first, second] of [
       [0.35, 40],
       [0.6, 25],
