@@ -96,7 +96,7 @@ describe("a kubeadm 1.20 node (kubeadm-ha-expired)", () => {
     expect(rows).toEqual([
       ["kubelet", null, null, 30],
       ["etcd", "3.4.13", `/${manifests}/etcd.yaml`, 60],
-      ["kube-apiserver", "1.20.2", `/${manifests}/kube-apiserver.yaml`, 15],
+      ["kube-apiserver", "1.20.2", `/${manifests}/kube-apiserver.yaml`, 7],
       ["kube-scheduler", "1.20.2", `/${manifests}/kube-scheduler.yaml`, 30],
       ["kube-controller-manager", "1.20.2", `/${manifests}/kube-controller-manager.yaml`, 30],
     ]);
