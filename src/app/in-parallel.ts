@@ -1,4 +1,5 @@
 // Runs asynchronous actions with limited concurrency.
+import { mapInParallel } from "../engine/run/batches.ts";
 
 /** The maximum number of nodes that are contacted concurrently. */
 export const maxConcurrentNodes = 32;
@@ -22,7 +23,6 @@ export async function inParallel<T, R>(
 export async function allInOrder<T extends readonly unknown[] | []>(
   tasks: T,
 ): Promise<{ -readonly [K in keyof T]: Awaited<T[K]> }> {
-  for (const result of await Promise.allSettled<unknown>(tasks))
-    if (result.status === "rejected") throw result.reason;
+  await mapInParallel<unknown, unknown>(tasks, async (task) => task);
   return Promise.all(tasks);
 }

@@ -125,8 +125,7 @@ export async function runWorkerBatch(context: RunContext, phase: Phase, mode: Dr
     const own = busy.filter(({ node }) => batch.includes(node));
     await mapInParallel(own, (each) => workOne(context, { phase, each, mode }));
     // Sending the whole journal to every worker after every batch would take cubic time.
-    const workers = context.plan.phases.flatMap(({ id, nodes }) => (id === "workers" ? nodes : []));
-    const others = workers.map(({ node }) => node).filter((node) => !names.includes(node));
+    const others = listWorkers(context).flatMap(({ node }) => (names.includes(node) ? [] : node));
     await updateCopies(context, new Set(others));
     const { tolerated = 0 } = context.plan.nodes?.workers ?? {};
     if (context.memory.failedWorkers.length > tolerated) throw workersFailed(context);
@@ -141,9 +140,13 @@ export function checkWorkers(context: RunContext): void {
   if (context.memory.failedWorkers.length > 0) throw workersFailed(context);
 }
 
+function listWorkers({ plan }: RunContext): readonly RollNode[] {
+  return plan.phases.filter(({ id }) => id === "workers").flatMap(({ nodes }) => nodes);
+}
+
 function workersFailed(context: RunContext): AppError<"workers-failed"> {
   const failures = context.memory.failedWorkers;
-  const nodes = context.plan.phases.filter(({ id }) => id === "workers").flatMap((phase) => phase.nodes);
+  const nodes = listWorkers(context);
   const left = nodes.filter((each) => !isNodeDone(context, each)).map(({ node }) => node);
   return new AppError("workers-failed", {
     failures,
