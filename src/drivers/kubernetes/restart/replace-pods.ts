@@ -6,7 +6,7 @@ import { countExpected } from "../../../core/policy/restart/restart-progress.ts"
 import { requestEviction } from "../resources/disruption-budgets.ts";
 import { podPath, readPod } from "../resources/pods.ts";
 import { readController } from "../resources/workloads.ts";
-import { awaitPods, waitUntil, type WorkloadRestart } from "./workload-restart.ts";
+import { awaitPods, waitUntil, watchUntil, type WorkloadRestart } from "./workload-restart.ts";
 
 interface PodRestart {
   /** Returns false, with nothing changed, if a disruption budget forbids the restart for now. */
@@ -58,7 +58,7 @@ async function isGone({ client }: WorkloadRestart, pod: Pod): Promise<boolean> {
 }
 
 async function awaitGone(restart: WorkloadRestart, pod: Pod): Promise<void> {
-  if (!isAbandoned(restart, pod) && !(await waitUntil(restart, () => isGone(restart, pod))))
+  if (!isAbandoned(restart, pod) && !(await watchUntil(restart, () => isGone(restart, pod))))
     throw new ReasonError(makeReason("pod {} did not terminate", pod.name));
 }
 

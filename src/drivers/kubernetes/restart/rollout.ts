@@ -8,7 +8,7 @@ import { describeRollout } from "../../../core/policy/restart/restart-progress.t
 import type { KubeClient } from "../client/client.ts";
 import { controllerPath, listSelectedPods, readController } from "../resources/workloads.ts";
 import { listOwnPods } from "./read-state.ts";
-import { awaitPods, restartAnnotations, waitUntil, type WorkloadRestart } from "./workload-restart.ts";
+import { awaitPods, restartAnnotations, watchUntil, type WorkloadRestart } from "./workload-restart.ts";
 
 /** Starts a rollout. Repeating it with the same request changes nothing. */
 export async function rollOut(restart: WorkloadRestart): Promise<void> {
@@ -17,7 +17,7 @@ export async function rollOut(restart: WorkloadRestart): Promise<void> {
     state: { workload, controller },
   } = restart;
   await markTemplate(restart);
-  const hasStarted = await waitUntil(restart, async () => {
+  const hasStarted = await watchUntil(restart, async () => {
     const current = await readController(client, workload);
     if (current === null) throw new ReasonError("its workload no longer exists" satisfies Reason);
     return current.status.isObserved;
@@ -44,7 +44,7 @@ export async function awaitRollout(restart: WorkloadRestart): Promise<ReasonOrTe
   if (missing !== null) return missing;
   const isDraining = ({ uid, node, deletedAt }: Pod): boolean =>
     deletedAt !== null && (request.pods?.includes(uid) ?? true) && !state.offlineNodes.includes(node);
-  await waitUntil(
+  await watchUntil(
     { ...restart, timeoutMs: Math.min(timeoutMs, maxDrainMs) },
     async () => !(await listOwnPods(client, state)).some(isDraining),
   );

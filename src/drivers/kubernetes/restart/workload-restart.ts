@@ -10,6 +10,7 @@ import type { Timer } from "../../../engine/ports/live.ts";
 import type { KubeClient } from "../client/client.ts";
 import { restartedAtAnnotation } from "../resources/pod-template.ts";
 import { listOwnPods } from "./read-state.ts";
+import { watchWorkload, type WorkloadWatch } from "./watch-workload.ts";
 
 export interface RestartOptions {
   readonly client: KubeClient;
@@ -43,6 +44,7 @@ const maxFailedPolls = 3;
 export async function waitUntil(
   { timer, pollMs, timeoutMs, signal }: WorkloadRestart,
   isDone: () => Promise<boolean>,
+  awaitChange?: () => Promise<void>,
 ): Promise<boolean> {
   const deadline = timer.elapsedMs() + timeoutMs;
   for (let failures = 0; ;) {
@@ -57,7 +59,21 @@ export async function waitUntil(
     }
     if (timer.elapsedMs() >= deadline) return false;
     await timer.sleep(pollMs, signal);
+    if (signal?.aborted !== true) await awaitChange?.();
     signal?.throwIfAborted();
+  }
+}
+
+/** Waits for a condition that depends only on the workload and its pods, and evaluates it after they change. Returns false on timeout. */
+export async function watchUntil(restart: WorkloadRestart, isDone: () => Promise<boolean>): Promise<boolean> {
+  let watch: WorkloadWatch | undefined;
+  try {
+    return await waitUntil(restart, isDone, async () => {
+      if (watch) await watch.changed();
+      else watch = watchWorkload(restart);
+    });
+  } finally {
+    watch?.close();
   }
 }
 
@@ -70,7 +86,7 @@ export async function awaitPods(
   const seen = new Set<string>();
   let missing: ReasonOrText | null = null;
   let progressedAt = timer.elapsedMs();
-  await waitUntil({ ...restart, timeoutMs: Number.POSITIVE_INFINITY }, async () => {
+  await watchUntil({ ...restart, timeoutMs: Number.POSITIVE_INFINITY }, async () => {
     const pods = await listOwnPods(client, state);
     const answer = await describe(pods);
     missing = answer && (findSchedulingFailure(pods) ?? answer);
