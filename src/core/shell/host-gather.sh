@@ -22,6 +22,21 @@ read_files() {
   [ "$#" -eq 0 ] || show_files "$@"
 }
 
+# list_folders NUMBER PATH...: responds like list_folder for each path. Most of them are missing, and those share one check.
+list_folders() {
+  [ -d "$ROOT/" ] || exit
+  number=$1 gone='' gone_numbers=''
+  shift
+  for path; do
+    tell_kind
+    if [ "$kind" = gone ] && [ -d "${p%/*}/" ]; then gone=$gone$p$nl gone_numbers="$gone_numbers $number"
+    else printf '=%s\0' "$number" && ( list_folder )
+    fi
+    number=$((number + 1))
+  done
+  [ -z "$gone" ] || show_gone
+}
+
 # Sets kind (file, gone or odd) without forking, and p to the file or to its first missing path component. Odd means a symlink, a
 # name that programs would escape, or a file of size 0, as in /proc.
 tell_kind() {

@@ -19,6 +19,7 @@ const fileOption = "cert|kubeconfig|[.](crt|cer|pem|conf|cfg|ya?ml|toml|ini|json
  */
 const runningOthers = String.raw`for cmdline in $(grep -lE '${fileOption}' /proc/[0-9]*/cmdline 2>/dev/null); do
   of=${"$"}{cmdline%/cmdline}
+  case $in_pods in *"$of/cgroup"*) continue ;; esac
   grep -q kubepods "$of/cgroup" 2>/dev/null && continue
   [ "$(stat -L -c '%d:%i' "$of/root" 2>/dev/null || echo "$ours")" = "$ours" ] || continue
   echo "process ${"$"}{of#/proc/}"

@@ -91,7 +91,8 @@ export async function listRemote(
 ): Promise<readonly string[] | null> {
   const object = files.object(directory);
   const path = `${toScriptPath(directory.path)}/.`.replace(/^\//, "");
-  const request = { object, call: "list_folder", values: { path }, results: ["names", "absent"] };
+  const alike = { text: "list_folders", word: path };
+  const request = { object, call: "list_folder", values: { path }, alike, results: ["names", "absent"] };
   try {
     const [kind, ...names] = await files.run({ ...request, answerBytes: 4 * 1024 * 1024 });
     return kind === "absent" ? null : names.map(decodeFileName).sort();
