@@ -84,8 +84,9 @@ export type WithTransport<T> = T & { readonly through: EtcdTransport };
 /** Creates a client for one etcd member. It connects on the first request. */
 export function openEtcd(target: GrpcTarget, { deadlineMs, dial }: EtcdOptions): Etcd {
   const grpc = openGrpc(target, { deadlineMs, dial });
+  const closed = new AbortController();
   const send = (etcdRequest: EtcdRequest, options: EtcdRequestOptions = {}) =>
-    requestWithFallback({ grpc, target, deadlineMs, dial }, etcdRequest, options);
+    requestWithFallback({ grpc, target, deadlineMs, dial, closed: closed.signal }, etcdRequest, options);
   return {
     endpoint: grpc.endpoint,
     memberList: async (options) => {
@@ -105,7 +106,10 @@ export function openEtcd(target: GrpcTarget, { deadlineMs, dial }: EtcdOptions):
     moveLeader: (targetId, options) => moveLeader(grpc, targetId, options),
     v2Keys: (options = {}) => fetchV2Keys(target, { deadlineMs, dial, ...options }),
     health: (options = {}) => fetchEtcdHealth(target, { deadlineMs, dial, ...options }),
-    close: () => grpc.close(),
+    close() {
+      closed.abort();
+      grpc.close();
+    },
   };
 }
 
@@ -151,10 +155,12 @@ interface EtcdConnections {
   readonly target: GrpcTarget;
   readonly deadlineMs: number;
   readonly dial: Dial | undefined;
+  /** Aborted when the client closes the connection itself, which says nothing about the server's support for gRPC. */
+  readonly closed: AbortSignal;
 }
 
 async function requestWithFallback(
-  { grpc, target, deadlineMs, dial }: EtcdConnections,
+  { grpc, target, deadlineMs, dial, closed }: EtcdConnections,
   { method, fields, path, body }: EtcdRequest,
   options: EtcdRequestOptions,
 ): Promise<{ readonly through: EtcdTransport; readonly answer: EtcdResponseReader }> {
@@ -162,7 +168,7 @@ async function requestWithFallback(
     const bytes = await grpc.unary(method, encodeMessage(fields), options);
     return { through: "grpc", answer: protoReader(decodeMessage(bytes)) };
   } catch (error) {
-    if (!isNoGrpc(error)) throw error;
+    if (closed.aborted || !isNoGrpc(error)) throw error;
     try {
       const { prefix, answer } = await requestGateway(target, { path, body, deadlineMs, dial, ...options });
       return { through: `gateway ${prefix}`, answer };

@@ -52,7 +52,7 @@ function dateOf(url: URL): Promise<string | null> {
     };
     const clientRequest =
       url.protocol === "https:"
-        ? requestTls({ ...options, ...host, rejectUnauthorized: false })
+        ? requestTls({ ...options, ...host, rejectUnauthorized: false, ca: [] })
         : requestPlain({ ...options, ...host });
     clientRequest.once("response", (response: IncomingMessage) => {
       resolve(response.headers.date ?? null);

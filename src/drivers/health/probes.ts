@@ -189,7 +189,7 @@ async function findHealthProblem(
 function loadPair({ certificatePem, keyPem }: ClientPair): SecureContext | null {
   const key = Buffer.from(keyPem.buffer, keyPem.byteOffset, keyPem.byteLength);
   try {
-    return createSecureContext({ cert: Buffer.from(certificatePem), key });
+    return createSecureContext({ cert: Buffer.from(certificatePem), key, ca: [] });
   } catch {
     return null;
   } finally {

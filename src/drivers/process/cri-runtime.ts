@@ -5,6 +5,7 @@ import { makeReason } from "../../core/model/reason.ts";
 import type { Dial } from "../shared/network/dial.ts";
 import { type GrpcConnection, openGrpc } from "../shared/network/grpc.ts";
 import { grpcStatus } from "../shared/network/grpc-status.ts";
+import { shareConnection } from "../shared/network/shared-grpc.ts";
 import {
   idRequest,
   listRequest,
@@ -43,24 +44,24 @@ export function criRuntime(socket: string, dial?: Dial): PodRuntime {
   const through = `cri unix://${socket}`;
   let version: Version | null = null;
   const readStatus = createStatusReader();
+  const withConnection = shareConnection(() =>
+    openGrpc({ kind: "unix", path: socket }, { deadlineMs, dial }),
+  );
 
-  /** Runs an action on a new connection, because the runtime may restart between actions. */
   async function connected<T>(action: (call: Call) => Promise<T>, signal?: AbortSignal): Promise<T> {
     signal?.throwIfAborted();
-    const connection = openGrpc({ kind: "unix", path: socket }, { deadlineMs, dial });
     try {
-      version ??= await versionOf(connection, signal);
-      const knownVersion = version;
-      return await action((method, request, extraMs = 0) =>
-        connection.unary(`/runtime.${knownVersion}.RuntimeService/${method}`, request, {
-          ...(signal && { signal }),
-          deadlineMs: deadlineMs + extraMs,
-        }),
-      );
+      return await withConnection(async (connection) => {
+        const knownVersion = (version ??= await versionOf(connection, signal));
+        return action((method, request, extraMs = 0) =>
+          connection.unary(`/runtime.${knownVersion}.RuntimeService/${method}`, request, {
+            ...(signal && { signal }),
+            deadlineMs: deadlineMs + extraMs,
+          }),
+        );
+      });
     } catch (error) {
       throw explained(error, through);
-    } finally {
-      connection.close();
     }
   }
 

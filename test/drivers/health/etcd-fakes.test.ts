@@ -183,6 +183,16 @@ describe("etcd before 3.4", () => {
 });
 
 describe("a request", () => {
+  it("is not repeated through the gateway if the client itself has closed the connection", async () => {
+    let dials = 0;
+    const dial = (): Promise<never> => new Promise(() => void (dials += 1));
+    const etcd = openEtcd({ kind: "plain", host: "127.0.0.1", port: 1 }, { deadlineMs: 1000, dial });
+    const status = etcd.status();
+    etcd.close();
+    await expect(status).rejects.toMatchObject({ code: "endpoint-unreachable" });
+    expect(dials).toBe(1);
+  });
+
   it("is encoded exactly as the proto file specifies", async () => {
     const empty = encodeMessage([header]);
     const { etcd, requests } = await fakeEtcd({ Range: [empty], Alarm: [empty], MoveLeader: [empty] });

@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { createSecureContext, type SecureContext } from "node:tls";
 import type { ListenerProbe, RotatedKey } from "../../../core/model/key-rotation.ts";
+import { getOrCompute, memoize } from "../../../core/model/memoize.ts";
 import { type Certificate, parseCertificate } from "../../../core/pki/certificate.ts";
 import { equalBytes } from "../../../core/pki/der.ts";
 import { issueLeaf } from "../../../core/pki/issue-from-scratch.ts";
@@ -27,6 +28,10 @@ export interface CertificateProbe {
   readonly privateKey: PrivateKey | null;
 }
 
+/** The listeners that are tested together share their client certificates. */
+const clientsOf = memoize((_: PrivateKey) => new Map<string, Promise<SecureContext>>());
+const reuseMs = 10_000;
+
 /** Tests whether a listener accepts a client certificate of one CA. */
 export async function probeCertificate(
   probe: CertificateProbe,
@@ -38,7 +43,11 @@ export async function probeCertificate(
   const at = Date.now();
   if (at < authority.notBefore || at > authority.notAfter)
     return { found: "not-tested", reason: "the CA certificate is not valid at this time" };
-  const client = await issueClient(test.commonName, authority, privateKey, at);
+  const client = await getOrCompute(
+    clientsOf(privateKey),
+    `${Math.floor(at / reuseMs)} ${test.commonName}`,
+    () => issueClient(test.commonName, authority, privateKey, at),
+  );
   const response = await requestWithCertificate(test, client, access);
   if (response.form !== "http" || response.status !== 200) return evaluateResponse(test, response);
   // Status 200 names no user, so it shows authentication only if an anonymous request fails.

@@ -27,6 +27,8 @@ export function startSession(socket: Duplex, target: GrpcTarget, forget: () => v
     createConnection: () => socket,
     settings: { enablePush: false },
   });
+  // An idle connection must not delay the exit. During a call, its timer keeps the process running.
+  http2.unref();
   let broken: Error | null = null;
   http2.on("error", (error: Error) => {
     broken = error;

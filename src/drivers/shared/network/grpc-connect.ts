@@ -67,13 +67,16 @@ interface LoadedKey {
 /** Loading a key pair costs more than a handshake, so connections share it for as long as the caller keeps the key's bytes. */
 const loadedKeys = new WeakMap<Uint8Array, LoadedKey>();
 
-function loadContext({ certificatePem, keyPem, caPem }: TlsTarget): SecureContext {
+function loadContext(target: TlsTarget): SecureContext {
+  const { certificatePem, keyPem } = target;
+  // Pinned keys make the public CAs unnecessary, which take a long time to load.
+  const caPem = target.caPem ?? (pinsOf(target) === null ? undefined : "");
   const loaded = typeof keyPem === "object" ? loadedKeys.get(keyPem) : undefined;
   if (loaded && loaded.certificatePem === certificatePem && loaded.caPem === caPem) return loaded.context;
   const context = createSecureContext({
     ...(certificatePem === undefined ? {} : { cert: Buffer.from(certificatePem) }),
     ...(keyPem === undefined ? {} : { key: Buffer.from(keyPem) }),
-    ...(caPem === undefined ? {} : { ca: Buffer.from(caPem) }),
+    ...(caPem === undefined ? {} : { ca: caPem === "" ? [] : Buffer.from(caPem) }),
   });
   if (typeof keyPem === "object") loadedKeys.set(keyPem, { certificatePem, caPem, context });
   return context;

@@ -24,8 +24,7 @@ export type EtcdPorts = Pick<EnginePorts, "clock" | "keys" | "randomness"> & {
 };
 
 /**
- * Runs `action` with the connection settings and temporary client credentials for an etcd member, then zeroes the client's
- * private key.
+ * Runs `action` with the connection settings and temporary client credentials for an etcd member.
  * @throws AppError the store's errors, `key-malformed`
  */
 export async function withEtcd<T>(
@@ -36,22 +35,23 @@ export async function withEtcd<T>(
   const issued = currentRunView(context).issued.get(access.server);
   const serverKeys = [...access.serverKeys, ...(issued ? [issued.spkiSha256] : [])];
   const authorityPem = await read(context.ports, access.authorityCertificate);
+  const target = { endpoints: access.endpoints, serverKeys, authorityPem };
   const identity = await identityOfRun(context, access);
-  return withIdentity(identity, { ...access, serverKeys, authorityPem }, action);
+  if (identity !== null) return action({ ...target, identity });
+  return withIdentity(await storedIdentity(context.ports, access), target, action);
 }
 
 /**
  * Returns the run's client certificate, cached for half its lifetime. A run queries etcd about a hundred times, and each signing
- * reads the CA key from its node.
+ * reads the CA key from its node. The run zeroes the key. Returns null without a usable CA key.
  */
 async function identityOfRun({ ports, memory }: RunContext, access: EtcdAccess): Promise<Identity | null> {
   const name = `${access.authorityCertificate} ${access.authorityKey} ${access.commonName}`;
   const now = ports.clock.now();
   const known = memory.identities.get(name);
   const fresh = known !== undefined && now < known.renewAt ? known : await freshIdentity(ports, access);
-  if (fresh === null) return storedIdentity(ports, access);
-  memory.identities.set(name, fresh);
-  return { certificatePem: fresh.certificatePem, keyPem: Uint8Array.from(fresh.keyPem) };
+  if (fresh !== null) memory.identities.set(name, fresh);
+  return fresh;
 }
 
 /**

@@ -15,7 +15,8 @@ const returnMs = 25_000;
 const slowReturnMs = 90_000;
 /** A kubelet that has just started has no back-off, and starts its static pods within this time unless they are disturbed. */
 const kubeletStartsPodsMs = 10_000;
-const pollMs = 100;
+/** The CRI has no events for a second client: containerd would take them from the kubelet. */
+const pollMs = 250;
 
 export function reportProcessState(
   context: RunContext,
