@@ -4,6 +4,7 @@ import { expect, it, vi } from "vitest";
 import { createKeyPregenerator } from "../../src/app/target/key-pregenerator.ts";
 import type { RenewRequest } from "../../src/core/model/plan.ts";
 import { type KeySpec, parseKeySpec } from "../../src/core/pki/keys.ts";
+import { buildPlan } from "../../src/core/plan/build.ts";
 import { threadPoolKeyGenerator } from "../../src/drivers/shared/system-ports.ts";
 import { fixture } from "../support/fixtures.ts";
 import { renewRequest } from "../support/renew-request.ts";
@@ -15,7 +16,7 @@ async function begun(request: Partial<RenewRequest> = {}) {
   const generate = vi.fn((spec: KeySpec) => threadPoolKeyGenerator().generate(spec));
   const keys = createKeyPregenerator({ generate });
   keys.expect(facts, { ...renewRequest, ...request });
-  return { keys, generate };
+  return { keys, generate, facts };
 }
 
 it("returns each key once, with the requested type, and generates no duplicates", async () => {
@@ -42,3 +43,12 @@ it.each([{ keepKey: true }, { names: ["apiserver"] }, { keyAlgorithm: "ECDSA-P25
     expect((await begun(request)).generate).not.toHaveBeenCalled();
   },
 );
+
+it("generates exactly the keys of a plan while it waits for approval", async () => {
+  const request = { ...renewRequest, names: ["apiserver", "etcd-server", "etcd-peer"] };
+  const { keys, generate, facts } = await begun(request);
+  keys.expectPlan(buildPlan(facts, request, { toolVersion: "1.2.3", root: "/" }));
+  await expect.poll(() => generate.mock.calls.length, { timeout: 30_000 }).toBe(3);
+  await Promise.all(request.names.map(() => keys.generate(parseKeySpec("RSA-2048"))));
+  expect(generate).toHaveBeenCalledTimes(3);
+});

@@ -1,66 +1,78 @@
-// Generates keys for expired certificates in advance, while probes time out and the operator reads the plan. The keys stay in
-// memory, and are discarded unless a step requests them.
+// Generates keys in advance, while nodes are read, the operator reads the plan, or an earlier stage restarts processes. The keys
+// stay in memory, and are discarded unless a step requests them.
 import { attempt, isAppError } from "../../core/model/errors.ts";
-import type { RenewRequest } from "../../core/model/plan.ts";
-import { formatKeySpec, type KeySpec, readKeySpec, type PrivateKey } from "../../core/pki/keys.ts";
+import { isIssued } from "../../core/model/inventory.ts";
+import type { Plan, RenewRequest } from "../../core/model/plan.ts";
+import { formatKeySpec, parseKeySpec, type PrivateKey, readKeySpec } from "../../core/pki/keys.ts";
 import { keepsKey } from "../../core/plan/preserved-properties.ts";
-import { type Facts, isSlotExpired } from "../../core/policy/facts.ts";
+import { issueSteps } from "../../core/plan/steps.ts";
+import { type Facts, isSlotExpired, type SlotFacts } from "../../core/policy/facts.ts";
 import { threadPoolKeyGenerator } from "../../drivers/shared/system-ports.ts";
 import type { KeyGenerator } from "../../engine/ports/environment.ts";
-import { isIssued } from "../../core/model/inventory.ts";
 
 export interface KeyPregenerator extends KeyGenerator {
   /** Starts generating the keys that a renewal of this node will probably need. */
   expect(facts: Facts, request: RenewRequest): void;
+  /** Starts generating a new key for each of these certificates. */
+  expectSlots(slots: readonly SlotFacts[]): void;
+  /** Replaces the estimates with the keys that a plan needs. */
+  expectPlan(plan: Plan): void;
   /** Cancels key generation that has not started yet, so that a command that applies no plan exits promptly. */
   close(): void;
 }
 
+/** The only kind worth pregenerating. EC keys are fast, and an unused larger key would delay the exit by seconds. */
+const algorithm = "RSA-2048";
 const maxConcurrency = 2;
 
 export function createKeyPregenerator(generator: KeyGenerator = threadPoolKeyGenerator()): KeyPregenerator {
-  const wanted: KeySpec[] = [];
-  const started = new Map<string, Promise<PrivateKey>[]>();
+  const started: Promise<PrivateKey>[] = [];
+  let wanted = 0;
   let activeWorkers = 0;
   async function runWorker(): Promise<void> {
     activeWorkers += 1;
-    for (let spec = wanted.shift(); spec; spec = wanted.shift()) {
-      const [name, key] = [formatKeySpec(spec), generator.generate(spec)];
-      started.set(name, [...(started.get(name) ?? []), key]);
+    while (wanted > 0) {
+      wanted -= 1;
+      const key = generator.generate(parseKeySpec(algorithm));
+      started.push(key);
       // A failure is reported by the step that takes the key.
       await Promise.allSettled([key]);
     }
     activeWorkers -= 1;
   }
-  const close = (): void => void wanted.splice(0);
+  function setWanted(count: number): void {
+    wanted = Math.max(0, count);
+    for (let free = maxConcurrency - activeWorkers; free > 0; free -= 1) void runWorker();
+  }
+  const expectSlots = (slots: readonly SlotFacts[]): void =>
+    setWanted(wanted + slots.filter(usesAlgorithm).length);
   return {
-    expect(facts, request) {
-      wanted.push(...likelyKeys(facts, request));
-      for (let free = maxConcurrency - activeWorkers; free > 0; free -= 1) void runWorker();
+    expect: (facts, request) => expectSlots(listLikelyRenewed(facts, request)),
+    expectSlots,
+    expectPlan(plan) {
+      const steps = issueSteps(plan).filter(
+        ({ key, sameAs }) => key.mode === "generate" && key.algorithm === algorithm && sameAs === undefined,
+      );
+      setWanted(steps.length - started.length);
     },
     generate(spec) {
-      close();
-      return started.get(formatKeySpec(spec))?.shift() ?? generator.generate(spec);
+      wanted = 0;
+      return (formatKeySpec(spec) === algorithm ? started.shift() : undefined) ?? generator.generate(spec);
     },
-    close,
+    close: () => setWanted(0),
   };
 }
 
-/**
- * Returns the keys worth pregenerating: only RSA-2048. EC keys are fast, and an unused larger key would delay exit by seconds.
- */
-function likelyKeys(facts: Facts, request: RenewRequest): readonly KeySpec[] {
+function listLikelyRenewed(facts: Facts, request: RenewRequest): readonly SlotFacts[] {
   if (request.names.length > 0 || request.keyAlgorithm !== null) return [];
-  return [...facts.slots.values()].flatMap(({ slot, certificate }) => {
-    const isOurs = isIssued(slot);
-    if (
-      !isOurs ||
-      certificate.state !== "present" ||
-      keepsKey(slot, request) ||
-      !isSlotExpired(facts, slot.id)
-    )
-      return [];
-    const spec = attempt(() => readKeySpec(certificate.value.leaf.spkiDer));
-    return !isAppError(spec) && formatKeySpec(spec) === "RSA-2048" ? [spec] : [];
-  });
+  return [...facts.slots.values()].filter(
+    ({ slot }) =>
+      isIssued(slot) && !keepsKey(slot, request) && (request.all || isSlotExpired(facts, slot.id)),
+  );
+}
+
+function usesAlgorithm({ certificate }: SlotFacts): boolean {
+  if (certificate.state !== "present") return false;
+  const spec = attempt(() => readKeySpec(certificate.value.leaf.spkiDer));
+  return !isAppError(spec) && formatKeySpec(spec) === algorithm;
 }

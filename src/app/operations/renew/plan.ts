@@ -104,6 +104,7 @@ export async function planFrom(snapshot: SnapshotWithFacts, choices: PlanChoices
         )
       : build(facts);
   if (signed === undefined) refuseShortLifetimes(plan, toLifetimeContext(target, facts));
+  choices.keys?.expectPlan(plan);
   const { planStages } = await import("./plan-stages.ts");
   return { plan: await planStages(snapshot, plan, choices.isByHand === true), unwritable };
 }

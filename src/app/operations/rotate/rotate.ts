@@ -4,11 +4,13 @@ import type { RotationMark, RotationStatus } from "../../../core/model/key-rotat
 import type { Plan } from "../../../core/model/plan.ts";
 import type { RotationPreview } from "../../../core/plan/rotation/preview.ts";
 import { findExpiryRefusal, listExpiredLeaves } from "../../../core/plan/rotation/outage.ts";
+import { listOldLeaves } from "../../../core/plan/rotation/progress.ts";
 import { findRotationRecord } from "../../../core/plan/rotation/record.ts";
 import { formatCopyName } from "../../../core/policy/key-rotation/api-bundles.ts";
 import type { RotatedKeys } from "../../../engine/ports/key-objects.ts";
 import { refuseUnfinishedRun } from "../run/apply.ts";
 import type { ResumeOptions } from "../run/runs.ts";
+import { createKeyPregenerator } from "../../target/key-pregenerator.ts";
 import type { Target } from "../../target/target.ts";
 import type { Operation } from "../operation.ts";
 import { type OperationControls, runOperation } from "../run-operation.ts";
@@ -76,15 +78,21 @@ function requireOpen(result: RotationResult | null): RotationResult {
 async function runRotation(target: Target, task: RotationTask): Promise<RotationResult | null> {
   const { undoing, onEvent } = task;
   const found: { rotation?: Rotation | null } = {};
+  const keyGenerator = createKeyPregenerator();
   const rollback = undoing && createRollback(undoing);
   const operation: Operation<RotationSnapshot, RotationPreview, RotationStatus> = {
     withSnapshot: (use) => withRotationSnapshot(target, use),
     async next(snapshot, done) {
       found.rotation ??= await openRotation(snapshot, task);
       const needsApproval = task.approve !== undefined && done.length === 0;
-      return found.rotation
-        ? findNextRun(snapshot, found.rotation, { done, needsApproval })
-        : { type: "end" };
+      if (!found.rotation) return { type: "end" };
+      const next = await findNextRun(snapshot, found.rotation, { done, needsApproval });
+      // The keys of the next two stages are generated while this one waits for its restarts.
+      if (next.type === "plan" && findOwnStage(next.plan) === "signer") {
+        const leaves = listOldLeaves(snapshot.facts, found.rotation.record);
+        keyGenerator.expectSlots(leaves.flatMap(({ slot, isRenewable }) => (isRenewable ? slot : [])));
+      }
+      return next;
     },
     listRunsToUndo: async () => [],
     ...rollback,
@@ -99,7 +107,9 @@ async function runRotation(target: Target, task: RotationTask): Promise<Rotation
         onEvent({ type: outcome === "succeeded" ? "stage-ended" : "stage-rolled-back", stage, run });
     },
   };
-  const end = await runOperation(target, operation, task);
+  const end = await runOperation(target, operation, { ...task, run: { ...task.run, keyGenerator } }).finally(
+    () => keyGenerator.close(),
+  );
   if (end.outcome === "paused" || end.outcome === "stopped") return end;
   const closed = end.runs.find(({ plan }) => findOwnStage(plan) === "close");
   const record = undoing?.record ?? closed?.plan.rotation?.record;
