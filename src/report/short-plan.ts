@@ -68,6 +68,7 @@ const routineRestartReasons: ReadonlySet<RestartDecision["reasons"][number]["cod
   "reloads-likely",
   "reloads-declared",
   "shares-pod",
+  "may-lose-lease",
   "not-running",
   "scaled-to-zero",
 ]);

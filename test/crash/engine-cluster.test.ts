@@ -13,9 +13,10 @@ import { type ManyScene, manyScene } from "../support/multi-node-plans.ts";
 import type { MemoryProcess } from "../support/memory-world.ts";
 
 /** etcd members need a restart, so every process is restarted. */
-const scenes: Readonly<Record<"roll" | "outage", () => ManyScene>> = {
+const scenes: Readonly<Record<"roll" | "outage" | "deferral", () => ManyScene>> = {
   roll: () => manyScene({ expired: false, etcdReloads: false, workers: ["w1"] }),
   outage: () => manyScene({ order: "outage", etcdReloads: false, workers: ["w1"] }),
+  deferral: () => manyScene({ order: "outage", defers: true }),
 };
 
 async function dies(
@@ -58,7 +59,7 @@ function places(hits: readonly string[]): readonly number[] {
 }
 
 beforeAll(async () => {
-  for (const name of ["roll", "outage"] as const) {
+  for (const name of ["roll", "outage", "deferral"] as const) {
     const { many, plan } = scenes[name]();
     const [first, second] = [many.spawn(), many.spawn()];
     expect(await runPlan(first.ports, plan)).toMatchObject({ outcome: "succeeded", error: null });
@@ -78,7 +79,7 @@ describe("the failpoints", () => {
   });
 });
 
-describe.each(["roll", "outage"] as const)("a killed %s", (name) => {
+describe.each(["roll", "outage", "deferral"] as const)("a killed %s", (name) => {
   it("resumes from any failpoint with new certificates in every process and no unnecessary member stop", async () => {
     for (const dieAt of places(traceOf(name).run)) {
       const scene = scenes[name]();

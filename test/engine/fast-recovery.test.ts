@@ -9,7 +9,7 @@ import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { expectRunning } from "../support/multi-node-assertions.ts";
 import { type ManyScene, manyScene, masters } from "../support/multi-node-plans.ts";
-import { sealed } from "../support/tiny-cluster.ts";
+import { paths, sealed } from "../support/tiny-cluster.ts";
 
 function withBounces(scene: ManyScene, change: (step: RestartStep, node: string) => RestartStep): ManyScene {
   const { digest: _, ...plan }: Plan = scene.plan;
@@ -226,5 +226,36 @@ describe("the lease of a leader that was replaced", () => {
     expect(released.toSorted()).toEqual(
       masters.flatMap((node) => [`${node} kube-controller-manager`, `${node} kube-scheduler`]),
     );
+  });
+});
+
+describe("deferred certificates", () => {
+  /** etcd and the API servers reload their files, so nothing has been restarted when the deferred certificates are issued. */
+  function reloading(): ManyScene {
+    const scene = withBounces(manyScene({ order: "outage", defers: true }), (step) =>
+      step.consumer === "kube-apiserver" ? { ...step, when: "if-needed", reloadSeconds: 5 } : step,
+    );
+    for (const node of masters) scene.many.live(node).behaviour("kube-apiserver").reloadsAfterMs = 0;
+    return scene;
+  }
+
+  it("leave the recovered API servers as they are if they fail, and are issued again by a resume", async () => {
+    const scene = reloading();
+    const { many, before } = scene;
+    let verifications = 0;
+    const failing = many.spawn({
+      onHit(point) {
+        if (point === "run.before-verify-staged" && ++verifications === 2) throw new Error("invalid");
+      },
+    });
+    expect(await runPlan(failing.ports, scene.plan)).toMatchObject({ outcome: "interrupted" });
+    expect(stopsOn(scene, "m1")).toEqual([]);
+    expect(many.trees()["m1"]?.[paths.apiserver]).not.toBe(before["m1"]?.[paths.apiserver]);
+    expect(many.trees()["m1"]?.[paths.node]).toBe(before["m1"]?.[paths.node]);
+
+    expect(await many.once(({ ports }) => resumeRun(ports, undefined))).toMatchObject({
+      outcome: "succeeded",
+    });
+    expectRunning(scene);
   });
 });

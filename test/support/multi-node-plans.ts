@@ -23,6 +23,8 @@ export interface ManyOptions {
   readonly acceptOutage?: boolean;
   readonly minReady?: MinReady | null;
   readonly batch?: number;
+  /** Restarts the kubelets after the API servers, which lets the plan defer the certificate `node`. */
+  readonly defers?: boolean;
   readonly archive?: ArchiveStep;
 }
 
@@ -153,13 +155,17 @@ export function manyPlan(many: ManyWorld, options: ManyOptions = {}): Plan {
   }));
   const workerBounce = (node: string): Step =>
     ofStep(node, { ...bounceOf(many.world(node), "kubelet"), demands: [] });
+  const masterBounces = (node: string): readonly Step[] => {
+    const steps = stepsOf(node, "bounce");
+    return options.defers ? [...steps.slice(1), ...steps.slice(0, 1)] : steps;
+  };
   const live = new Map(
     all.map((node) => [
       node,
       {
         ...noLiveSteps,
         snapshot: stepsOf(node, "snapshot") as never,
-        restartSteps: (workers.includes(node) ? [workerBounce(node)] : stepsOf(node, "bounce")) as never,
+        restartSteps: (workers.includes(node) ? [workerBounce(node)] : masterBounces(node)) as never,
         proof: stepsOf(node, "prove-live") as never,
       },
     ]),
@@ -224,7 +230,8 @@ function liveFacts(node: string, isWorker: boolean): LiveFacts {
     consumer,
     manifest: null,
     version: null,
-    reads: consumer === "kube-controller-manager" ? [`${node}/copy`] : [],
+    reads:
+      { "kube-controller-manager": [`${node}/copy`], "kube-scheduler": [`${node}/node`] }[consumer] ?? [],
     endpoints: [],
     health: { form: "none" },
     graceSeconds: 30,

@@ -81,6 +81,8 @@ export interface RestartStep {
   readonly isOutOfService?: true;
   /** Set for a workload whose pods have loaded a certificate that their peers reject, such as an expired one. */
   readonly hasExpired?: true;
+  /** Set for a workload that loads only kubeconfigs and is already rejected by its API. Consecutive ones restart in parallel. */
+  readonly isParallel?: true;
 }
 
 /** Verifies the running node: checks every served certificate, reads from etcd and writes to the API. */

@@ -268,6 +268,8 @@ export type KeepRunningReason =
   | { readonly code: "several-members"; readonly members: number }
   /** The process's pod is already restarted for another process, `with`. */
   | { readonly code: "shares-pod"; readonly with: string }
+  /** A leader exits while its local API server restarts. Only a restart of its own then clears the kubelet's back-off. */
+  | { readonly code: "may-lose-lease" }
   | { readonly code: "not-here"; readonly through: string }
   | { readonly code: "data-in-container" }
   /** The process would fail to start, because the files of the certificate `slot` stay missing or damaged. */

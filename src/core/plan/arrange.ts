@@ -3,8 +3,10 @@
 //
 //   first    snapshot ─▶ back-up ─▶ archive ─▶ issue ─▶ stage ─▶ swap and prove on nodes that distribute certificates
 //   rolling  per control-plane node: gate, swap, prove, restarts, gate (dedicated etcd nodes first) ─▶ workers
-//   outage   swap and prove on all control-plane nodes ─▶ kubelets ─▶ etcd ─▶ quorum gate ─▶ API servers ─▶ schedulers
+//   outage   swap and prove on all control-plane nodes ─▶ kubelets ─▶ etcd ─▶ quorum gate ─▶ API servers
+//            ─▶ issue, stage and swap the deferred certificates ─▶ schedulers
 //            ─▶ workers ─▶ wait for enough ready nodes ─▶ controller-managers get their kubeconfigs and restart
+//            (if only static pods need repair, the schedulers restart together with the controller-managers)
 //   single   swap, prove, restarts
 //   last     verify the running processes on all control-plane nodes ─▶ count ready nodes, if workers were restarted
 //   workers  in batches: swap, prove, restart the kubelet, verify, wait until the node is ready
@@ -19,6 +21,7 @@ import type { BatchSize, MinReady } from "../model/readiness.ts";
 import type { ReasonOrText } from "../model/reason.ts";
 import { type Facts, isSlotRefused } from "../policy/facts.ts";
 import { checkEtcdQuorum, quorumSize } from "../policy/quorum.ts";
+import { deferCertificates } from "./defer-certificates.ts";
 import { findDelayedKubeconfigs, isDelayedStep } from "./delayed-kubeconfigs.ts";
 import { etcdAccess } from "./etcd-access.ts";
 import type { LiveSteps } from "./live-steps.ts";
@@ -144,7 +147,7 @@ export function arrange(parts: ArrangeInput): readonly Phase[] {
     : cluster.order === "rolling"
       ? [...rolling(parts, controlPlaneNodes, steps), ...repaired]
       : outage(parts, controlPlaneNodes, { ...steps, workers: repaired });
-  return [
+  const phases = [
     ...snapshot(parts, order),
     ...everywhere("back-up"),
     ...everywhere("archive"),
@@ -158,6 +161,7 @@ export function arrange(parts: ArrangeInput): readonly Phase[] {
       ? buildReadinessPhase(parts, controlPlaneNodes, { need: null, name: "count" })
       : []),
   ];
+  return part.isSingleNode || cluster.order === "rolling" ? phases : deferCertificates(phases, part.live);
 }
 
 /** Returns the nodes that distribute certificates and run no process that might need a restart. */
@@ -286,11 +290,15 @@ function outage(
   const stopped = [...live.values()].flatMap((each) =>
     each.restartSteps.map((step) => ({ name: step.consumer, order: step.order })),
   );
+  // The schedulers keep their place if workers, kubelets or a profile's own processes have to be repaired too.
+  const isSchedulerAwaited =
+    workers.length > 0 || stopped.some(({ name }) => name === "kubelet" || !findConsumerKind(name));
+  const last = [...(isSchedulerAwaited ? [] : ["kube-scheduler"]), controllerManagerConsumer];
   // etcd is always in the order, because the quorum gate follows it even if it is not restarted.
   const before = sortByRestartOrder(
     [...new Set(["etcd", ...stopped.map(({ name }) => name)])],
     stopped,
-  ).filter((name) => name !== controllerManagerConsumer);
+  ).filter((name) => !last.includes(name));
   const { minReady = defaultMinReady } = part;
   const waitsForNodes = restartPhases(controllerManagerConsumer).length > 0 && minReady !== null;
   const enough = waitsForNodes ? buildReadinessPhase(parts, order, { need: minReady, name: "enough" }) : [];
@@ -312,7 +320,7 @@ function outage(
     ...workers,
     ...enough,
     ...files(true),
-    ...restartPhases(controllerManagerConsumer),
+    ...restarts(({ consumer }) => last.includes(consumer)),
   ];
 }
 

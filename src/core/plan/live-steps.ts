@@ -254,6 +254,7 @@ function buildRestartStep(
     isInPod !== true &&
     endpoints.some(({ slot }) => slot !== null && isSlotRefused(outcome.facts, slot));
   const hasExpired = reads.some((slot) => isSlotRefused(outcome.facts, slot));
+  const isOnlyClient = reads.every((id) => outcome.facts.slots.get(id)?.slot.holder.form === "kubeconfig");
   const reload = (hasExpired ? kind?.promptReload : undefined) ?? kind?.reload;
   return {
     kind: "bounce",
@@ -280,6 +281,7 @@ function buildRestartStep(
     ...((commands ?? declared.commands) && { commands: { ...declared.commands, ...commands } }),
     ...(isOutOfService && { isOutOfService }),
     ...(isInPod && hasExpired && { hasExpired }),
+    ...(isInPod && hasExpired && isOnlyClient && action === "bounce" && { isParallel: true }),
   };
 }
 

@@ -77,6 +77,8 @@ function decide(outcome: PlannedNodeState, component: ProcessSlot, isGated: bool
   const isInPlace = running.startability?.state === "can" && running.startability.method === "in-place";
   if (reasons.length > 0)
     return { consumer, action: "bounce", reasons: isInPlace ? [...reasons, { code: "in-place" }] : reasons };
+  if (outcome.forced?.has("kube-apiserver") && findConsumerKind(consumer)?.usesLeaderElection)
+    return { consumer, action: "await", reasons: [{ code: "may-lose-lease" }] };
   const reload = findReloadSupport(component);
   if (!changesOf(outcome, component) || reload === null)
     return { consumer, action: "keep", reasons: [{ code: "nothing-changes" }] };

@@ -250,10 +250,10 @@ export function openProcesses(options: ProcessesOptions): NodeProcesses {
     return ageMs < shortBackOffMs && waitsForApi(version);
   }
 
-  async function restore(): Promise<readonly string[]> {
+  async function restore(only?: string): Promise<readonly string[]> {
     const restored = await Promise.all(
       consumers.map(async ({ name, manifest }) => {
-        if (manifest === null) return [];
+        if (manifest === null || name !== (only ?? name)) return [];
         const place = { host, consumer: name, manifest: onNode(manifest), workDirectory };
         return (await restoreManifest(place)) ? [manifest] : [];
       }),

@@ -86,6 +86,6 @@ export interface NodeProcesses {
   describeWait?(consumer: string, options?: ProcessQueryOptions): Promise<ReasonOrText | null>;
   /** Returns the time that the grace period and the probes of a workload allow for replacing all its pods. */
   restartSeconds?(consumer: string): Promise<number>;
-  /** Restores the files that an interrupted `revive` moved away, and returns their paths. */
-  restore(): Promise<readonly string[]>;
+  /** Restores the files that an interrupted `revive` moved away, and returns their paths. Defaults to all consumers. */
+  restore(consumer?: string): Promise<readonly string[]>;
 }

@@ -5,6 +5,7 @@ import type { NodeFailureOutcome } from "../../core/model/faults.ts";
 import { allSteps, planOfNode } from "../../core/plan/steps.ts";
 import { isRollbackVetoed } from "../run/step-hooks.ts";
 import { listExpiredBackupNames } from "./expired-before.ts";
+import type { StepRecord } from "../journal/derive-run.ts";
 import { isTouched } from "../journal/node-progress.ts";
 import { type RunContext, currentRunView } from "../run/run-context.ts";
 import { undoNode } from "./undo-node.ts";
@@ -41,6 +42,11 @@ export async function rollBackNode(
   }
 }
 
+/** Checks whether a step has begun to restart its process, or has seen it reload the new files. */
+export function hasReachedProcess(record: StepRecord | undefined): boolean {
+  return record !== undefined && (record.instances !== null || record.effect === "reloaded");
+}
+
 /** Returns true for errors that stop the whole run and are not caused by a node. */
 export function isRunStopError(error: AppError): boolean {
   return isAppError(error, "interrupted") || isAppError(error, "lock-lost");
@@ -48,13 +54,13 @@ export function isRunStopError(error: AppError): boolean {
 
 /**
  * Returns true if an automatic rollback must be skipped because it would restore expired certificates. This applies only once the
- * new files have been verified or a restart has begun: a process that fails with valid new certificates would also fail with the
+ * new files have been verified or a process has got them: a process that fails with valid new certificates would also fail with the
  * expired ones.
  */
 export async function wouldRestoreExpired(context: RunContext, node?: NodeName): Promise<boolean> {
   const { steps } = currentRunView(context);
   const own = allSteps(node === undefined ? context.plan : planOfNode(context.plan, node));
-  const hasRestarted = own.some(({ id }) => (steps.get(id)?.instances ?? null) !== null);
+  const hasRestarted = own.some(({ id }) => hasReachedProcess(steps.get(id)));
   const proofs = own.filter(({ kind }) => kind === "prove");
   const isVerified = proofs.length > 0 && proofs.every(({ id }) => (steps.get(id)?.proof ?? null) !== null);
   return (hasRestarted || isVerified) && (await listExpiredBackupNames(context, node)).length > 0;

@@ -20,7 +20,7 @@ import { runStages } from "../stages/run-stages.ts";
 import { startKeys } from "../steps/files/issue.ts";
 import { discardStaged } from "../steps/files/stage.ts";
 import type { DriveMode } from "../steps/step-handler.ts";
-import { wouldRestoreExpired } from "../rollback/roll-back-node.ts";
+import { hasReachedProcess, wouldRestoreExpired } from "../rollback/roll-back-node.ts";
 import { undoRun } from "../rollback/undo-run.ts";
 import { updateCopies } from "../journal/update-copies.ts";
 import { callHooks, isRollbackVetoed, listHooks, worksOnApi, withCleanUp } from "./step-hooks.ts";
@@ -157,7 +157,10 @@ function staysOpen(context: RunContext, error: AppError): boolean {
     return error.params.done.length > 0 || error.params.outcome !== "rolled-back";
   if (isAppError(error, "gate-refused") || isAppError(error, "workers-failed")) return true;
   const { steps } = currentRunView(context);
-  return listRestartSteps(context.plan).some(({ id }) => (steps.get(id)?.instances ?? null) !== null);
+  const records = listRestartSteps(context.plan).flatMap(({ id }) => steps.get(id) ?? []);
+  // Restoring the files that a process has just recovered from would bring the outage back.
+  if (context.plan.nodes.order === "outage") return records.some(hasReachedProcess);
+  return records.some(({ instances }) => instances !== null);
 }
 
 function failedEntry(

@@ -1,18 +1,12 @@
 // The step runner: executes the phases of a plan, or of one of its stages.
 import type { AnyStep, Phase } from "../../core/model/plan.ts";
-import { verifySet } from "../../core/plan/verify-set.ts";
+import { listDeferredPhases } from "../../core/plan/defer-certificates.ts";
+import { prepareDeferred, verifyStaged } from "./deferred.ts";
 import { groupSteps, isByNode, type StepGroup, isSequence, runsOfKind, stepsOf } from "./phases.ts";
 import { checkWorkers, roll, runWorkerBatch } from "./roll.ts";
-import {
-  checkClock,
-  checkSignal,
-  checkWindow,
-  zeroSecrets,
-  currentRunView,
-  type RunContext,
-} from "./run-context.ts";
+import { checkSignal, checkWindow, zeroSecrets, currentRunView, type RunContext } from "./run-context.ts";
 import { loadStepHandler } from "../steps/handlers.ts";
-import { guardedBytes } from "../steps/files/issued-facts.ts";
+import { noteHeartbeats } from "../steps/processes/ready.ts";
 import type { DriveMode, StepHandler } from "../steps/step-handler.ts";
 import { updateCopies } from "../journal/update-copies.ts";
 import { checkStepGuards } from "./step-hooks.ts";
@@ -21,7 +15,14 @@ import { checkStepGuards } from "./step-hooks.ts";
 const repeatablePhases = new Set<Phase["id"]>(["issue", "stage", "gate", "ready"]);
 
 export async function runPhases(context: RunContext, mode: DriveMode): Promise<void> {
-  for (const phase of context.plan.phases) await doPhase(context, phase, mode);
+  const deferred = listDeferredPhases(context.plan);
+  const prepare = async (own: RunContext): Promise<void> => {
+    for (const phase of deferred) await runGroups(own, phase, "apply");
+  };
+  for (const phase of context.plan.phases) {
+    if (phase === deferred[0]) await prepareDeferred(context, prepare);
+    else if (!deferred.includes(phase)) await doPhase(context, phase, mode);
+  }
 }
 
 async function doPhase(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {
@@ -30,6 +31,8 @@ async function doPhase(context: RunContext, phase: Phase, mode: DriveMode): Prom
   if (isSequence(phase)) return runSequence(context, phase, mode);
   if (!isByNode(phase)) return runGroups(context, phase, mode);
   if (!currentRunView(context).allStaged) await seal(context);
+  // Every API server has been restarted by now, so the wait for the control plane's kubelets can overlap with the workers.
+  if (phase.id === "workers") await noteHeartbeats(context, ({ of }) => of === "cluster");
   await (phase.id === "roll" ? roll : runWorkerBatch)(context, phase, mode);
 }
 
@@ -71,19 +74,15 @@ async function enterKind(context: RunContext, kind: AnyStep["kind"]): Promise<St
  * temporary files.
  */
 export async function seal(context: RunContext): Promise<void> {
-  const { ports, plan, journal, memory } = context;
+  const { ports, plan, journal } = context;
   checkSignal(context);
   await checkStepGuards(ports, plan);
   // The change window is not checked again for the later stages, so a run that started in time can finish.
   if (context.window && context.stage === undefined) checkWindow(context.window, ports.clock.now());
-  checkClock(context);
-  await ports.failpoints.hit("run.before-verify-staged");
-  const before = guardedBytes(context);
-  verifySet({
-    plan,
-    before,
-    objects: new Map([...before, ...memory.composed]),
-    issued: currentRunView(context).issued,
+  const deferred = listDeferredPhases(plan);
+  await verifyStaged({
+    ...context,
+    plan: { ...plan, phases: plan.phases.filter((one) => !deferred.includes(one)) },
   });
   zeroSecrets(context);
   await journal.append({ type: "all-staged" });

@@ -2,7 +2,8 @@
 import { beforeAll, describe, expect, it } from "vitest";
 import type { Plan, RenewRequest } from "../../../src/core/model/plan.ts";
 import { buildPlan } from "../../../src/core/plan/build.ts";
-import { listRestartSteps } from "../../../src/core/plan/steps.ts";
+import { listDeferredPhases } from "../../../src/core/plan/defer-certificates.ts";
+import { issueSteps, listRestartSteps } from "../../../src/core/plan/steps.ts";
 import { controlPlane, day, issuedAt, today } from "../../support/control-plane.ts";
 import {
   type FakeLiveScan,
@@ -127,5 +128,78 @@ describe("an API server whose own files do not change", () => {
   it("is stopped while its etcd restarts, if its clients have other nodes to move to", () => {
     expect(reasonsOf(plan(withDeadEtcd(3), { all: false }), "kube-apiserver")).toEqual(["etcd-restarts"]);
     expect(reasonsOf(plan(withDeadEtcd(1), { all: false }), "kube-apiserver")).toEqual(["nothing-changes"]);
+  });
+});
+
+function planCluster(
+  { facts, live }: FakeLiveScan,
+  request: Partial<RenewRequest>,
+  forced?: readonly string[],
+): Plan {
+  const clusterInput = {
+    live: [live],
+    takesSnapshot: true,
+    members: [],
+    acceptOutage: true,
+    unreachable: [],
+    skipsUnreachable: false,
+  };
+  const frame = {
+    toolVersion: "1.2.3",
+    root: "/",
+    clusterInput,
+    forced: forced?.map((consumer) => ({ node: "m1", consumer })),
+  };
+  return buildPlan(facts, { ...renewRequest, ...request }, frame);
+}
+
+describe("the leaders next to an API server that a rotation restarts", () => {
+  it("are restarted only if they are unhealthy afterwards, unless their own keys change", () => {
+    const made = planCluster(base.healthy, {}, ["kube-apiserver", "kube-controller-manager"]);
+    expect(listRestartSteps(made).map(({ consumer, when }) => [consumer, when])).toEqual([
+      ["kube-apiserver", "always"],
+      ["kube-scheduler", "if-needed"],
+      ["kube-controller-manager", "always"],
+    ]);
+  });
+});
+
+describe("the recovery from an outage", () => {
+  const names = [
+    "apiserver",
+    "apiserver-etcd-client",
+    "etcd-server",
+    "etcd-peer",
+    "etcd-healthcheck-client",
+    "admin.conf",
+    "scheduler.conf",
+    "controller-manager.conf",
+  ];
+  const listDeferred = (made: Plan): readonly string[] =>
+    issueSteps({ ...made, phases: listDeferredPhases(made) })
+      .map(({ name }) => name)
+      .toSorted();
+
+  it("issues the certificates of clients after the API server works, and restarts those clients together", () => {
+    const made = planCluster(base.expired, { names });
+    expect(listDeferred(made)).toEqual([
+      "controller-manager.conf",
+      "etcd-healthcheck-client",
+      "scheduler.conf",
+    ]);
+    const restarts = made.phases
+      .filter(({ id }) => id === "restart")
+      .map((phase) => listRestartSteps({ ...made, phases: [phase] }).map(({ consumer }) => consumer));
+    expect(restarts).toEqual([["etcd"], ["kube-apiserver"], ["kube-scheduler", "kube-controller-manager"]]);
+  });
+
+  it.each([
+    ["keys are kept", { names, keepKey: true }],
+    ["the kubelet is restarted first", { all: true }],
+    ["the CAs change too", { names, authorities: ["ca", "etcd-ca"] }],
+  ])("defers nothing if %s", (_, request) => {
+    const made = planCluster(base.expired, request);
+    expect(issueSteps(made).map(({ name }) => name)).toContain("scheduler.conf");
+    expect(listDeferred(made)).toEqual([]);
   });
 });

@@ -55,9 +55,7 @@ export function listStageRestarts(
       return written.length === 0 ? [] : listAffected(facts, { node, key, written }, stage);
     });
     names.push(...listChainRestarts(facts, draft, node));
-    // A leader that uses the local API server loses its lease and exits. Only a restart of its own clears the kubelet's back-off.
-    const leaders = names.includes(apiServer) ? [controllerManager, "kube-scheduler"] : [];
-    return distinct([...names, ...leaders])
+    return distinct(names)
       .filter((name) => name === "kubelet" || node.consumers.some((one) => one.name === name))
       .map((consumer) => ({ node: node.node, consumer }));
   });

@@ -90,9 +90,9 @@ export function openWorkloads(options: WorkloadsOptions): NodeProcesses {
         ? ("an old pod is still terminating" satisfies Reason)
         : null;
     },
-    restore: async () => {
+    restore: async (only) => {
       const restored: string[] = [];
-      for (const { name, manifest } of consumers) {
+      for (const { name, manifest } of consumers.filter((one) => one.name === (only ?? one.name))) {
         const path = parseHostedPath(manifest);
         if (
           path?.kind === "deployments" &&

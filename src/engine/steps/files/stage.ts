@@ -16,6 +16,7 @@ import {
 } from "../../../core/plan/steps.ts";
 import { equalBytes } from "../../../core/pki/der.ts";
 import { mapInParallel } from "../../run/batches.ts";
+import { listVerifiedDeferred } from "../../run/deferred.ts";
 import { readGuards } from "../../run/guards.ts";
 import type { StageOptions } from "../../ports/store.ts";
 import { revisionOf } from "./revision.ts";
@@ -128,7 +129,7 @@ function bytesAt({ found, memory }: RunContext, step: StageStep, address: string
 async function adoptAll(context: RunContext, steps: readonly StageStep[]): Promise<void> {
   await checkReadGuards(context);
   const known = currentRunView(context).staged;
-  for (const step of steps) {
+  for (const step of [...steps, ...listVerifiedDeferred(context)]) {
     checkSignal(context);
     const staged = known.get(step.object);
     if (!staged)

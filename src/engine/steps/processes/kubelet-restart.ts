@@ -19,6 +19,8 @@ export async function withStaticPodsRecorded<T>(
     live.processes.restartsAutomatically(consumer),
   );
   const seen = await Promise.all(pods.map((step) => instanceIds(live, step)));
+  // A heartbeat of the previous kubelet says nothing about the new one.
+  context.memory.firstHeartbeats.delete(nodeOf(context, kubelet.id));
   const result = await restart();
   const kubeletUpMs = live.timer.elapsedMs();
   pods.forEach(({ id }, index) => {

@@ -87,7 +87,11 @@ async function pass(context: RunContext, step: ReadyStep): Promise<ReadyCount> {
     const polled = await pollReadiness(context, step, first, { until, timeoutMs });
     const waitedMs = timer.elapsedMs() - begin;
     const count = countOf(context, step, polled.readiness);
-    if (isPassed(step, polled, { count, waitedMs })) return count;
+    if (isPassed(step, polled, { count, waitedMs })) {
+      // The final count need not wait for yet another heartbeat of this node.
+      for (const [node, heartbeat] of first) context.memory.firstHeartbeats.set(node, heartbeat);
+      return count;
+    }
     checkSignal(context);
     if (waitedMs >= step.timeoutSeconds * 1000) throw refusal(step, polled, count);
     await timer.sleep(retryMs(count.of), context.signal);

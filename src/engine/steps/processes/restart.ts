@@ -105,11 +105,11 @@ async function bounceUnlessDone(context: RunContext, step: RestartStep): Promise
 
 /** Groups consecutive steps that can run in parallel. */
 function wavesOf(steps: readonly RestartStep[]): readonly (readonly RestartStep[])[] {
+  const isParallel = (step: RestartStep): boolean => step.isParallel === true || isClient(step.consumer);
   const waves: RestartStep[][] = [];
   for (const step of steps) {
     const last = waves.at(-1);
-    if (last?.every(({ consumer }) => isClient(consumer)) === true && isClient(step.consumer))
-      last.push(step);
+    if (last?.every(isParallel) === true && isParallel(step)) last.push(step);
     else waves.push([step]);
   }
   return waves;
@@ -196,8 +196,8 @@ async function replace(
 ): Promise<ProcessInstance> {
   const { journal, ports, lock } = context;
   const { consumer } = step;
-  // First restore any manifest that an interrupted run moved away. Without it, the process cannot start.
-  await live.processes.restore();
+  // First restore the manifest if an interrupted run moved it away. Without it, the process cannot start.
+  await live.processes.restore(consumer);
   if (!isBegun(context, step)) await awaitChangedManifest(context, live, step);
   const found = await live.processes.observe(consumer);
   const record = currentRunView(context).steps.get(step.id);

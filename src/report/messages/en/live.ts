@@ -36,6 +36,7 @@ const keepRunning: MessagesOf<KeepRunningReason> = {
     `according to its profile, it reloads changed files within ${r.seconds} s; restarted only if it does not reload them`,
   "several-members": (r) =>
     `etcd has ${r.members} members, and a single-node run never stops one: etcd 3.2 and later reloads its files at the next handshake. If the other members' certificates have expired too, this node stays unhealthy until you renew all control-plane nodes in one run`,
+  "may-lose-lease": () => "it is restarted only if it exits while this node's API server restarts",
   "shares-pod": (r) =>
     `it shares a pod with ${r.with}, which is restarted anyway; restarted again only if it stays unhealthy`,
   "data-in-container": () =>

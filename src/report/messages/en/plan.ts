@@ -303,7 +303,7 @@ export const plan = {
   refusalsHeading: "Refused:",
   wayOn: "->",
   stepsHeading: "Steps, in this order:",
-  ifNeeded: (process: string) => `${process} (unless it reloads)`,
+  ifNeeded: (process: string) => `${process} (if needed)`,
   onNodes: (names: string) => ` (${names})`,
   onNode: (node: string) => `on ${node}`,
   guards: (written: number, read: number) =>

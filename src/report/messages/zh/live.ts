@@ -37,6 +37,7 @@ export const live: typeof english = {
     "reloads-declared": (r) => `profile 声明它会在 ${r.seconds} 秒内重新加载变化的文件；未生效才重启`,
     "several-members": (r) =>
       `etcd 有 ${r.members} 个成员，单节点运行不会停止其中任何一个：etcd 3.2 及更高版本会在下次握手时重新加载文件。若其他成员的证书也已过期，须在一次运行中续期所有控制平面节点，本节点才能恢复`,
+    "may-lose-lease": () => "仅当它在本节点的 API 服务器重启期间退出时才重启",
     "shares-pod": (r) => `它与 ${r.with} 位于同一 Pod，会随之重启；仍不健康时才再次重启`,
     "data-in-container": () =>
       "未找到其数据所在的存储卷，重启会导致数据丢失；它会在下次握手时读取续期后的证书",

@@ -272,7 +272,7 @@ export const plan: typeof english = {
   wayOn: "->",
   stepsHeading: "步骤（按此顺序）：",
   onNode: (node) => `在 ${node} 上`,
-  ifNeeded: (process) => `${process}（未自动重新加载时）`,
+  ifNeeded: (process) => `${process}（必要时）`,
   onNodes: (names) => `（${names}）`,
   guards: (written, read) =>
     `前提：将替换的 ${written} 个文件与只读取的 ${read} 个文件须与生成计划时一致，否则不做任何改动。`,

@@ -121,13 +121,12 @@ describe("a rotation of all keys", () => {
 describe("the restarts", () => {
   const [api, manager] = ["kube-apiserver", "kube-controller-manager"];
   const clients = [manager, "kube-scheduler", "kubelet"];
-  const withLeaders = [api, manager, "kube-scheduler"];
   it.each([
     ["ca", "1.31.0", [clients, [manager], [api, ...clients]]],
     ["ca", "1.18.0", [[api, ...clients], [manager], [api, ...clients]]],
-    ["front-proxy-ca", "1.31.0", [[manager], [], withLeaders]],
-    ["etcd-ca", "1.31.0", [["etcd", ...withLeaders], [], ["etcd", ...withLeaders]]],
-    ["sa", "1.31.0", [withLeaders, withLeaders, withLeaders]],
+    ["front-proxy-ca", "1.31.0", [[manager], [], [api, manager]]],
+    ["etcd-ca", "1.31.0", [["etcd", api], [], ["etcd", api]]],
+    ["sa", "1.31.0", [[api], [api, manager], [api, manager]]],
   ] as const)(
     "of %s on %s include only processes that need one",
     async (name, kubernetesVersion, expected) => {
