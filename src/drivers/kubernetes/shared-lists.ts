@@ -1,11 +1,11 @@
 // Lets the parallel readers of one snapshot list each resource once. Large lists are still streamed, one page at a time.
-import { getOrCompute } from "../../core/model/memoize.ts";
 import { type Json, objectOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { KubeClient, KubeListOptions } from "./client/client.ts";
 import { helmReleaseType } from "./in-cluster/parse-stored.ts";
 import { rootCaQuery, tokenQuery } from "./pod-inputs.ts";
 import { parseApiGroup } from "./resources/discovery.ts";
-import { identify, readAll } from "./resources/read-all.ts";
+import { nodesPath } from "./resources/nodes.ts";
+import { identify } from "./resources/read-all.ts";
 
 /** Wraps a reader's client. All readers must use the same cluster, with the same permissions. */
 export type ShareLists = (client: KubeClient) => KubeClient;
@@ -30,8 +30,16 @@ type StreamedResource = keyof typeof streamedPaths;
 
 export const streamedResources = Object.keys(streamedPaths) as readonly StreamedResource[];
 
-/** The small lists that are kept whole for later readers. */
-const keptPaths = /^\/apis\/(?:admissionregistration\.k8s\.io|apiregistration\.k8s\.io)\/v1\/\w+$/;
+/** The lists that readers request at different times. They are kept for the later ones. */
+const keptPaths = [
+  /^\/apis\/(?:admissionregistration|apiregistration)\.k8s\.io\/v1\/\w+$/,
+  /^\/api\/v1\/nodes$/,
+  /^\/apis\/cert-manager\.io\/\w+\/certificates$/,
+  /^\/apis\/(?:networking\.istio\.io|gateway\.networking\.k8s\.io)\/\w+\/gateways$/,
+];
+
+/** A longer list is not kept. Kubernetes supports this many nodes. */
+const maxKeptObjects = 5000;
 
 /** The parts of streamed lists that `listPodInputs` requests afterwards. The contents of tokens are not kept. */
 const subsets = new Map<string, KubeListOptions>([
@@ -40,6 +48,9 @@ const subsets = new Map<string, KubeListOptions>([
 ]);
 
 type Page = readonly Json[];
+
+/** The kept objects by path. Null if the list failed or was too long. */
+type KeptLists = Map<string, Promise<Page | null>>;
 
 interface ListRequest {
   readonly client: KubeClient;
@@ -51,27 +62,13 @@ interface ListRequest {
  * requested a list `patienceMs` after the first one lists it separately.
  */
 export function createSharedLists(patienceMs = 30_000): RunListReader {
-  const kept = new Map<string, Promise<Page>>();
+  const kept: KeptLists = new Map();
   const streams = new Map<string, SharedStream>(
     Object.values(streamedPaths).map((path) => [
       path,
       createStream((requests) => listForAll(path, requests, kept), patienceMs),
     ]),
   );
-
-  function findKept(path: string, { client, options }: ListRequest): Promise<Page> | undefined {
-    const { labelSelector, fieldSelector, accept } = options;
-    const subset = subsets.get(path);
-    if (labelSelector !== undefined || fieldSelector !== subset?.fieldSelector || accept !== subset?.accept)
-      return undefined;
-    if (!keptPaths.test(path)) return kept.get(path);
-    return getOrCompute(kept, path, () =>
-      readAll(client, path, (item) => item, options).catch((error: unknown) => {
-        kept.delete(path);
-        throw error;
-      }),
-    );
-  }
 
   return async (wanted, read) => {
     const reader = Symbol("reader");
@@ -91,8 +88,12 @@ export function createSharedLists(patienceMs = 30_000): RunListReader {
         }
       },
       async *pages(path, options = {}) {
-        const items = findKept(path, { client, options });
-        if (items) return yield await items;
+        if (selectsKeptObjects(path, options)) {
+          if (!kept.has(path) && keptPaths.some((pattern) => pattern.test(path)))
+            return yield* listAndKeep(path, { client, options }, kept);
+          const items = await kept.get(path);
+          if (items) return yield items;
+        }
         const shared = canShare(options) ? streams.get(path)?.join(reader, { client, options }) : undefined;
         if (shared === undefined) return yield* client.pages(path, options);
         for await (const page of shared) yield selectItems(page, options);
@@ -106,11 +107,49 @@ export function createSharedLists(patienceMs = 30_000): RunListReader {
   };
 }
 
+function selectsKeptObjects(
+  path: string,
+  { labelSelector, fieldSelector, accept }: KubeListOptions,
+): boolean {
+  const subset = subsets.get(path);
+  return labelSelector === undefined && fieldSelector === subset?.fieldSelector && accept === subset?.accept;
+}
+
+/** Streams a list and keeps it if it completes. A failure is not shared, because other readers have their own timeouts. */
+async function* listAndKeep(
+  path: string,
+  { client, options }: ListRequest,
+  kept: KeptLists,
+): AsyncGenerator<Page, void> {
+  let settle: ((items: Page | null) => void) | undefined;
+  kept.set(path, new Promise((resolve) => (settle = resolve)));
+  const found = new Map<unknown, Json>();
+  try {
+    for await (const page of client.pages(path, options)) {
+      if (found.size <= maxKeptObjects)
+        for (const item of page) found.set(identify(item), path === nodesPath ? trimNode(item) : item);
+      yield page;
+    }
+    if (found.size <= maxKeptObjects) settle?.([...found.values()]);
+  } finally {
+    settle?.(null);
+  }
+}
+
+/** Removes the largest fields of a Node, which no reader uses. */
+function trimNode({ metadata, status, ...rest }: Json): Json {
+  return {
+    ...rest,
+    metadata: { ...objectOrEmpty(metadata), managedFields: undefined },
+    status: { ...objectOrEmpty(status), images: undefined },
+  };
+}
+
 /** Lists the objects that any of `requests` selects, through the client with the longest timeout. */
 async function* listForAll(
   path: string,
   requests: readonly ListRequest[],
-  kept: Map<string, Promise<Page>>,
+  kept: KeptLists,
 ): AsyncGenerator<Page, void> {
   const { client, options } = requests.reduce((a, b) =>
     (b.options.deadlineMs ?? 0) > (a.options.deadlineMs ?? 0) ? b : a,

@@ -91,3 +91,22 @@ it("does not wait for a reader that has not discovered the resource", { timeout:
   );
   expect((await Promise.all(found)).flat()).toHaveLength(4);
 });
+
+it.each([
+  { count: 5000, fails: false, requests: 1 },
+  { count: 5001, fails: false, requests: 2 },
+  { count: 1, fails: true, requests: 2 },
+])("keeps a list only if it is complete and short enough: %o", async ({ count, fails, requests }) => {
+  let sent = 0;
+  const client = {
+    async *pages() {
+      const isFirst = ++sent === 1;
+      yield Array.from({ length: count }, (_, uid) => ({ metadata: { uid } }));
+      if (fails && isFirst) throw new Error("lost");
+    },
+  } as unknown as KubeClient;
+  const run = createSharedLists();
+  const read = () => run([], (share) => readAll(share(client), "/api/v1/nodes", String));
+  const [, second] = await Promise.all([read().catch(() => null), read()]);
+  expect([second.length, sent]).toEqual([count, requests]);
+});

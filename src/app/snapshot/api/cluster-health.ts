@@ -56,13 +56,12 @@ export async function readClusterHealth(
   const readInside = (share?: ShareLists) => readOwnCluster(snapshot, { ...request, probes: true }, share);
   const isSkipped =
     target.places.some(({ storesObjects }) => storesObjects) || findOtherCluster(target) !== null;
-  // The operator's kubeconfig can have other permissions, and a narrower scope needs other lists.
-  const isShared =
-    selectedKubeconfig(target) === null && scope.namespaces.length === 0 && scope.selector === null;
+  // The operator's kubeconfig can have other permissions, and can name another server.
+  const isShared = selectedKubeconfig(target) === null;
   const [api, copies, inCluster, readOnlyNodes] = await Promise.all([
     run(["pods"], (share) => runApiChecks(snapshot, request, share)),
     run(streamedResources, (share) => searchCopies(snapshot, request, share)),
-    isSkipped ? null : isShared ? run(streamedResources, readInside) : readInside(),
+    isSkipped ? null : isShared ? run(listUnscopedResources(scope), readInside) : readInside(),
     inParallel(
       nodes.filter(({ live }) => live === null),
       maxConcurrentNodes,
@@ -70,6 +69,12 @@ export async function readClusterHealth(
     ),
   ]);
   return { api, copies, inCluster, readOnlyNodes };
+}
+
+/** Returns the streamed resources that the check of `scope` still lists in full. */
+function listUnscopedResources({ namespaces, selector }: HealthRequest["scope"]): typeof streamedResources {
+  if (namespaces.length > 0) return ["definitions"];
+  return streamedResources.filter((one) => selector === null || (one !== "secrets" && one !== "configmaps"));
 }
 
 export interface CopySearch {
