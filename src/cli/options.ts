@@ -25,6 +25,8 @@ export interface NodeOptions {
   readonly isForRuns?: boolean;
   /** Set by a command that changes no node. If the kubeconfig selects another cluster, it warns and still reads the nodes. */
   readonly isQuery?: boolean;
+  /** Set by a command that starts with a snapshot, which can reuse the files that were read to open its target. */
+  readonly reusesFiles?: boolean;
 }
 
 export interface RenewOptions extends NodeOptions {

@@ -87,6 +87,7 @@ async function withTargetOf<T>(
     kubeconfigUse: ignoresKubeconfig ? "ignore" : options.isAboutThisMachine === true ? "compare" : "select",
     usesDefaultKubeconfig: isKubectlPlugin(io.environment),
     isQuery: options.isQuery === true,
+    reusesFiles: options.reusesFiles === true,
     isForRuns: options.isForRuns === true,
     isProfileOptional,
     askPasswords: passwords,
@@ -146,7 +147,7 @@ export async function eachTarget<T>(
   io: Io,
   query: (target: Target, targetArgs: readonly string[]) => Promise<QueryResult<T>>,
 ): Promise<ClusterOutcomes<T>> {
-  const options = { ...given, isQuery: true };
+  const options = { ...given, isQuery: true, reusesFiles: true };
   if (options.file === undefined) {
     const targetArgs = nodeArguments(options);
     const opening = { options, io, ignoresKubeconfig, passwords: () => askPasswords(options, io) };

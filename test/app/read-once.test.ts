@@ -3,16 +3,19 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { planRenewal } from "../../src/app/operations/renew/renewal.ts";
+import { planRepairFor } from "../../src/app/operations/repair/plan-repair-for.ts";
+import { sortNames } from "../../src/app/operations/repair/repair-targets.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
 import { checkTarget } from "../../src/app/queries/check/check.ts";
+import { diagnoseTarget } from "../../src/app/queries/diagnose/diagnose-places.ts";
 import { verifyTarget } from "../../src/app/queries/verify/verify.ts";
 import { createKeyPregenerator } from "../../src/app/target/key-pregenerator.ts";
 import { compareNamedCluster } from "../../src/app/target/kubeconfig-target.ts";
 import type { Place } from "../../src/app/target/place.ts";
-import { closeTarget, type Target } from "../../src/app/target/target.ts";
+import type { Target } from "../../src/app/target/target.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import * as peerClock from "../../src/drivers/health/peer-clock.ts";
 import { makeControlPlane } from "../../src/lab/control-plane.ts";
@@ -23,10 +26,29 @@ import { renewRequest } from "../support/renew-request.ts";
 import { clusterSession, nodeSession } from "../support/sessions.ts";
 import { planFor } from "../support/snapshots.ts";
 
-const groups = ["apps", "admissionregistration.k8s.io", "apiregistration.k8s.io", "apiextensions.k8s.io"];
+const groups = [
+  "apps",
+  "admissionregistration.k8s.io",
+  "apiregistration.k8s.io",
+  "apiextensions.k8s.io",
+  "cert-manager.io",
+];
 const version = { version: "v1" };
 const owner = { apiVersion: "apps/v1", kind: "DaemonSet", name: "agent", controller: true };
 const pod = { metadata: { namespace: "default", name: "agent-1", uid: "1", ownerReferences: [owner] } };
+const certificates = {
+  group: "cert-manager.io",
+  names: { plural: "certificates" },
+  versions: [{ name: "v1", served: true }],
+};
+const objects: Record<string, readonly object[]> = {
+  pods: [pod],
+  customresourcedefinitions: [{ metadata: { name: "certificates.cert-manager.io" }, spec: certificates }],
+  certificatesigningrequests: [
+    { metadata: { name: "csr-1" }, spec: { signerName: "kubernetes.io/kubelet-serving" } },
+  ],
+};
+const { signal } = new AbortController();
 
 /** Creates a node whose listeners are all one fake API server. `reads` records each access, in order. */
 async function startNode(kind: "node" | "cluster" = "node", { isSilent = false, isRunning = false } = {}) {
@@ -38,9 +60,9 @@ async function startNode(kind: "node" | "cluster" = "node", { isSilent = false, 
   onTestFinished(() => clock.mockRestore());
   const server = createServer((request, response) => {
     const { pathname, searchParams } = new URL(request.url ?? "", "https://api");
-    if (searchParams.has("limit")) reads.push(`api ${pathname}`);
-
-    const items = pathname === "/api/v1/pods" ? [pod] : [];
+    const selector = searchParams.get("labelSelector");
+    if (searchParams.has("limit")) reads.push(`api ${pathname}${selector ? `?${selector}` : ""}`);
+    const items = objects[basename(pathname)] ?? [];
     response.end(
       JSON.stringify({
         items,
@@ -71,12 +93,15 @@ async function startNode(kind: "node" | "cluster" = "node", { isSilent = false, 
   });
   const single = nodeSession(root, { live: { runtime: null } });
   const base = kind === "node" ? single : clusterSession([{ name: "m1", root }]);
-  const place = withCounters({ ...single.places[0]!, nodeName: "m1" }, reads, isRunning);
+  const contents: Uint8Array[] = [];
+  const place = withCounters({ ...single.places[0]!, nodeName: "m1" }, reads, isRunning, contents);
+  const holdsKeys = () => contents.some((bytes) => Buffer.from(bytes).includes("PRIVATE KEY"));
+  const selection = { kubeconfig: join(root, "etc/kubernetes/admin.conf"), context: null };
   const target: Target = { ...base, places: [place], isMachineClock: true };
-  return { target, reads, root };
+  return { target, reads, root, holdsKeys, selection };
 }
 
-function withCounters(place: Place, reads: string[], isRunning: boolean): Place {
+function withCounters(place: Place, reads: string[], isRunning: boolean, contents: Uint8Array[]): Place {
   const count = <T>(what: string, result: T): T => {
     reads.push(what);
     return result;
@@ -87,7 +112,11 @@ function withCounters(place: Place, reads: string[], isRunning: boolean): Place 
       const store = place.openStore(node);
       return {
         ...store,
-        read: (address, options) => count(`file ${address.path}`, store.read(address, options)),
+        async read(address, options) {
+          const found = await count(`file ${address.path}`, store.read(address, options));
+          if (found.state === "present") contents.push(found.bytes);
+          return found;
+        },
         list: (address) => count(`directory ${address.path}`, store.list(address)),
       };
     },
@@ -118,6 +147,7 @@ const lists = [
   "api /api/v1/configmaps",
   "api /api/v1/pods",
   "api /apis/apps/v1/daemonsets",
+  "api /apis/cert-manager.io/v1/certificates",
 ];
 const adminFile = "file /etc/kubernetes/admin.conf";
 /** Makes the CAs due as well, so that the advice needs the node's peers. */
@@ -132,16 +162,28 @@ describe.each(["node", "cluster"] as const)("a target of the kind %s", (kind) =>
     expect(findRepeats(reads)).toEqual([]);
   });
 
-  it("is read once by verify", async () => {
+  it.each([
+    { namespaces: [], selector: null },
+    { namespaces: ["shop"], selector: null },
+    { namespaces: [], selector: "app=web" },
+  ])("is read once by verify with the scope %o", async (scope) => {
     const { target, reads } = await startNode(kind);
     await verifyTarget(target, {
       at: Date.now(),
       withinMs,
       isReadOnly: true,
-      signal: new AbortController().signal,
+      signal,
+      inCluster: { scope, probes: true, signal },
     });
     expect(reads).toEqual(
-      expect.arrayContaining([adminFile, "process etcd", "etcd", "api /api/v1/nodes", ...lists]),
+      expect.arrayContaining([
+        adminFile,
+        "process etcd",
+        "etcd",
+        "api /api/v1/nodes",
+        "api /api/v1/services",
+        ...lists,
+      ]),
     );
     expect(findRepeats(reads)).toEqual([]);
   });
@@ -165,14 +207,49 @@ it("reads a node once for a plan that is refused because its CA has expired", as
   expect(findRepeats(reads)).toEqual([]);
 });
 
-it("reads the files once for the comparison with a kubeconfig and for the check", async () => {
-  const { target, reads, root } = await startNode();
-  const query = { ...target, files: new Map() };
-  const selection = { kubeconfig: join(root, "etc/kubernetes/admin.conf"), context: null };
-  expect(await compareNamedCluster(query, selection, Date.now())).toMatchObject({ match: "same" });
-  await checkTarget(query, { at: Date.now(), withinMs });
-  await closeTarget(query);
+async function planApproval(target: Target): Promise<unknown> {
+  const at = Date.now();
+  const { targets } = await sortNames(target, ["csr/unknown"], at);
+  const request = { targets, request: renewRequest, suspendsWebhooks: false, typed: "", at, signal };
+  return expect(planRepairFor(target, request)).rejects.toMatchObject({ code: "repair-refused" });
+}
+
+it.each([
+  ["check", (target: Target) => checkTarget(target, { at: Date.now(), withinMs })],
+  ["a renewal", (target: Target) => planRenewal(target, { request: renewRequest, at: Date.now() })],
+  ["a repair", planApproval],
+])("passes the files of the comparison with a kubeconfig to %s, which zeroes them", async (_, run) => {
+  const { target, reads, holdsKeys, selection } = await startNode("cluster");
+  const reusing = { ...target, files: new Map() };
+  expect(await compareNamedCluster(reusing, selection, Date.now())).toMatchObject({ match: "same" });
+  expect(holdsKeys()).toBe(true);
+  await run(reusing);
   expect(findRepeats(reads)).toEqual([]);
+  expect(holdsKeys()).toBe(false);
+  // A later snapshot must see the changes of a run.
+  await checkTarget(reusing, { at: Date.now(), withinMs });
+  expect(findRepeats(reads)).toContain(adminFile);
+});
+
+it("zeroes the files for a repair that uses the operator's kubeconfig", async () => {
+  const { target, holdsKeys, selection } = await startNode();
+  await planApproval({
+    ...target,
+    files: new Map(),
+    selected: { is: "same", kubeconfig: selection },
+  } as Target);
+  expect(holdsKeys()).toBe(false);
+});
+
+it.each(["node", "cluster"] as const)("zeroes the keys of a %s before diagnose reads logs", async (kind) => {
+  const { target, holdsKeys } = await startNode(kind);
+  const held: boolean[] = [];
+  async function* input() {
+    held.push(holdsKeys());
+    yield Buffer.from("started\n");
+  }
+  await diagnoseTarget(target, { files: ["-"], at: Date.now(), withinMs }, { input, signal });
+  expect(held).toEqual([false]);
 });
 
 it("reports the files, for key generation, before it queries anything else", async () => {

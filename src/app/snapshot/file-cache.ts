@@ -52,6 +52,7 @@ export function openFileCache(node: ReadableNode): FileCache {
     async read(address) {
       try {
         const found = await readShared({ ...address, node: unnamed });
+        checkOpen();
         return { ...found, address, ...(found.state === "present" && { bytes: Buffer.from(found.bytes) }) };
       } catch (error) {
         throw isAppError(error) ? withNodeName(error, address) : error;
@@ -68,10 +69,14 @@ export function openFileCache(node: ReadableNode): FileCache {
   };
 }
 
-/** Returns the files of a node that the target has already read, or opens them. */
-export function openTargetFiles({ files }: Target, node: ReadableNode): FileCache {
-  if (files === undefined) return openFileCache(node);
-  return { ...getOrCompute(files, node, () => openFileCache(node)), close: () => {} };
+/**
+ * Takes over the files of a node that an earlier reader has left in the target, or opens them. With `keepsFiles`, `close` leaves
+ * them there for the next reader, if the target allows that.
+ */
+export function openTargetFiles({ files }: Target, node: ReadableNode, { keepsFiles = false }): FileCache {
+  const cache = files?.get(node) ?? openFileCache(node);
+  files?.delete(node);
+  return keepsFiles && files ? { ...cache, close: () => void files.set(node, cache) } : cache;
 }
 
 function withNodeName(error: AppError, address: StoredAddress): AppError {

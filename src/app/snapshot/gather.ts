@@ -188,13 +188,13 @@ async function observedOwned(view: CachingView, { profile, digest }: FoundOwner,
 
 async function factsOf(view: CachingView, inventory: Inventory, at: number): Promise<Facts> {
   for (const { path } of objectsOf(inventory)) await view.read(path);
-  const facts = observe(inventory, view.readings(), at);
+  const facts = observe(inventory, await view.readings(), at);
   // The CA file that a kubeconfig refers to is known only after the kubeconfig has been parsed, so read those files now.
   const unread = [...facts.slots.values()].flatMap(({ slot, cluster }) =>
     isIssued(slot) && cluster?.named?.certificates.length === 0 ? [cluster.named.file.path] : [],
   );
   for (const path of unread) await view.read(path);
-  return unread.length === 0 ? facts : observe(inventory, view.readings(), at);
+  return unread.length === 0 ? facts : observe(inventory, await view.readings(), at);
 }
 
 async function observed(

@@ -1,4 +1,4 @@
-// A caching view of a node's store. It reads each object once, and returns read errors as values.
+// A view of a node's file cache that returns read errors as values. It holds no contents, because the cache zeroes them.
 import { type Address, addressAt, formatAddress, resolveAddress } from "../../core/model/address.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { ObjectReading, Readings } from "../../core/policy/facts.ts";
@@ -9,18 +9,16 @@ import type { ListingStore, PresentObject } from "../../engine/ports/store.ts";
 import type { ReadableNode } from "../target/place.ts";
 
 export interface CachingView extends NodeView {
-  /** Returns all cached readings, keyed by `formatAddress`. */
-  readings(): Readings;
+  /** Returns the files that have been read, keyed by `formatAddress`. */
+  readings(): Promise<Readings>;
   /** Returns a view that shares this cache under the node's real name, which is only known after some files have been read. */
   named(node: string): CachingView;
   /** Prefetches files and directory listings in parallel. A prefetched file appears in `readings` only after it has been read. */
   prefetch(paths: readonly string[], directories: readonly string[]): Promise<void>;
 }
 
-type ListRunningCommands = () => Promise<readonly RunningCommand[]>;
-
 /**
- * Creates a caching reader for a node's files. `node` is the node name with which `store` was opened.
+ * Creates a reader for a node's files. `store` has to cache them, and `node` is the node name with which it was opened.
  * If `place.running` is not given, the reader reports no running processes.
  */
 export function openNodeView(
@@ -29,78 +27,39 @@ export function openNodeView(
   place: Pick<ReadableNode, "running" | "storesObjects"> = {},
 ): CachingView {
   const { running = async () => Promise.resolve([]), storesObjects } = place;
-  let known: ReturnType<ListRunningCommands> | undefined;
-  const once: ListRunningCommands = () => (known ??= running());
-  return viewAs(
-    {
-      store,
-      opened: { node, ...(storesObjects && { storesObjects }) },
-      running: once,
-      memory: new Map(),
-      expected: new Map(),
-      listings: new Map(),
-    },
-    node,
-  );
-}
-
-/** The shared cache. It is keyed by path, because addresses change with the node's name. */
-interface ViewCache {
-  readonly store: ListingStore;
-  /** The node's name at the time its store was opened, and the kind of that store. */
-  readonly opened: Pick<NodeView, "node" | "storesObjects">;
-  readonly running: ListRunningCommands;
-  readonly memory: Map<string, ObjectReading>;
-  /** Prefetched files that have not been read yet. */
-  readonly expected: Map<string, ObjectReading>;
-  readonly listings: Map<string, Listing>;
+  const opened = { node, ...(storesObjects && { storesObjects }) };
+  const readPaths = new Set<string>();
+  let commands: Promise<readonly RunningCommand[]> | undefined;
+  const load = (path: string) => tryRead(store, addressAt(opened, path));
+  const list = (path: string) => tryList(store, addressAt(opened, path));
+  const named = (name: string): CachingView => {
+    const renamed = { ...opened, node: name };
+    const read = async (path: string): Promise<ObjectReading> => {
+      const reading = await load(path);
+      readPaths.add(path);
+      return withAddress(reading, addressAt(renamed, path));
+    };
+    const readEntry = async (path: string) =>
+      [formatAddress(addressAt(renamed, path)), await read(path)] as const;
+    return {
+      ...renamed,
+      running: () => (commands ??= running()),
+      readRange: store.readRange,
+      read,
+      list,
+      named,
+      readings: async () => new Map(await Promise.all([...readPaths].map(readEntry))),
+      async prefetch(paths, directories) {
+        await Promise.all([...paths.map(load), ...directories.map(list)]);
+      },
+    };
+  };
+  return named(node);
 }
 
 type Listing = Awaited<ReturnType<NodeView["list"]>>;
 
-function viewAs(remembered: ViewCache, node: string): CachingView {
-  const { store, opened, running, memory, expected, listings } = remembered;
-  const place = { ...opened, node };
-  return {
-    ...place,
-    running,
-    readRange: store.readRange,
-    async read(path) {
-      const known = memory.get(path);
-      if (known) return withAddress(known, addressAt(place, path));
-      const reading = expected.get(path) ?? (await readOnce(store, addressAt(opened, path)));
-      expected.delete(path);
-      memory.set(path, reading);
-      return withAddress(reading, addressAt(place, path));
-    },
-    async list(path) {
-      const known = listings.get(path);
-      if (known !== undefined) return known;
-      const listing = await listOnce(store, addressAt(opened, path));
-      listings.set(path, listing);
-      return listing;
-    },
-    readings: () =>
-      new Map(
-        [...memory].map(([path, reading]) => {
-          const address = addressAt(place, path);
-          return [formatAddress(address), withAddress(reading, address)];
-        }),
-      ),
-    named: (name) => viewAs(remembered, name),
-    async prefetch(paths, directories) {
-      const wanted = [...new Set(paths)].filter((path) => !memory.has(path) && !expected.has(path));
-      await Promise.all([
-        ...wanted.map(async (path) => expected.set(path, await readOnce(store, addressAt(opened, path)))),
-        ...[...new Set(directories)]
-          .filter((path) => !listings.has(path))
-          .map(async (path) => listings.set(path, await listOnce(store, addressAt(opened, path)))),
-      ]);
-    },
-  };
-}
-
-async function listOnce(store: ListingStore, address: Address): Promise<Listing> {
+async function tryList(store: ListingStore, address: Address): Promise<Listing> {
   try {
     return await store.list(address);
   } catch (error) {
@@ -116,7 +75,7 @@ function withAddress(reading: ObjectReading, address: Address): ObjectReading {
     : { ...reading, address };
 }
 
-async function readOnce(store: ListingStore, address: Address): Promise<ObjectReading> {
+async function tryRead(store: ListingStore, address: Address): Promise<ObjectReading> {
   try {
     const observation = await store.read(address);
     if (observation.state === "absent")

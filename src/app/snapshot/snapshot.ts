@@ -25,8 +25,12 @@ export interface Needs extends GatherOptions {
   readonly allowsMixedProfiles?: boolean;
   /** Lists a single node that cannot be read in `unread`, like a node of a cluster file, instead of throwing. */
   readonly allowsUnreadNode?: boolean;
-  /** Closes the files and the connection of each node of a cluster file as soon as it is read. This machine's files stay open. */
+  /** Zeroes the files of each node of a cluster file as soon as it is read. This machine's files stay open. */
+  readonly closesFiles?: boolean;
+  /** Implies `closesFiles`, and also closes the node's connection. */
   readonly disconnects?: boolean;
+  /** Leaves the files in `Target.files` for a snapshot that follows immediately, which zeroes them. */
+  readonly keepsFiles?: boolean;
   /** Journals, locks and the temporary files of runs. */
   readonly runs?: boolean;
   /** Adds to the facts of a single node with an expired certificate any evidence that its clock jumped forward. */
@@ -75,7 +79,7 @@ export interface Snapshot extends LiveState {
 /** A snapshot in which at least one node was read. */
 export type SnapshotWithFacts = Snapshot & { readonly facts: Facts };
 
-/** Returns the state of a target. No file contents stay in memory. @throws the errors of {@link withSnapshot} */
+/** Returns the state of a target. Without `keepsFiles`, no file contents stay in memory. @throws the errors of {@link withSnapshot} */
 export function readSnapshot(target: Target, needs: Needs): Promise<Snapshot> {
   return withSnapshot(target, needs, async (snapshot) => snapshot);
 }
@@ -96,13 +100,13 @@ export async function withSnapshot<T>(
       orUnread(target, needs, place, async () => {
         let files: FileCache | undefined;
         try {
-          files = openTargetFiles(target, place);
+          files = openTargetFiles(target, place, needs);
           opened.push(files);
           return await readNode(target, needs, place, files);
         } finally {
-          if (needs.disconnects === true && target.kind === "cluster") {
+          if ((needs.disconnects ?? needs.closesFiles) === true && target.kind === "cluster") {
             if (!isThisMachine(place)) files?.close();
-            await place.close();
+            if (needs.disconnects === true) await place.close();
           }
         }
       }),

@@ -104,7 +104,8 @@ export async function compareNamedCluster(
   at: number,
 ): Promise<NamedCluster> {
   const cluster = await readKubeconfigCluster(selection, target);
-  return compareClusters(cluster, (await readSnapshot(target, { at, allowsMixedProfiles: true })).nodes);
+  const { nodes } = await readSnapshot(target, { at, allowsMixedProfiles: true, keepsFiles: true });
+  return compareClusters(cluster, nodes);
 }
 
 function compareClusters(
@@ -131,7 +132,7 @@ async function readLocalNode(local: Target, at: number): Promise<Facts | "not-a-
   const { running: _, ...filesOnly } = place;
   let files: FileCache | undefined;
   try {
-    files = openTargetFiles(local, place);
+    files = openTargetFiles(local, place, { keepsFiles: true });
     const node = local.choice.id === null ? filesOnly : place;
     return await (await identifyNode(node, local.choice, files)).readFacts({ at });
   } catch (error) {

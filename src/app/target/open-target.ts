@@ -22,6 +22,8 @@ export interface TargetRequest extends Omit<ClusterOptions, "passwords">, Kubeco
   readonly at: number;
   /** True if the command changes nothing. Its nodes then need not belong to the cluster of the kubeconfig. */
   readonly isQuery: boolean;
+  /** True if the command takes a snapshot before it changes anything. That snapshot reuses the files read until then. */
+  readonly reusesFiles: boolean;
   /** True for a repair and for the commands on stored runs. */
   readonly isForRuns: boolean;
   /** Tolerates a missing or invalid profile file, because a stored plan contains the profile. */
@@ -42,17 +44,17 @@ export interface TargetRequest extends Omit<ClusterOptions, "passwords">, Kubeco
  */
 export async function openTarget(request: TargetRequest): Promise<Target> {
   const { file, kubeconfig, context, isQuery } = request;
-  const target = await (file === null ? openWithoutFile(request) : openClusterFile(file, request));
+  const opened = await (file === null ? openWithoutFile(request) : openClusterFile(file, request));
+  const target: Target = request.reusesFiles ? { files: new Map(), ...opened } : opened;
   const isCompared = request.kubeconfigUse !== "ignore" && (kubeconfig ?? context) !== null;
   if (!isCompared || target.kind === "hosted" || target.kind === "kubeconfig" || target.named) return target;
-  const reading = isQuery ? { files: new Map(), ...target } : target;
   try {
     const { compareNamedCluster } = await import("./kubeconfig-target.ts");
-    const named = await compareNamedCluster(reading, { kubeconfig, context }, request.at);
+    const named = await compareNamedCluster(target, { kubeconfig, context }, request.at);
     if (named.match !== "same" && !isQuery) throw new AppError("cluster-mismatch", named);
-    return { ...reading, named };
+    return { ...target, named };
   } catch (error) {
-    await closeTarget(reading);
+    await closeTarget(target);
     throw error;
   }
 }
@@ -76,7 +78,7 @@ async function openWithoutFile(request: TargetRequest): Promise<Target> {
   if (root !== "/" || request.kubeconfigUse !== "select" || (isImplied && !request.usesDefaultKubeconfig))
     return node;
   const { selectByKubeconfig } = await import("./kubeconfig-target.ts");
-  const local = request.isQuery ? { ...node, files: new Map() } : node;
+  const local = request.reusesFiles ? { ...node, files: new Map() } : node;
   let selected: Target | undefined;
   try {
     selected = await selectByKubeconfig(local, { kubeconfig, context }, { ...request, isImplied });

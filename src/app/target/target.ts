@@ -39,7 +39,7 @@ interface BaseTarget {
   readonly isMachineClock: boolean;
   /** The comparison of the nodes with the cluster that the operator's kubeconfig selects. */
   readonly named?: NamedCluster;
-  /** For a read-only command, the files that this comparison has read. Snapshots use them until the target is closed. */
+  /** The files that were read to select the cluster or the operation. The next snapshot takes them over and zeroes them. */
   readonly files?: Map<ReadableNode, FileCache>;
 }
 
@@ -145,9 +145,15 @@ async function openNodePlace(node: ClusterNode, options: ClusterOptions & PlaceO
   return openLocalPlace({ environment, allowLinksTo, live, root: isTree ? reach.root : "/", node });
 }
 
-export async function closeTarget({ places, files }: Target): Promise<void> {
+export async function closeTarget(target: Target): Promise<void> {
+  discardFiles(target);
+  await inParallel(target.places, maxConcurrentNodes, (place) => place.close());
+}
+
+/** Zeroes the files that no snapshot has taken over. */
+export function discardFiles({ files }: Target): void {
   for (const read of files?.values() ?? []) read.close();
-  await inParallel(places, maxConcurrentNodes, (place) => place.close());
+  files?.clear();
 }
 
 /** Returns a cluster's default state directory: below /var/lib/perennial for root, otherwise below the XDG state directory. */

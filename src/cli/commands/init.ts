@@ -37,7 +37,7 @@ export async function runInit(options: InitOptions, io: Io): Promise<number> {
   const named = namedNodes(options);
   const request = { named, at: io.now(), withinMs: parseDuration(defaultWithin) * 1000, signal: io.signal };
   const { draft: found, next } = await withTarget(
-    { ...options, isAboutThisMachine: true, isQuery: true },
+    { ...options, isAboutThisMachine: true, isQuery: true, reusesFiles: true },
     io,
     (target) =>
       // This can take a while, because control-plane nodes that are down have to time out.

@@ -52,7 +52,7 @@ export async function runPlanCommand(
     throw new AppError("usage", {
       reason: cliMessages(io.lang).usage.excludes("--runbook --out", selection),
     });
-  const marked = markRepair(options, names);
+  const marked = toTargetOptions(options, names);
   // A repair is planned for the cluster that the kubeconfig selects, and a renewal for the nodes.
   return withTarget({ ...marked, isQuery: marked.isForRuns !== true }, io, async (target) => {
     const selected = await findRepair(names, { options, io, target });
@@ -67,8 +67,13 @@ export async function runPlanCommand(
   });
 }
 
-function markRepair(options: NodeOptions, names: readonly string[]): NodeOptions {
-  return { ...options, isForRuns: names.some((name) => tryParseRepairTarget(name) !== null) };
+function toTargetOptions(
+  options: NodeOptions & { readonly resume?: boolean },
+  names: readonly string[],
+): NodeOptions {
+  const isForRuns = names.some((name) => tryParseRepairTarget(name) !== null);
+  // A resumed run changes the files before the plan reads them.
+  return { ...options, isForRuns, reusesFiles: options.resume !== true };
 }
 
 const loadRepair = () => import("./repair.ts");
@@ -204,7 +209,7 @@ export async function runRenew(
   };
   return withJsonErrors({ options, io }, () =>
     withNextStepLast(io, (printNext) =>
-      withTarget(markRepair(options, names), io, (target) => renew(target, printNext)),
+      withTarget(toTargetOptions(options, names), io, (target) => renew(target, printNext)),
     ),
   ).finally(() => keys.close());
 }

@@ -88,7 +88,7 @@ export function runRotateFinish(options: RotateCommandOptions, io: Io): Promise<
 
 export function runRotateStatus(options: RotateCommandOptions, io: Io): Promise<number> {
   // `--kubeconfig-out` issues a certificate.
-  const query = { ...options, isQuery: options.kubeconfigOut === undefined };
+  const query = { ...options, isQuery: options.kubeconfigOut === undefined, reusesFiles: true };
   return withJsonErrors({ options, io }, () => withRotationContext(query, io, showStatus));
 }
 

@@ -5,7 +5,7 @@ import type { RenewRequest } from "../../../core/model/plan.ts";
 import { planRepair } from "../../../core/plan/repair/plan-repair.ts";
 import { toRepairPlan, type RepairPlan } from "../../../core/plan/repair/to-plan.ts";
 import { type InClusterReading, readInClusterFacts } from "../../snapshot/api/in-cluster.ts";
-import type { Target } from "../../target/target.ts";
+import { type Target, discardFiles, selectedKubeconfig } from "../../target/target.ts";
 import { toolVersion } from "../../version.ts";
 import { refuseShortRequest } from "../../../core/plan/short-lifetime.ts";
 
@@ -68,6 +68,8 @@ async function readCluster(
 ): Promise<InClusterReading> {
   // Webhooks outside the targets can share their backend or block the repair, so the scope is never narrowed.
   const probes = targets.some(({ kind }) => kind !== "csr" && kind !== "kubelet-csrs");
+  // With the operator's kubeconfig, no snapshot of the nodes follows.
+  if (selectedKubeconfig(target) !== null) discardFiles(target);
   try {
     return await readInClusterFacts(target, { at, scope: wholeCluster, probes, signal });
   } catch (error) {

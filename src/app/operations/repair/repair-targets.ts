@@ -37,6 +37,7 @@ async function findCertificateNames(
       names,
       requiresRenewable: true,
       allowsMixedProfiles: true,
+      keepsFiles: true,
     });
     const known = new Set(
       nodes.flatMap(({ facts }) => [

@@ -10,7 +10,7 @@ import { type Snapshot, withSnapshot } from "../../snapshot/snapshot.ts";
 import { unreachableNodeFinding, checkNeeds, checkSnapshot } from "../check/check.ts";
 import { collectClockEvidence, toClockSource } from "../../snapshot/clock-evidence.ts";
 import { evaluateRuns } from "../check/run-findings.ts";
-import { type DiagnoseRequest, diagnoseNode } from "./diagnose.ts";
+import { type DiagnoseRequest, type KnowledgeResult, diagnoseLogs, readKnowledge } from "./diagnose.ts";
 import { inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
 import type { Place } from "../../target/place.ts";
 import type { Target } from "../../target/target.ts";
@@ -35,17 +35,43 @@ export async function diagnoseTarget(
     ...checkNeeds,
     at: request.at,
     clockGaps: false,
+    closesFiles: true,
     allowsMixedProfiles: true,
     allowsUnreadNode: true,
   };
-  return withSnapshot(target, needs, (snapshot) => diagnoseSnapshot(snapshot, request, inputs));
+  const { nodes, findings } = await withSnapshot(target, needs, (snapshot) =>
+    describeNodes(snapshot, request),
+  );
+  // Logs can be large, and standard input can stay open, so they are read after the private keys have been zeroed.
+  const results = await inParallel(nodes, maxConcurrentNodes, async (described) => {
+    if (!("known" in described)) return described;
+    const { place, known } = described;
+    return orUnreachable(target, place, async (): Promise<DiagnoseResult> => {
+      const result = await diagnoseLogs(place, known, request, inputs);
+      if (place.node === null) return result;
+      const { name, reach } = place.node;
+      const diagnoses = correctUnaffected(result.diagnoses, findings);
+      return { ...result, diagnoses, node: name, ...(reach.kind === "ssh" ? { reach } : {}) };
+    });
+  });
+  return {
+    at: request.at,
+    cluster: target.cluster?.name ?? null,
+    nodes: results.flatMap((result) => ("diagnoses" in result ? [result] : [])),
+    failed: results.flatMap((result) => ("diagnoses" in result ? [] : [result])),
+  };
 }
 
-async function diagnoseSnapshot(
+interface DescribedNodes {
+  readonly nodes: readonly ({ readonly place: Place; readonly known: KnowledgeResult } | AnyFinding)[];
+  /** The findings of the whole cluster. Empty for a single node. */
+  readonly findings: readonly AnyFinding[];
+}
+
+async function describeNodes(
   snapshot: Snapshot,
   request: Omit<DiagnoseRequest, "choice">,
-  inputs: LogInputs,
-): Promise<Diagnoses> {
+): Promise<DescribedNodes> {
   const { target, state } = snapshot;
   const { cluster, places, choice } = target;
   // Nodes that cannot be planned together have no merged facts, and are diagnosed one by one.
@@ -54,38 +80,35 @@ async function diagnoseSnapshot(
   const whole = merged && (await checkSnapshot(snapshot, { ...request, skipsProbe: true }));
   const { findings, proved } = evaluateRuns(snapshot.runs);
   const isBusy = findings.some(({ code }) => code === "run-unfinished" || code === "run-locked");
-  const known = {
+  const common = {
     snapshot,
     next: whole?.next,
     differences: merged ? nodeDifferences(merged) : [],
     runs: { ...(isBusy && { isBusy }), ...(proved && { proved }) },
   };
-  const diagnoseOne = async (place: Place): Promise<DiagnoseResult | AnyFinding> => {
+  const nodes = await inParallel(places, maxConcurrentNodes, (place) => {
     const collectClockWitnesses = async (facts: Facts): ReturnType<typeof collectClockEvidence> => {
       const clock = await collectClockEvidence(target, [toClockSource(place, facts)], { state });
       return clock && withClockGaps(target, place, { ...facts, clock }).clock;
     };
-    try {
-      const result = await diagnoseNode(
-        place,
-        { choice, collectClockWitnesses, ...known, ...request },
-        inputs,
-      );
-      const { node } = place;
-      if (node === null) return result;
-      const { reach } = node;
-      const diagnoses = correctUnaffected(result.diagnoses, whole?.findings ?? []);
-      return { ...result, diagnoses, node: node.name, ...(reach.kind === "ssh" ? { reach } : {}) };
-    } catch (error) {
-      if (cluster === undefined || !isAppError(error)) throw error;
-      return unreachableNodeFinding({ place, name: place.nodeName ?? "", error });
-    }
-  };
-  const results = await inParallel(places, maxConcurrentNodes, diagnoseOne);
-  return {
-    at: request.at,
-    cluster: cluster?.name ?? null,
-    nodes: results.flatMap((result) => ("diagnoses" in result ? [result] : [])),
-    failed: results.flatMap((result) => ("diagnoses" in result ? [] : [result])),
-  };
+    return orUnreachable(target, place, async () => ({
+      place,
+      known: await readKnowledge(place, { choice, collectClockWitnesses, ...common, ...request }),
+    }));
+  });
+  return { nodes, findings: whole?.findings ?? [] };
+}
+
+/** Runs `read`. With a cluster file, an error becomes a finding about that node. */
+async function orUnreachable<T>(
+  { kind }: Target,
+  place: Place,
+  read: () => Promise<T>,
+): Promise<T | AnyFinding> {
+  try {
+    return await read();
+  } catch (error) {
+    if (kind !== "cluster" || !isAppError(error)) throw error;
+    return unreachableNodeFinding({ place, name: place.nodeName ?? "", error });
+  }
 }

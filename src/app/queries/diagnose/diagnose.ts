@@ -50,8 +50,16 @@ export async function diagnoseNode(
   request: DiagnoseRequest,
   inputs: LogInputs,
 ): Promise<DiagnoseResult> {
-  const known = await knowledgeOf(local, request);
+  return diagnoseLogs(local, await readKnowledge(local, request), request, inputs);
+}
 
+/** Reads a node's logs and diagnoses them. This needs none of its certificate files. @throws the errors of {@link diagnoseNode} */
+export async function diagnoseLogs(
+  local: ReadableNode,
+  known: KnowledgeResult,
+  request: Pick<DiagnoseRequest, "files" | "at">,
+  inputs: LogInputs,
+): Promise<DiagnoseResult> {
   const { tally, sources, unread, unreadable } = await readLogs(local, known.node, request, inputs);
   if (known.node === null && sources.length === 0) throw known.error;
   const node = known.node && { ...known.node, lastErrors: tally.lastErrors() };
@@ -69,9 +77,12 @@ export async function diagnoseNode(
   };
 }
 
-type KnowledgeResult = { readonly node: NodeKnowledge } | { readonly node: null; readonly error: unknown };
+export type KnowledgeResult =
+  | { readonly node: NodeKnowledge }
+  | { readonly node: null; readonly error: unknown };
 
-async function knowledgeOf(local: ReadableNode, request: DiagnoseRequest): Promise<KnowledgeResult> {
+/** Returns the input of a node's diagnosis other than its logs. */
+export async function readKnowledge(local: ReadableNode, request: DiagnoseRequest): Promise<KnowledgeResult> {
   const { snapshot, choice, at } = request;
   try {
     const unread = snapshot?.unread.find(({ place }) => place === local);
