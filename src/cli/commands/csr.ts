@@ -110,17 +110,16 @@ function printCsrs(csrs: readonly SigningRequest[], { options, pending, io }: Cs
  * Returns the advice for certificates that a plan skipped because only an external CA can sign them.
  * Returns an empty list if no such certificate was skipped.
  */
-export async function externalCaAdvice(
+export function externalCaAdvice(
   leftOut: readonly SkippedCertificate[],
-  waitingSlots: () => Promise<ReadonlySet<string>>,
+  waiting: ReadonlySet<string>,
   { options, io }: { readonly options: RenewOptions; readonly io: Io },
-): Promise<readonly string[]> {
+): readonly string[] {
   const outside = leftOut.filter(({ code }) => code === "externally-managed");
   if (outside.length === 0) return [];
   const messages = cliMessages(io.lang);
   const targetArgs = nodeArguments(options);
   const signed = commandLine(["csr", "install", "DIR"], targetArgs);
-  const waiting = await waitingSlots();
   if (outside.every(({ decision }) => waiting.has(decision.slot))) return [messages.askedAlready(signed)];
   const choice = [
     ...(options.all === true ? ["--all"] : []),

@@ -6,7 +6,7 @@ import { isProfilePath } from "../../core/profile/is-profile-path.ts";
 import { checkWindow, refuseWhileOpen, dryRunPlan } from "../../app/operations/run/apply.ts";
 import { readInputFile } from "../../app/read-input-file.ts";
 import type { Target } from "../../app/target/target.ts";
-import { slotsWithPendingCsr } from "../../app/operations/renew/signing-requests.ts";
+import { type Renewal, renewTarget } from "../../app/operations/renew/renew.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { tryParseRepairTarget } from "../../core/model/in-cluster.ts";
 import type { Plan, RenewRequest } from "../../core/model/plan.ts";
@@ -37,7 +37,6 @@ import { externalCaAdvice, runCsrCommand } from "./csr.ts";
 import { resumeFirst } from "./runs.ts";
 import { withJsonErrors, type RunCommandOptions } from "../run-output.ts";
 import { whileReading } from "../status-line.ts";
-import { createKeyPregenerator } from "../../app/target/key-pregenerator.ts";
 
 export async function runPlanCommand(
   names: readonly string[],
@@ -57,12 +56,13 @@ export async function runPlanCommand(
   return withTarget({ ...marked, isQuery: marked.isForRuns !== true }, io, async (target) => {
     const selected = await findRepair(names, { options, io, target });
     if (selected !== null) return (await loadRepair()).printRepairPlan(selected, { options, io, target });
-    if (options.script === true)
-      return writeScript((await makePlan(names, target, { options, io })).plan, target, { options, io });
-
-    const isShown = options.output === "table" && options.runbook !== true && options.out === undefined;
+    const request = await parseRenewal(names, { options, io });
+    const isShown = options.output === "table" && request.isByHand !== true && options.out === undefined;
     const advice = isShown && options.signed === undefined ? "next-step" : undefined;
-    const { plan, step } = await makePlan(names, target, { options, io, advice });
+    const { plan, step } = await whileReading(io, (onWait) =>
+      planRenewal(target, { ...request, onWait, advice }),
+    );
+    if (options.script === true) return writeScript(plan, target, { options, io });
     return printPlan(plan, { options, io, target, ...(step && { step }) });
   });
 }
@@ -83,36 +83,25 @@ interface CommandCall<T> {
   readonly io: Io;
 }
 
-/** Plans a renewal, or with `--signed` the installation of certificates that an external CA has signed. */
-async function makePlan(
+/** Parses the request for a renewal, or with `--signed` for the installation of certificates that an external CA has signed. */
+async function parseRenewal(
   names: readonly string[],
-  target: Target,
-  {
-    options,
-    io,
-    keys,
-    advice,
-  }: CommandCall<(PlanOptions | RenewCommandOptions) & PlanningOptions> &
-    Pick<RenewalRequest, "keys" | "advice">,
-): Promise<PlannedRenewal> {
+  { options, io }: CommandCall<(PlanOptions | RenewCommandOptions) & PlanningOptions>,
+): Promise<RenewalRequest> {
   const archive = await parseArchiveOptions(options);
   const request = { ...buildRenewRequest(names, options), ...(archive ? { archive } : {}) };
   const { signed, batch } = options;
   if (signed !== undefined) refuseChoice(names, request);
-  return whileReading(io, (onWait) =>
-    planRenewal(target, {
-      onWait,
-      advice,
-      request,
-      at: io.now(),
-      ...(signed === undefined ? keys && { keys } : { signed }),
-      isByHand: options.script === true || options.runbook === true,
-      acceptOutage: options.acceptOutage === true,
-      skipsUnreachable: options.skipUnreachable === true,
-      ...parseMinReadyOption(options),
-      ...(batch === undefined ? {} : { batch: parseBatch(batch) }),
-    }),
-  );
+  return {
+    request,
+    at: io.now(),
+    ...(signed !== undefined && { signed }),
+    isByHand: options.script === true || options.runbook === true,
+    acceptOutage: options.acceptOutage === true,
+    skipsUnreachable: options.skipUnreachable === true,
+    ...parseMinReadyOption(options),
+    ...(batch === undefined ? {} : { batch: parseBatch(batch) }),
+  };
 }
 
 /**
@@ -174,44 +163,42 @@ export async function runRenew(
   if (csrDir !== undefined && selection !== null)
     throw new AppError("usage", { reason: cliMessages(io.lang).usage.excludes("--csr-dir", selection) });
   if (csrDir !== undefined) return runCsrCommand(names, { ...options, out: csrDir }, io);
-  const keys = createKeyPregenerator();
   const renew = async (target: Target, printNext: PrintNext): Promise<number> => {
     const selected = await findRepair(names, { options, io, target });
     if (selected !== null) return (await loadRepair()).runRepair(selected, { options, io, target });
     const resumed =
       options.resume === true ? await resumeFirst(target, options, io, printNext) : exitCodes.ok;
     if (resumed !== exitCodes.ok) return resumed;
-    const planned = await makePlan(names, target, { options, io, keys, advice: "after-run" });
-    const { plan, unwritable, recent, isCaShared = false } = planned;
-    if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
-    if (hasChanges(plan)) await refuseWhileOpen(target, plan);
-    const code = await showAndApply(
-      plan,
-      { options, io, target, command: "renew", printNext },
-      { keyGenerator: keys, recent },
-    );
-    if (options.signed !== undefined) return reportUnmatchedCertificates(plan, code, io);
-    const waiting = (): ReturnType<typeof slotsWithPendingCsr> => slotsWithPendingCsr(target);
-    const advice = await externalCaAdvice(findSkippedCertificates(plan), waiting, { options, io });
-    const outputContext = { options: withAbsoluteRoot(options, target), io };
-    const exitCode = reportLeftOut(plan, code, {
-      ...outputContext,
-      isPlanSaved: false,
-      advice,
-      unwritable,
-      isCaShared,
+    const renewal = await renewTarget(target, await parseRenewal(names, { options, io }), {
+      whileReading: (read) => whileReading(io, read),
+      showAndApply: (plan, prepared) =>
+        showAndApply(plan, { options, io, target, command: "renew", printNext }, prepared),
     });
-    if (code === exitCodes.ok) printWorkerNextStep(planned, outputContext);
-    const isAllClear = exitCode === exitCodes.ok && !hasChanges(plan) && options.output !== "json";
-    if (isAllClear && planned.mayHaveOtherNodes === true)
-      io.out(`${otherNodesLine(toolCommand(nodeArguments(outputContext.options)), "renew", io.lang)}\n`);
-    return exitCode;
+    return reportRenewal(renewal, target, { options, io });
   };
   return withJsonErrors({ options, io }, () =>
     withNextStepLast(io, (printNext) =>
       withTarget(toTargetOptions(options, names), io, (target) => renew(target, printNext)),
     ),
-  ).finally(() => keys.close());
+  );
+}
+
+/** Prints the advice for the certificates that a renewal has left out, and returns the exit code. */
+function reportRenewal(
+  renewal: Renewal<number>,
+  target: Target,
+  { options, io }: CommandCall<RenewCommandOptions & PlanningOptions>,
+): number {
+  const { plan, outcome: code, unwritable, pendingSlots, isCaShared = false } = renewal;
+  if (options.signed !== undefined) return reportUnmatchedCertificates(plan, code, io);
+  const advice = externalCaAdvice(findSkippedCertificates(plan), pendingSlots, { options, io });
+  const call = { options: withAbsoluteRoot(options, target), io };
+  const exitCode = reportLeftOut(plan, code, { ...call, isPlanSaved: false, advice, unwritable, isCaShared });
+  if (code === exitCodes.ok) printWorkerNextStep(renewal, call);
+  const isAllClear = exitCode === exitCodes.ok && !hasChanges(plan) && options.output !== "json";
+  if (isAllClear && renewal.mayHaveOtherNodes === true)
+    io.out(`${otherNodesLine(toolCommand(nodeArguments(call.options)), "renew", io.lang)}\n`);
+  return exitCode;
 }
 
 /** If the plan for a single worker skipped certificates, prints the advice to renew them from a control-plane node. */
