@@ -79,20 +79,20 @@ async function claimAll(
   request: LockRequest,
 ): Promise<readonly HeldLock[]> {
   const held: HeldLock[] = [];
-  const claim = async ({ node, state }: LockPlace): Promise<HeldLock> => {
-    const lock = await acquireLock({ ...ports, state }, request).catch(onNode(node));
-    held.push({ node, lock });
-    return { node, lock };
-  };
-  try {
-    const claimed: HeldLock[] = [];
-    for (const wave of toWaves(places)) claimed.push(...(await mapInParallel(wave, claim)));
-    return claimed;
-  } catch (error) {
+  const claim = async ({ node, state }: LockPlace): Promise<HeldLock> => ({
+    node,
+    lock: await acquireLock({ ...ports, state }, request).catch(onNode(node)),
+  });
+  for (const wave of toWaves(places)) {
+    const outcomes = await Promise.allSettled(wave.map(claim));
+    held.push(...outcomes.flatMap((outcome) => (outcome.status === "fulfilled" ? [outcome.value] : [])));
+    const failed = outcomes.find((outcome) => outcome.status === "rejected");
+    if (failed === undefined) continue;
     // Keep the original error. A claim that cannot be released is later found to have a dead holder.
     await releaseAll(held).catch(() => {});
-    throw error;
+    throw failed.reason;
   }
+  return held;
 }
 
 /** Separates the operator's directory, that of the first node, and the rest. */

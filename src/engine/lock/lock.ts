@@ -74,12 +74,14 @@ const keptClaims = 8;
 
 /** Acquires the lock of a state directory. @throws AppError `locked` with the holder, start time and purpose */
 export async function acquireLock(ports: LockPorts, request: LockRequest): Promise<Lock> {
+  const { above = 0 } = request;
   let last: LockRecord | null = null;
   for (let attempt = 0; attempt < maxAttempts; attempt++) {
-    const newest = await newestToken(ports.state);
-    last = await readRecord(ports.state, newest);
+    // The newest claim is usually `above`, so read it in the same round trip.
+    const [newest, early] = await Promise.all([newestToken(ports.state), readRecord(ports.state, above)]);
+    last = early?.token === newest ? early : await readRecord(ports.state, newest);
     if (last !== null && last.state === "held") await refuseIfHeld(ports, last, mayBreak(request, last));
-    const record = claimOf(ports, Math.max(newest, request.above ?? 0) + 1, request.what);
+    const record = claimOf(ports, Math.max(newest, above) + 1, request.what);
     if (await claim(ports, record)) return holdLock(ports, record);
   }
   throw lockedBy(ports, last ?? claimOf(ports, 0, request.what), true);
@@ -140,14 +142,14 @@ async function claim({ state, failpoints }: LockPorts, record: LockRecord): Prom
   await failpoints.hit("lock.before-claim");
   if (!(await state.create(fileOf(record.token), encode(record)))) return false;
   await failpoints.hit("lock.after-claim");
-  if ((await newestToken(state)) === record.token) return true;
-  await state.remove(fileOf(record.token));
-  return false;
+  const names = await state.list(lockDirectory);
+  const isNewest = findNewestToken(names) === record.token;
+  await (isNewest ? removeSuperseded(state, names, record.token) : state.remove(fileOf(record.token)));
+  return isNewest;
 }
 
 async function holdLock(ports: LockPorts, record: LockRecord): Promise<Lock> {
   const { state, failpoints } = ports;
-  await removeSuperseded(state, record.token);
   await failpoints.hit("lock.after-acquire");
   const fence = async (): Promise<void> => {
     const found = await newestToken(state);
@@ -161,16 +163,17 @@ async function holdLock(ports: LockPorts, record: LockRecord): Promise<Lock> {
 async function release({ state, failpoints }: LockPorts, record: LockRecord): Promise<void> {
   await failpoints.hit("lock.before-release");
   if ((await newestToken(state)) !== record.token) return;
-  const draft = `${fileOf(record.token)}.free`;
-  await state.remove(draft);
-  await state.create(draft, encode({ ...record, state: "free" }));
   // If the lock was broken meanwhile, this rewrites a superseded claim, which has no effect.
-  await state.rename(draft, fileOf(record.token));
+  await state.replace(fileOf(record.token), encode({ ...record, state: "free" }));
   await failpoints.hit("lock.after-release");
 }
 
-async function removeSuperseded(state: StateDirectory, token: number): Promise<void> {
-  for (const name of await state.list(lockDirectory)) {
+async function removeSuperseded(
+  state: StateDirectory,
+  names: readonly string[],
+  token: number,
+): Promise<void> {
+  for (const name of names) {
     const old = tokenOf(name);
     if (old !== null && old <= token - keptClaims) await state.remove(`${lockDirectory}/${name}`);
   }
@@ -178,7 +181,10 @@ async function removeSuperseded(state: StateDirectory, token: number): Promise<v
 
 /** Returns the token of the highest claim, or 0 if the lock was never taken. */
 export async function newestToken(state: Pick<StateDirectory, "list">): Promise<number> {
-  const names = await state.list(lockDirectory);
+  return findNewestToken(await state.list(lockDirectory));
+}
+
+function findNewestToken(names: readonly string[]): number {
   return names.reduce((newest, name) => Math.max(newest, claimToken(name) ?? 0), 0);
 }
 
@@ -209,7 +215,7 @@ function claimToken(name: string): number | null {
   return /^\d{8,15}$/.test(name) ? Number(name) : null;
 }
 
-/** Returns the token of a file in the lock directory, which may be a claim or the draft of a release. */
+/** Returns the token of a file in the lock directory, which may be a claim or the draft of a release by lock.sh or an older version. */
 function tokenOf(name: string): number | null {
   return claimToken(name.replace(/\.free$/, ""));
 }
