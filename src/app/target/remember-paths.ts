@@ -7,6 +7,7 @@ import { listAffectedNodes, resolvePlaces } from "./engine-ports.ts";
 
 export async function rememberPaths(target: Target, plan: Plan): Promise<void> {
   const names = plan.request.names.filter((name) => name.includes("/") && !name.includes("\n"));
+  if (names.length === 0) return;
   const changed = plan.decisions.filter(({ action }) => action === "renew").map(({ slot }) => slot);
   for (const { name: node, place } of resolvePlaces(target, listAffectedNodes(plan))) {
     // A certificate that has no name in the profile is named after its path, followed by `#USER` for some kubeconfigs.

@@ -1,5 +1,7 @@
 // Functions that select and group the steps of a plan.
 import { type Address, type NodeName, parseAddress } from "../model/address.ts";
+import { groupBy } from "../model/group-by.ts";
+import { getOrCompute, memoize } from "../model/memoize.ts";
 import { isRenewingStage } from "../model/key-rotation.ts";
 import type { CommandsByProcess } from "../model/live.ts";
 import type { RestartStep, EtcdAccess, SnapshotStep } from "../model/live-step.ts";
@@ -25,8 +27,12 @@ export function isAuthorityStep(step: CertificateStep): step is AuthorityStep {
 
 /** Returns all steps in execution order. */
 export function allSteps(plan: Plan): readonly Step[] {
-  return plan.phases.flatMap(({ nodes }) => nodes.flatMap(({ steps }) => steps));
+  return flattenPhases(plan.phases);
 }
+
+const flattenPhases = memoize((phases: Plan["phases"]) =>
+  phases.flatMap(({ nodes }) => nodes.flatMap(({ steps }) => steps)),
+);
 
 /** Returns all steps in execution order, each with its node. */
 export function listNodeSteps({
@@ -128,11 +134,15 @@ export function listLockedNodes(stage: Stage): readonly NodeName[] {
   return [stage, ...servers].map(({ node }) => node);
 }
 
+const groupGuardsByNode = memoize((guards: Plan["guards"]) =>
+  groupBy(guards, ({ address }) => parseAddress(address).node),
+);
+
 /** Returns the part of a plan that concerns one node, so that this node can be verified before the other nodes are renewed. */
 export function planOfNode(plan: Plan, node: NodeName): Plan {
   return {
     ...plan,
-    guards: plan.guards.filter(({ address }) => parseAddress(address).node === node),
+    guards: groupGuardsByNode(plan.guards).get(node) ?? [],
     phases: plan.phases.map(({ id, nodes }) => ({ id, nodes: nodes.filter((each) => each.node === node) })),
   };
 }
@@ -159,6 +169,13 @@ export function planUpTo(plan: Plan, id: string): Plan {
   const phaseIndex = plan.phases.findIndex(({ nodes }) =>
     nodes.some(({ steps }) => steps.some((step) => step.id === id)),
   );
+  return getOrCompute(plansByPhase(plan), phaseIndex, () => planUpToPhase(plan, phaseIndex));
+}
+
+/** Caches {@link planUpTo}, which every worker of a batch calls. */
+const plansByPhase = memoize((_: Plan) => new Map<number, Plan>());
+
+function planUpToPhase(plan: Plan, phaseIndex: number): Plan {
   const later = new Set(
     swapSteps({ ...plan, phases: plan.phases.slice(phaseIndex + 1) }).map(({ object }) => object),
   );
@@ -225,28 +242,24 @@ export function swapGroups(
   plan: Plan,
   only: readonly SwapStep[] = swapSteps(plan),
 ): readonly (readonly SwapStep[])[] {
-  const wanted = new Set(only.map(({ id }) => id));
-  const groups: { readonly slots: Set<string>; readonly steps: SwapStep[] }[] = [];
-  const contents = new Map(stageSteps(plan).map(({ object, content }) => [object, content]));
-  for (const { node, step } of placedSwaps(plan)) {
-    if (!wanted.has(step.id)) continue;
-    const content = contents.get(step.object);
-    const half = content === undefined ? null : singlePartSlot(content);
-    const slot = half === null ? `${node}\n\n${step.id}` : `${node}\n${half}`;
-    const group = groups.find(({ slots }) => slots.has(slot));
-    if (group) group.steps.push(step);
-    else groups.push({ slots: new Set([slot]), steps: [step] });
-  }
-  return groups.map(({ steps }) => steps);
+  const index = indexSwaps(plan);
+  const swaps = only.flatMap(({ id }) => index.get(id) ?? []).toSorted((a, b) => a.position - b.position);
+  return [...groupBy(swaps, ({ group }) => group).values()].map((group) => group.map(({ step }) => step));
 }
 
-function placedSwaps(plan: Plan): readonly { readonly node: string; readonly step: SwapStep }[] {
-  return plan.phases.flatMap(({ nodes }) =>
-    nodes.flatMap(({ node, steps }) =>
-      steps.flatMap((step) => (step.kind === "swap" ? [{ node, step }] : [])),
-    ),
+/** Maps the ID of each swap step to its position in the plan and the key of its group. */
+const indexSwaps = memoize((plan: Plan) => {
+  const contents = new Map(stageSteps(plan).map(({ object, content }) => [object, content]));
+  return new Map(
+    listNodeSteps(plan).flatMap(({ node, step }, position) => {
+      if (step.kind !== "swap") return [];
+      const content = contents.get(step.object);
+      const half = content === undefined ? null : singlePartSlot(content);
+      const group = half === null ? `${node}\n\n${step.id}` : `${node}\n${half}`;
+      return [[step.id, { step, position, group }] as const];
+    }),
   );
-}
+});
 
 /** Checks whether a restart step leaves the new process unverified: the step has no health check and expects no served certificate. */
 export function isUnverified({ health, demands }: RestartStep): boolean {

@@ -94,7 +94,7 @@ export function listKeyPlaces(facts: Facts, files: RotationFiles, key: RotatedKe
     const file = fileAt(files, address);
     if (file === undefined)
       return { object: absentObject(address, 0o600, neighbor), bytes: null, holds: null };
-    return { ...file, holds: identifyPrivateKey(file.bytes, key) };
+    return { ...file, holds: identifyPrivateKey(file, key) };
   };
   const places = listKeyCandidates(facts).flatMap((address) => {
     const own = read(address, expected.get(formatAddress(address)));
@@ -135,8 +135,10 @@ function listExpectedKeyFiles(
   );
 }
 
-function identifyPrivateKey(bytes: Uint8Array, key: RotatedKey): KeyAge | null {
-  const found = attempt(() => derivePublicKey(bytes));
+const derivePublicKeyOnce = memoize(({ bytes }: RotationFile) => attempt(() => derivePublicKey(bytes)));
+
+function identifyPrivateKey(file: RotationFile, key: RotatedKey): KeyAge | null {
+  const found = derivePublicKeyOnce(file);
   if (isAppError(found)) return null;
   return (
     (["old", "new"] as const).find((which) => isSamePublicKey(found.spkiDer, readSpki(key, which))) ?? null
