@@ -1,7 +1,7 @@
 // Ordering of runs whose IDs have the same timestamp.
 import { expect, it } from "vitest";
 import { findRuns } from "../../src/app/target/run-copies.ts";
-import { serializeWithEntry } from "../../src/engine/journal/choose-journal.ts";
+import { encodeEntries } from "../../src/engine/journal/read-journal.ts";
 import type { ReadableState } from "../../src/engine/journal/runs.ts";
 
 function journal(run: string, at: number): string {
@@ -15,7 +15,7 @@ function journal(run: string, at: number): string {
     bootId: "boot",
   };
   const body = { type: "run-started", run, planDigest: "", actor, ticket: null, reason: null } as const;
-  return serializeWithEntry([], { at, token: 1, body });
+  return encodeEntries([{ at, token: 1, body }]).text;
 }
 
 it("picks the later of two runs that started in the same second", async () => {

@@ -1,23 +1,15 @@
 // Choosing the authoritative journal of a run among several copies.
 import { describe, expect, it } from "vitest";
 import { codeOf } from "../support/failures.ts";
-import { chooseJournal, serializeWithEntry } from "../../src/engine/journal/choose-journal.ts";
-import { readJournal } from "../../src/engine/journal/read-journal.ts";
+import { chooseJournal } from "../../src/engine/journal/choose-journal.ts";
+import { encodeEntries } from "../../src/engine/journal/read-journal.ts";
 
 type Known = Parameters<typeof chooseJournal<string>>[0][number];
 
 /** One entry per token. */
 function journal(from: string, ...tokens: readonly number[]): Known {
-  let text = "";
-  for (const [at, token] of tokens.entries()) {
-    const { entries } = readJournal(new TextEncoder().encode(text), from);
-    text = serializeWithEntry(entries, {
-      at,
-      token,
-      body: { type: "proof", step: `${at} ${token}`, sha256: "" },
-    });
-  }
-  return { from, path: from, entries: readJournal(new TextEncoder().encode(text), from).entries };
+  const fields = tokens.map((token, at) => ({ at, token, body: { type: "all-staged" } as const }));
+  return { from, path: from, entries: encodeEntries(fields).added };
 }
 
 describe("chooseJournal", () => {
@@ -40,12 +32,8 @@ describe("chooseJournal", () => {
     const other: Known = {
       from: "m2",
       path: "m2",
-      entries: readJournal(
-        new TextEncoder().encode(
-          serializeWithEntry(one.entries.slice(0, 1), { at: 9, token: 5, body: { type: "all-staged" } }),
-        ),
-        "m2",
-      ).entries,
+      entries: encodeEntries([...one.entries.slice(0, 1), { at: 9, token: 5, body: { type: "all-staged" } }])
+        .added,
     };
     expect(await codeOf(Promise.resolve().then(() => chooseJournal([one, other])))).toBe("journal-damaged");
   });

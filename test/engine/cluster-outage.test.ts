@@ -1,7 +1,7 @@
 // Recovering several nodes from an outage: restart order, worker batches, enough kubelets before the
 // controller-managers, and the state after each failure.
 import { describe, expect, it, vi } from "vitest";
-import { copiesOnNodes } from "../../src/app/target/node-ports.ts";
+import { createCopyWriter } from "../../src/app/target/write-run-copies.ts";
 import { digestOfPlan } from "../../src/core/plan/digest.ts";
 import type { RunEvent } from "../../src/core/model/event.ts";
 import type { ReadyCount } from "../../src/core/model/readiness.ts";
@@ -203,7 +203,7 @@ describe("workers in batches", () => {
       const { ports } = many.spawn();
       const { state } = many.spawnOnNode("w1").ports;
       const replace = vi.fn(state.replace.bind(state));
-      const { update } = copiesOnNodes(ports.state, new Map([["w1", { ...state, replace }]]));
+      const update = createCopyWriter(ports.state, [{ node: "w1", state: { ...state, replace } }]);
       const { run: id } = await runPlan({ ...ports, copies: { ...ports.copies!, update } }, plan);
       expect((await readRunDetails(state, id)).view.state).toBe("succeeded");
       return replace.mock.calls.length;

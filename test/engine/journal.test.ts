@@ -7,7 +7,12 @@ import type { JournalBody } from "../../src/core/model/run.ts";
 import { createIncrementalView, deriveRun } from "../../src/engine/journal/derive-run.ts";
 import { openJournal } from "../../src/engine/journal/journal.ts";
 import type { Lock } from "../../src/engine/lock/lock.ts";
-import { encodeEntry, firstSum, readJournal } from "../../src/engine/journal/read-journal.ts";
+import {
+  createJournalReader,
+  encodeEntry,
+  firstSum,
+  readJournal,
+} from "../../src/engine/journal/read-journal.ts";
 import { MemoryWorld, startOfTime } from "../support/memory-world.ts";
 
 const actor = new MemoryWorld().spawn().ports.processes.self();
@@ -63,8 +68,31 @@ function damageOf(text: string): unknown {
 describe("a journal", () => {
   it("is parsed once for identical copies, and a damaged copy of the same length is still rejected", () => {
     const text = lines(bodies).join("");
-    expect(readJournal(Buffer.from(text), "m1")).toBe(readJournal(Buffer.from(text), "m2"));
-    expect(damageOf(text.replace('"sha256":"0"', '"sha256":"1"'))).toMatchObject({ line: 4 });
+    const parse = createJournalReader();
+    expect(parse(Buffer.from(text), "m1").entries[3]).toBe(parse(Buffer.from(text), "m2").entries[3]);
+    expect(() => parse(Buffer.from(text.replace('"sha256":"0"', '"sha256":"1"')), "m3")).toThrow(AppError);
+  });
+
+  it("has the same entries when it is parsed incrementally, wherever the previous read ended", () => {
+    const bytes = Buffer.from(lines(bodies).join(""));
+    for (let length = 0; length <= bytes.length; length++) {
+      const parse = createJournalReader();
+      parse(bytes.subarray(0, length), "j");
+      expect(parse(bytes, "j")).toEqual(readJournal(bytes, "j"));
+    }
+  });
+
+  it("checks the lock once for concurrent appends, and fails all of them if it is lost", async () => {
+    let checks = 0;
+    const fence = async (): Promise<void> => {
+      if (++checks > 1) throw new AppError("lock-lost", { path: "lock", token: 1, found: 2 });
+    };
+    const { ports } = new MemoryWorld().spawn();
+    const journal = await openJournal(ports, run, { ...lock(1), fence });
+    await Promise.all(bodies.map((body) => journal.append(body)));
+    const late = await Promise.allSettled(bodies.map((body) => journal.append(body)));
+    expect(late.map(({ status }) => status)).not.toContain("fulfilled");
+    expect((await openJournal(ports, run, lock(2))).entries().map(({ body }) => body)).toEqual(bodies);
   });
 
   it("returns the appended entries", async () => {

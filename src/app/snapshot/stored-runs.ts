@@ -1,6 +1,6 @@
 // Finds the stored runs of an operation, and the direction in which it was going.
 import type { Plan } from "../../core/model/plan.ts";
-import type { RunView } from "../../engine/journal/derive-run.ts";
+import { isOpen, type RunView } from "../../engine/journal/derive-run.ts";
 import { listRuns } from "../../engine/journal/runs.ts";
 import { allInOrder } from "../in-parallel.ts";
 import { findRuns, readRunPlan, runPlaces, type RunPlace } from "../target/run-copies.ts";
@@ -23,7 +23,8 @@ export async function listRunViews(places: readonly RunPlace[]): Promise<readonl
     places[0] ? listRuns(places[0].state) : [],
     findRuns(places, () => false),
   ]);
-  const listed = [...own, ...found];
+  // The nodes with the full copies of a finished run may have left the cluster.
+  const listed = [...own, ...found.filter(({ isSummary, view }) => !isSummary || isOpen(view))];
   const views = new Map(listed.flatMap(({ run, view }) => (view === null ? [] : [[run, view] as const])));
   return [...views.values()].toSorted((a, b) => b.startedAt - a.startedAt);
 }

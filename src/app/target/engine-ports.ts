@@ -27,7 +27,7 @@ import { stateOfNodes, storeOfNodes } from "./node-ports.ts";
 import type { Place, PlaceStore } from "./place.ts";
 import { type Readers, localReaders, readersOfNodes, routedStore } from "./routed-store.ts";
 import { runCopies } from "./run-copies.ts";
-import { mainState, placeOfNode, type Target, singlePlace } from "./target.ts";
+import { listWorkers, mainState, placeOfNode, type Target, singlePlace } from "./target.ts";
 import { toolVersion } from "../version.ts";
 
 /** A node's name and the connection through which its files and processes are accessed, locally or over SSH. */
@@ -200,7 +200,9 @@ function clusterRunPorts(target: Target, cluster: string, nodes: readonly NamedP
   // The same path on another machine is a different directory.
   const isHere = (name: NodeName): boolean => placeOfNode(target, name).isRemote !== true;
   // If Perennial runs on one of the nodes, that node's state directory is the main one and needs no copy.
-  const copied = [...runs].flatMap(([name, { path }]) => (isHere(name) && path === main.path ? [] : [name]));
+  const others = [...runs].flatMap(([name, { path }]) => (isHere(name) && path === main.path ? [] : [name]));
+  const workers = new Set(listWorkers(target));
+  const copied = others.toSorted((a, b) => Number(workers.has(a)) - Number(workers.has(b)));
   return {
     processes: systemProcesses(),
     state: stateOfNodes(main, { runs, own }),

@@ -1,13 +1,12 @@
 // Combines the stores and state directories of several nodes. Each address is routed to its node, where its backup also stays.
 import { parseAddress, type NodeName } from "../../core/model/address.ts";
-import type { RunId, StagedFile } from "../../core/model/run.ts";
-import { isAppError } from "../../core/model/errors.ts";
+import { groupBy } from "../../core/model/group-by.ts";
+import type { StagedFile } from "../../core/model/run.ts";
 import { commitGroups } from "../../engine/steps/files/commit-groups.ts";
 import { encodeFileName } from "../../engine/steps/files/pending-keys.ts";
-import type { RunCopies } from "../../engine/ports/engine-ports.ts";
 import type { StateDirectory } from "../../engine/ports/state.ts";
 import type { WritableStore } from "../../engine/ports/store.ts";
-import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
+import { mapInParallel } from "../../engine/run/batches.ts";
 
 /**
  * Combines the stores of several nodes into one store that forwards each call to the node named in the address.
@@ -46,13 +45,8 @@ export function storeOfNodes(stores: ReadonlyMap<NodeName, WritableStore>): Writ
       return { committed: reports.flatMap(({ committed }) => committed), failure };
     },
     sweep: async (addresses, token) => {
-      const nodes = [...new Set(addresses.map(({ node }) => node))];
-      const swept = await Promise.all(
-        nodes.map((node) => {
-          const own = addresses.filter((address) => address.node === node);
-          return on(node).sweep(own, token);
-        }),
-      );
+      const byNode = groupBy(addresses, ({ node }) => node);
+      const swept = await Promise.all([...byNode].map(([node, own]) => on(node).sweep(own, token)));
       return swept.flat();
     },
   };
@@ -98,58 +92,8 @@ export function stateOfNodes(main: StateDirectory, { runs: nodes, own }: NodeSta
     remove: async (file) => {
       const owner = ownerOf(file);
       if (owner) return owner.remove(file);
-      for (const state of nodes.values()) await state.remove(file);
+      await mapInParallel([...nodes.values()], (state) => state.remove(file));
       await main.remove(file);
     },
   };
-}
-
-/** Returns an object whose `update` method copies a run's current plan and journal to the nodes in `names`. */
-export function copiesOnNodes(
-  main: StateDirectory,
-  nodes: ReadonlyMap<NodeName, StateDirectory>,
-  names: readonly NodeName[] = [...nodes.keys()],
-): Pick<RunCopies, "update"> {
-  /** The `RUN NODE` pairs whose plan has been copied. A plan never changes, so it is copied once. */
-  const planned = new Set<string>();
-  const copies = [...nodes].filter(([node]) => names.includes(node));
-  return {
-    update: async (run, fence, skipped) => {
-      const [plan, journal] = await Promise.all(
-        ["plan.json", "journal.jsonl"].map((name) => main.read(`runs/${run}/${name}`)),
-      );
-      await fence?.();
-      const missed = await inParallel(
-        copies.filter(([node]) => skipped?.has(node) !== true),
-        maxConcurrentNodes,
-        async ([node, state]): Promise<readonly NodeName[]> => {
-          const key = `${run} ${node}`;
-          const isDone = await copied(state, run, {
-            plan: planned.has(key) ? null : (plan ?? null),
-            journal: journal ?? null,
-          });
-          if (isDone) planned.add(key);
-          return isDone ? [] : [node];
-        },
-      );
-      return missed.flat();
-    },
-  };
-}
-
-interface Copies {
-  readonly plan: Uint8Array | null;
-  readonly journal: Uint8Array | null;
-}
-
-/** Copies the plan and then the journal, which is useless without it. Returns false if the node could not be written to. */
-async function copied(state: StateDirectory, run: RunId, { plan, journal }: Copies): Promise<boolean> {
-  try {
-    if (plan !== null) await state.replace(`runs/${run}/plan.json`, plan);
-    if (journal !== null) await state.replace(`runs/${run}/journal.jsonl`, journal);
-    return true;
-  } catch (error) {
-    if (isAppError(error)) return false;
-    throw error;
-  }
 }

@@ -5,15 +5,16 @@ import type { NodeName } from "../../core/model/address.ts";
 import { AppError, attempt, isAppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { Actor, JournalEntry, RunId } from "../../core/model/run.ts";
-import { chooseJournal, type KnownJournal, serializeWithEntry } from "../../engine/journal/choose-journal.ts";
+import { chooseJournal, type KnownJournal } from "../../engine/journal/choose-journal.ts";
 import { deriveRun, isOpen, type RunView } from "../../engine/journal/derive-run.ts";
 import { journalFile, runDirectory } from "../../engine/journal/journal.ts";
 import type { AdoptedRun, RunCopies } from "../../engine/ports/engine-ports.ts";
 import type { StateDirectory } from "../../engine/ports/state.ts";
-import { readJournal } from "../../engine/journal/read-journal.ts";
+import { isSummary } from "../../engine/journal/journal-summary.ts";
+import { createJournalReader, encodeEntries, type readJournal } from "../../engine/journal/read-journal.ts";
 import { isRunId, type ReadableState, runTimestamp, readRunDetails } from "../../engine/journal/runs.ts";
 import { clusterStateSubdirectory } from "../../core/model/state-paths.ts";
-import { copiesOnNodes } from "./node-ports.ts";
+import { createCopyWriter } from "./write-run-copies.ts";
 import { mainState, type Target } from "./target.ts";
 
 /** A state directory that contains runs. `node` is null for the directory on the operator's machine. */
@@ -38,7 +39,7 @@ export function runPlaces(target: Target): readonly RunPlace[] {
 interface CopyPlaces {
   readonly main: StateDirectory;
   readonly nodes: ReadonlyMap<NodeName, StateDirectory>;
-  /** The nodes that receive copies of the journal. This excludes a node whose state directory is `main` itself. */
+  /** The nodes that receive copies, best candidates for a full copy first. Excludes a node whose state directory is `main` itself. */
   readonly copied: readonly NodeName[];
   readonly self: () => Actor;
 }
@@ -48,8 +49,12 @@ export function runCopies({ main, nodes, copied, self }: CopyPlaces): RunCopies 
     { node: null, state: main },
     ...[...nodes].map(([node, state]) => ({ node, state })),
   ];
+  const receivers = copied.flatMap((node) => {
+    const state = nodes.get(node);
+    return state ? [{ node, state }] : [];
+  });
   return {
-    ...copiesOnNodes(main, nodes, copied),
+    update: createCopyWriter(main, receivers),
     adopt: (run, claim) => adopt({ main, places, self }, run, claim),
     importEnded: (run) => importEnded({ main, places }, run),
   };
@@ -73,15 +78,9 @@ async function adopt(
   const view = deriveRun(newest.entries);
   if (view === null) return null;
   await copyPlan(main, state, run);
-  const text = serializeWithEntry(newest.entries, {
-    at,
-    token,
-    body: { type: "adopted", actor: self(), from: node },
-  });
-  const file = journalFile(run);
-  await main.remove(`${file}.new`);
-  await main.create(`${file}.new`, new TextEncoder().encode(text));
-  await main.rename(`${file}.new`, file);
+  const body = { type: "adopted", actor: self(), from: node } as const;
+  const { text } = encodeEntries([...newest.entries, { at, token, body }]);
+  await main.replace(journalFile(run), new TextEncoder().encode(text));
   const hasSnapshot = view.snapshots.some(({ form }) => form === "snapshot");
   return { run, from: node, begunBy: view.actor, hasSnapshot };
 }
@@ -103,19 +102,24 @@ async function copyPlan(main: StateDirectory, from: ReadableState, run: RunId): 
 
 type PlacedJournal = KnownJournal<RunPlace>;
 
-/** Reads all copies of a run's journal. @throws AppError `journal-damaged`, because the damaged copy might be the newest */
+/** Reads all full copies of a run's journal. @throws AppError `journal-damaged`, because the damaged copy might be the newest */
 async function journalsOf(places: readonly RunPlace[], run: RunId): Promise<readonly PlacedJournal[]> {
-  const found = await Promise.all(places.map((place) => journalAt(place, run)));
-  return found.flat();
+  const parse = createJournalReader();
+  const found = await Promise.all(places.map((place) => journalAt(place, run, parse)));
+  return found.flat().filter(({ entries }) => !isSummary(entries));
 }
 
 /**
  * Reads one copy of a run's journal. Empty if there is none. @throws AppError `journal-damaged`; errors of the state directory
  */
-async function journalAt(from: RunPlace, run: RunId): Promise<readonly PlacedJournal[]> {
+async function journalAt(
+  from: RunPlace,
+  run: RunId,
+  parse: typeof readJournal,
+): Promise<readonly PlacedJournal[]> {
   const path = `${from.state.path}/${journalFile(run)}`;
   const bytes = await from.state.read(journalFile(run));
-  const entries: readonly JournalEntry[] = bytes === null ? [] : readJournal(bytes, path).entries;
+  const entries: readonly JournalEntry[] = bytes === null ? [] : parse(bytes, path).entries;
   return entries.length === 0 ? [] : [{ from, path, entries }];
 }
 
@@ -127,6 +131,8 @@ export interface FoundRun {
   readonly from: RunPlace;
   /** The time of the newest journal entry, in ms since the epoch. */
   readonly heardAt: number;
+  /** True if no full copy was found. The plan is then unavailable, and `view` lacks most steps. */
+  readonly isSummary: boolean;
 }
 
 /** A failure to read one run's journal, or a whole state directory if `run` is null. */
@@ -182,7 +188,8 @@ export async function surveyRuns(places: readonly RunPlace[]): Promise<RunSurvey
 }
 
 async function surveyRun(places: readonly RunPlace[], run: RunId): Promise<RunSurvey> {
-  const read = await Promise.all(places.map((place) => journalOrFault(place, run)));
+  const parse = createJournalReader();
+  const read = await Promise.all(places.map((place) => journalOrFault(place, run, parse)));
   const faults = read.flatMap((each) => ("error" in each ? [each] : []));
   let newest: PlacedJournal | undefined;
   for (const journal of read.flatMap((each) => ("error" in each ? [] : each))) {
@@ -193,15 +200,16 @@ async function surveyRun(places: readonly RunPlace[], run: RunId): Promise<RunSu
   const view = newest ? deriveRun(newest.entries) : null;
   if (newest === undefined || view === null) return { found: [], faults };
   const heardAt = newest.entries.at(-1)?.at ?? view.startedAt;
-  return { found: [{ run, view, from: newest.from, heardAt }], faults };
+  return { found: [{ run, view, from: newest.from, heardAt, isSummary: isSummary(newest.entries) }], faults };
 }
 
 async function journalOrFault(
   place: RunPlace,
   run: RunId,
+  parse: typeof readJournal,
 ): Promise<readonly PlacedJournal[] | RunReadFailure> {
   try {
-    return await journalAt(place, run);
+    return await journalAt(place, run, parse);
   } catch (error) {
     if (!isAppError(error)) throw error;
     return { place, run, error };

@@ -1,8 +1,7 @@
 // Selects the authoritative copy of a run's journal, without I/O. Copies on nodes can lag behind, and two operators may have
 // resumed from the same entry.
 import { AppError } from "../../core/model/errors.ts";
-import type { JournalBody, JournalEntry } from "../../core/model/run.ts";
-import { encodeEntry, firstSum } from "./read-journal.ts";
+import type { JournalEntry } from "../../core/model/run.ts";
 
 export interface KnownJournal<T> {
   /** Where the journal was found. */
@@ -39,20 +38,4 @@ function findDivergence(a: readonly JournalEntry[], b: readonly JournalEntry[]):
   const shorter = Math.min(a.length, b.length);
   for (let at = 0; at < shorter; at++) if (a[at]?.sum !== b[at]?.sum) return at;
   return shorter;
-}
-
-/** Returns the text of a journal with one entry appended. */
-export function serializeWithEntry(
-  entries: readonly JournalEntry[],
-  added: { readonly at: number; readonly token: number; readonly body: JournalBody },
-): string {
-  const last = entries.at(-1);
-  const next = { ...added, seq: (last?.seq ?? 0) + 1 };
-  let sum = firstSum;
-  const lines = entries.map((entry) => {
-    const encoded = encodeEntry(entry, sum);
-    sum = encoded.entry.sum;
-    return encoded.line;
-  });
-  return lines.join("") + encodeEntry(next, sum).line;
 }

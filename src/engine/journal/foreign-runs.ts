@@ -7,9 +7,11 @@
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { RunId } from "../../core/model/run.ts";
 import { hasTouchedNothing, isOpen, type RunView } from "./derive-run.ts";
+import { summarizeJournal } from "./journal-summary.ts";
 import { journalFile, runDirectory } from "./journal.ts";
 import type { EnginePorts, LockPlace } from "../ports/engine-ports.ts";
-import { stateSubdirectory, listRuns, type ReadableState, unfinishedRun } from "./runs.ts";
+import { mapInParallel } from "../run/batches.ts";
+import { stateSubdirectory, listRuns, readEntries, type ReadableState, unfinishedRun } from "./runs.ts";
 
 interface RunLocation {
   readonly place: LockPlace;
@@ -43,25 +45,30 @@ export async function findUnfinishedRun(ports: EnginePorts): ReturnType<typeof u
  * does not change.
  */
 export async function endStaleCopies(ports: EnginePorts): Promise<readonly RunId[]> {
-  const ended = (await listRuns(ports.state)).flatMap(({ run, view }) =>
-    view && !isOpen(view) ? [run] : [],
-  );
+  const ended = new Map<RunId, readonly number[]>();
+  for (const { run, view } of await listRuns(ports.state)) {
+    const journal = view && !isOpen(view) ? await ports.state.read(journalFile(run)) : null;
+    if (journal)
+      ended.set(run, [journal.length, summarizeJournal(await readEntries(ports.state, run)).length]);
+  }
   const places = ports.locks ?? [];
   const stale = new Set((await Promise.all(places.map((place) => staleAt(ports, place, ended)))).flat());
   for (const run of stale) await ports.copies?.update(run);
   return [...stale];
 }
 
+/** @param ended the sizes in bytes of each finished run's journal and of its summary */
 async function staleAt(
   ports: EnginePorts,
   place: LockPlace,
-  ended: readonly RunId[],
+  ended: ReadonlyMap<RunId, readonly number[]>,
 ): Promise<readonly RunId[]> {
   try {
     const stale: RunId[] = [];
     for (const { state } of await listRunLocations(ports, place)) {
-      const names = (await state.list("runs")).filter((run) => ended.includes(run));
-      for (const run of names) if (!(await isSameJournal(ports.state, state, run))) stale.push(run);
+      const names = (await state.list("runs")).filter((run) => ended.has(run));
+      const copies = await Promise.all(names.map((run) => state.read(journalFile(run))));
+      stale.push(...names.filter((run, index) => !ended.get(run)?.includes(copies[index]?.length ?? 0)));
     }
     return stale;
   } catch (error) {
@@ -70,19 +77,17 @@ async function staleAt(
   }
 }
 
-async function isSameJournal(a: ReadableState, b: ReadableState, run: RunId): Promise<boolean> {
-  const [ours, copy] = [await a.read(journalFile(run)), await b.read(journalFile(run))];
-  return ours?.length === copy?.length;
-}
-
 async function firstOpen(
   ports: EnginePorts,
   place: LockPlace,
   own: ReadonlySet<RunId>,
 ): Promise<AppError<"run-unfinished-elsewhere"> | null> {
-  for (const directory of await listRunLocations(ports, place)) {
+  const locations = await mapInParallel(await listRunLocations(ports, place), async (directory) => ({
+    directory,
     // Skip our own runs: the local journal is authoritative, and the copies may be older.
-    const others = await listRuns(without(directory.state, own));
+    others: await listRuns(without(directory.state, own)),
+  }));
+  for (const { directory, others } of locations) {
     const damaged = others.find(({ error }) => error !== null);
     if (damaged?.error) throw damaged.error;
     for (const { view } of others)

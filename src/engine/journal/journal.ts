@@ -4,12 +4,12 @@ import { createIncrementalView, type RunView } from "./derive-run.ts";
 import type { Lock } from "../lock/lock.ts";
 import type { StateDirectory } from "../ports/state.ts";
 import type { Clock, Failpoints } from "../ports/environment.ts";
-import { encodeEntry, firstSum, readJournal } from "./read-journal.ts";
+import { encodeEntries, readJournal } from "./read-journal.ts";
 
 export interface Journal {
   /**
    * Appends the entries in one durable write, under the lock. After a failure, every later call fails with the same error: the
-   * state on disk after a failed fsync is unknown, so it is not retried.
+   * state on disk after a failed fsync is unknown, so it is not retried. Concurrent calls share one lock check and one write.
    * @throws AppError `lock-lost`, and the state directory's errors
    */
   append(...bodies: readonly JournalBody[]): Promise<void>;
@@ -33,37 +33,49 @@ export async function openJournal(ports: JournalPorts, run: RunId, lock: Lock): 
   const file = journalFile(run);
   const bytes = (await ports.state.read(file)) ?? new Uint8Array();
   const { entries: found, endsWithLineBreak } = readJournal(bytes, `${ports.state.path}/${file}`);
-  let entries = found;
+  const entries = [...found];
   let separator = endsWithLineBreak ? "" : "\n";
   let failure: { readonly error: unknown } | null = null;
 
-  /** Serializes appends, because nodes may be processed in parallel. */
   let last: Promise<unknown> = Promise.resolve();
+  /** The next write. Calls can join it until its lock check has finished. */
+  let next: { readonly calls: (readonly JournalBody[])[]; readonly written: Promise<void> } | null = null;
+
   function append(...bodies: readonly JournalBody[]): Promise<void> {
-    const appended = last.then(() => appendNow(bodies));
-    last = appended.catch(() => {});
-    return appended;
+    if (next === null) {
+      const calls: (readonly JournalBody[])[] = [];
+      next = { calls, written: last.then(() => commit(calls)) };
+      last = next.written.catch(() => {});
+    }
+    next.calls.push(bodies);
+    return next.written;
   }
 
-  async function appendNow(bodies: readonly JournalBody[]): Promise<void> {
-    if (failure !== null) throw failure.error;
-    if (bodies.length === 0) return;
-    await ports.failpoints.hit("journal.before-append");
-    await lock.fence(undefined, { allowUnreachable: true });
-    const { text, added } = encodeAll(entries, bodies, { at: ports.clock.now(), token: lock.token });
+  async function commit(calls: readonly (readonly JournalBody[])[]): Promise<void> {
+    try {
+      if (failure !== null) throw failure.error;
+      if (calls.every((bodies) => bodies.length === 0)) return;
+      await ports.failpoints.hit("journal.before-append");
+      await lock.fence(undefined, { allowUnreachable: true });
+    } finally {
+      next = null;
+    }
+    const at = ports.clock.now();
+    const fields = calls.flat().map((body) => ({ at, token: lock.token, body }));
+    const { text, added } = encodeEntries(fields, entries.at(-1));
     try {
       await ports.state.append(file, new TextEncoder().encode(separator + text));
     } catch (error) {
       failure = { error };
       throw error;
     }
-    entries = [...entries, ...added];
+    for (const entry of added) entries.push(entry);
     separator = "";
     await ports.failpoints.hit("journal.after-append");
   }
 
   const viewOf = createIncrementalView();
-  return { append, entries: () => entries, view: () => viewOf(entries) };
+  return { append, entries: () => [...entries], view: () => viewOf(entries) };
 }
 
 export function runDirectory(run: RunId): string {
@@ -72,22 +84,4 @@ export function runDirectory(run: RunId): string {
 
 export function journalFile(run: RunId): string {
   return `${runDirectory(run)}/journal.jsonl`;
-}
-
-function encodeAll(
-  entries: readonly JournalEntry[],
-  bodies: readonly JournalBody[],
-  { at, token }: { readonly at: number; readonly token: number },
-): { readonly text: string; readonly added: readonly JournalEntry[] } {
-  const added: JournalEntry[] = [];
-  const lines = bodies.map((body) => {
-    const last = added.at(-1) ?? entries.at(-1);
-    const { line, entry } = encodeEntry(
-      { seq: (last?.seq ?? 0) + 1, at, token, body },
-      last?.sum ?? firstSum,
-    );
-    added.push(entry);
-    return line;
-  });
-  return { text: lines.join(""), added };
 }

@@ -24,6 +24,21 @@ export function encodeEntry(
   return { line: `${bare.slice(0, -1)},"sum":"${sum}"}\n`, entry: { seq, at, token, body, sum } };
 }
 
+/** Numbers and encodes entries that follow `previous`, or that start a journal. */
+export function encodeEntries(
+  fields: readonly Pick<JournalEntry, "at" | "token" | "body">[],
+  previous?: JournalEntry,
+): { readonly text: string; readonly added: readonly JournalEntry[] } {
+  const added: JournalEntry[] = [];
+  const lines = fields.map((each) => {
+    const last = added.at(-1) ?? previous;
+    const { line, entry } = encodeEntry({ ...each, seq: (last?.seq ?? 0) + 1 }, last?.sum ?? firstSum);
+    added.push(entry);
+    return line;
+  });
+  return { text: lines.join(""), added };
+}
+
 /**
  * Parses a journal. Tolerates the following damage, which crashes and lost locks cause:
  * - A partial line at the end or between consecutive entries, left by an append that never completed.
@@ -34,22 +49,33 @@ export function encodeEntry(
  * @throws AppError `journal-damaged` with the line number, for any other damage
  */
 export function readJournal(bytes: Uint8Array, path: string): JournalContents {
-  const hash = sha256Hex(bytes);
-  const contents = recent.find((one) => one.hash === hash)?.contents ?? parseJournal(bytes, path);
-  recent = [{ hash, contents }, ...recent.filter((one) => one.hash !== hash)].slice(0, maxRecent);
-  return contents;
+  return parseJournal(new TextDecoder().decode(bytes), path, []);
 }
 
-/** The journals that were parsed last. Every node has a copy of a journal, whose length also grows with the number of nodes. */
-let recent: readonly { readonly hash: string; readonly contents: JournalContents }[] = [];
-/** Enough for the runs of one rotation, whose copies are read concurrently. */
-const maxRecent = 8;
+/** Returns a {@link readJournal} for the copies or versions of one journal. It parses only the lines that its last input lacked. */
+export function createJournalReader(): typeof readJournal {
+  let known: { readonly text: string; readonly entries: readonly JournalEntry[] } = { text: "", entries: [] };
+  return (bytes, path) => {
+    const text = new TextDecoder().decode(bytes);
+    const isContinued = text.slice(0, known.text.length) === known.text;
+    const contents = isContinued
+      ? parseJournal(text.slice(known.text.length), path, known.entries)
+      : parseJournal(text, path, []);
+    if (contents.isClean) known = { text, entries: contents.entries };
+    return contents;
+  };
+}
 
-function parseJournal(bytes: Uint8Array, path: string): JournalContents {
-  const text = new TextDecoder().decode(bytes);
-  const entries: JournalEntry[] = [];
+/** Parses the lines after the entries `before`. `isClean` means that each line is exactly one entry. */
+function parseJournal(
+  text: string,
+  path: string,
+  before: readonly JournalEntry[],
+): JournalContents & { readonly isClean: boolean } {
+  const entries = [...before];
   const torn: string[] = [];
-  text.split("\n").forEach((line, index) => {
+  const lines = text.split("\n");
+  lines.forEach((line, index) => {
     if (line === "" || !completeLine.test(line)) return void torn.push(line);
     const found = findEntry(line);
     if (found !== null) torn.push(found.fragment);
@@ -57,12 +83,15 @@ function parseJournal(bytes: Uint8Array, path: string): JournalContents {
     if (found === null || !attach(entries, found.entry, found.text)) {
       throw new AppError("journal-damaged", {
         path,
-        line: index + 1,
+        line: before.length + index + 1,
         reason: "the checksum does not follow",
       });
     }
   });
-  return { entries, endsWithLineBreak: text === "" || text.endsWith("\n") };
+  const endsWithLineBreak = lines.at(-1) === "";
+  const isClean =
+    endsWithLineBreak && entries.length === before.length + lines.length - 1 && torn.join("") === "";
+  return { entries, endsWithLineBreak, isClean };
 }
 
 /** Matches the ending that only a completely written entry has. */

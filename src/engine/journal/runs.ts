@@ -7,6 +7,7 @@ import type { JournalEntry, RunId } from "../../core/model/run.ts";
 import { isIntact } from "../../core/plan/digest.ts";
 import { findRetainedRuns, type RunWithPlan } from "../../core/plan/retained-runs.ts";
 import { deriveRun, isOpen, type RunView } from "./derive-run.ts";
+import { isSummary } from "./journal-summary.ts";
 import { journalFile, runDirectory } from "./journal.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
 import type { StateDirectory } from "../ports/state.ts";
@@ -81,15 +82,21 @@ export async function findLastUndoableRun(state: StateDirectory): Promise<RunId>
 export async function newestEntry(
   state: ReadableState,
 ): Promise<{ readonly run: RunId; readonly at: number } | null> {
-  const readable = (await listRuns(state)).filter(({ view }) => view !== null);
+  const runs = (await state.list("runs")).filter(isRunId).toReversed();
   // Read in parallel, so that a remote state directory needs only one round trip.
   const youngest = await Promise.all(
-    readable.map(async ({ run }) => {
-      const entries = await readEntries(state, run);
-      return { run, at: Math.max(...entries.map((entry) => entry.at)) };
+    runs.map(async (run) => {
+      try {
+        const entries = await readEntries(state, run);
+        if (entries[0]?.body.type !== "run-started") return [];
+        return [{ run, at: Math.max(...entries.map((entry) => entry.at)) }];
+      } catch (error) {
+        if (isAppError(error, "journal-damaged")) return [];
+        throw error;
+      }
     }),
   );
-  const [newest = null] = youngest.toSorted((a, b) => b.at - a.at);
+  const [newest = null] = youngest.flat().toSorted((a, b) => b.at - a.at);
   return newest;
 }
 
@@ -105,7 +112,7 @@ export async function unfinishedRun(state: ReadableState): Promise<RunView | nul
 export async function readRunDetails(state: ReadableState, run: RunId): Promise<RunDetails> {
   const entries = await readEntries(state, run);
   const view = deriveRun(entries);
-  if (view === null) throw new AppError("run-unknown", { run });
+  if (view === null || isSummary(entries)) throw new AppError("run-unknown", { run });
   return { view, entries, plan: await readPlan(state, view) };
 }
 
@@ -203,7 +210,7 @@ async function listRun(state: ReadableState, run: RunId): Promise<RunListing | n
 }
 
 /** Returns the run's journal entries; empty if the run does not exist. */
-async function readEntries(state: ReadableState, run: RunId): Promise<readonly JournalEntry[]> {
+export async function readEntries(state: ReadableState, run: RunId): Promise<readonly JournalEntry[]> {
   if (!runIdPattern.test(run)) throw new AppError("run-unknown", { run });
   const file = journalFile(run);
   const bytes = await state.read(file);

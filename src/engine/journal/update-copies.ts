@@ -9,9 +9,9 @@ import type { RunContext } from "../run/run-context.ts";
  */
 export async function updateCopies(
   { ports, run, lock, emit: tell }: Pick<RunContext, "ports" | "run" | "lock" | "emit">,
-  skipped?: ReadonlySet<NodeName>,
+  idle?: ReadonlySet<NodeName>,
 ): Promise<void> {
   const fence = (): Promise<void> => lock.fence(undefined, { allowUnreachable: true });
-  const missed = (await ports.copies?.update(run, fence, skipped)) ?? [];
+  const missed = (await ports.copies?.update(run, fence, idle)) ?? [];
   if (missed.length > 0) tell({ type: "copies-missed", nodes: missed });
 }

@@ -54,13 +54,10 @@ export interface LockPlace {
 export interface RunCopies {
   /**
    * Updates the copies and returns the nodes that could not be written to. A node's failure is never thrown. `fence` is called
-   * right before the writes. The nodes in `skipped` keep their older copies.
+   * right before the writes. After a batch of workers, `idle` names the other workers, which are not retried if
+   * their last update failed.
    */
-  update(
-    run: RunId,
-    fence?: () => Promise<void>,
-    skipped?: ReadonlySet<NodeName>,
-  ): Promise<readonly NodeName[]>;
+  update(run: RunId, fence?: () => Promise<void>, idle?: ReadonlySet<NodeName>): Promise<readonly NodeName[]>;
   /**
    * Replaces the local journal with a node's copy if that is newer or there is no local one, and appends an `adopted` entry.
    * Returns null if the local journal is the newest. Call it under the lock, before opening an existing run.

@@ -124,7 +124,6 @@ export async function runWorkerBatch(context: RunContext, phase: Phase, mode: Dr
   await inKubeletBatches(context, names, async (batch) => {
     const own = busy.filter(({ node }) => batch.includes(node));
     await mapInParallel(own, (each) => workOne(context, { phase, each, mode }));
-    // Sending the whole journal to every worker after every batch would take cubic time.
     const others = listWorkers(context).flatMap(({ node }) => (names.includes(node) ? [] : node));
     await updateCopies(context, new Set(others));
     const { tolerated = 0 } = context.plan.nodes?.workers ?? {};

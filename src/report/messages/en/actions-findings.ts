@@ -16,7 +16,7 @@ export const findingActions = {
   "reload-current-ca": "then restart the kubelet, and recreate the pods on this worker",
   "show-members": "check the status of the etcd members",
   "recreate-cluster-file": (p: Texts<"host" | "name">) =>
-    `if ${p.host}, which started the run, or its cluster file is lost, generate a new cluster file with name: ${p.name} on any control-plane node. Then run the commands above with the new file: each node has a copy of the run's journal, from which the run is resumed or marked as finished`,
+    `if ${p.host}, which started the run, or its cluster file is lost, generate a new cluster file with name: ${p.name} on any control-plane node. Then run the commands above with the new file: the nodes have copies of the run's journal, from which the run is resumed or marked as finished`,
   "finish-abandoned-run": "only if the process that holds the lock is no longer running, finish the run",
   "set-journal-aside":
     "no new run can start while an earlier run's journal is unreadable. Check and repair the files that the earlier run changed, then move that run's directory aside",

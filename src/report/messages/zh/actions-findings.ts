@@ -15,7 +15,7 @@ export const findingActions: typeof english = {
   "reload-current-ca": "然后重启 kubelet，并重建该工作节点上的 Pod",
   "show-members": "查看 etcd 各成员的状态",
   "recreate-cluster-file": (p) =>
-    `如果发起该运行的 ${p.host} 或其集群文件已丢失，请在任一控制平面节点上重新生成集群文件（name: ${p.name}），再用新文件执行上面的命令：各节点都有操作日志的副本，可据此继续该运行或将其标记为已结束`,
+    `如果发起该运行的 ${p.host} 或其集群文件已丢失，请在任一控制平面节点上重新生成集群文件（name: ${p.name}），再用新文件执行上面的命令：节点上有操作日志的副本，可据此继续该运行或将其标记为已结束`,
   "finish-abandoned-run": "仅当持有锁的进程已不存在时，完成该运行",
   "set-journal-aside":
     "此前运行的操作日志无法读取时，不能开始新的运行。请检查并修复该运行改动过的文件，然后移走该运行的目录",
