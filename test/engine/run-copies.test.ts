@@ -47,8 +47,8 @@ async function countTraffic(workerCount: number): Promise<{ calls: number; bytes
     };
   for (const world of scene.many.nodes.values()) {
     const open = world.stateDirectory.bind(world);
-    vi.spyOn(world, "stateDirectory").mockImplementation((...args) => {
-      const state = open(...args);
+    vi.spyOn(world, "stateDirectory").mockImplementation((guard, hit) => {
+      const state = open(guard, hit);
       return {
         ...state,
         list: counted(state.list.bind(state)),

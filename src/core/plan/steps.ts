@@ -173,7 +173,7 @@ export function planUpTo(plan: Plan, id: string): Plan {
 }
 
 /** Caches {@link planUpTo}, which every worker of a batch calls. */
-const plansByPhase = memoize((_: Plan) => new Map<number, Plan>());
+const plansByPhase = memoize<Plan, Map<number, Plan>>(() => new Map());
 
 function planUpToPhase(plan: Plan, phaseIndex: number): Plan {
   const later = new Set(
