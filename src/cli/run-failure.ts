@@ -3,6 +3,7 @@ import type { RunResult } from "../app/operations/run/apply.ts";
 import { type AppError, type ErrorCode, isAppError } from "../core/model/errors.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { hintLines } from "../report/action-text.ts";
+import type { Action } from "../report/advice/action.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { formatError, renderEndedError, renderError } from "../report/error-text.ts";
 import { safeText } from "../report/escape.ts";
@@ -69,6 +70,13 @@ const errorsWithNextCommand: ReadonlySet<ErrorCode> = new Set([
   "run-lacks-quorum",
 ] as const);
 
+/** Advice that does not apply to an open run, which may have replaced files and blocks a new plan. */
+const onlyBeforeChanges: ReadonlySet<Action["code"]> = new Set([
+  "nothing-changed",
+  "no-live-file-changed",
+  "new-plan",
+] as const);
+
 function adviseOpenRun(
   { run, error, rollbackError }: RunResult,
   { io: { lang }, targetArgs }: FailureContext,
@@ -87,7 +95,7 @@ function adviseOpenRun(
     )[0];
   return [
     ...hintLines(
-      actions.filter(({ code }) => code !== "resume" && code !== "rollback"),
+      actions.filter(({ code }) => code !== "resume" && code !== "rollback" && !onlyBeforeChanges.has(code)),
       lang,
     ),
     messages.failedInterrupted(run),

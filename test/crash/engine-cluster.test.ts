@@ -16,7 +16,7 @@ import type { MemoryProcess } from "../support/memory-world.ts";
 const scenes: Readonly<Record<"roll" | "outage" | "deferral", () => ManyScene>> = {
   roll: () => manyScene({ expired: false, etcdReloads: false, workers: ["w1"] }),
   outage: () => manyScene({ order: "outage", etcdReloads: false, workers: ["w1"] }),
-  deferral: () => manyScene({ order: "outage", defers: true }),
+  deferral: () => manyScene({ order: "outage", defers: true, workers: ["w1"] }),
 };
 
 async function dies(

@@ -38,18 +38,20 @@ async function targetOf(context: RunContext, access: EtcdAccess) {
 }
 
 describe("etcd client credentials", () => {
-  it("use a one-hour certificate signed by the CA that matches the key, and wipe the private key", async () => {
+  it("use a one-hour certificate signed by the CA that matches the key, whose key the run wipes", async () => {
     const { context, access } = setUp();
     const { leaf, target } = await targetOf(context, access);
     expect([leaf?.notBefore, leaf?.notAfter]).toEqual([startOfTime - 300_000, startOfTime + 3_600_000]);
     expect(target.serverKeys).toEqual(access.serverKeys);
+    zeroSecrets(context);
     expect(target.identity?.keyPem.every((byte) => byte === 0)).toBe(true);
   });
 
-  it("wipe the private key when the etcd request fails", async () => {
+  it("wipe a stored private key when the etcd request fails", async () => {
     const { context, access } = setUp();
     const keys: Uint8Array[] = [];
-    const failing = withEtcd(context, access, async ({ identity }) => {
+    const client = { certificate: address(paths.kubeletClient), key: address(paths.kubeletClientKey) };
+    const failing = withEtcd(context, { ...access, authorityKey: null, client }, async ({ identity }) => {
       keys.push(identity!.keyPem);
       throw new Error("no");
     });

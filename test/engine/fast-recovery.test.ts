@@ -239,6 +239,17 @@ describe("deferred certificates", () => {
     return scene;
   }
 
+  it("do not make a failure before the first restart restore the expired files", async () => {
+    const { many, plan, before } = reloading();
+    const failing = many.spawn({
+      onHit(point) {
+        if (point === "run.before-bounce") throw new Error("unreachable");
+      },
+    });
+    expect(await runPlan(failing.ports, plan)).toMatchObject({ outcome: "interrupted" });
+    expect(many.trees()["m1"]?.[paths.etcdServer]).not.toBe(before["m1"]?.[paths.etcdServer]);
+  });
+
   it("leave the recovered API servers as they are if they fail, and are issued again by a resume", async () => {
     const scene = reloading();
     const { many, before } = scene;

@@ -293,12 +293,12 @@ function outage(
   // The schedulers keep their place if workers, kubelets or a profile's own processes have to be repaired too.
   const isSchedulerAwaited =
     workers.length > 0 || stopped.some(({ name }) => name === "kubelet" || !findConsumerKind(name));
-  const last = [...(isSchedulerAwaited ? [] : ["kube-scheduler"]), controllerManagerConsumer];
+  const last = new Set([...(isSchedulerAwaited ? [] : ["kube-scheduler"]), controllerManagerConsumer]);
   // etcd is always in the order, because the quorum gate follows it even if it is not restarted.
   const before = sortByRestartOrder(
     [...new Set(["etcd", ...stopped.map(({ name }) => name)])],
     stopped,
-  ).filter((name) => !last.includes(name));
+  ).filter((name) => !last.has(name));
   const { minReady = defaultMinReady } = part;
   const waitsForNodes = restartPhases(controllerManagerConsumer).length > 0 && minReady !== null;
   const enough = waitsForNodes ? buildReadinessPhase(parts, order, { need: minReady, name: "enough" }) : [];
@@ -320,7 +320,7 @@ function outage(
     ...workers,
     ...enough,
     ...files(true),
-    ...restarts(({ consumer }) => last.includes(consumer)),
+    ...restarts(({ consumer }) => last.has(consumer)),
   ];
 }
 

@@ -6,6 +6,7 @@ import type { SlotId } from "../model/inventory.ts";
 import type { LiveFacts } from "../model/live.ts";
 import type { Phase, Plan, Step } from "../model/plan.ts";
 import { isClient } from "../policy/consumers.ts";
+import { isAtLeast } from "../policy/reloads.ts";
 import { listNodeSteps, liveSources, objectsOfTemplate } from "./steps.ts";
 
 /** Rearranges the phases of the outage order. All backups stay at the beginning. */
@@ -52,9 +53,10 @@ function listUnneeded({ inventory }: LiveFacts, recovery: readonly Phase[]): rea
   // A restarted kubelet starts all static pods, which then need no restart of their own if their files are new.
   if (!restarts.some(isApiServerRestart) || restarts.some(({ consumer }) => consumer === "kubelet"))
     return [];
-  // An etcd that does not reload would be older than the certificate of its health check, and be restarted again by the next plan.
+  // Older etcd pods use this certificate in their liveness probe, and an etcd that does not reload would be older than its file.
+  const version = processes.find(({ consumer }) => consumer === "etcd")?.version ?? null;
   const reloads = restarts.some(({ consumer, when }) => consumer === "etcd" && when === "if-needed");
-  const healthCheck = reloads ? etcd?.client : null;
+  const healthCheck = reloads && isAtLeast(version, 3, 4) ? etcd?.client : null;
   const needed = new Set(
     processes
       .filter(({ consumer }) => !isClient(consumer))
@@ -73,12 +75,12 @@ function isIndependent(issue: IssueStep, steps: readonly Step[]): boolean {
   const objects = objectsOfTemplate(issue.template);
   const stages = steps.filter((step) => step.kind === "stage");
   const own = stages.filter(({ object }) => objects.includes(object));
-  const sources = [issue, ...own].flatMap(listSources);
+  const sources = new Set([issue, ...own].flatMap(listSources));
   const isRelated = (step: Step): boolean =>
     [...listSources(step), ...liveSources(step)].some((address) => objects.includes(address)) ||
     (step.kind === "issue" && step.sameAs === issue.slot) ||
     (step.kind === "stage" &&
-      (sources.includes(step.object) || slotsOfContent(step.content).includes(issue.slot)));
+      (sources.has(step.object) || slotsOfContent(step.content).includes(issue.slot)));
   return (
     issue.sameAs === undefined &&
     own.every(({ content }) => slotsOfContent(content).join() === issue.slot) &&

@@ -2,7 +2,7 @@
 import type { AnyFinding } from "../../core/model/finding.ts";
 import type { InClusterJson } from "../../report/in-cluster-json.ts";
 import { summarizeInCluster } from "../../report/in-cluster-metrics.ts";
-import { groupBy } from "../group-by.ts";
+import { groupBy } from "../../core/model/group-by.ts";
 import type { InClusterScan } from "../model/scan-result.ts";
 
 export const maxInClusterFindings = 100;

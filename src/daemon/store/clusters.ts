@@ -1,5 +1,5 @@
 // Maps cluster records to the tables `clusters`, `scans`, `plans`, `approvals` and `runs`.
-import { groupBy } from "../group-by.ts";
+import { groupBy } from "../../core/model/group-by.ts";
 import { getPlanId } from "../model/plan-id.ts";
 import { type ClusterRecord, findOpenPlan, type RunRecord } from "../model/records.ts";
 import { internScan, type ScanResult } from "../model/scan-result.ts";

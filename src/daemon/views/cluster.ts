@@ -12,7 +12,7 @@ import {
   type ScannedCertificate,
   type ServedCertificate,
 } from "../model/scan-result.ts";
-import { groupBy } from "../group-by.ts";
+import { groupBy } from "../../core/model/group-by.ts";
 import type { Reconciled } from "../policy/reconcile.ts";
 import { toInClusterView } from "./in-cluster.ts";
 import { toClusterRow } from "./overview.ts";

@@ -5,7 +5,7 @@ import { serveMessages } from "../../report/cluster-status-text.ts";
 import { renderFindingGroups } from "../../report/finding-text.ts";
 import type { Language } from "../../report/language.ts";
 import { inLocalTime } from "../../report/time.ts";
-import { groupBy } from "../group-by.ts";
+import { groupBy } from "../../core/model/group-by.ts";
 import type { HistoryBody, HistoryEvent, Notification } from "../model/events.ts";
 import { type LocalizedText, localize } from "../model/localized-text.ts";
 import type { ClusterRecord, PlanRecord, RunRecord } from "../model/records.ts";

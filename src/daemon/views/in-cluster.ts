@@ -7,7 +7,7 @@ import { serveMessages } from "../../report/cluster-status-text.ts";
 import { renderFindingGroups } from "../../report/finding-text.ts";
 import type { Language } from "../../report/language.ts";
 import { inLocalTime } from "../../report/time.ts";
-import { groupBy } from "../group-by.ts";
+import { groupBy } from "../../core/model/group-by.ts";
 import { type InClusterScan, toFindingContext } from "../model/scan-result.ts";
 import { earliest } from "../policy/findings.ts";
 import { findWorstInCluster } from "../policy/in-cluster.ts";

@@ -61,7 +61,10 @@ export async function wouldRestoreExpired(context: RunContext, node?: NodeName):
   const { steps } = currentRunView(context);
   const own = allSteps(node === undefined ? context.plan : planOfNode(context.plan, node));
   const hasRestarted = own.some(({ id }) => hasReachedProcess(steps.get(id)));
-  const proofs = own.filter(({ kind }) => kind === "prove");
+  // The outage order replaces some files only after etcd has loaded its own.
+  const firstRestart =
+    context.plan.nodes?.order === "outage" ? own.findIndex(({ kind }) => kind === "bounce") : -1;
+  const proofs = (firstRestart < 0 ? own : own.slice(0, firstRestart)).filter(({ kind }) => kind === "prove");
   const isVerified = proofs.length > 0 && proofs.every(({ id }) => (steps.get(id)?.proof ?? null) !== null);
   return (hasRestarted || isVerified) && (await listExpiredBackupNames(context, node)).length > 0;
 }

@@ -99,11 +99,14 @@ async function assessUndo(
   if (step.kind === "swap" && step.isKept === true) return { step, verdict: "as-before", undo: null };
   // An object that was already restored is finished. Later changes to it do not belong to this run.
   const isSettled = record?.intent !== true || record.undone;
-  if (!image || written === undefined || (isSettled && !view.adopted))
+  // An adopted journal may end before a deferred file was staged, although the run has replaced that file.
+  const isUnrecorded = written === undefined && view.adopted && view.allStaged;
+  if (!image || (written === undefined && !isUnrecorded) || (isSettled && !view.adopted))
     return { step, verdict: "as-before", undo: null };
   const observation = await ports.store.read(parseAddress(step.object), { labels: true });
   if (isAsBefore(observation, image)) return { step, verdict: "as-before", undo: null };
   const live = revisionOf(observation);
+  if (isUnrecorded && live !== image.sha256) return { step, verdict: "foreign", undo: null };
   // The journal does not record this swap as started. It was started only if the object has the staged content.
   if (isSettled && live !== written)
     return { step, verdict: live === image.sha256 ? "as-before" : "changed", undo: null };

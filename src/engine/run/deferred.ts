@@ -1,7 +1,7 @@
 // Issues and stages the certificates that a recovery defers until etcd and the API work again.
 //
 // A `proof` entry for each of their `stage` steps takes the place of `all-staged`. With these entries, a resumed run adopts the
-// staged files. Without them, none of the files is live, and it issues the certificates again.
+// staged files. Without them, it issues the certificates again, provided that the old files are unchanged.
 import { AppError } from "../../core/model/errors.ts";
 import type { StageStep } from "../../core/model/plan.ts";
 import { listDeferredPhases, listSources } from "../../core/plan/defer-certificates.ts";
@@ -22,7 +22,7 @@ export function listVerifiedDeferred(context: RunContext): readonly StageStep[] 
 
 /**
  * Reads the sources of the deferred certificates again, lets `prepare` issue and stage them, and verifies the result.
- * @throws AppError `plan-stale` if a source has changed
+ * @throws AppError `store-conflict` if a file to be replaced has changed, and `plan-stale` if another source has
  */
 export async function prepareDeferred(
   context: RunContext,
@@ -40,6 +40,13 @@ export async function prepareDeferred(
     const changed = differences.filter(
       ({ what }) => what === "bytes" || what === "presence" || what === "link",
     );
+    const conflict = changed.find(({ address }) => stageSteps(plan).some(({ object }) => object === address));
+    if (conflict)
+      throw new AppError("store-conflict", {
+        address: conflict.address,
+        expected: conflict.planned,
+        found: conflict.found,
+      });
     if (changed.length > 0) throw new AppError("plan-stale", { differences: changed });
     await prepare(own);
     checkSignal(context);

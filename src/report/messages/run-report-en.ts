@@ -67,7 +67,7 @@ export const runReportEn = {
       `${ready} of ${of} nodes Ready${needed === null ? "" : `, ${needed} needed`}: ${step}${silent.length === 0 ? "" : `; not Ready: ${silentEn(silent)}`}`,
     minReady: (need: MinReady | null) =>
       `; nodes to wait for (${flags.minReady}): ${need === null ? "none" : need.form === "nodes" ? need.count : `${need.percent} %`}`,
-    reloaded: (step: string) => `the process reloaded its files without a restart: ${step}`,
+    reloaded: (step: string) => `the process needed no restart: ${step}`,
     failed: (step: string, code: string, detail: string) =>
       step === "" ? `failed: ${code}: ${detail}` : `failed: ${step} (${code}: ${detail})`,
     resumed: (person: string) => `resumed by ${person}`,

@@ -61,7 +61,7 @@ export const runReportZh: typeof runReportEn = {
       `${of} 个节点中有 ${ready} 个 Ready${needed === null ? "" : `，需要 ${needed} 个`}：${step}${silent.length === 0 ? "" : `；未就绪：${silentZh(silent)}`}`,
     minReady: (need) =>
       `；等待的节点数（${flags.minReady}）：${need === null ? "不等待" : need.form === "nodes" ? need.count : `${need.percent}%`}`,
-    reloaded: (step) => `无需重启即已加载新文件：${step}`,
+    reloaded: (step) => `进程无需重启：${step}`,
     failed: (step, code, detail) =>
       step === "" ? `失败：${code}：${detail}` : `失败：${step}（${code}：${detail}）`,
     adopted: (person, node) => `由 ${person} 根据 ${node} 上的操作日志副本接管`,

@@ -29,7 +29,7 @@ export interface CertificateProbe {
 }
 
 /** The listeners that are tested together share their client certificates. */
-const clientsOf = memoize((_: PrivateKey) => new Map<string, Promise<SecureContext>>());
+const clientsOf = memoize<PrivateKey, Map<string, Promise<SecureContext>>>(() => new Map());
 const reuseMs = 10_000;
 
 /** Tests whether a listener accepts a client certificate of one CA. */

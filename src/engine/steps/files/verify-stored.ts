@@ -1,6 +1,7 @@
 // Step kind `prove`: rereads every written object and verifies the stored set as a whole.
 import { parseAddress } from "../../../core/model/address.ts";
 import { AppError } from "../../../core/model/errors.ts";
+import { memoize } from "../../../core/model/memoize.ts";
 import type { Plan, VerifyStoredStep } from "../../../core/model/plan.ts";
 import {
   installSteps,
@@ -82,11 +83,13 @@ function expectStaged({ staged }: RunView, address: string, found: string): void
 
 /** Returns the hash of the slot's issued certificate. A copy has none, and gets the hash of the whole staged set. */
 function verifiedHash(view: RunView, { slot }: VerifyStoredStep): string {
-  const issued = view.issued.get(slot)?.certificateSha256;
-  if (issued !== undefined) return issued;
-  const hashes = [...view.staged.values()].map(({ object, sha256 }) => `${sha256}  ${object}\n`).toSorted();
-  return sha256Hex(new TextEncoder().encode(hashes.join("")));
+  return view.issued.get(slot)?.certificateSha256 ?? hashStaged(view.staged).sha256;
 }
+
+const hashStaged = memoize((staged: RunView["staged"]) => {
+  const hashes = [...staged.values()].map(({ object, sha256 }) => `${sha256}  ${object}\n`).toSorted();
+  return { sha256: sha256Hex(new TextEncoder().encode(hashes.join(""))) };
+});
 
 /** Returns the written objects and those needed to verify them. CA keys are not needed. */
 function objectsToVerify(plan: Plan): ReadonlySet<string> {

@@ -109,7 +109,9 @@ function wavesOf(steps: readonly RestartStep[]): readonly (readonly RestartStep[
   const waves: RestartStep[][] = [];
   for (const step of steps) {
     const last = waves.at(-1);
-    if (last?.every(isParallel) === true && isParallel(step)) last.push(step);
+    const isIndependent = (other: RestartStep): boolean =>
+      isParallel(other) && (step.workload === undefined || other.workload !== step.workload);
+    if (last?.every(isIndependent) === true && isParallel(step)) last.push(step);
     else waves.push([step]);
   }
   return waves;
@@ -121,10 +123,12 @@ async function bounceOne(context: RunContext, step: RestartStep): Promise<boolea
   const live = livePortsForStep(context, step);
   await ports.failpoints.hit("run.before-bounce");
   if (step.when === "if-needed" && !isBegun(context, step)) {
-    reportProcessState(context, step, "reloading");
+    // A leader whose files do not change is only checked.
+    const reloads = step.reloadSeconds > 0 || !isClient(step.consumer);
+    if (reloads) reportProcessState(context, step, "reloading");
     const failedCheck = await awaitHealthy(context, step, step.reloadSeconds * 1000);
     if (failedCheck === null && !(await isRejectedByKubelet(context, step))) {
-      reportProcessState(context, step, "reloaded");
+      if (reloads) reportProcessState(context, step, "reloaded");
       await journal.append({ type: "effect", step: step.id, sha256: "reloaded" });
       return false;
     }
