@@ -203,3 +203,18 @@ describe("the recovery from an outage", () => {
     expect(listDeferred(made)).toEqual([]);
   });
 });
+
+describe("the workloads of a hosted control plane", () => {
+  function listParallel({ facts, live }: FakeLiveScan): readonly string[] {
+    const processes = live.inventory.processes
+      .filter(({ manifest }) => manifest !== null)
+      .map((one) => ({ ...one, isInPod: true as const }));
+    const made = plan({ facts, live: { ...live, inventory: { ...live.inventory, processes } } });
+    return listRestartSteps(made).flatMap(({ consumer, isParallel }) => (isParallel ? consumer : []));
+  }
+
+  it("restart in parallel only if they load nothing but kubeconfigs that have expired", () => {
+    expect(listParallel(base.expired)).toEqual(["kube-scheduler", "kube-controller-manager"]);
+    expect(listParallel(base.healthy)).toEqual([]);
+  });
+});
