@@ -96,14 +96,6 @@ export function describeStateDirectory(
       expect(textOf("runs/r1/journal.jsonl")).toBe("1\n2\n");
     });
 
-    it("renames over an existing file", async () => {
-      await state.create("lock.new", bytesOf("new"));
-      await state.create("runs/lock", bytesOf("old"));
-      await state.rename("lock.new", "runs/lock");
-      expect(textOf("runs/lock")).toBe("new");
-      expect(await state.list("")).toEqual(["runs"]);
-    });
-
     it("removes files and directory trees, and ignores missing ones", async () => {
       await state.create("runs/r1/plan.json", bytesOf("{}"));
       await state.create("runs/r2/plan.json", bytesOf("{}"));

@@ -125,7 +125,6 @@ function yielding(state: StateDirectory, turn: () => Promise<void>): StateDirect
     create: (file, bytes) => around(() => state.create(file, bytes)),
     append: (file, bytes) => around(() => state.append(file, bytes)),
     replace: (file, bytes) => around(() => state.replace(file, bytes)),
-    rename: (from, to) => around(() => state.rename(from, to)),
     remove: (file) => around(() => state.remove(file)),
     list: (directory) => around(() => state.list(directory)),
     keep: (file, bytes, attributes) => around(() => state.keep(file, bytes, attributes)),

@@ -317,14 +317,6 @@ export class MemoryWorld {
         guard("replace", file);
         this.state.set(file, Uint8Array.from(bytes));
       },
-      rename: async (from, to) => {
-        guard("rename", to);
-        const bytes = this.state.get(from);
-        if (!bytes)
-          throw new AppError("store-write-failed", { address: from, operation: "rename", cause: "ENOENT" });
-        this.state.delete(from);
-        this.state.set(to, bytes);
-      },
       remove: async (file) => {
         guard("remove", file);
         for (const name of this.state.keys()) {

@@ -329,7 +329,6 @@ function below(state: StateDirectory, prefix: string, path: string): StateDirect
     read: (file) => state.read(at(file)),
     create: (file, bytes) => state.create(at(file), bytes),
     append: (file, bytes) => state.append(at(file), bytes),
-    rename: (from, to) => state.rename(at(from), at(to)),
     replace: (file, bytes) => state.replace(at(file), bytes),
     remove: (file) => state.remove(at(file)),
     list: (directory) => state.list(at(directory)),

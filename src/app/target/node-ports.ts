@@ -84,7 +84,6 @@ export function stateOfNodes(main: StateDirectory, { runs: nodes, own }: NodeSta
     read: (file) => of(file).read(file),
     create: (file, bytes) => of(file).create(file, bytes),
     append: (file, bytes) => of(file).append(file, bytes),
-    rename: (from, to) => of(to).rename(from, to),
     replace: (file, bytes) => of(file).replace(file, bytes),
     keep: (file, bytes, attributes) => of(file).keep(file, bytes, attributes),
     together: Math.max(...[...nodes.values()].map(({ together = 1 }) => together), 1),

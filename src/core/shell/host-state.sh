@@ -154,15 +154,6 @@ append_input() {
   sync_open_file || answer failed fsync "$err"
 }
 
-state_rename() {
-  enter_state make
-  make_inner
-  move "./$from" "./$file" || answer failed rename "$err"
-  sync_folder "./$parent"
-  [ "$from_parent" = "$parent" ] || sync_folder "./$from_parent"
-  answer done
-}
-
 state_keep() {
   enter_state make
   make_inner

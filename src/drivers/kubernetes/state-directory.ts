@@ -102,18 +102,6 @@ export function openKubeStateDirectory(options: KubeStateOptions): StateDirector
         result: undefined,
       }));
     },
-    rename: async (from, to) => {
-      const [old, next] = [checked(whole(from)), checked(whole(to))];
-      if (holderOf(old).name !== holderOf(next).name) throw new TypeError(`${from} and ${to} lie apart`);
-      await update(holderOf(next), (found) => {
-        const bytes = bytesAt(found, old);
-        if (bytes === null) throw new TypeError(`there is no ${from}`);
-        return {
-          values: new Map<string, Uint8Array | null>([[encodeKey(old), null]]).set(encodeKey(next), bytes),
-          result: null,
-        };
-      });
-    },
     replace: async (file, bytes) => void (await writeAll([checked(whole(file)), bytes])),
     keep: async (file, bytes) => void (await writeAll([checked(whole(file)), bytes])),
     together: 64,

@@ -19,8 +19,6 @@ export interface StateDirectory {
    * bytes in the file. They are not removed, because another process may have appended after them.
    */
   append(file: string, bytes: Uint8Array): Promise<void>;
-  /** Atomically replaces `to` with `from`. */
-  rename(from: string, to: string): Promise<void>;
   /** Atomically creates or replaces a file, with mode 0600. Does nothing if the content is identical. */
   replace(file: string, bytes: Uint8Array): Promise<void>;
   /** Maximum number of concurrent `keep` calls. Default 1. */

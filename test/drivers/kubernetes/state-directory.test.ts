@@ -91,12 +91,11 @@ describe("a state directory in a cluster", () => {
     expect(cluster.asked).toEqual(["GET /api/v1/namespaces/shop/secrets/perennial-shop-runs"]);
   });
 
-  it("renames over an existing file, and stays within its own directory", async () => {
+  it("replaces an existing file, and stays within its own directory", async () => {
     const cluster = memoryCluster();
     const state = open(cluster, "clusters/prod");
     await state.create("lock/1", bytesOf("old"));
-    await state.create("lock/1.free", bytesOf("new"));
-    await state.rename("lock/1.free", "lock/1");
+    await state.replace("lock/1", bytesOf("new"));
     expect([await textAt(state, "lock/1"), await state.list("lock")]).toEqual(["new", ["1"]]);
     expect(await open(cluster).list("")).toEqual(["clusters"]);
     await expect((async () => state.read("../x"))()).rejects.toThrow(TypeError);

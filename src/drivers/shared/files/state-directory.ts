@@ -65,7 +65,6 @@ export function openStateDirectory(path: string, options: StateDirectoryOptions 
       whenPresent(state, file, { missing: undefined, action: (base) => removeEntry(state, base, file) }),
     create: (file, bytes) => inside(state, (base) => create(state, base, file, bytes)),
     append: (file, bytes) => inside(state, (base) => append(state, base, file, bytes)),
-    rename: (from, to) => inside(state, (base) => rename(state, base, from, to)),
     replace: (file, bytes) =>
       inside(state, (base) => replaceAtomically(state, base, { file, bytes, attributes: {} })),
     keep: (file, bytes, attributes) =>
@@ -148,18 +147,6 @@ async function writeNew(state: State, object: string, file: NewStateFile): Promi
   const label = hasLabels ? (descriptor: number) => state.labels().write(descriptor, xattrs) : null;
   const whole = { path: file.path, bytes: file.bytes, mode, uid, gid, mtimeMs, label };
   await writeTemporary(whole, { object, failpoints: undefined, sync: state.sync });
-}
-
-async function rename(state: State, base: number, from: string, to: string): Promise<void> {
-  const object = posix.join(state.path, to);
-  withWriteErrors(object, "rename", () => {
-    createParentDirectories(state, base, to);
-    renameSync(entryPath(base, from), entryPath(base, to));
-  });
-  withWriteErrors(object, "sync-directory", () => {
-    syncParent(state, base, to);
-    if (posix.dirname(from) !== posix.dirname(to)) syncParent(state, base, from);
-  });
 }
 
 /**

@@ -64,11 +64,6 @@ export function openRemoteStateDirectory({ host, path }: RemoteStateDirectoryOpt
     append: async (file, bytes) => {
       await callState(state, { call: "state_append", file, input: bytes, results: ["done"] });
     },
-    rename: async (from, to) => {
-      checkStatePath(from);
-      const values = { from, from_parent: posix.dirname(from) };
-      await callState(state, { call: "state_rename", file: to, values, results: ["done"] });
-    },
     replace: (file, bytes) => keep(state, { file, bytes, attributes: { mode: 0o600 } }),
     keep: (file, bytes, attributes) => keep(state, { file, bytes, attributes }),
     together: callsAtOnce,
