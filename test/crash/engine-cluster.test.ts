@@ -28,6 +28,7 @@ async function dies(
   await work(victim).catch((error: unknown) => {
     if (!victim.isDead) throw error;
   });
+  expect(victim.isDead).toBe(victim.hits.length > dieAt);
   many.kill(victim);
 }
 
@@ -74,8 +75,10 @@ describe("the failpoints", () => {
   it("include those of multi-node plans", () => {
     const hit = new Set([...traces.values()].flatMap(({ run, rollback }) => [...run, ...rollback]));
     expect(rollFailpoints.filter((name) => !hit.has(name))).toEqual([]);
-    // About 800 hits are expected. Far fewer would mean that a whole phase has no failpoints.
-    for (const { run } of traces.values()) expect(run.length).toBeGreaterThan(750);
+    // About 260 hits are expected. Far fewer would mean that a whole phase has no failpoints. Journal writes are not counted,
+    // because parallel steps share them.
+    for (const { run } of traces.values())
+      expect(run.filter((name) => name.startsWith("run.")).length).toBeGreaterThan(245);
   });
 });
 

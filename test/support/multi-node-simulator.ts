@@ -112,9 +112,10 @@ export class ManyWorld {
     };
     const hit = async (point: Failpoint): Promise<void> => {
       guard();
-      hits.push(point);
-      await options.onHit?.(point, hits.length - 1);
-      if (options.dieAt === hits.length - 1) {
+      // Parallel steps add their own hits during the await.
+      const index = hits.push(point) - 1;
+      await options.onHit?.(point, index);
+      if (options.dieAt === index) {
         life.isDead = true;
         this.alive.delete(pid);
         throw new Crash(point);
