@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import type { RunLine, RunOrder } from "../../src/daemon/model/run.ts";
 import type { PlanSummary } from "../../src/daemon/model/plan-summary.ts";
 import { createRun, recordOutput, toRunScope } from "../../src/daemon/policy/runs.ts";
-import { countNodesDone } from "../../src/daemon/views/run-table.ts";
+import { countNodesDone, includeEarlierLines } from "../../src/daemon/views/run-table.ts";
 import { type RunDetails, toRunView } from "../../src/daemon/views/run.ts";
 import { recordWith } from "./simulated.ts";
 
@@ -77,3 +77,12 @@ it.each(["interrupted", "rolled-back"])(
     expect(toRunView(run, "en")).toMatchObject({ next: ["changed", "find the other writer"], quorum: null });
   },
 );
+
+it("keeps the progress after a resume only if all files that are not deferred were staged", () => {
+  const staging: PlanSummary = { ...plan, work: [{ node: "m1", column: "stage", ids: ["first", "later"] }] };
+  const event = { type: "step-done", phase: "stage", step: { kind: "stage", id: "first" } };
+  const earlier = [{ at: 1, event } as RunLine];
+  const output = { lines: [], resumed: { lines: earlier, resumed: null } };
+  expect(includeEarlierLines(staging, output)).toEqual([]);
+  expect(includeEarlierLines({ ...staging, deferred: ["later"] }, output)).toEqual(earlier);
+});

@@ -4,6 +4,7 @@ import { planCapabilities } from "../../core/model/profile-ref.ts";
 import { parseAddress } from "../../core/model/address.ts";
 import type { PhaseId, Plan, Step } from "../../core/model/plan.ts";
 import type { Stage } from "../../core/model/stage.ts";
+import { listDeferredPhases } from "../../core/plan/defer-certificates.ts";
 import { allSteps, isAuthorityStep, issueSteps } from "../../core/plan/steps.ts";
 import type { Language } from "../../report/language.ts";
 import { messagesFor } from "../../report/messages.ts";
@@ -54,6 +55,8 @@ export interface PlanSummary {
   }[];
   /** All step ids in the order of the plan. Absent in older summaries. */
   readonly sequence?: readonly string[];
+  /** The steps that a recovery runs to issue and stage certificates after the API is back. Absent in older summaries. */
+  readonly deferred?: readonly string[];
   /** The endpoints that must serve a new certificate afterwards. */
   readonly proofs: readonly {
     readonly node: string;
@@ -139,6 +142,7 @@ export function summarizePlan(plan: Plan): PlanSummary {
     mustAllow: plan.nodes?.acceptOutage === true,
     work: groupStepsByNode(plan),
     sequence: steps.map(({ id }) => id),
+    deferred: allSteps({ phases: listDeferredPhases(plan) }).map(({ id }) => id),
     proofs: listExpectedCertificates(plan),
     ...describeStages(plan),
   };

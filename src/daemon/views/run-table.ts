@@ -48,13 +48,10 @@ export function includeEarlierLines(plan: PlanSummary, { lines, resumed }: RunOu
     (line) => "event" in line && eventsKeptOnResume.has(line.event.type),
   );
   const done = findDoneSteps(earlier);
-  const idsOf = (wanted: string): ReadonlySet<string> =>
-    new Set(plan.work.flatMap(({ column, ids }) => (column === wanted ? ids : [])));
-  const { sequence = [] } = plan;
-  const swaps = idsOf("swap");
-  // A recovery stages some files after the first ones are live.
-  const deferred = new Set(sequence.slice(sequence.findIndex((id) => swaps.has(id)) + 1 || sequence.length));
-  const isStaged = [...idsOf("stage")].every((id) => done.has(id) || deferred.has(id));
+  const deferred = new Set(plan.deferred);
+  const isStaged = plan.work.every(
+    ({ column, ids }) => column !== "stage" || ids.every((id) => done.has(id) || deferred.has(id)),
+  );
   return isStaged ? [...earlier, ...lines] : lines;
 }
 
