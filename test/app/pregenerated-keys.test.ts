@@ -23,7 +23,9 @@ it("returns each key once, with the requested type, and generates no duplicates"
   const { keys, generate } = await begun();
   expect(generate).toHaveBeenCalledTimes(2);
   const specs = ["ECDSA-P256", "RSA-2048", "RSA-2048", "RSA-2048"].map(parseKeySpec);
-  const given = await Promise.all(specs.map((spec) => keys.generate(spec)));
+  const requested = specs.map((spec) => keys.generate(spec));
+  keys.close();
+  const given = await Promise.all(requested);
   expect(given.map(({ spec }) => spec)).toEqual(specs);
   expect(new Set(given.map(({ spkiDer }) => spkiDer.join())).size).toBe(4);
   expect(generate).toHaveBeenCalledTimes(4);
@@ -51,4 +53,22 @@ it("generates exactly the keys of a plan while it waits for approval", async () 
   await expect.poll(() => generate.mock.calls.length, { timeout: 30_000 }).toBe(3);
   await Promise.all(request.names.map(() => keys.generate(parseKeySpec("RSA-2048"))));
   expect(generate).toHaveBeenCalledTimes(3);
+});
+
+it("continues with the keys of later stages after a step has taken one", async () => {
+  const { keys, generate, facts } = await begun({ keepKey: true });
+  const slots = [...facts.slots.values()].filter(({ slot }) => /etcd-(server|peer|health)/.test(slot.id));
+  keys.expectSlots(slots);
+  await keys.generate(parseKeySpec("RSA-2048"));
+  await expect.poll(() => generate.mock.calls.length, { timeout: 30_000 }).toBe(3);
+});
+
+it("generates no keys for a refused plan", async () => {
+  const { keys, generate, facts } = await begun({ keepKey: true });
+  const plan = buildPlan(facts, renewRequest, { toolVersion: "1.2.3", root: "/" });
+  keys.expectPlan({
+    ...plan,
+    refusals: [{ code: "node-unreachable", nodes: ["m2"], reason: "closed", canBeSkipped: true }],
+  });
+  expect(generate).not.toHaveBeenCalled();
 });

@@ -53,11 +53,12 @@ export function createKeyPregenerator(generator: KeyGenerator = threadPoolKeyGen
       const steps = issueSteps(plan).filter(
         ({ key, sameAs }) => key.mode === "generate" && key.algorithm === algorithm && sameAs === undefined,
       );
-      setWanted(steps.length - started.length);
+      setWanted(plan.refusals.length > 0 ? 0 : steps.length - started.length);
     },
     generate(spec) {
-      wanted = 0;
-      return (formatKeySpec(spec) === algorithm ? started.shift() : undefined) ?? generator.generate(spec);
+      if (formatKeySpec(spec) !== algorithm) return generator.generate(spec);
+      if (started.length === 0) wanted = Math.max(0, wanted - 1);
+      return started.shift() ?? generator.generate(spec);
     },
     close: () => setWanted(0),
   };
