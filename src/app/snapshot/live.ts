@@ -73,6 +73,8 @@ export interface RecentReads {
   readonly inventories: ReadonlyMap<NodeName, LiveInventory>;
   /** The URLs of the API servers that did not report their time during an outage. */
   readonly silentServers: ReadonlySet<string>;
+  /** True if no run was open after the snapshot. The engine checks that again under the lock. */
+  readonly hasNoOpenRun?: boolean;
 }
 
 /** Adds the processes that a node's configuration describes, without contacting them. */

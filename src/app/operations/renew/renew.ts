@@ -4,6 +4,7 @@ import type { Plan } from "../../../core/model/plan.ts";
 import { findSkippedCertificates } from "../../../core/plan/skipped-certificates.ts";
 import { hasChanges } from "../../../core/plan/steps.ts";
 import { createKeyPregenerator } from "../../target/key-pregenerator.ts";
+import { findOpenRun } from "../../target/run-copies.ts";
 import type { Target } from "../../target/target.ts";
 import { type ApplyOptions, refuseWhileOpen } from "../run/apply.ts";
 import type { PlanRequest } from "./plan.ts";
@@ -36,9 +37,10 @@ export async function renewTarget<T>(
     const planned = await terminal.whileReading((onWait) =>
       planRenewal(target, { ...request, ...(issues && { keys }), onWait, advice: "after-run" }),
     );
-    const { plan, recent } = planned;
+    const { plan } = planned;
     if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
-    if (hasChanges(plan)) await refuseWhileOpen(target, plan);
+    const hasNoOpenRun = hasChanges(plan) && findOpenRun(await refuseWhileOpen(target, plan)) === undefined;
+    const recent = planned.recent && { ...planned.recent, hasNoOpenRun };
     const outcome = await terminal.showAndApply(plan, { keyGenerator: keys, recent });
     const needsCsrs =
       issues && findSkippedCertificates(plan).some(({ code }) => code === "externally-managed");

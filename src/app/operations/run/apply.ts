@@ -70,7 +70,7 @@ export async function applyPlan(
   // Key generation is the slowest part, so start it early. The keys are discarded if the plan is refused below.
   const keys = startKeys({ keys: maker }, plan);
   const [runs, overruled] = await allInOrder([
-    refuseUnfinishedRun(target, listAffectedNodes(plan)),
+    recent?.hasNoOpenRun === true ? [] : refuseUnfinishedRun(target, listAffectedNodes(plan)),
     checkClockForRun(target, plan, options, recent),
   ]);
   await endUntouchedRuns(target, runs, options);
@@ -150,12 +150,13 @@ function refuseOtherRoot(target: Target, plan: Plan): void {
 
 /**
  * Rejects a plan that cannot start because another run is unfinished. Call this before showing the plan to the operator.
+ * Returns the runs that it has read.
  * @throws AppError `plan-invalid` if the plan was created for other nodes, `run-unfinished`, `run-unfinished-elsewhere`, `locked`
  */
-export async function refuseWhileOpen(target: Target, plan: Plan): Promise<void> {
+export async function refuseWhileOpen(target: Target, plan: Plan): Promise<readonly FoundRun[]> {
   refuseOtherTarget(target, plan);
   refuseOtherRoot(target, plan);
-  await refuseUnfinishedRun(target, listAffectedNodes(plan));
+  return refuseUnfinishedRun(target, listAffectedNodes(plan));
 }
 
 /**
