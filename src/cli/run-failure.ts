@@ -16,7 +16,7 @@ import type { Io } from "./io.ts";
 interface FailureContext {
   readonly plan: Plan;
   readonly targetArgs: readonly string[];
-  readonly io: Io;
+  readonly io: Pick<Io, "err" | "lang">;
 }
 
 /** Prints the error and the hints of a run that did not succeed, and returns its exit code. */

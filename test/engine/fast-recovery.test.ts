@@ -7,6 +7,7 @@ import type { LiveNodePorts } from "../../src/engine/ports/live.ts";
 import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
+import { MemoryWorld } from "../support/memory-world.ts";
 import { expectRunning } from "../support/multi-node-assertions.ts";
 import { type ManyScene, manyScene, masters } from "../support/multi-node-plans.ts";
 import { paths, sealed } from "../support/tiny-cluster.ts";
@@ -248,6 +249,21 @@ describe("deferred certificates", () => {
     });
     expect(await runPlan(failing.ports, plan)).toMatchObject({ outcome: "interrupted" });
     expect(many.trees()["m1"]?.[paths.etcdServer]).not.toBe(before["m1"]?.[paths.etcdServer]);
+  });
+
+  it("are not skipped by a rollback from a copy of the journal that lacks them", async () => {
+    const { many, plan } = reloading();
+    const { ports, hits } = many.spawn();
+    const copies = ports.copies!;
+    const update: typeof copies.update = async (...args) =>
+      hits.includes("run.before-bounce") ? [] : copies.update(...args);
+    const { run: id } = await runPlan({ ...ports, copies: { ...copies, update } }, plan);
+
+    const other = many.spawn({ machine: new MemoryWorld() }).ports;
+    await expect(rollbackRun(other, id, { acceptExpired: true })).rejects.toMatchObject({
+      code: "rollback-refused",
+      params: { changed: expect.arrayContaining([expect.stringContaining(paths.node)]) },
+    });
   });
 
   it("leave the recovered API servers as they are if they fail, and are issued again by a resume", async () => {

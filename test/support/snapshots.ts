@@ -22,7 +22,7 @@ export async function planFor(target: Target, request: PlanRequest): Promise<Pla
 
 /** Returns the snapshot that `check` reads. */
 export function readStored(target: Target, at: number): Promise<Snapshot> {
-  return readSnapshot(target, { ...checkNeeds, at, disconnects: true });
+  return readSnapshot(target, { ...checkNeeds, at, afterRead: "disconnect" });
 }
 
 /** Returns the facts that a plan is made from, without contacting a process. */

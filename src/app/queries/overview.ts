@@ -26,7 +26,7 @@ export async function readOverview(target: Target, request: CheckRequest): Promi
     hasPeers: false,
   };
   const result = await withSelectedCluster(target, request, async () => {
-    const needs = { ...checkNeeds, at: request.at, disconnects: true };
+    const needs = { ...checkNeeds, at: request.at, afterRead: "disconnect" } as const;
     const overview = await withSnapshot(target, needs, (snapshot) => describeNodes(snapshot, request));
     ofNodes = overview;
     return overview.result;

@@ -25,12 +25,13 @@ export interface Needs extends GatherOptions {
   readonly allowsMixedProfiles?: boolean;
   /** Lists a single node that cannot be read in `unread`, like a node of a cluster file, instead of throwing. */
   readonly allowsUnreadNode?: boolean;
-  /** Zeroes the files of each node of a cluster file as soon as it is read. This machine's files stay open. */
-  readonly closesFiles?: boolean;
-  /** Implies `closesFiles`, and also closes the node's connection. */
-  readonly disconnects?: boolean;
-  /** Leaves the files in `Target.files` for a snapshot that follows immediately, which zeroes them. */
-  readonly keepsFiles?: boolean;
+  /**
+   * What happens after a node is read. By default, its files are zeroed when the snapshot ends.
+   * - `close` zeroes the files of a cluster file's node immediately, unless it is this machine.
+   * - `disconnect` also closes the node's connection.
+   * - `keep` leaves the files in `Target.files` for a snapshot that follows immediately, which zeroes them.
+   */
+  readonly afterRead?: "close" | "disconnect" | "keep";
   /** Journals, locks and the temporary files of runs. */
   readonly runs?: boolean;
   /** Adds to the facts of a single node with an expired certificate any evidence that its clock jumped forward. */
@@ -79,7 +80,7 @@ export interface Snapshot extends LiveState {
 /** A snapshot in which at least one node was read. */
 export type SnapshotWithFacts = Snapshot & { readonly facts: Facts };
 
-/** Returns the state of a target. Without `keepsFiles`, no file contents stay in memory. @throws the errors of {@link withSnapshot} */
+/** Returns the state of a target. Unless `afterRead` is `keep`, no file contents stay in memory. @throws the errors of {@link withSnapshot} */
 export function readSnapshot(target: Target, needs: Needs): Promise<Snapshot> {
   return withSnapshot(target, needs, async (snapshot) => snapshot);
 }
@@ -94,19 +95,20 @@ export async function withSnapshot<T>(
   use: (snapshot: Snapshot) => Promise<T>,
 ): Promise<T> {
   requireNodes(target);
+  const { afterRead } = needs;
   const opened: FileCache[] = [];
   try {
     const results = await inParallel(target.places, maxConcurrentNodes, (place) =>
       orUnread(target, needs, place, async () => {
         let files: FileCache | undefined;
         try {
-          files = openTargetFiles(target, place, needs);
+          files = openTargetFiles(target, place, { keepsFiles: afterRead === "keep" });
           opened.push(files);
           return await readNode(target, needs, place, files);
         } finally {
-          if ((needs.disconnects ?? needs.closesFiles) === true && target.kind === "cluster") {
+          if ((afterRead === "close" || afterRead === "disconnect") && target.kind === "cluster") {
             if (!isThisMachine(place)) files?.close();
-            if (needs.disconnects === true) await place.close();
+            if (afterRead === "disconnect") await place.close();
           }
         }
       }),
@@ -155,12 +157,12 @@ async function readNode(target: Target, needs: Needs, place: Place, files: FileC
 }
 
 /** Runs `read`. With a cluster file, an error is the result of that node and does not affect the others. */
-export async function orUnread(
+export async function orUnread<T>(
   { kind }: Target,
-  { allowsUnreadNode }: Needs,
+  { allowsUnreadNode }: Pick<Needs, "allowsUnreadNode">,
   place: Place,
-  read: () => Promise<NodeSnapshot>,
-): Promise<NodeSnapshot | UnreadNode> {
+  read: () => Promise<T>,
+): Promise<T | UnreadNode> {
   try {
     return await read();
   } catch (error) {

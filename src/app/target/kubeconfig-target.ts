@@ -104,7 +104,7 @@ export async function compareNamedCluster(
   at: number,
 ): Promise<NamedCluster> {
   const cluster = await readKubeconfigCluster(selection, target);
-  const { nodes } = await readSnapshot(target, { at, allowsMixedProfiles: true, keepsFiles: true });
+  const { nodes } = await readSnapshot(target, { at, allowsMixedProfiles: true, afterRead: "keep" });
   return compareClusters(cluster, nodes);
 }
 

@@ -7,13 +7,13 @@ import type { LiveFacts } from "../model/live.ts";
 import type { Phase, Plan, Step } from "../model/plan.ts";
 import { isClient } from "../policy/consumers.ts";
 import { isAtLeast } from "../policy/reloads.ts";
-import { listNodeSteps, liveSources, objectsOfTemplate } from "./steps.ts";
+import { allSteps, liveSources, objectsOfTemplate } from "./steps.ts";
 
 /** Rearranges the phases of the outage order. All backups stay at the beginning. */
 export function deferCertificates(phases: readonly Phase[], live: readonly LiveFacts[]): readonly Phase[] {
-  const end = phases.findLastIndex((phase) => listSteps([phase]).some(isApiServerRestart)) + 1;
+  const end = phases.findLastIndex((phase) => allSteps({ phases: [phase] }).some(isApiServerRestart)) + 1;
   const recovery = phases.slice(0, end);
-  const steps = listSteps(phases);
+  const steps = allSteps({ phases });
   const unneeded = new Set(live.flatMap((node) => listUnneeded(node, recovery)));
   const issues = steps
     .filter((step) => step.kind === "issue")
@@ -90,10 +90,6 @@ function isIndependent(issue: IssueStep, steps: readonly Step[]): boolean {
 
 function isApiServerRestart(step: Step): boolean {
   return step.kind === "bounce" && step.consumer === "kube-apiserver";
-}
-
-function listSteps(phases: readonly Phase[]): readonly Step[] {
-  return listNodeSteps({ phases }).map(({ step }) => step);
 }
 
 function selectSteps(phases: readonly Phase[], isKept: (step: Step) => boolean): readonly Phase[] {

@@ -26,8 +26,8 @@ export function isAuthorityStep(step: CertificateStep): step is AuthorityStep {
 }
 
 /** Returns all steps in execution order. */
-export function allSteps(plan: Plan): readonly Step[] {
-  return flattenPhases(plan.phases);
+export function allSteps({ phases }: Pick<Plan, "phases">): readonly Step[] {
+  return flattenPhases(phases);
 }
 
 const flattenPhases = memoize((phases: Plan["phases"]) =>

@@ -123,7 +123,7 @@ type Status = ReturnType<typeof parseStatus>;
 
 /**
  * Returns a function that reads the status of a running container and caches it briefly. The status includes the whole runtime
- * specification, and a restart lists the containers ten times a second. Only `docker restart` can change the cached values.
+ * specification, and a restart lists the containers several times a second. Only `docker restart` can change the cached values.
  */
 function createStatusReader(): (call: Call, id: string) => Promise<Status> {
   const known = new Map<string, Status>();

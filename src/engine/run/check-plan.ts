@@ -4,7 +4,7 @@ import { type Reason, makeReason } from "../../core/model/reason.ts";
 import { parseAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { ArchiveStep, Plan } from "../../core/model/plan.ts";
-import type { CertificateStep } from "../../core/model/certificate-step.ts";
+import { listSources } from "../../core/plan/defer-certificates.ts";
 import { findRepairDefect } from "../../core/plan/repair/validate-repair.ts";
 import { isIntact } from "../../core/plan/digest.ts";
 import {
@@ -12,19 +12,17 @@ import {
   archiveSteps,
   forgetSteps,
   installSteps,
-  issueSteps,
   liveSources,
   objectsOfTemplate,
   listInstallSources,
   removeSteps,
   stageSteps,
   swapSteps,
-  takeSteps,
   listRestartSteps,
   nodesOfSteps,
 } from "../../core/plan/steps.ts";
 import { isKnownKind } from "../steps/handlers.ts";
-import { replacesKey, slotsOfContent, sourcesOfContent } from "../../core/codec/content.ts";
+import { replacesKey, slotsOfContent } from "../../core/codec/content.ts";
 import type { RestartStep } from "../../core/model/live-step.ts";
 
 /**
@@ -77,17 +75,20 @@ function checkKinds(plan: Plan): void {
 
 function checkIds(plan: Plan): void {
   const ids = allSteps(plan).map(({ id }) => id);
-  const twice = ids.find((id, index) => ids.indexOf(id) !== index);
+  const lastIndex = new Map(ids.map((id, index) => [id, index]));
+  const twice = ids.find((id, index) => lastIndex.get(id) !== index);
   if (twice !== undefined) throw invalid(twice, "two steps have this id");
 }
 
 function checkGuarded(plan: Plan): void {
   const guarded = new Set(plan.guards.map(({ address }) => address));
   const used = [
-    ...issueSteps(plan).flatMap((step) => [...readBy(step), step.authorityKey]),
-    ...installSteps(plan).flatMap((step) => [...readBy(step), ...listInstallSources(step)]),
-    ...takeSteps(plan).flatMap(({ template }) => objectsOfTemplate(template)),
-    ...stageSteps(plan).flatMap(({ object, content }) => [object, ...sourcesOfContent(content)]),
+    ...allSteps(plan).flatMap(listSources),
+    ...installSteps(plan).flatMap((step) => [
+      step.authorityCertificate,
+      ...objectsOfTemplate(step.template),
+      ...listInstallSources(step),
+    ]),
     ...removeSteps(plan).map(({ object }) => object),
     ...allSteps(plan).flatMap(liveSources),
   ];
@@ -166,10 +167,6 @@ function checkPath(object: string): void {
   const segments = path.split("/").slice(1);
   if (path.startsWith("/") && !segments.some((segment) => ["", ".", ".."].includes(segment))) return;
   throw invalid(object, "the path is not absolute and plain");
-}
-
-function readBy({ authorityCertificate, template }: CertificateStep): readonly string[] {
-  return [authorityCertificate, ...objectsOfTemplate(template)];
 }
 
 function invalid(path: string, reason: Reason): AppError<"plan-invalid"> {

@@ -37,7 +37,7 @@ async function findCertificateNames(
       names,
       requiresRenewable: true,
       allowsMixedProfiles: true,
-      keepsFiles: true,
+      afterRead: "keep",
     });
     const known = new Set(
       nodes.flatMap(({ facts }) => [

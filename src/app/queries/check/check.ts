@@ -36,7 +36,7 @@ export const checkNeeds = { runs: true, clockGaps: true, recreationSources: "if-
 export async function checkTarget(target: Target, request: CheckRequest): Promise<CheckResult> {
   const { named } = target;
   const result = await withSelectedCluster(target, request, () =>
-    withSnapshot(target, { ...checkNeeds, at: request.at, disconnects: true }, async (snapshot) => {
+    withSnapshot(target, { ...checkNeeds, at: request.at, afterRead: "disconnect" }, async (snapshot) => {
       const ofNodes = await checkSnapshot(snapshot, request);
       return named ? withStepForNamedCluster(ofNodes, named) : ofNodes;
     }),

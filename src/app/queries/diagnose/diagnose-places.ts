@@ -1,12 +1,17 @@
 // Implements `diagnose` for all nodes of a target.
 import type { DiagnoseResult } from "../../../core/model/diagnosis.ts";
-import { isAppError } from "../../../core/model/errors.ts";
 import type { AnyFinding } from "../../../core/model/finding.ts";
 import { correctUnaffected } from "../../../core/policy/diagnose/impact.ts";
 import type { Facts } from "../../../core/policy/facts.ts";
 import { nodeDifferences } from "../../../core/policy/node-differences.ts";
 import type { LogInputs } from "../../snapshot/logs.ts";
-import { type Snapshot, withSnapshot } from "../../snapshot/snapshot.ts";
+import {
+  type Needs,
+  orUnread,
+  type Snapshot,
+  type UnreadNode,
+  withSnapshot,
+} from "../../snapshot/snapshot.ts";
 import { unreachableNodeFinding, checkNeeds, checkSnapshot } from "../check/check.ts";
 import { collectClockEvidence, toClockSource } from "../../snapshot/clock-evidence.ts";
 import { evaluateRuns } from "../check/run-findings.ts";
@@ -31,11 +36,11 @@ export async function diagnoseTarget(
   request: Omit<DiagnoseRequest, "choice">,
   inputs: LogInputs,
 ): Promise<Diagnoses> {
-  const needs = {
+  const needs: Needs = {
     ...checkNeeds,
     at: request.at,
     clockGaps: false,
-    closesFiles: true,
+    afterRead: "close",
     allowsMixedProfiles: true,
     allowsUnreadNode: true,
   };
@@ -46,7 +51,7 @@ export async function diagnoseTarget(
   const results = await inParallel(nodes, maxConcurrentNodes, async (described) => {
     if (!("known" in described)) return described;
     const { place, known } = described;
-    return orUnreachable(target, place, async (): Promise<DiagnoseResult> => {
+    return orUnread(target, {}, place, async (): Promise<DiagnoseResult> => {
       const result = await diagnoseLogs(place, known, request, inputs);
       if (place.node === null) return result;
       const { name, reach } = place.node;
@@ -58,12 +63,12 @@ export async function diagnoseTarget(
     at: request.at,
     cluster: target.cluster?.name ?? null,
     nodes: results.flatMap((result) => ("diagnoses" in result ? [result] : [])),
-    failed: results.flatMap((result) => ("diagnoses" in result ? [] : [result])),
+    failed: results.flatMap((result) => ("diagnoses" in result ? [] : [unreachableNodeFinding(result)])),
   };
 }
 
 interface DescribedNodes {
-  readonly nodes: readonly ({ readonly place: Place; readonly known: KnowledgeResult } | AnyFinding)[];
+  readonly nodes: readonly ({ readonly place: Place; readonly known: KnowledgeResult } | UnreadNode)[];
   /** The findings of the whole cluster. Empty for a single node. */
   readonly findings: readonly AnyFinding[];
 }
@@ -91,24 +96,10 @@ async function describeNodes(
       const clock = await collectClockEvidence(target, [toClockSource(place, facts)], { state });
       return clock && withClockGaps(target, place, { ...facts, clock }).clock;
     };
-    return orUnreachable(target, place, async () => ({
+    return orUnread(target, {}, place, async () => ({
       place,
       known: await readKnowledge(place, { choice, collectClockWitnesses, ...common, ...request }),
     }));
   });
   return { nodes, findings: whole?.findings ?? [] };
-}
-
-/** Runs `read`. With a cluster file, an error becomes a finding about that node. */
-async function orUnreachable<T>(
-  { kind }: Target,
-  place: Place,
-  read: () => Promise<T>,
-): Promise<T | AnyFinding> {
-  try {
-    return await read();
-  } catch (error) {
-    if (kind !== "cluster" || !isAppError(error)) throw error;
-    return unreachableNodeFinding({ place, name: place.nodeName ?? "", error });
-  }
 }
