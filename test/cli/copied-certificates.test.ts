@@ -1,5 +1,6 @@
 // A manual renewal has copied one node's valid certificates to another node.
-import { copyFileSync, writeFileSync } from "node:fs";
+import { X509Certificate } from "node:crypto";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import type { Plan } from "../../src/core/model/plan.ts";
@@ -31,6 +32,10 @@ it.each([
     { slot: `m3/${name}`, action: "renew", reasons: [{ code: "issued-for-other-node", node: "m1" }] },
   ]);
   expect(await runCli([...renew, ...target])).toMatchObject({ code: 0 });
+  for (const path of files.filter((one) => one.endsWith(".crt")))
+    expect(new X509Certificate(readFileSync(join(root, "m3/etc/kubernetes", path))).checkHost("m3")).toBe(
+      "m3",
+    );
   const checked = await runCli(["check", ...target]);
   expect(checked.code, checked.out).toBe(0);
 });

@@ -12,6 +12,7 @@ import {
 } from "../pki/extensions.ts";
 import { commonName, formatName, nameStringFaults, organizations, parseName } from "../pki/names.ts";
 import type { Facts, SlotFacts } from "./facts.ts";
+import { findOtherNode } from "./other-node.ts";
 
 export interface SanValue {
   readonly kind: "dns" | "ip";
@@ -38,7 +39,9 @@ export function findCorrections(facts: Facts, slot: SlotFacts, leaf: Certificate
   const usesRoleNames =
     subject !== undefined || (rebuildReason !== undefined && subjectAltNames(leaf).length === 0);
   const kept = usesRoleNames ? namesElsewhere(facts, slot) : [];
-  const names = [...namesOfRole(facts, slot, usesRoleNames), ...kept];
+  // A copy from another node also lacks the names that no flag requires, such as the host name.
+  const isCopied = findOtherNode(facts, slot.slot, leaf) !== null;
+  const names = [...namesOfRole(facts, slot, usesRoleNames || isCopied), ...kept];
   const hasWrongHostName = subject !== undefined && isNamedAfterHost(slot);
   const withoutSans = hasWrongHostName ? namesOfOtherHost(leaf, names) : [];
   const isRecoded = leaf.anomalies.some(isOfEncoding) || nameStringFaults(leaf.subjectDer).length > 0;
@@ -174,9 +177,9 @@ function isOtherNode(facts: Facts, { slot: { node } }: SlotFacts, name: string):
   return names.has(node) && !names.has(other);
 }
 
-/** Returns all SANs of the role if the certificate is rebuilt, and otherwise those that the current flags require. */
-function namesOfRole(facts: Facts, { slot }: SlotFacts, isRebuilt: boolean): readonly SanValue[] {
-  const whole = isRebuilt ? facts.recreationSources?.roles.get(slot.id)?.names : undefined;
+/** Returns all SANs of the role, or only those that the current flags require. */
+function namesOfRole(facts: Facts, { slot }: SlotFacts, isComplete: boolean): readonly SanValue[] {
+  const whole = isComplete ? facts.recreationSources?.roles.get(slot.id)?.names : undefined;
   return whole ?? slot.expected.sans;
 }
 
