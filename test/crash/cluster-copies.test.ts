@@ -1,6 +1,6 @@
 // The operator's machine is lost during a run on three control-plane nodes. Another operator resumes or rolls
 // back from the journal copies on the nodes.
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -16,6 +16,7 @@ const names = ["m1", "m2", "m3"] as const;
 
 interface Scene {
   readonly file: string;
+  readonly roots: readonly string[];
   readonly before: readonly unknown[];
   readonly trees: () => readonly unknown[];
   /** `--state-dir` of an operator. */
@@ -34,6 +35,7 @@ function setUp(): Scene {
   const trees = (): readonly unknown[] => roots.map((root) => snapshotTree(root));
   return {
     file,
+    roots,
     before: trees(),
     trees,
     at: (operator) => ["-f", file, "--state-dir", join(directory, operator)],
@@ -95,6 +97,16 @@ describe("a run whose original machine is lost", { timeout: 900_000 }, () => {
     const late = await runCli(["resume", ...scene.at("first")]);
     expect([late.code, late.out]).toEqual([0, expect.stringContaining(cliEn.nothingToResume)]);
     expect(scene.trees()).toEqual(scene.before);
+  });
+
+  it("is reported by a resume without its cluster file, or with another one", async () => {
+    const scene = setUp();
+    await killed([...renew, ...scene.at("first")], "run.after-swap:20");
+    writeFileSync(scene.file, readFileSync(scene.file, "utf8").replace("name: prod", "name: other"));
+    for (const target of [["--root", scene.roots[1]!], scene.at("second")]) {
+      const { code, err } = await runCli(["resume", ...target]);
+      expect([code, err]).toEqual([6, expect.stringMatching(/prod.*perennial resume -f FILE\n$/s)]);
+    }
   });
 
   it("has changed nothing and cannot be resumed if no journal copy was made yet", async () => {

@@ -8,6 +8,7 @@ import {
   readRunRecord,
   readRunSummary,
   findRunToResume,
+  refuseForeignRun,
   findRunToUndo,
 } from "../../app/operations/run/runs.ts";
 import type { Target } from "../../app/target/target.ts";
@@ -44,7 +45,10 @@ export function runResume(run: string | undefined, options: StoredRunOptions, io
     const stored =
       named ??
       (await (await import("../../app/operations/rotate/rotation-runs.ts")).findOpenRotationRun(target));
-    if (stored === null) return reportResume(null, options, io);
+    if (stored === null) {
+      await refuseForeignRun(target);
+      return reportResume(null, options, io);
+    }
     return (await loadCommands(stored)).resume(
       { ...stored, run: run ?? null, isRun: named !== null },
       { options, io, target },

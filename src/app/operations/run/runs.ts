@@ -23,7 +23,8 @@ import {
   readRunDetails,
   unfinishedRun,
 } from "../../../engine/journal/runs.ts";
-import { endStaleCopies } from "../../../engine/journal/foreign-runs.ts";
+import { checkNoForeignOpenRun, endStaleCopies } from "../../../engine/journal/foreign-runs.ts";
+import { orError } from "../../snapshot/run-records.ts";
 import { readSnapshot } from "../../snapshot/snapshot.ts";
 import type { OperationRun } from "../../snapshot/stored-runs.ts";
 import { checkClockForRun, refuseOtherTarget } from "./apply.ts";
@@ -56,6 +57,16 @@ export async function findRunToResume(target: Target, run: string | null): Promi
   if (id !== null) return showRunOf(target, id);
   await bringCopiesUpToDate(target);
   return null;
+}
+
+/**
+ * Reports an unfinished run that this target cannot resume, because it was started with another cluster file or without one.
+ * @throws AppError `run-unfinished-elsewhere`
+ */
+export async function refuseForeignRun(target: Target): Promise<void> {
+  if (target.kind !== "node" && target.kind !== "cluster") return;
+  const result = await orError(checkNoForeignOpenRun(statePorts(target)));
+  if (isAppError(result, "run-unfinished-elsewhere")) throw result;
 }
 
 /** Reads the run that {@link undoableRun} selects. */
