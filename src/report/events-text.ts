@@ -9,6 +9,7 @@ import { withoutStore } from "./file-address.ts";
 import type { Language } from "./language.ts";
 import { messagesFor, type Messages } from "./messages.ts";
 import { phaseName } from "./phase-name.ts";
+import { reasonText } from "./reason-text.ts";
 import { repairEventLine } from "./repair-progress.ts";
 import { stageEventLine } from "./stage-text.ts";
 
@@ -147,7 +148,14 @@ function linesOf(
     case "availability-warning":
       return labelled("restart", availabilityLine(event, lang));
     case "worker-failed":
-      return labelled("workers", live.workerFailed(event.node, event.code, event.outcome));
+      return labelled(
+        "workers",
+        live.workerFailed(
+          event.node,
+          event.reason === undefined ? event.code : reasonText(event.reason, lang),
+          event.outcome,
+        ),
+      );
     case "leader-moved":
       return labelled("roll", live.leaderMoved(event.from, event.to));
     case "run-adopted":

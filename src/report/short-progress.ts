@@ -94,7 +94,9 @@ export function createShortProgress(
     waitingLines() {
       if (section === null || now() - section.startedAt < (section.reminders + 1) * waitingEveryMs) return [];
       section.reminders += 1;
-      const text = words.waiting([...section.pending].join(messages.plan.comma));
+      const pending = [...section.pending];
+      const names = pending.filter((name) => !pending.some((other) => other.startsWith(`${name} `)));
+      const text = words.waiting(names.join(messages.plan.comma));
       return [{ phase: section.label, text: words.timed(text, secondsSince(section.startedAt)) }];
     },
   };
@@ -153,6 +155,8 @@ function record(section: Section, event: RunEvent): void {
   if (event.type === "phase-started" && event.phase === "roll") section.label = "roll";
   if (event.type === "node-started" || event.type === "node-done" || event.type === "worker-failed")
     track(event.node, event.type === "node-started");
+  if (event.type === "worker-failed")
+    for (const name of section.pending) if (name.startsWith(`${event.node} `)) track(name, false);
   if (event.type === "workload") track(formatWorkload(event.workload), event.state === "restarting");
   if (event.type === "repair" && "workload" in event)
     track(formatWorkload(event.workload), event.what === "restarting");

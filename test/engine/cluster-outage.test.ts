@@ -5,6 +5,7 @@ import { createCopyWriter } from "../../src/app/target/write-run-copies.ts";
 import { digestOfPlan } from "../../src/core/plan/digest.ts";
 import type { RunEvent } from "../../src/core/model/event.ts";
 import type { ReadyCount } from "../../src/core/model/readiness.ts";
+import { makeReason } from "../../src/core/model/reason.ts";
 import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import type { RunOptions } from "../../src/engine/run/run-context.ts";
@@ -224,7 +225,13 @@ describe("workers in batches", () => {
         params: { of: 5, left: [], failures: [{ node: "w2", code: "bounce-failed", outcome: "left" }] },
       },
     });
-    expect(events.filter(({ type }) => type === "worker-failed")).toHaveLength(1);
+    expect(events.filter(({ type }) => type === "worker-failed")).toMatchObject([
+      { reason: makeReason("{} failed to restart: {}", "kubelet", "no new process") },
+    ]);
+    expect(renderError(result.error, "en").actions[0]).toMatchObject({
+      code: "read-log",
+      runOn: { node: "w2" },
+    });
     expect(counts(events)["m1/ready/enough"]).toMatchObject({ ready: 7, of: 8, needed: 6 });
     expect(counts(events)["m1/ready/count"]).toMatchObject({
       ready: 7,
@@ -236,6 +243,17 @@ describe("workers in batches", () => {
     expect(await resume(scene)).toMatchObject({ outcome: "succeeded" });
     expect(onNodes(many.log.filter((line) => line.includes(" start ")))).toEqual(["w2"]);
     expectRunning(scene);
+  });
+
+  it("that have failed do not delay the controller-managers any further", async () => {
+    const scene = outage({ workers: ["w1"] });
+    scene.many.live("w1").behaviour("kubelet").canBeRevived = false;
+    const times = new Map<string, number>();
+    await run(scene, {
+      onEvent: (event) =>
+        times.set(event.type === "nodes-ready" ? event.step : event.type, scene.many.live("m1").elapsedMs),
+    });
+    expect(times.get("m1/ready/enough")! - times.get("worker-failed")!).toBeLessThan(20_000);
   });
 
   it("that fail again when resumed lead to a new plan instead of another resume", async () => {

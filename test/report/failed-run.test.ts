@@ -51,6 +51,27 @@ it("names the node on which to read the log of a process that failed to restart"
     });
 });
 
+it.each(["en", "zh"] as const)(
+  "names the node in the error of a failed restart or verification (%s)",
+  (lang) => {
+    const failure = { ...samples["bounce-failed"], node: "m2" };
+    for (const one of [
+      new AppError("bounce-failed", failure),
+      new AppError("rebounce-failed", { failures: [failure] }),
+      new AppError("live-proof-failed", failure),
+    ])
+      expect(renderEndedError(one, lang).error).toContain("m2");
+  },
+);
+
+it("advises diagnose on the failed node, because it reads only local logs", () => {
+  const failure = new AppError("bounce-failed", { ...samples["bounce-failed"], node: "m2" });
+  expect(renderEndedError(failure, "en", ["-f", "cluster.yaml"]).actions[1]).toMatchObject({
+    command: "perennial diagnose",
+    runOn: { node: "m2" },
+  });
+});
+
 it("suggests a command for an unfinished run only if the error is about another run or a lost node", () => {
   const codes = Object.entries(samples).flatMap(([code, params]) => {
     const { actions } = renderEndedError(new AppError(code as ErrorCode, params), "en");

@@ -252,6 +252,20 @@ describe("the short progress", () => {
     ]);
   });
 
+  it("names an awaited worker once, and no worker that has failed", () => {
+    let at = 0;
+    const progress = createShortProgress({ lang: "en", stateDirectory, now: () => at });
+    for (const node of ["w1", "w2"]) {
+      progress.linesFor({ type: "node-started", node });
+      progress.linesFor({ type: "process", node, consumer: "kubelet", state: "stopping" });
+    }
+    const failure = { node: "w1", code: "bounce-failed", reason: "exit 1", outcome: "left" } as const;
+    expect(progress.linesFor({ type: "worker-failed", ...failure })[0]?.text).toContain("exit 1");
+    at = 30_000;
+    const { timed, waiting } = en.runs.shortProgress;
+    expect(progress.waitingLines()).toMatchObject([{ text: timed(waiting("w2 kubelet"), "30.0") }]);
+  });
+
   it("names the awaited process every 30 seconds", () => {
     let at = 0;
     const progress = createShortProgress({ lang: "en", stateDirectory, now: () => at });

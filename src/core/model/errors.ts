@@ -273,7 +273,7 @@ export interface ErrorParams {
   };
   /** `isAlone`: etcd is running and the plan has a single node, so etcd may be waiting for members outside the plan. */
   "snapshot-failed": { readonly step: string; readonly reason: ReasonOrText; readonly isAlone?: true };
-  "live-proof-failed": { readonly where: string; readonly reason: ReasonOrText };
+  "live-proof-failed": { readonly node?: string; readonly where: string; readonly reason: ReasonOrText };
   "state-unsafe": { readonly path: string; readonly fault: StateFault; readonly reason: ReasonOrText };
   /** Not enough disk space for a run. `on` is the nearest existing parent of `path`; `needed` and `free` are bytes or inodes. */
   "state-full": {

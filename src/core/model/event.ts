@@ -53,6 +53,8 @@ export type RunEvent =
       readonly type: "worker-failed";
       readonly node: NodeName;
       readonly code: string;
+      /** Absent in the output of older versions. */
+      readonly reason?: ReasonOrText;
       readonly outcome: NodeFailureOutcome;
     }
   | { readonly type: "leader-moved"; readonly from: NodeName; readonly to: NodeName }

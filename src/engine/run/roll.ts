@@ -8,6 +8,7 @@
 import type { NodeName } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Phase } from "../../core/model/plan.ts";
+import { makeReason, type ReasonOrText } from "../../core/model/reason.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { planOfNode, isRenewing } from "../../core/plan/steps.ts";
 import { leaderNode } from "../../core/policy/quorum.ts";
@@ -175,8 +176,16 @@ async function failedWorker(
   const { code } = error;
   await context.journal.append({ type: "failed", step: `${node}/`, code, detail: error.message });
   const { outcome } = await rollBackNode(context, node, error);
-  context.memory.failedWorkers.push({ node, code, reason: toFailureReason(error), outcome });
-  context.emit({ type: "worker-failed", node, code, outcome });
+  const failure = { node, code, reason: describeWorkerError(error), outcome };
+  context.memory.failedWorkers.push(failure);
+  context.emit({ type: "worker-failed", ...failure });
+}
+
+function describeWorkerError(error: AppError): ReasonOrText {
+  const reason = toFailureReason(error);
+  return isAppError(error, "bounce-failed")
+    ? makeReason("{} failed to restart: {}", error.params.consumer, reason)
+    : reason;
 }
 
 function reportNodeDone({ plan, emit }: RunContext, node: NodeName): void {

@@ -24,6 +24,7 @@ import {
   showRun,
 } from "./common.ts";
 import type { ErrorAdvisers } from "./errors.ts";
+import { explainLogs } from "./findings-live.ts";
 import { adviseShortLifetime } from "./lifetimes.ts";
 import { adviseReissueRefusal } from "./reissue.ts";
 
@@ -83,11 +84,14 @@ function adviseForeignRun({
 }: ErrorParams["run-unfinished-elsewhere"]): readonly Action[] {
   const [where, file] = cluster === "" ? [node === "" ? host : node, ""] : [host, " -f FILE"];
   return [
-    ...when(cluster !== "", note("use-cluster-file", { cluster })),
-    onNode(where, run("finish-run", remoteTool(`resume${file}`))),
-    onNode(where, rollBack(remoteTool(`rollback ${id}${file}`))),
     cluster === "" ? note("repeat-after-run", { path }) : note("repeat-after-cluster-run", { path }),
-    ...when(cluster !== "", onNode(node, run("set-run-aside", setRunAsideCommand(path), { cluster }))),
+    ...when(
+      cluster !== "",
+      onNode(node, run("set-run-aside", setRunAsideCommand(path), { cluster })),
+      note("use-cluster-file", { cluster }),
+    ),
+    onNode(where, rollBack(remoteTool(`rollback ${id}${file}`))),
+    onNode(where, run("finish-run", remoteTool(`resume${file}`))),
   ];
 }
 
@@ -146,7 +150,10 @@ export const runAdvisers = {
   "bounce-failed": (params, tool) => [
     ...(isBlockedByBudget(params.reason)
       ? [note("relax-budget-first")]
-      : [readProcessLog(params, tool), run("explain-logs", tool("diagnose"))]),
+      : [
+          readProcessLog(params, tool),
+          params.node === undefined ? run("explain-logs", tool("diagnose")) : explainLogs(tool, params.node),
+        ]),
     ...resumeOrRollBack(tool),
   ],
   "rebounce-failed": ({ failures }, tool) => [
@@ -196,7 +203,11 @@ export const runAdvisers = {
     note("plan-with-outage", { option: flags.acceptOutage }),
   ],
   "node-failed": (_, tool) => resumeOrRollBack(tool),
-  "workers-failed": ({ resumedRun }, tool) => [
+  "workers-failed": ({ failures, resumedRun }, tool) => [
+    ...failures
+      .filter(({ code }) => code === "bounce-failed" || code === "nodes-not-ready")
+      .slice(0, 1)
+      .map(({ node }) => readProcessLog({ node, consumer: "kubelet", reason: "" }, tool)),
     note("eviction-follows"),
     ...resumeOrRollBack(tool),
     ...(resumedRun === undefined ? [] : [closeAndCheck(resumedRun, tool)]),

@@ -1,7 +1,8 @@
 // Step kind `ready`: waits until enough kubelets report to the API server, and records their number.
 //
 // A node counts if it is Ready and has sent a heartbeat since the last restart, so the step never passes on old status. It passes
-// when all nodes count, or when enough do after the settle time. Otherwise it fails at the timeout.
+// when all nodes count, or when enough do after the settle time. It does not wait that long for workers that have already failed.
+// Otherwise it fails at the timeout.
 import { AppError } from "../../../core/model/errors.ts";
 import type { ReadyStep } from "../../../core/model/live-step.ts";
 import type { NodeReport, Readiness, ReadyCount } from "../../../core/model/readiness.ts";
@@ -74,6 +75,7 @@ async function pass(context: RunContext, step: ReadyStep): Promise<ReadyCount> {
   const begin = timer.elapsedMs();
   const until = (readiness: Readiness): boolean =>
     isPassed(
+      context,
       step,
       { readiness, problem: null },
       { count: countOf(context, step, readiness), waitedMs: timer.elapsedMs() - begin },
@@ -87,7 +89,7 @@ async function pass(context: RunContext, step: ReadyStep): Promise<ReadyCount> {
     const polled = await pollReadiness(context, step, first, { until, timeoutMs });
     const waitedMs = timer.elapsedMs() - begin;
     const count = countOf(context, step, polled.readiness);
-    if (isPassed(step, polled, { count, waitedMs })) {
+    if (isPassed(context, step, polled, { count, waitedMs })) {
       // The final count need not wait for yet another heartbeat of this node.
       for (const [node, heartbeat] of first) context.memory.firstHeartbeats.set(node, heartbeat);
       return count;
@@ -105,12 +107,15 @@ interface ReadinessPoll {
 }
 
 function isPassed(
+  { memory }: RunContext,
   { settleSeconds, timeoutSeconds }: ReadyStep,
   { readiness: { ready: reported, silent }, problem }: ReadinessPoll,
   { count, waitedMs }: { readonly count: ReadyCount; readonly waitedMs: number },
 ): boolean {
   if (problem === null && silent.length === 0 && reported.length > 0) return true;
-  const isSettled = waitedMs >= Math.min(settleSeconds, timeoutSeconds) * 1000;
+  const failed = new Set(memory.failedWorkers.map(({ node }) => node));
+  const awaitsOnlyFailed = silent.length > 0 && silent.every(({ node }) => failed.has(node));
+  const isSettled = awaitsOnlyFailed || waitedMs >= Math.min(settleSeconds, timeoutSeconds) * 1000;
   // Without a required number, any count passes. Without a response from an API server, there is no count.
   return isSettled && problem === null && count.ready >= (count.needed ?? (count.of === 0 ? 1 : 0));
 }

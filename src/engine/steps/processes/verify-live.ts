@@ -80,7 +80,12 @@ async function verifyNode(context: RunContext, step: VerifyLiveStep): Promise<re
     context.signal,
   );
   checkSignal(context);
-  if (failure) throw new AppError("live-proof-failed", { where: failure.where, reason: failure.reason });
+  if (failure)
+    throw new AppError("live-proof-failed", {
+      where: failure.where,
+      reason: failure.reason,
+      ...eventNode(context, step.id),
+    });
   return Promise.all(step.demands.map(({ endpoint }) => live.probes.served(endpoint)));
 }
 

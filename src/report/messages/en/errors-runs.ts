@@ -83,16 +83,17 @@ export const errorsRuns = {
   "step-failed": (p) => `step ${p.step} failed: ${p.reason}`,
   "bounce-failed": (p) =>
     p.stage === "return"
-      ? `${p.consumer} failed to restart: ${p.reason}`
+      ? `${processName(p)} failed to restart: ${p.reason}`
       : p.stage === "health"
-        ? `${p.consumer} has restarted but is unhealthy: ${p.reason}`
-        : `${p.consumer} has restarted, but verification of ${p.where} failed: ${p.reason}`,
+        ? `${processName(p)} has restarted but is unhealthy: ${p.reason}`
+        : `${processName(p)} has restarted, but verification of ${p.where} failed: ${p.reason}`,
   "rebounce-failed": (p) =>
-    `all files were restored, but some processes failed to restart: ${p.failures.map(({ consumer, reason }) => `${consumer} (${reason})`).join("; ")}`,
+    `all files were restored, but some processes failed to restart: ${p.failures.map((one) => `${processName(one)} (${one.reason})`).join("; ")}`,
   "snapshot-failed": (p) => `failed to back up etcd, so nothing was changed: ${p.reason}`,
   "script-unsupported": (p) =>
     `plan --script does not support these steps of the plan: ${p.steps.join(", ")}`,
-  "live-proof-failed": (p) => `verification of the running node failed: ${p.where}: ${p.reason}`,
+  "live-proof-failed": (p) =>
+    `verification of ${p.node === undefined ? "the running node" : `node ${p.node}`} failed: ${p.where}: ${p.reason}`,
   "state-unsafe": ({ path, fault, reason }) => stateFaults[fault](path, reason),
   "state-full": (p) =>
     p.lacks === "bytes"
@@ -108,3 +109,7 @@ export const errorsRuns = {
     `${p.from === "" ? "" : `${p.from}: `}${p.given === "" ? "the value" : p.given} ${recipientProblems[p.problem]}`,
   interrupted: (p) => `interrupted by ${p.signal}`,
 } satisfies Partial<ErrorMessages>;
+
+function processName({ consumer, node }: { readonly consumer: string; readonly node?: string }): string {
+  return node === undefined ? consumer : `${consumer} on ${node}`;
+}

@@ -87,8 +87,8 @@ export const live = {
     stillSilent: (nodes: readonly string[]) =>
       `${nodes.join(", ")} did not report Ready: if a kubelet's certificate has also expired, add its node to the cluster file with roles: [worker], and renew again with that file`,
     availability,
-    workerFailed: (node: string, code: string, outcome: NodeFailureOutcome) =>
-      `${node} failed (${code}); ${taken[outcome]}`,
+    workerFailed: (node: string, reason: string, outcome: NodeFailureOutcome) =>
+      `${node} failed (${reason}); ${taken[outcome]}`,
     leaderMoved: (from: string, to: string) => `etcd's leadership moved from ${from} to ${to}`,
     adopted: (run: string, from: string, host: string) =>
       `resuming run ${run}, which was started on ${host}, from the copy of its journal on ${from}; steps that the copy does not record are checked on the nodes`,

@@ -89,15 +89,16 @@ export const errorsRuns = {
   "step-failed": (p) => `步骤 ${p.step} 失败：${p.reason}`,
   "bounce-failed": (p) =>
     p.stage === "return"
-      ? `${p.consumer} 重启失败：${p.reason}`
+      ? `${processName(p)} 重启失败：${p.reason}`
       : p.stage === "health"
-        ? `${p.consumer} 已重新启动，但不健康：${p.reason}`
-        : `${p.consumer} 已重新启动，但 ${p.where} 验证失败：${p.reason}`,
+        ? `${processName(p)} 已重新启动，但不健康：${p.reason}`
+        : `${processName(p)} 已重新启动，但 ${p.where} 验证失败：${p.reason}`,
   "rebounce-failed": (p) =>
-    `所有文件都已恢复原样，但部分进程重启失败：${p.failures.map(({ consumer, reason }) => `${consumer}（${reason}）`).join("；")}`,
+    `所有文件都已恢复原样，但部分进程重启失败：${p.failures.map((one) => `${processName(one)}（${one.reason}）`).join("；")}`,
   "snapshot-failed": (p) => `备份 etcd 失败，未做任何改动：${p.reason}`,
   "script-unsupported": (p) => `plan --script 不支持计划中的以下步骤：${p.steps.join("、")}`,
-  "live-proof-failed": (p) => `运行中的节点未能全部通过验证：${p.where}：${p.reason}`,
+  "live-proof-failed": (p) =>
+    `${p.node === undefined ? "运行中的节点" : `节点 ${p.node} `}未能全部通过验证：${p.where}：${p.reason}`,
   "state-unsafe": ({ path, fault, reason }) => stateFaults[fault](path, reason),
   "state-full": (p) =>
     p.lacks === "bytes"
@@ -112,3 +113,7 @@ export const errorsRuns = {
     `${p.from === "" ? "" : `${p.from}：`}${p.given === "" ? "该值" : `${p.given} `}${recipientProblems[p.problem]}`,
   interrupted: (p) => `被 ${p.signal} 中断`,
 } satisfies Partial<ErrorMessages>;
+
+function processName({ consumer, node }: { readonly consumer: string; readonly node?: string }): string {
+  return node === undefined ? consumer : `${node} 上的 ${consumer}`;
+}

@@ -75,7 +75,7 @@ export const live: typeof english = {
     stillSilent: (nodes) =>
       `${nodes.join("、")} 未上报 Ready 状态：若其 kubelet 证书也已过期，把该节点加入集群文件（roles: [worker]），再用该文件续期一次`,
     availability,
-    workerFailed: (node, code, outcome) => `${node} 失败（${code}）；${taken[outcome]}`,
+    workerFailed: (node, reason, outcome) => `${node} 失败（${reason}）；${taken[outcome]}`,
     leaderMoved: (from, to) => `etcd leader 已从 ${from} 移交给 ${to}`,
     adopted: (run, from, host) =>
       `正在根据 ${from} 上的操作日志副本继续运行 ${run}（由 ${host} 发起）；副本中未记录的步骤将在各节点上核实`,
