@@ -103,7 +103,7 @@ describe("messages", () => {
     const text = renderError(new AppError("node-failed", params, { cause }), "en", ["-f", "c.yaml"]);
     expect(text.error.split("\n")).toEqual([
       en.errors["node-failed"](params),
-      `  ${en.errors["bounce-failed"](anyExcept({ consumer: "etcd", stage: "health", reason: reasonText("no answer in time", "en") }))}`,
+      `  ${en.errors["bounce-failed"]({ ...cause.params, reason: reasonText("no answer in time", "en") })}`,
       `  ${renderError(undo, "en").error}`,
     ]);
     expect(text.actions.filter(({ code }) => code === "resume")).toMatchObject([
