@@ -314,6 +314,17 @@ describe("the server name", () => {
     const unverified = { "insecure-skip-tls-verify": true, "certificate-authority-data": "" };
     expect(await (await clientOf(answer, { cluster: unverified })).get(things)).toEqual({});
   });
+
+  it("does not prevent the reuse of a connection", async () => {
+    const sockets = new Set<unknown>();
+    const answer: RequestListener = ({ socket }, response) => {
+      sockets.add(socket);
+      say(response, {});
+    };
+    const kube = await clientOf(answer, { cluster: { "tls-server-name": "127.0.0.1" } });
+    for (let count = 0; count < 3; count += 1) await kube.get(things);
+    expect(sockets.size).toBe(1);
+  });
 });
 
 describe("a list", () => {

@@ -77,7 +77,8 @@ export function openApiTransport({ access, environment, dial }: ApiTransportSett
   const url = serverUrl(access);
   const target = { kind: "tls", host: bareHost(url), port: Number(url.port || 443) } as const;
   const proxy = dial ? null : proxyFor(access.cluster, url, environment);
-  const agent = agentOver(proxy ? dialThroughProxy(proxy) : dial);
+  // Node.js 24 reuses no connection of a request with `checkServerIdentity`, unless the agent has that option too.
+  const agent = agentOver(proxy ? dialThroughProxy(proxy) : dial, buildNameOptions(access.cluster));
   const credentials = openCredentials(access, environment);
   const prefix = url.pathname.replace(/\/$/, "");
   const loadContext = createContextLoader();
@@ -190,8 +191,8 @@ const dialDeadlineMs = 15_000;
 const idleMs = 30_000;
 
 /** Creates a keep-alive agent that connects with `dial`, if given. Destroying it also cancels the pending dials. */
-export function agentOver(dial: Dial | undefined): Agent {
-  const agent = new Agent({ keepAlive: true, timeout: idleMs });
+export function agentOver(dial: Dial | undefined, tls: ConnectionOptions = {}): Agent {
+  const agent = new Agent({ ...tls, keepAlive: true, timeout: idleMs });
   if (!dial) return agent;
   type Done = (error: unknown, socket?: unknown) => void;
   const dials = new Set<AbortController>();
