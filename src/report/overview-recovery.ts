@@ -51,6 +51,8 @@ export function describeRecovery(
   if (findings.some(({ code }) => code === "clock-ahead"))
     return { sentences: [recovery.compareClock], restarts: false };
   if (has("clock-wrong")) return { sentences: [recovery.clock], restarts: false };
+  // A renewal is refused until that run has ended.
+  if (findings.some((one) => one.code === "run-unfinished" && one.params.isUntouched !== true)) return null;
   const scope =
     next.code === "renew" && next.peers !== undefined ? [describePeers(next.peers, recovery)] : [];
   if (has("authority-expired")) return { sentences: [...scope, recovery.authority], restarts: false };

@@ -31,20 +31,20 @@ describe("an interrupted cluster run, seen from one of its nodes", () => {
       regex`^${catalogPattern(en.findings["run-unfinished"], { params: { run, cluster: { name: "prod" }, hasStuckWorkers: undefined, isUntouched: undefined, isRepair: undefined } })}`,
     );
     expect(found?.next).toEqual([
-      expect.stringContaining(en.actions["use-cluster-file"]({ cluster: "prod" })),
-      expect.stringMatching(new RegExp(`^on \\S+: .*: perennial runs show ${run} -f FILE$`)),
-      expect.stringMatching(new RegExp(`^on \\S+: .*: perennial rollback ${run} -f FILE$`)),
-      expect.stringMatching(/^on \S+: .*: perennial resume -f FILE$/),
       expect.stringMatching(
         regex`${catalogPattern(en.actions["recreate-cluster-file"], { name: "prod" })}: perennial init$`,
       ),
+      en.actions["keep-staged-files"],
+      expect.stringMatching(regex`^on \S+: .*: perennial runs show ${run} -f ${scene.file}$`),
+      expect.stringMatching(regex`^on \S+: .*: perennial rollback ${run} -f ${scene.file}$`),
+      expect.stringMatching(regex`^on \S+: .*: perennial resume -f ${scene.file}$`),
     ]);
   });
 
   it("comes first in the bare command, and is not treated as a single-node run", async () => {
     const bare = await runCli(["--root", root]);
     expect(bare.out).toMatch(
-      multilineRegex`^${en.nextStep.heading}\n(?: .*\n)* +-> ${catalogPattern(en.places.node)}: ${en.actions["finish-run"]}: perennial resume -f FILE$`,
+      multilineRegex`^${en.nextStep.heading}\n(?: .*\n)* +-> ${catalogPattern(en.places.node)}: ${en.actions["finish-run"]}: perennial resume -f ${scene.file}\n(?! )`,
     );
     const list = await runCli(["runs", "list", "--root", root]);
     expect(list).toMatchObject({ code: 0, err: "" });
@@ -63,12 +63,19 @@ describe("an interrupted cluster run, seen from one of its nodes", () => {
         },
       }),
     );
-    expect(chinese.out).toContain("perennial resume -f FILE");
+    expect(chinese.out).toContain(`perennial resume -f ${scene.file}`);
     const data = await runCli(["runs", "list", "--root", root, "-o", "json"]);
     expect([JSON.parse(data.out), data.err]).toEqual([
       [],
       expect.stringContaining(`hint: run ${run} of cluster prod`),
     ]);
+  });
+
+  it("keeps the bare command from describing a renewal, which would be refused", async () => {
+    const { out } = await runCli(["--root", root], { now: Date.now() + 3 * 365 * 86_400_000 });
+    expect(out).toMatch(catalogPattern(diagnoseEn.harmed));
+    expect(out).not.toMatch(catalogPattern(diagnoseEn.recovery.renew));
+    expect(out).not.toContain(diagnoseEn.order);
   });
 
   it("takes precedence over the renewal that `diagnose` would advise", async () => {

@@ -1,4 +1,5 @@
 // Selects and opens the target of a command.
+import { resolve } from "node:path";
 import type { Cluster, KubeconfigSelection } from "../../core/model/cluster.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
@@ -99,7 +100,8 @@ async function openClusterFile(path: string, request: TargetRequest): Promise<Ta
   const { id, params } = request.choice;
   const wanted = { id: id ?? cluster.profile, params: { ...cluster.params, ...params } };
   const { choice } = await loadChoice(wanted, request.isProfileOptional);
-  return openCluster(cluster, { ...request, choice, passwords: await request.askPasswords() });
+  const target = await openCluster(cluster, { ...request, choice, passwords: await request.askPasswords() });
+  return { ...target, path: resolve(path) };
 }
 
 /**

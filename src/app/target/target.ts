@@ -57,6 +57,8 @@ export interface SingleNodeTarget extends BaseTarget {
 export interface ClusterTarget extends BaseTarget {
   readonly kind: "cluster";
   readonly cluster: Cluster;
+  /** The absolute path of the cluster file, if `openTarget` has read one. */
+  readonly path?: string;
 }
 
 /** A control plane that runs in the pods of another cluster, and stores its runs there. */

@@ -512,6 +512,8 @@ export interface RunOfCluster {
   readonly user: string;
   readonly host: string;
   readonly startedAt: number;
+  /** The path of the cluster file on `host`. Earlier releases did not record it. */
+  readonly file?: string;
 }
 
 /**

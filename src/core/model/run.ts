@@ -104,6 +104,8 @@ type EntryBody =
       readonly actor: Actor;
       readonly ticket: string | null;
       readonly reason: string | null;
+      /** The absolute path of the cluster file on the actor's machine. */
+      readonly clusterFile?: string;
       /** The signs of clock skew that `--accept-clock` overrode. */
       readonly clock?: readonly StoredRefusal[];
       readonly window?: ChangeWindow;

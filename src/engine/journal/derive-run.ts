@@ -42,6 +42,8 @@ export interface RunView {
   readonly actor: Actor;
   readonly ticket: string | null;
   readonly reason: string | null;
+  /** The absolute path of the cluster file on the actor's machine, if the journal records it. */
+  readonly clusterFile?: string;
   /** Start time in ms since the epoch. */
   readonly startedAt: number;
   /** End time in ms since the epoch; null while the run is open. */
@@ -113,13 +115,14 @@ const noWork = {
 export function deriveRun(entries: readonly JournalEntry[]): RunView | null {
   const [first, ...rest] = entries;
   if (first === undefined || first.body.type !== "run-started") return null;
-  const { run, planDigest, actor, ticket, reason, window = null } = first.body;
+  const { run, planDigest, actor, ticket, reason, clusterFile, window = null } = first.body;
   const begun: RunView = {
     run,
     planDigest,
     actor,
     ticket,
     reason,
+    ...(clusterFile !== undefined && { clusterFile }),
     state: "running-or-crashed",
     startedAt: first.at,
     endedAt: null,

@@ -27,6 +27,8 @@ import type { IssuedMaterial } from "../../core/codec/codec.ts";
 export interface RunOptions {
   readonly ticket?: string | null;
   readonly reason?: string | null;
+  /** The absolute path of the cluster file. It is journalled for the advice about an interrupted run. */
+  readonly clusterFile?: string | undefined;
   /** Takes the lock even if its holder may be running; see `LockRequest`. */
   readonly breakLock?: boolean;
   /** For `resume` and `rollback`: takes the lock over, but only from this process. */

@@ -107,7 +107,7 @@ async function begin(ports: EnginePorts, { plan, run, lock, options }: RunStart)
       });
     await failpoints.hit("run.after-plan-saved");
     const journal = await openJournal(ports, run, lock);
-    const { ticket = null, reason = null } = options;
+    const { ticket = null, reason = null, clusterFile } = options;
     await journal.append({
       type: "run-started",
       run,
@@ -115,6 +115,7 @@ async function begin(ports: EnginePorts, { plan, run, lock, options }: RunStart)
       actor: processes.self(),
       ticket,
       reason,
+      ...(clusterFile !== undefined && { clusterFile }),
       ...journalledOptions(options),
       ...(options.isYes === true &&
         plan.stages?.filter(isCopyStage).some(({ rule }) => rule.others === "ask") && {

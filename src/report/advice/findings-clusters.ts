@@ -20,16 +20,17 @@ function whereRunIs(
   actions: readonly Action[],
 ): readonly Action[] {
   if (cluster !== undefined)
-    return [useClusterFile(cluster.name), ...actions.map((action) => onNode(cluster.host, action))];
+    return [
+      cluster.file === undefined
+        ? note("use-cluster-file", { cluster: cluster.name })
+        : note("keep-staged-files"),
+      ...actions.map((action) => onNode(cluster.host, action)),
+    ];
   if (own?.reach !== "ssh") return actions;
   return [
     run("log-in", `ssh ${shellQuote(own.where)}`, { node }),
     ...actions.map((action) => onNode(node, action)),
   ];
-}
-
-function useClusterFile(cluster: string): Action {
-  return note("use-cluster-file", { cluster });
 }
 
 export const clusterAdvisers = {
@@ -63,13 +64,6 @@ export const clusterAdvisers = {
     explainLogs(tool),
   ],
   "run-unfinished": ({ params, node, tool }) => [
-    ...whereRunIs(
-      params,
-      node,
-      params.hasStuckWorkers
-        ? [closeAndCheck(params.run, toolForRun(params, tool))]
-        : finishRun(params.run, toolForRun(params, tool)),
-    ),
     ...(params.cluster === undefined
       ? []
       : [
@@ -78,6 +72,13 @@ export const clusterAdvisers = {
             name: params.cluster.name,
           }),
         ]),
+    ...whereRunIs(
+      params,
+      node,
+      params.hasStuckWorkers
+        ? [closeAndCheck(params.run, toolForRun(params, tool))]
+        : finishRun(params.run, toolForRun(params, tool)),
+    ),
   ],
   "run-locked": ({ params, node, tool }) => {
     if (params.life !== "silent") return [awaitHolder(params), checkAgain(tool)];

@@ -83,7 +83,8 @@ export async function applyPlan(
     await preflightArchives(plan, ports.store);
     // Record the paths before the run, so that they are also recorded if the run is interrupted and resumed.
     await rememberPaths(target, plan);
-    return runPlan(ports, plan, { ...options, overruled, keys });
+    const clusterFile = target.kind === "cluster" ? target.path : undefined;
+    return runPlan(ports, plan, { ...options, overruled, keys, clusterFile });
   };
   return withPlan(target, plan, run, recent?.inventories);
 }

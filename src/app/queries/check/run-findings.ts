@@ -45,11 +45,11 @@ const holderTimeoutMs = 30 * 60_000;
 
 function openFinding(open: OpenRunState, held: HeldLock | null, now: number): AnyFinding {
   const { run, view, cluster } = open;
-  const { actor, startedAt } = view;
+  const { actor, startedAt, clusterFile: file } = view;
   const whose = {
     ...(open.own && { own: open.own }),
     ...(cluster !== undefined && {
-      cluster: { name: cluster, user: formatUser(actor), host: actor.host, startedAt },
+      cluster: { name: cluster, user: formatUser(actor), host: actor.host, startedAt, ...(file && { file }) },
     }),
     ...(open.needsProbe && { needsProbe: true as const }),
     ...(open.isRepair && { isRepair: true as const }),

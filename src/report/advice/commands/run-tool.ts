@@ -12,7 +12,7 @@ type RunOwner = Pick<FindingParams["run-unfinished"], "own" | "cluster" | "needs
  */
 export function toolForRun({ own, cluster, needsProbe }: RunOwner, current: Tool): Tool {
   const probe = needsProbe === true ? ["--probe"] : [];
-  if (cluster !== undefined) return toolCommand(["-f", "FILE", ...probe]);
+  if (cluster !== undefined) return toolCommand(["-f", cluster.file ?? "FILE", ...probe]);
   if (own !== undefined)
     return toolCommand([...(own.reach === "root" ? rootArguments(own.where) : []), ...probe]);
   if (needsProbe !== true) return current;

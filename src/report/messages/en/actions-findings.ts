@@ -6,6 +6,7 @@ export const findingActions = {
   "log-in": (p: Texts<"node">) => `log in to ${p.node} as root`,
   "use-cluster-file": (p: Texts<"cluster">) =>
     `in the commands below, FILE is the cluster file of ${p.cluster}. Do not modify the temporary files (.perennial-...) of the unfinished run until that run has finished`,
+  "keep-staged-files": "do not modify the temporary files (.perennial-...) until the run has finished",
   "list-node-root": "list the directory that the node's root field specifies in the cluster file",
   "compare-ca-fingerprints": "compare the CA fingerprints of the nodes",
   "copy-ca-from-others": (p: { readonly others: readonly string[] }) =>
@@ -16,7 +17,7 @@ export const findingActions = {
   "reload-current-ca": "then restart the kubelet, and recreate the pods on this worker",
   "show-members": "check the status of the etcd members",
   "recreate-cluster-file": (p: Texts<"host" | "name">) =>
-    `if ${p.host}, which started the run, or its cluster file is lost, generate a new cluster file with name: ${p.name} on any control-plane node. Then run the commands above with the new file: the nodes have copies of the run's journal, from which the run is resumed or marked as finished`,
+    `only if ${p.host}, which started the run, or its cluster file is lost, generate a new cluster file with name: ${p.name} on any control-plane node. Then run the commands below with the new file: the nodes have copies of the run's journal, from which the run is resumed or marked as finished`,
   "finish-abandoned-run": "only if the process that holds the lock is no longer running, finish the run",
   "set-journal-aside":
     "no new run can start while an earlier run's journal is unreadable. Check and repair the files that the earlier run changed, then move that run's directory aside",

@@ -6,6 +6,7 @@ export const findingActions: typeof english = {
   "log-in": (p) => `以 root 身份登录 ${p.node}`,
   "use-cluster-file": (p) =>
     `下面的 FILE 是集群 ${p.cluster} 的集群文件；运行结束之前请勿改动其临时文件（.perennial-...）`,
+  "keep-staged-files": "运行结束之前请勿改动其临时文件（.perennial-...）",
   "list-node-root": "查看集群文件中该节点的 root 字段所指的目录",
   "compare-ca-fingerprints": "比较各节点的 CA 指纹",
   "copy-ca-from-others": (p) =>
@@ -15,7 +16,7 @@ export const findingActions: typeof english = {
   "reload-current-ca": "然后重启 kubelet，并重建该工作节点上的 Pod",
   "show-members": "查看 etcd 各成员的状态",
   "recreate-cluster-file": (p) =>
-    `如果发起该运行的 ${p.host} 或其集群文件已丢失，请在任一控制平面节点上重新生成集群文件（name: ${p.name}），再用新文件执行上面的命令：节点上有操作日志的副本，可据此继续该运行或将其标记为已结束`,
+    `仅当发起该运行的 ${p.host} 或其集群文件已丢失时，才需要在任一控制平面节点上重新生成集群文件（name: ${p.name}），再用新文件执行下面的命令：节点上有操作日志的副本，可据此继续该运行或将其标记为已结束`,
   "finish-abandoned-run": "仅当持有锁的进程已不存在时，完成该运行",
   "set-journal-aside":
     "此前运行的操作日志无法读取时，不能开始新的运行。请检查并修复该运行改动过的文件，然后移走该运行的目录",
