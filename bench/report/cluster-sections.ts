@@ -95,7 +95,6 @@ function recoverySection(rounds: readonly RecoveryRound[], { title, state, rows,
       `kubeadm ${listVersions(rounds)}, after \`ha.sh expire\`: ${state}. Perennial runs \`renew --yes\`.`,
       "The manual procedure is `kubeadm certs renew all`, killing the control-plane containers and restarting the kubelet, on all control-plane nodes in parallel.",
       "Times are seconds since the start of the command, one per round. The result compares Perennial's worst round with the median manual round.",
-      "All nodes share the machine's cores. Perennial's time depends on their speed and on the Node.js version, because it generates RSA keys. The packages include Node.js 24, which does that faster than Node.js 20.",
       ...results,
     ],
   };
@@ -107,7 +106,7 @@ export function meshSection({ version, perennialMs, manualMs }: MeshResult): Sec
     lines: [
       `Kubernetes ${version}. The mesh's pods were recreated with expired certificates 20 s earlier. The time ends when all of them are Ready.`,
       "The manual procedure renews with kubeadm, updates the Secrets, and restarts the API server and then its clients. It runs on the node, which saves the start of the runbook's Job.",
-      "Both methods restart the same pods, which takes most of the time.",
+      "Both methods restart the same pods, which alone takes longer than the target allows.",
       "",
       ...table(
         ["Manual (s)", "Perennial (s)", "Target", "Result"],

@@ -20,6 +20,7 @@ export function checkSection({ kubeadm, runs, rounds }: PartData["check"]): Sect
     title: "Check of one node",
     lines: [
       `Wall time of whole processes, as the median of ${runs} runs in each round. The baseline is kubeadm ${kubeadm}. Neither program contacts the API server.`,
+      "Starting Node.js takes about half of kubeadm's time. Perennial also reads the manifests, units and running processes, and verifies keys and signatures.",
       "",
       ...worstRoundTable("`kubeadm certs check-expiration --config`", rounds, 1),
     ],

@@ -117,6 +117,7 @@ export function scanCpuSection({ clusters, rounds }: PartData["scan-cpu"]): Sect
     title: "CPU time of a scan",
     lines: [
       `In each round, a new daemon scans the three nodes of a [lab](lab.md) ${clusters} times over SSH. The figures are the CPU time per scan of the daemon, its workers and their ssh clients, including their start-up.`,
+      "Each scan logs in to the nodes, reads all their files and connects to every listener. The largest costs are TLS handshakes, garbage collection and ssh.",
       "",
       ...worstRoundTable(`commit ${baselineCommit}`, rounds, 0.4),
     ],

@@ -98,6 +98,9 @@ const introduction = [
   "Perennial and the baseline run in alternating rounds. Times are medians and depend on the machine, so compare the ratios.",
   "A ratio is Perennial's time divided by the baseline's, as the median over the rounds unless a table shows the worst one. Lower is better, except for parsing.",
   "",
+  "All nodes of a test cluster share the machine's cores. A manual recovery mostly waits for the kubelet and for leases, whereas Perennial's time is mostly CPU time, so its ratio is worse on slow or busy cores.",
+  "It also depends on Node.js: version 24, which the packages include, generates RSA keys several times faster than version 20. Each section names the processor and the version.",
+  "",
 ];
 
 export function renderPage(results: Results): string {
