@@ -32,6 +32,7 @@ const formerViolations = [
   "kubeadm: pair-missing@etcd-probe, manifest-not-yaml@etcd",
   "kubeadm-other-directory: ca-truncated@front-proxy-ca, manifest-not-yaml@kube-apiserver",
   "kubeadm-worker: wrong-usage@kubelet",
+  "kubeadm-worker: context-missing@kubelet, ca-missing@ca",
   "canonical-kubernetes: expired@etcd-server",
   "openshift: expiring@apiserver",
 ];

@@ -32,9 +32,11 @@ export interface ThisCluster {
  * - A user whose cluster entry trusts that CA.
  * - A user whose certificate has an expected common name.
  * - The user of the current context, who is also preferred among equally ranked users.
+ * - The only user, if the current context does not exist.
  */
 export function ownContext(kubeconfig: Kubeconfig, ownCluster: ThisCluster): OwnContext {
-  const current = currentUser(kubeconfig);
+  const current =
+    currentUser(kubeconfig) ?? (kubeconfig.users.length === 1 ? kubeconfig.users[0] : undefined);
   const rank = (user: KubeconfigUser): number => {
     const leaf = leafOf(user);
     if (leaf === undefined)
