@@ -149,7 +149,8 @@ state_append() {
 append_input() {
   size=$owed
   # Through cat: the dd of uutils overwrites a file that is its standard output, even if it is open for appending.
-  err=$( { take | cat >&4; } 2>&1) || { owed=0; answer failed write "$err"; }
+  # The messages of dd are dropped, because they would interleave with those of cat, whose status decides.
+  err=$( { take 2>/dev/null | cat >&4; } 2>&1) || { owed=0; answer failed write "$err"; }
   owed=0
   sync_open_file || answer failed fsync "$err"
 }

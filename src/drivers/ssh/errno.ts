@@ -53,6 +53,5 @@ export function errnoOfText(text: string): string {
     const found = errnoMessages.find(([suffix]) => message.endsWith(suffix));
     if (found) return found[1];
   }
-  // Both programs of a pipeline report a failed write at the same time, so their messages can be interleaved.
-  return text.includes("No space left on device") ? "ENOSPC" : "unknown";
+  return "unknown";
 }
