@@ -86,7 +86,8 @@ it.each([[["--ca", "ca"]], [["apiserver"]]])(
     const { out, err } = await runCli(["renew", ...args, "--root", root, "--yes"]);
     const commands = `${out}${err}`.match(/perennial (?:renew|csr|rotate) .*/g) ?? [];
     expect(commands.length).toBeGreaterThan(1);
-    expect(commands.at(-1)).toBe(`perennial rotate ca --lost-key --restart-workloads --root ${root}`);
+    expect(commands.at(-1)).toBe("perennial rotate ca --lost-key --restart-workloads");
+    expect(err.trimEnd().split("\n").at(-1)).toContain("on a control-plane node");
   },
 );
 

@@ -11,8 +11,8 @@ import {
 import { listStages, selectBlocking } from "../../../core/plan/rotation/sequence.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
-import type { Tool } from "../../tool-command.ts";
-import { type Action, run, when } from "../action.ts";
+import { type Tool, remoteTool } from "../../tool-command.ts";
+import { type Action, run, when, onControlPlane } from "../action.ts";
 
 /** Returns the command that continues an open rotation or its rollback. Disconnected workloads are restarted without finishing. */
 export function nextRotationCommand(status: RotationStatus, tool: Tool): string {
@@ -81,7 +81,13 @@ export function replaceLostKeys(
 ): readonly Action[] {
   const keys = rotatedKeyNames.filter((name) => authorities.includes(name));
   const options = [flags.lostKey, flags.restartWorkloads, ...(hasExpired ? [flags.acceptOutage] : [])];
-  return when(keys.length > 0, run("rotate-lost-key", tool(["rotate", ...keys, ...options].join(" "))));
+  const args = ["rotate", ...keys, ...options].join(" ");
+  // A rotation needs the running control plane, which `--root` alone does not reach.
+  const isRunning = tool.root === "/" || tool.isProbe;
+  return when(
+    keys.length > 0,
+    isRunning ? run("rotate-lost-key", tool(args)) : onControlPlane(run("rotate-lost-key", remoteTool(args))),
+  );
 }
 
 /** Checks whether the options that {@link resolveDependants} adds are enough for a dependant. */
