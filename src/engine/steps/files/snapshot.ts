@@ -4,7 +4,7 @@ import type { SnapshotStep } from "../../../core/model/plan/live-step.ts";
 import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
 import type { Snapshot } from "../../../core/model/run/run.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
-import { isExpired } from "../../../core/model/pki/validity.ts";
+import { isExpired, isNotYetValid } from "../../../core/model/pki/validity.ts";
 import { makeReason } from "../../../core/model/reason.ts";
 import { isAuthorityStep, issueSteps } from "../../../core/plan/common/steps.ts";
 import { isEtcdDenial } from "../processes/etcd-denial.ts";
@@ -100,10 +100,7 @@ async function save(context: RunContext, { live, step, isSilent }: Source): Prom
     }
     const { instances } = await live.processes.observe("etcd", signal ? { signal } : {});
     const isRunning = instances.some(({ state }) => state === "running");
-    if (
-      (isRunning && !hasExpiredCa(context, step) && !lacksServingPair(context, step)) ||
-      step.dataDirectory === null
-    )
+    if ((isRunning && !rejectsClients(context, step)) || step.dataDirectory === null)
       throw new AppError(
         "snapshot-failed",
         {
@@ -117,19 +114,6 @@ async function save(context: RunContext, { live, step, isSilent }: Source): Prom
   return described("cold-copy", "etcd-data", await copyFiles(context, live, step.dataDirectory));
 }
 
-/**
- * Returns true if etcd's CA has expired. The member then accepts no new client until it restarts, so only its files can be saved.
- */
-function hasExpiredCa({ plan, ports }: RunContext, { access }: SnapshotStep): boolean {
-  return issueSteps(plan).some(
-    (step) =>
-      isAuthorityStep(step) &&
-      step.authorityCertificate === access.authorityCertificate &&
-      step.old !== null &&
-      isExpired(step.old, ports.clock.now()),
-  );
-}
-
 const pairDamage: ReadonlySet<string> = new Set<RenewReason["code"]>([
   "key-does-not-match",
   "key-not-usable",
@@ -138,12 +122,20 @@ const pairDamage: ReadonlySet<string> = new Set<RenewReason["code"]>([
 ]);
 
 /**
- * Returns true if etcd's serving certificate or key is damaged. The member reads both for every new connection, so it accepts no
- * client until the run has replaced them.
+ * Returns true if a running member accepts no new client until the run has replaced its files, so that only its data directory can
+ * be saved. That is so if its CA is not valid, or if the serving pair, which it reads for every connection, is damaged.
  */
-function lacksServingPair({ plan }: RunContext, { access }: SnapshotStep): boolean {
+function rejectsClients({ plan, ports }: RunContext, { access }: SnapshotStep): boolean {
+  const now = ports.clock.now();
+  const hasInvalidCa = issueSteps(plan).some(
+    (step) =>
+      isAuthorityStep(step) &&
+      step.authorityCertificate === access.authorityCertificate &&
+      step.old !== null &&
+      (isExpired(step.old, now) || isNotYetValid(step.old, now)),
+  );
   const reasons = plan.decisions.find(({ slot }) => slot === access.server)?.reasons ?? [];
-  return reasons.some(({ code }) => pairDamage.has(code));
+  return hasInvalidCa || reasons.some(({ code }) => pairDamage.has(code));
 }
 
 /** Returns true for a running member in a single-node plan. It may be waiting for peers that the plan does not know. */
