@@ -34,6 +34,7 @@ import {
   clusterCommands,
   planningOptionIn,
   type PlanningOptions,
+  defaultWithin,
 } from "./options/options.ts";
 import { readAsMonths } from "../core/model/duration.ts";
 import { kubeadmCommands } from "./options/kubeadm-syntax.ts";
@@ -95,7 +96,7 @@ export function createProgram(io: Io, finish: Finish, { first, main } = notInvok
     const [unknownArg] = unknownArgs;
     if (unknownArg !== undefined) throw unknownCommand(unknownArg, program, words);
     const { runOverview } = await import("./commands/overview/overview.ts");
-    return done(runOverview({ ...options, within: "30d" }, io));
+    return done(runOverview({ ...options, within: defaultWithin }, io));
   });
   program.hook("preAction", (_, command) => {
     refuseMisplaced(

@@ -14,6 +14,7 @@ import {
   addNodeOptions,
   addScopeOptions,
   collect,
+  defaultWithin,
 } from "../options/options.ts";
 
 export function addCheckAndInspect(program: Command, { io, messages: words, done }: CommandContext): void {
@@ -21,7 +22,7 @@ export function addCheckAndInspect(program: Command, { io, messages: words, done
   addScopeOptions(addClusterOption(check, words), words)
     .option("--facts <file>", words.options.facts)
     .option("--at <date>", words.options.at)
-    .option("--within <duration>", words.options.within, "30d")
+    .option("--within <duration>", words.options.within, defaultWithin)
     .option("--no-probe", words.options.noProbePods)
     // commander defaults a negated option to true, which would mean `--probe`.
     .setOptionValue("probe", undefined)
@@ -48,7 +49,7 @@ export function addCheckAndInspect(program: Command, { io, messages: words, done
 
 export function addVerify(program: Command, { io, messages: words, done }: CommandContext): void {
   addScopeOptions(addClusterOption(liveCommand(program, "verify", words), words), words)
-    .option("--within <duration>", words.options.within, "30d")
+    .option("--within <duration>", words.options.within, defaultWithin)
     .option("--read-only", words.options.readOnly)
     .addOption(verboseAsWide(words))
     .addOption(output(words, "table", "wide", "json", "yaml"))
@@ -75,7 +76,7 @@ export function addDiagnose(program: Command, { io, messages: words, done }: Com
   addClusterOption(diagnose, words)
     .argument("[file...]", words.args.logs)
     .option("--facts <file>", words.options.facts)
-    .option("--within <duration>", words.options.within, "30d")
+    .option("--within <duration>", words.options.within, defaultWithin)
     .addOption(output(words, "table", "json", "yaml"))
     .action(async (files: string[], _: unknown, command: Command) => {
       const { runDiagnose } = await import("./diagnose/diagnose.ts");

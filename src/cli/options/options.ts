@@ -3,6 +3,7 @@ import type { Command } from "commander";
 import type { CliMessages } from "../../report/cli-messages.ts";
 import { flags } from "../../report/flags.ts";
 import { addOptionAliases } from "./option-aliases.ts";
+import { defaultWithinMs } from "../../core/model/duration.ts";
 
 export interface NodeOptions {
   readonly root: string;
@@ -52,7 +53,7 @@ export interface RenewOptions extends NodeOptions {
   readonly restart?: readonly string[];
 }
 
-export const defaultWithin = "30d";
+export const defaultWithin = `${defaultWithinMs / 86_400_000}d`;
 
 /** Appends a value to a repeatable option. */
 export function collect(value: string, previous: readonly string[]): readonly string[] {

@@ -15,6 +15,9 @@ const msPerUnit: Readonly<Record<string, number>> = {
   y: 31_536_000_000,
 };
 
+/** The default of `--within`: a certificate that expires within this time is due for renewal. */
+export const defaultWithinMs = 30 * 86_400_000;
+
 const term = /(\d+(?:\.\d*)?|\.\d+)([nu\u00b5\u03bcm]?s|[mhdwy])/gy;
 
 /** 8,000 years, because X.509 dates end with the year 9999. */

@@ -5,10 +5,9 @@ import type { PlanRequest } from "../commands/commands.ts";
 import type { PlanSummary } from "../model/plan-summary.ts";
 import type { ScannedCertificate, ScanResult } from "../model/scan-result.ts";
 import { listWindows, type TimeWindow } from "./windows.ts";
+import { defaultWithinMs } from "../../core/model/duration.ts";
 
 const dayMs = 86_400_000;
-/** The default of `renew --within`. */
-const defaultWithinMs = 30 * dayMs;
 /** A CA is due earlier than a leaf certificate, because the new one has to reach every client that trusts it. */
 const authorityBeforeMs = 90 * dayMs;
 /** Keeps a short-lived certificate from being due on its first day. */

@@ -5,9 +5,7 @@ import type { Plan } from "../../../core/model/plan/plan.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
 import type { Target } from "../../target/target.ts";
 import { checkNeeds, checkSnapshot } from "./check.ts";
-
-/** The default of `check --within`. With a longer period, the certificates that the run has just issued could count as due. */
-const defaultWithinSeconds = 30 * 86_400;
+import { defaultWithinMs } from "../../../core/model/duration.ts";
 
 /**
  * Returns the result that `check` would print now. Returns null if the nodes cannot be read, which must not fail a finished run,
@@ -18,7 +16,8 @@ export async function checkAfterRun(target: Target, plan: Plan, at: number): Pro
   if (plan.notices.some(({ code }) => code === "nodes-skipped")) return null;
   const { files: _, ...uncached } = target;
   const request = {
-    withinMs: Math.min(plan.request.withinSeconds, defaultWithinSeconds) * 1000,
+    // With a longer period, the certificates that the run has just issued could count as due.
+    withinMs: Math.min(plan.request.withinSeconds * 1000, defaultWithinMs),
     skipsProbe: true,
   };
   try {

@@ -9,6 +9,7 @@ import { renewCas } from "../common/advice.ts";
 import { renewalOrObstacles } from "../obstacles/advice.ts";
 import { renewDue } from "../remedies/advice.ts";
 import type { Subject, TopicAdvice } from "../subject.ts";
+import { defaultWithinMs } from "../../../core/model/duration.ts";
 
 function shortenLifetime(): Action {
   return note("shorten-lifetime");
@@ -42,9 +43,6 @@ function adviseExpiringCa({ name, params, tool }: Subject<"authority-expiring">)
 }
 
 const dayMs = 86_400_000;
-
-/** The default of `renew --within`. */
-const defaultWithinMs = 30 * dayMs;
 
 /** Returns the first finding if all are about one CA on several nodes. */
 function sameCa<S extends Subject<"authority-expired" | "authority-expiring">>(

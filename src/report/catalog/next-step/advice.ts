@@ -13,9 +13,7 @@ import { remoteTool, sudoCommand, type Tool } from "../../tool-command.ts";
 import { type Action, distinctActions, note, onControlPlane, run, when } from "../action.ts";
 import { adviseFinding, adviseGroup, type Scope } from "../findings/advice.ts";
 import { adviseRefusal } from "../refusals/advice.ts";
-
-/** The default of `renew --within`. */
-const defaultWithinSeconds = 30 * 86_400;
+import { defaultWithinMs } from "../../../core/model/duration.ts";
 
 /**
  * Returns the suggested actions for the recommended next step, in the order in which to perform them.
@@ -183,7 +181,7 @@ export function renewalArguments({
     ...addSans.flatMap(({ slot, value }) => [flags.addSan, slot === null ? value : `${slot}=${value}`]),
     ...authorities.flatMap((name) => [flags.ca, name]),
     ...recreatedAuthorities.flatMap((name) => [flags.recreateCa, name]),
-    ...(withinSeconds === defaultWithinSeconds ? [] : [flags.within, formatDuration(withinSeconds)]),
+    ...(withinSeconds * 1000 === defaultWithinMs ? [] : [flags.within, formatDuration(withinSeconds)]),
     ...(skipsUnreachable ? [flags.skipUnreachable] : []),
     ...(acceptsClock ? [flags.acceptClock] : []),
     ...chosenOptions,
