@@ -68,6 +68,8 @@ export const programs = {
   mysqld: { conda: mysqlServer, locate: () => existing(join(condaBinDirectory(mysqlServer), "mysqld")) },
   openssl: { debian: "openssl" },
   postgres: { debian: "postgresql", locate: findPostgres },
+  prometheus: { debian: "prometheus" },
+  "prometheus-alertmanager": { debian: "prometheus-alertmanager" },
   promtool: { debian: "prometheus" },
   ps: { debian: "procps" },
   python3: { debian: "python3" },

@@ -28,13 +28,18 @@ it("the rules for check alone match deploy/alerts.yaml", () => {
   expect(rules.join("\n")).toBe(renderAlertRules("check", "en"));
 });
 
-it("a PrometheusRule contains the same rules, indented by two columns", () => {
-  const [, spec = ""] = renderAlertRules("kubernetes", "zh").split("spec:\n");
-  expect(spec.replaceAll(/^ {2}/gm, "")).toBe(renderAlertRules("prometheus", "zh"));
+it.each([
+  ["kubernetes", "prometheus"],
+  ["kubernetes-per-cluster", "per-cluster"],
+] as const)("the form %s contains the rules of %s, indented by two columns", (wrapped, plain) => {
+  const [, spec = ""] = renderAlertRules(wrapped, "zh").split("spec:\n");
+  expect(spec.replaceAll(/^ {2}/gm, "")).toBe(renderAlertRules(plain, "zh"));
 });
 
 it.each(["en", "zh"] as const)("each alert ends with a command on a separate line (%s)", (lang) => {
-  for (const { alert, annotations } of [...listRules("prometheus", lang), ...listRules("check", lang)])
+  for (const { alert, annotations } of (["prometheus", "per-cluster", "check"] as const).flatMap((form) =>
+    listRules(form, lang),
+  ))
     expect(annotations.description, alert).toMatch(/\n(?:perennial|journalctl|date) [ -~]+$/);
 });
 
@@ -69,6 +74,7 @@ function expectAlerts(series: Series, alerts: readonly string[], minutes = 180):
 }
 
 const running = ['perennial_build_info{version="1"} 1'];
+const conflict = 'perennial_cluster_file_conflict{cluster="a"} 1';
 const status = (value: string): string => `perennial_cluster_status{cluster="a",status="${value}"} 1`;
 const onNodes = (line: string): Series =>
   ["m1", "m2", "m3"].map((node) => line.replace("{", `{cluster="a",node="${node}",`));
@@ -148,6 +154,15 @@ const cases: readonly (readonly [series: Series, ...alerts: string[]])[] = [
   [['perennial_clock_jump_seconds{cluster="a",node="m1"} 90000'], "PerennialClockJumped"],
   [[status("down")], "PerennialClusterDown"],
   [[...expiring(300), status("due")], "PerennialClusterNeedsAttention"],
+  [
+    [status("unreachable"), 'x509_source_up{source_kind="cluster",source_name="a"} 1'],
+    "PerennialClusterUnreachable",
+  ],
+  [
+    [status("unreachable"), 'x509_source_up{source_kind="cluster",source_name="a"} 0'],
+    "PerennialClusterSilent",
+  ],
+  [[conflict, 'perennial_cluster_file_conflict{cluster="b"} 0'], "PerennialClusterFileConflict"],
   [[status("unknown")], "PerennialClusterUnknown"],
   [['perennial_database_up{job="p"} 0'], "PerennialDatabaseDown"],
   [['perennial_scan_delay_seconds{job="p"} 2000'], "PerennialScanBacklog"],
@@ -184,6 +199,10 @@ describe("promtool", needs("promtool"), () => {
       expect(runPromtool("prometheus", tests, lang)).toBe("passed");
     },
   );
+
+  it("does not report a file conflict while an edit reaches the replicas", () => {
+    expect(runPromtool("prometheus", [expectAlerts([...running, conflict], [], 10)])).toBe("passed");
+  });
 
   it("reports missing metrics", () => {
     const tests = [
@@ -272,5 +291,58 @@ describe("promtool", needs("promtool"), () => {
       expectAlerts(expiring(10), times(3, "CertificateExpiration")),
     ];
     expect(runPromtool("check", tests)).toBe("passed");
+  });
+});
+
+describe("the per-cluster rules", needs("promtool"), () => {
+  const finding = onNodes('perennial_findings{code="expired",severity="critical"} 1');
+  const plan = 'perennial_plan_latest_start_timestamp_seconds{cluster="a",plan="p"} 0';
+  const expired = [...expiring(-1, 5, 20), ...finding, plan];
+  const webhook = [
+    'perennial_caller_failing{cluster="a",backend="b:443",effect="requests-rejected"} 1',
+    'perennial_caller_not_after_timestamp_seconds{cluster="a",backend="b:443"} 0',
+    'x509_cert_not_after{cluster="a",found_in="object",secret_name="b-tls"} 0',
+  ];
+
+  /** Like `expectAlerts`, but also counts the alerts that fired only briefly. */
+  const expectPages = (series: Series, ...alerts: string[]): object => ({
+    ...toInput(onReplicas([...running, ...series]), 70),
+    promql_expr_test: [
+      {
+        expr: 'count by (alertname) (max_over_time(ALERTS{alertstate="firing"}[2h]))',
+        eval_time: "70m",
+        exp_samples: alerts.map((alert) => ({ labels: `{alertname="${alert}"}`, value: 1 })),
+      },
+    ],
+  });
+
+  it("have the names of the other rules, and report every problem that those report alone", () => {
+    const listNames = (form: RulesForm) => new Set(listRules(form, "en").map(({ alert }) => alert));
+    expect(listNames("per-cluster")).toEqual(listNames("prometheus"));
+    const tests = cases
+      .filter(([, ...alerts]) => new Set(alerts).size <= 1)
+      .map(([series, ...alerts]) => expectAlerts(onReplicas([...running, ...series]), alerts.slice(0, 1)));
+    expect(runPromtool("per-cluster", tests, "zh")).toBe("passed");
+  });
+
+  it("page once for a problem, and do not hide another problem or cluster", () => {
+    const otherCluster = expired.map((line) => line.replace('cluster="a"', 'cluster="b"'));
+    const tests = [
+      expectPages([...expired, ...webhook, status("down")], "PerennialClusterDown"),
+      expectPages([...expired, status("due")], "CertificateExpiration"),
+      expectPages([...webhook, ...finding, status("due")], "PerennialBackendFailing"),
+      expectPages(
+        ['x509_cert_not_after{cluster="a",secret_name="m-kube-certs"} 0', ...finding],
+        "MspiderHostedKubeAPICertExpiration",
+      ),
+      expectPages([...expired, ...webhook], "CertificateExpiration", "PerennialBackendFailing"),
+      expectPages(
+        [...webhook, 'perennial_caller_not_after_timestamp_seconds{cluster="a",backend="c:443"} 0'],
+        "PerennialBackendFailing",
+        "PerennialBackendExpiration",
+      ),
+      expectPages([...otherCluster, status("down")], "PerennialClusterDown", "CertificateExpiration"),
+    ];
+    expect(runPromtool("per-cluster", tests)).toBe("passed");
   });
 });

@@ -9,13 +9,23 @@ import {
 } from "./alerts/check-rules.ts";
 import { clusterTarget, daemonRules } from "./alerts/daemon-rules.ts";
 import { listInClusterRules } from "./alerts/in-cluster-rules.ts";
+import { toPerClusterRules } from "./alerts/per-cluster-rules.ts";
 import type { Language } from "../language.ts";
+
+/** The values of `serve --print-rules`. */
+export const daemonRulesForms = [
+  "prometheus",
+  "kubernetes",
+  "per-cluster",
+  "kubernetes-per-cluster",
+] as const;
 
 /**
  * The output form of the rules. `check` covers the metrics of `check -o prometheus`, `prometheus` those of the daemon, and
- * `kubernetes` wraps the daemon's rules in a PrometheusRule for the Prometheus operator.
+ * `kubernetes` wraps the daemon's rules in a PrometheusRule for the Prometheus operator. The `per-cluster` forms page once for
+ * a cluster instead of once for each certificate.
  */
-export type RulesForm = "check" | "prometheus" | "kubernetes";
+export type RulesForm = "check" | (typeof daemonRulesForms)[number];
 
 /** Renders the alerting rules as YAML. */
 export function renderAlertRules(form: RulesForm, lang: Language): string {
@@ -25,7 +35,7 @@ export function renderAlertRules(form: RulesForm, lang: Language): string {
     "    rules:",
     ...listRules(form).flatMap((rule) => renderRule(rule, lang)),
   ];
-  if (form !== "kubernetes") return `${groups.join("\n")}\n`;
+  if (!form.startsWith("kubernetes")) return `${groups.join("\n")}\n`;
   const head = [
     "apiVersion: monitoring.coreos.com/v1",
     "kind: PrometheusRule",
@@ -43,13 +53,14 @@ function listRules(form: RulesForm): readonly AlertRule[] {
     form === "check"
       ? { by: "cluster, instance", hasReplicas: false, target: "" }
       : { by: "cluster", hasReplicas: true, target: clusterTarget };
-  return [
+  const rules = [
     ...listExpiryRules(scope),
     ...listInClusterRules(scope),
     ...listFindingRules(scope),
     ...listFreshnessRules(scope),
     ...(form === "check" ? [unreadClusterRule] : daemonRules),
   ];
+  return form.endsWith("per-cluster") ? toPerClusterRules(rules) : rules;
 }
 
 function renderRule(rule: AlertRule, lang: Language): readonly string[] {

@@ -19,7 +19,7 @@ import { defaultSimulated, simulate } from "../../../daemon/simulation/clusters.
 import { locateSqliteFile } from "../../../daemon/store/import-v1.ts";
 import { openPostgresql } from "../../../daemon/store/postgresql.ts";
 import { openSqlite } from "../../../daemon/store/sqlite.ts";
-import { type RulesForm, renderAlertRules } from "../../../report/metrics/alert-rules.ts";
+import { type RulesForm, daemonRulesForms, renderAlertRules } from "../../../report/metrics/alert-rules.ts";
 import { cliMessages } from "../../../report/cli-messages.ts";
 import { serveMessages } from "../../../report/text/checks/cluster-status-text.ts";
 import { exitCodes } from "../../exit-codes.ts";
@@ -117,10 +117,12 @@ function defaultStateDirectory(environment: Io["environment"]): string {
 }
 
 function parseRulesForm(value: string | true): RulesForm {
-  if (value === true || value === "prometheus") return "prometheus";
-  if (value === "kubernetes") return value;
+  if (value === true) return "prometheus";
+  const form = daemonRulesForms.find((name) => name === value);
+  if (form !== undefined) return form;
+  const allowed = daemonRulesForms.join(", ");
   throw new AppError("usage", {
-    reason: foreignText(cliMessages("en").usage.notAllowed(value, "--print-rules", "prometheus, kubernetes")),
+    reason: foreignText(cliMessages("en").usage.notAllowed(value, "--print-rules", allowed)),
   });
 }
 

@@ -229,7 +229,7 @@ export const cliHelpEn = {
     notify: "Read the notification configuration from FILE",
     testNotify: "Send a test message to every receiver of --notify, and exit",
     simulate: "Simulate COUNT clusters to try the dashboard",
-    printRules: "Print alerting rules and exit: prometheus or kubernetes",
+    printRules: "Print alerting rules: prometheus, kubernetes or [kubernetes-]per-cluster",
     finishRotation: "Run all stages without the pause, including the removal of the old keys",
     revokeNow: "Reject all client certificates of the old ca before the pause; old pods still reach the API",
     lostKey: "Confirm that a missing private key is lost, and is not held by an external CA",

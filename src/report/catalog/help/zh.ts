@@ -212,7 +212,7 @@ export const cliHelpZh: typeof cliHelpEn = {
     notify: "从 FILE 读取通知配置",
     testNotify: "向 --notify 的每个接收端发送测试消息后退出",
     simulate: "模拟 COUNT 个集群以试用仪表板",
-    printRules: "输出告警规则后退出：prometheus 或 kubernetes",
+    printRules: "输出告警规则：prometheus、kubernetes 或 [kubernetes-]per-cluster",
     finishRotation: "不暂停，执行全部阶段，包括移除旧密钥",
     revokeNow: "暂停之前即拒绝旧 ca 的所有客户端证书；旧 Pod 仍可访问 API",
     lostKey: "确认缺失的私钥已丢失，而不是由外部 CA 保管",

@@ -1,5 +1,5 @@
 // The alerting rules for the metrics that only the daemon exports. Those about a whole cluster aggregate the series of all replicas.
-import { type AlertRule, daySeconds, overReplicas, warningDays } from "./alert-rule.ts";
+import { type AlertRule, daySeconds, overReplicas, unlessFiring, warningDays } from "./alert-rule.ts";
 import { showCause } from "./check-rules.ts";
 
 /**
@@ -123,6 +123,32 @@ const statusRules: readonly AlertRule[] = [
       zh: "集群 {{ $labels.cluster }} 已一小时无法连接或文件无效，过期时间来自上次成功的扫描",
     },
     description: [showCause, tool("check")],
+  },
+  {
+    alert: "PerennialClusterUnreachable",
+    expr: `${hasStatus('="unreachable"')} ${unlessFiring(["PerennialClusterSilent"])}`,
+    for: "1h",
+    severity: "warning",
+    summary: {
+      en: "The scans of cluster {{ $labels.cluster }} have been incomplete for an hour: a node is unreachable, or the webhooks cannot be listed",
+      zh: "集群 {{ $labels.cluster }} 的扫描已连续一小时不完整：有节点无法连接，或无法列出 Webhook",
+    },
+    description: [showCause, tool("verify")],
+  },
+  {
+    alert: "PerennialClusterFileConflict",
+    expr: "max by (cluster) (perennial_cluster_file_conflict) == 1",
+    // An edit reaches the replicas at different times.
+    for: "15m",
+    severity: "warning",
+    summary: {
+      en: "The file of cluster {{ $labels.cluster }} differs between the daemon's replicas, or some of them lack it",
+      zh: "守护进程各副本上集群 {{ $labels.cluster }} 的文件不一致，或部分副本缺少该文件",
+    },
+    description: [
+      { en: "Give all replicas the same cluster files.", zh: "请为所有副本提供相同的集群文件。" },
+      ...showLog,
+    ],
   },
   {
     alert: "PerennialServedDiffers",

@@ -1,5 +1,5 @@
 // The alerting rules for webhooks, aggregated APIs and other certificates inside a cluster.
-import { type AlertRule, criticalDays, daySeconds, warningDays } from "./alert-rule.ts";
+import { type AlertRule, criticalDays, daySeconds, expires, warningDays } from "./alert-rule.ts";
 import { type RuleScope, showDetails } from "./check-rules.ts";
 
 const backend = "{{ $labels.backend }}";
@@ -9,10 +9,6 @@ const location = [
   "{{ else if $labels.configmap_name }}configmap/{{ $labels.configmap_namespace }}/{{ $labels.configmap_name }}",
   "{{ else }}{{ or $labels.filepath $labels.found_in }}{{ end }}",
 ].join("");
-const expires = {
-  en: "{{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}",
-  zh: "{{ if gt $value 0.0 }}将在 {{ $value | humanizeDuration }} 后过期{{ else }}已过期{{ end }}",
-};
 
 /** Returns a warning and a critical rule for a time to expiry. */
 function toExpiryRules(
