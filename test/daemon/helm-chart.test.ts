@@ -11,6 +11,10 @@ import { needs, programPath } from "../support/prerequisites.ts";
 
 const root = join(import.meta.dirname, "../..");
 const chart = join(root, "deploy/helm/perennial");
+const replicated = { replicaCount: 2, database: { secretName: "database" } };
+const selector = {
+  matchLabels: { "app.kubernetes.io/name": "perennial", "app.kubernetes.io/instance": "perennial" },
+};
 
 interface Container {
   readonly image: string;
@@ -20,6 +24,9 @@ interface Container {
 
 interface Manifest {
   readonly kind: string;
+  readonly metadata: { readonly name: string; readonly annotations?: object };
+  readonly rules?: readonly object[];
+  readonly roleRef?: { readonly name: string };
   readonly data?: Readonly<Record<string, string>>;
   readonly spec: { readonly template: { readonly spec: { readonly containers: readonly [Container] } } };
 }
@@ -100,25 +107,26 @@ describe("the Helm chart", needs("helm"), () => {
     });
   });
 
-  it("has the rules of serve --print-rules, which promtool accepts", needs("promtool"), async () => {
-    const rules = render({ prometheusRule: { enabled: true } })["PrometheusRule"];
-    const printed = await runCli(["serve", "/etc/perennial/clusters", "--print-rules"]);
-    expect(rules, "run node scripts/generate.mjs").toEqual(parse(printed.out));
-    const path = join(freshFolder(), "rules.yaml");
-    writeFileSync(path, JSON.stringify(rules));
-    expect(execFileSync("promtool", ["check", "rules", path], { encoding: "utf8" })).toContain("SUCCESS");
-  });
+  it.for([
+    ["per-cluster", {}],
+    ["prometheus", { perCertificate: true }],
+  ] as const)(
+    "has the rules of serve --print-rules %s, which promtool accepts",
+    needs("promtool"),
+    async ([form, values]) => {
+      const rules = render({ prometheusRule: { enabled: true, ...values } })["PrometheusRule"];
+      const printed = await runCli(["serve", "/etc/perennial/clusters", "--print-rules", form]);
+      expect(rules, "run node scripts/generate.mjs").toEqual(parse(printed.out));
+      const path = join(freshFolder(), "rules.yaml");
+      writeFileSync(path, JSON.stringify(rules));
+      expect(execFileSync("promtool", ["check", "rules", path], { encoding: "utf8" })).toContain("SUCCESS");
+    },
+  );
 
-  it("scans its own cluster with a service account that is bound to shipped ClusterRoles", () => {
+  it("scans its own cluster with a service account", () => {
     const objects = renderObjects({ ownCluster: { enabled: true }, clusters: { secretNames: [] } });
     const find = (kind: string) => objects.find((one) => one.kind === kind);
-    const role = parse(readFileSync(join(root, "deploy/rbac/reader.yaml"), "utf8")) as {
-      metadata: { name: string };
-    };
-    expect(find("ClusterRoleBinding")).toMatchObject({
-      roleRef: { name: role.metadata.name },
-      subjects: [{ name: "perennial" }],
-    });
+    expect(find("ClusterRoleBinding")).toMatchObject({ subjects: [{ name: "perennial" }] });
     expect(find("StatefulSet")?.spec.template.spec).toMatchObject({
       automountServiceAccountToken: true,
       serviceAccountName: "perennial",
@@ -138,6 +146,97 @@ describe("the Helm chart", needs("helm"), () => {
   });
 
   it.each([
+    [{}, ["reader"]],
+    [{ roles: ["reader-without-secrets"] }, ["reader-without-secrets"]],
+    [{ roles: ["reader", "repair"] }, ["reader", "repair", "port-forward"]],
+    [{ clusterRoles: [] }, []],
+  ])("creates the ClusterRoles that it binds for %j", (values, roles) => {
+    const objects = renderObjects({ ownCluster: { enabled: true, ...values } });
+    const bound = objects
+      .flatMap(({ roleRef }) => roleRef?.name ?? [])
+      .map(
+        (name) =>
+          objects.find(({ kind, metadata }) => kind === "ClusterRole" && metadata.name === name)?.rules,
+      );
+    expect(bound).toEqual(
+      roles.map(
+        (name) => (parse(readFileSync(join(root, `deploy/rbac/${name}.yaml`), "utf8")) as Manifest).rules,
+      ),
+    );
+  });
+
+  it("adds no role to a release that selects existing ones", () => {
+    const objects = renderObjects({ ownCluster: { enabled: true, clusterRoles: ["view"] } });
+    expect(objects.flatMap(({ roleRef }) => roleRef?.name ?? [])).toEqual(["view"]);
+  });
+
+  it("spreads the replicas, and lets only one be evicted", () => {
+    const nodeAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [] };
+    const objects = render({ ...replicated, affinity: { nodeAffinity } });
+    expect(objects["PodDisruptionBudget"]).toEqual({ maxUnavailable: 1, selector });
+    const terms = ["kubernetes.io/hostname", "topology.kubernetes.io/zone"].map((topologyKey) => ({
+      podAffinityTerm: { topologyKey, labelSelector: selector },
+    }));
+    expect(objects["StatefulSet"]).toMatchObject({
+      selector,
+      template: {
+        spec: {
+          affinity: {
+            nodeAffinity,
+            podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: terms },
+          },
+        },
+      },
+    });
+  });
+
+  it("passes the scheduling values to the pods", () => {
+    const values = { priorityClassName: "high", schedulerName: "other", runtimeClassName: "gvisor" };
+    const constraint = { maxSkew: 1, topologyKey: "rack", whenUnsatisfiable: "DoNotSchedule" };
+    const affinity = { podAntiAffinity: {} };
+    const objects = render({
+      ...replicated,
+      ...values,
+      affinity,
+      topologySpreadConstraints: [constraint],
+      podDisruptionBudget: { enabled: false },
+    });
+    expect(objects["StatefulSet"]?.template.spec).toEqual(
+      expect.objectContaining({
+        ...values,
+        affinity,
+        topologySpreadConstraints: [{ ...constraint, labelSelector: selector }],
+      }),
+    );
+    expect(objects).not.toHaveProperty("PodDisruptionBudget");
+  });
+
+  it("admits only the listed peers, and restricts egress only on request", () => {
+    const from = [{ podSelector: { matchLabels: { app: "proxy" } } }];
+    const rule = { to: [{ ipBlock: { cidr: "192.0.2.0/24" } }] };
+    expect(render({ networkPolicy: { enabled: true, from } })["NetworkPolicy"]).toEqual({
+      podSelector: selector,
+      policyTypes: ["Ingress"],
+      ingress: [{ from, ports: [{ port: 9793, protocol: "TCP" }] }],
+    });
+    expect(render({ networkPolicy: { enabled: true, from, egress: [rule] } })["NetworkPolicy"]).toMatchObject(
+      { policyTypes: ["Ingress", "Egress"], egress: [{ ports: [{ port: 53 }, { port: 53 }] }, rule] },
+    );
+  });
+
+  it("makes ingress-nginx use HTTPS if the daemon serves it", () => {
+    const renderAnnotations = (values: object) =>
+      renderObjects(values).find(({ kind }) => kind === "Ingress")?.metadata.annotations;
+    expect(
+      renderAnnotations({ ingress: { enabled: true, host: "ops.example.com", annotations: { a: "b" } } }),
+    ).toEqual({ a: "b", "nginx.ingress.kubernetes.io/backend-protocol": "HTTPS" });
+    expect(renderAnnotations(readExample())).toEqual({});
+  });
+
+  it.each([
+    [{ web: { tls: false, trustedProxies: ["10.0.0.0/8"] } }, "set web.externalUrl"],
+    [{ web: { externalUrl: "http://ops.example.com" } }, "must start with https://"],
+    [{ networkPolicy: { enabled: true } }, "requires networkPolicy.from"],
     [{ clusters: { secretNames: [] } }, "set clusters.secretNames or ownCluster.enabled"],
     [{ replicaCount: 2 }, "set database.secretName"],
     [{ web: { tls: false } }, "set web.trustedProxies"],

@@ -9,6 +9,12 @@ imagePullSecrets: []
 
 # More than one replica requires database.secretName.
 replicaCount: 1
+# Back up the database before an upgrade: an older version cannot use a migrated one.
+updateStrategy: { type: RollingUpdate }
+# Created only for more than one replica.
+podDisruptionBudget:
+  enabled: true
+  maxUnavailable: 1
 
 clusters:
   # Secrets with cluster files and the files that they refer to. All are mounted in /etc/perennial/clusters.
@@ -16,15 +22,20 @@ clusters:
   # Serve only the clusters with these labels, such as site=berlin.
   selector: ""
 
-# Scan the cluster that the daemon runs in, with a service account. The daemon changes nothing in it.
+# Scan the cluster that the daemon runs in, with a service account.
 ownCluster:
   enabled: false
   # The name and labels of the generated cluster file.
   name: local
   labels: {}
-  # Existing ClusterRoles to bind to the service account. Create them from deploy/rbac.
-  # Add perennial-port-forward to check the certificates that pods serve, or use perennial-reader-without-secrets.
-  clusterRoles: [perennial-reader]
+  # The ClusterRoles that the chart creates and binds. The default is [reader], unless clusterRoles is set.
+  #   reader                  Scan the cluster. This permits reading all Secrets.
+  #   reader-without-secrets  Scan everything except Secrets.
+  #   port-forward            Also check the certificates that pods serve.
+  #   repair                  All of these, and repair webhooks and approve CSRs. This amounts to administrator access.
+  roles: []
+  # A list of existing ClusterRoles to bind. The installation fails if one is missing.
+  clusterRoles: null
 
 ssh:
   # A Secret with id_ed25519, known_hosts and optionally config, mounted as ~/.ssh. Empty if no cluster needs SSH.
@@ -33,7 +44,7 @@ ssh:
 web:
   # A Secret with web.yaml and the files that it refers to.
   secretName: perennial-web
-  # Whether web.yaml configures TLS. Without TLS, trustedProxies is required.
+  # Whether web.yaml configures TLS. Without TLS, trustedProxies is required, and either externalUrl or the Ingress.
   tls: true
   # The URL that users open. Its path is the prefix of the dashboard and the API. The default is the Ingress's URL.
   externalUrl: ""
@@ -74,12 +85,22 @@ service:
 ingress:
   enabled: false
   className: ""
+  # With web.tls, the chart makes ingress-nginx use HTTPS. Other controllers may need their own annotation.
   annotations: {}
   host: ""
   # The proxy may keep or remove this prefix.
   path: /
   # A TLS Secret for the host. Without it, the controller's default certificate is used.
   tlsSecretName: ""
+
+networkPolicy:
+  enabled: false
+  # The peers that may connect, such as the ingress controller and Prometheus. Required. For example:
+  #   - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } }
+  from: []
+  # Egress rules. If empty, egress is not restricted. Otherwise, the chart adds only DNS, so allow the nodes, the API servers,
+  # the database, the OIDC provider and the notification receivers.
+  egress: []
 
 serviceMonitor:
   enabled: false
@@ -93,6 +114,8 @@ prometheusRule:
   labels: {}
   # The language of the annotations: en or zh.
   language: en
+  # Alert for each certificate, node and replica, with their labels, instead of once for a cluster.
+  perCertificate: false
 
 resources:
   requests: { cpu: 100m, memory: 256Mi }
@@ -125,4 +148,12 @@ podAnnotations: {}
 podLabels: {}
 nodeSelector: {}
 tolerations: []
+# Without podAntiAffinity, the replicas prefer different nodes and zones.
 affinity: {}
+# A constraint without a labelSelector selects the replicas.
+topologySpreadConstraints: []
+priorityClassName: ""
+schedulerName: ""
+runtimeClassName: ""
+hostAliases: []
+dnsConfig: {}

@@ -156,6 +156,20 @@ groups:
         annotations:
           summary: "Cluster {{ $labels.cluster }} has been unreachable or its file invalid for an hour. Its expiry dates are from the last successful scan"
           description: "To see the cause, run:\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+      - alert: PerennialClusterUnreachable
+        expr: max by (cluster) (perennial_cluster_status{status="unreachable"}) unless on (cluster) ALERTS{alertstate="firing",alertname=~"PerennialClusterSilent"}
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "The scans of cluster {{ $labels.cluster }} have been incomplete for an hour: a node is unreachable, or the webhooks cannot be listed"
+          description: "To see the cause, run:\nperennial verify{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+      - alert: PerennialClusterFileConflict
+        expr: max by (cluster) (perennial_cluster_file_conflict) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The file of cluster {{ $labels.cluster }} differs between the daemon's replicas, or some of them lack it"
+          description: "Give all replicas the same cluster files.\nRead the daemon's log. With systemd, run:\njournalctl -u perennial -n 50 --no-pager"
       - alert: PerennialServedDiffers
         expr: perennial_served_not_after_timestamp_seconds{stored="false"} - time()
         for: 1h

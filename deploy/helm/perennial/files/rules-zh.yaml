@@ -156,6 +156,20 @@ groups:
         annotations:
           summary: "集群 {{ $labels.cluster }} 已一小时无法连接或文件无效，过期时间来自上次成功的扫描"
           description: "查看原因：\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+      - alert: PerennialClusterUnreachable
+        expr: max by (cluster) (perennial_cluster_status{status="unreachable"}) unless on (cluster) ALERTS{alertstate="firing",alertname=~"PerennialClusterSilent"}
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "集群 {{ $labels.cluster }} 的扫描已连续一小时不完整：有节点无法连接，或无法列出 Webhook"
+          description: "查看原因：\nperennial verify{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+      - alert: PerennialClusterFileConflict
+        expr: max by (cluster) (perennial_cluster_file_conflict) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "守护进程各副本上集群 {{ $labels.cluster }} 的文件不一致，或部分副本缺少该文件"
+          description: "请为所有副本提供相同的集群文件。\n请查看守护进程的日志。使用 systemd 时请执行：\njournalctl -u perennial -n 50 --no-pager"
       - alert: PerennialServedDiffers
         expr: perennial_served_not_after_timestamp_seconds{stored="false"} - time()
         for: 1h

@@ -70,3 +70,26 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 - {{ quote . }}
 {{- end }}
 {{- end }}
+
+{{/* A spread constraint for zones would make the scheduler ignore all nodes without a zone, so the default is an anti-affinity. */}}
+{{- define "perennial.affinity" -}}
+{{- $affinity := deepCopy (.Values.affinity | default dict) }}
+{{- if not (hasKey $affinity "podAntiAffinity") }}
+{{- $selector := dict "matchLabels" (include "perennial.selectorLabels" . | fromYaml) }}
+{{- $terms := list }}
+{{- range $key, $weight := dict "kubernetes.io/hostname" 100 "topology.kubernetes.io/zone" 50 }}
+{{- $terms = append $terms (dict "weight" $weight "podAffinityTerm" (dict "topologyKey" $key "labelSelector" $selector)) }}
+{{- end }}
+{{- $_ := set $affinity "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" $terms) }}
+{{- end }}
+{{- toYaml $affinity }}
+{{- end }}
+
+{{- define "perennial.topologySpreadConstraints" -}}
+{{- $selector := dict "matchLabels" (include "perennial.selectorLabels" . | fromYaml) }}
+{{- $constraints := list }}
+{{- range .Values.topologySpreadConstraints }}
+{{- $constraints = append $constraints (set (deepCopy .) "labelSelector" (dig "labelSelector" $selector .)) }}
+{{- end }}
+{{- toYaml $constraints }}
+{{- end }}

@@ -4,6 +4,13 @@
 {{- if not (or .Values.web.tls .Values.web.trustedProxies) }}
 {{- fail "web.tls=false requires a reverse proxy that terminates TLS: set web.trustedProxies" }}
 {{- end }}
+{{- $url := include "perennial.externalUrl" . }}
+{{- if not (or .Values.web.tls (hasPrefix "https://" $url)) }}
+{{- fail "web.tls=false requires the proxy's https:// URL: set web.externalUrl, or enable the Ingress" }}
+{{- end }}
+{{- if and (hasPrefix "http://" $url) (not (regexMatch `^http://(localhost|127[.0-9]+|\[::1\])([:/]|$)` $url)) }}
+{{- fail "web.externalUrl must start with https://" }}
+{{- end }}
 {{- if not (or .Values.clusters.secretNames .Values.ownCluster.enabled) }}
 {{- fail "there are no clusters: set clusters.secretNames or ownCluster.enabled" }}
 {{- end }}
@@ -20,6 +27,9 @@ spec:
   replicas: {{ .Values.replicaCount }}
   serviceName: {{ include "perennial.name" . }}
   podManagementPolicy: Parallel
+  {{- with .Values.updateStrategy }}
+  updateStrategy: {{- toYaml . | nindent 4 }}
+  {{- end }}
   selector:
     matchLabels: {{- include "perennial.selectorLabels" . | nindent 6 }}
   template:
@@ -36,10 +46,14 @@ spec:
       shareProcessNamespace: true
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
-      {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "affinity" }}
+      {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" "schedulerName" "runtimeClassName" "hostAliases" "dnsConfig" }}
       {{- with get $.Values $key }}
       {{ $key }}: {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- end }}
+      affinity: {{- include "perennial.affinity" . | nindent 8 }}
+      {{- if .Values.topologySpreadConstraints }}
+      topologySpreadConstraints: {{- include "perennial.topologySpreadConstraints" . | nindent 8 }}
       {{- end }}
       containers:
         - name: perennial
