@@ -41,6 +41,22 @@ async function send(entry: ReceiverEntry, fields: Partial<Message> = {}): Promis
   return sendMessages(receivers[0]!, [{ ...message, ...fields }], { page, now });
 }
 
+it.each([
+  ["feishu", 400, { code: 9499, msg: "too many request" }, false],
+  ["feishu", 400, { code: 9499, msg: "Bad Request" }, true],
+  ["dingtalk", 200, { errcode: 660026, errmsg: "sending too many messages per minute" }, false],
+  ["dingtalk", 200, { errcode: 310000, errmsg: "description:机器人发送签名不匹配" }, false],
+  ["dingtalk", 200, { errcode: 310000, errmsg: "description:关键词不匹配" }, true],
+  ["dingtalk", 200, { errcode: 310000, errmsg: "keywords not in content" }, true],
+])(
+  "distinguishes a rejected message from a failing webhook: %s %i %j",
+  async (kind, status, body, isRejection) => {
+    const hook = await startReceiver();
+    hook.reply = () => ({ status, body: JSON.stringify(body) });
+    expect((await send([hook, { kind }])).failure).toMatchObject({ isRejection });
+  },
+);
+
 describe("requests", () => {
   it("signs for DingTalk and Feishu, and sends plain text to Slack", async () => {
     const hook = await startReceiver();

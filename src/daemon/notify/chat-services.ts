@@ -11,10 +11,10 @@ export interface ChatService {
   readonly escape: (text: string) => string;
   readonly buildRequest: (text: string, endpoint: Endpoint, now: number) => { url: string; body: object };
   /**
-   * The error codes in a response body that concern the webhook, not the message: an invalid token or signature, or a rate limit.
-   * Null if the service reports errors only through the HTTP status.
+   * Checks whether the error in a response body concerns the webhook, not the message: an invalid token or signature,
+   * or a rate limit. Null if the service reports errors only through the HTTP status.
    */
-  readonly webhookErrors: readonly number[] | null;
+  readonly isWebhookError: ((code: number, text: string) => boolean) | null;
 }
 
 export const chatServices: Readonly<Record<Exclude<Receiver["kind"], "alertmanager">, ChatService>> = {
@@ -27,7 +27,11 @@ export const chatServices: Readonly<Record<Exclude<Receiver["kind"], "alertmanag
       url: secret === "" ? url : signDingTalkUrl(url, secret, now),
       body: { msgtype: "text", text: { content } },
     }),
-    webhookErrors: [-1, 90030, 130101, 300001, 300005, 310000, 400101, 400102, 410100],
+    // 310000 is a wrong signature or address, but also a text that lacks the robot's keyword.
+    isWebhookError: (code, text) =>
+      code === 310000
+        ? !/keyword|关键[词字]/i.test(text)
+        : [-1, 90030, 130101, 300001, 300005, 400101, 400102, 410100, 660026].includes(code),
   },
   // 20 requests a minute, and 2,048 bytes a text.
   wecom: {
@@ -35,7 +39,7 @@ export const chatServices: Readonly<Record<Exclude<Receiver["kind"], "alertmanag
     maxBytes: 2_048,
     escape: escapeMarkup,
     buildRequest: (content, { url }) => ({ url, body: { msgtype: "text", text: { content } } }),
-    webhookErrors: [-1, 45009, 93000],
+    isWebhookError: (code) => [-1, 45009, 93000].includes(code),
   },
   // 100 requests a minute, and 20 KB a body.
   feishu: {
@@ -46,7 +50,9 @@ export const chatServices: Readonly<Record<Exclude<Receiver["kind"], "alertmanag
       url,
       body: { ...(secret !== "" && signForFeishu(secret, now)), msg_type: "text", content: { text } },
     }),
-    webhookErrors: [11232, 19001, 19021, 19022],
+    // 9499 is a malformed request, but also a rate limit (https://github.com/ccfos/nightingale/issues/1437).
+    isWebhookError: (code, text) =>
+      code === 9499 ? /too many request/i.test(text) : [11232, 19001, 19021, 19022].includes(code),
   },
   // One request a second. Slack recommends at most 4,000 characters.
   slack: {
@@ -55,7 +61,7 @@ export const chatServices: Readonly<Record<Exclude<Receiver["kind"], "alertmanag
     escape: (text) =>
       escapeMentions(text).replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;"),
     buildRequest: (text, { url }) => ({ url, body: { text, mrkdwn: false, unfurl_links: false } }),
-    webhookErrors: null,
+    isWebhookError: null,
   },
 };
 

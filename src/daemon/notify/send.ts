@@ -69,18 +69,16 @@ function buildRequest(
 }
 
 function classifyResponse({ kind }: Receiver, { status, body, retryAfterMs }: PostResponse): Failure | null {
-  const webhookErrors = kind === "alertmanager" ? null : chatServices[kind].webhookErrors;
-  const refusal = webhookErrors === null ? null : findRefusal(body);
+  const isWebhookError = kind === "alertmanager" ? null : chatServices[kind].isWebhookError;
+  const refusal = isWebhookError === null ? null : findRefusal(body);
   const isSuccess = status >= 200 && status <= 299;
   if (isSuccess && refusal === null) return null;
   // Slack names its error with one word. Other bodies are not reported, because they may repeat the URL.
   const reason = refusal?.text ?? (kind === "slack" && /^[a-z_]{1,60}$/.test(body) ? body : "");
-  // DingTalk uses one code for a wrong signature and for a text that lacks the robot's keyword.
-  const isWebhookError =
-    refusal !== null && webhookErrors?.includes(refusal.code) === true && !reason.includes("keywords");
+  const affectsAllMessages = refusal !== null && isWebhookError?.(refusal.code, refusal.text) === true;
   return {
     error: isSuccess ? reason : `HTTP ${status} ${reason}`.trim(),
-    isRejection: (isSuccess || rejectionStatuses.has(status)) && !isWebhookError,
+    isRejection: (isSuccess || rejectionStatuses.has(status)) && !affectsAllMessages,
     retryAfterMs,
   };
 }
