@@ -5,6 +5,7 @@ import { request as requestHttps } from "node:https";
 import { buffer } from "node:stream/consumers";
 import type { Configuration, CustomFetch } from "openid-client";
 import { errorMessage } from "../../core/model/errors.ts";
+import { objectOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { Identity } from "./identity.ts";
 import { refusal } from "./refusal.ts";
 import type { OidcConfig } from "./web-config.ts";
@@ -24,6 +25,12 @@ export interface LoginAttempt {
   readonly verifier: string;
 }
 
+export interface OidcLogin {
+  readonly identity: Identity;
+  /** True if the provider only referred to the groups (OpenID Connect Core, section 5.6.2), as Entra ID does above 200. */
+  readonly areGroupsOmitted: boolean;
+}
+
 const discovered = new WeakMap<OidcSettings, { readonly value: Configuration; readonly until: number }>();
 const discoveryMs = 3_600_000;
 const timeoutSeconds = 10;
@@ -36,7 +43,7 @@ export function startOidcLogin(
   return withProvider(settings, async (client, provider) => {
     const parameters = {
       redirect_uri: settings.redirectUri,
-      scope: settings.scopes.join(" "),
+      scope: (settings.scopes ?? listDefaultScopes(provider)).join(" "),
       code_challenge: await client.calculatePKCECodeChallenge(verifier),
       code_challenge_method: "S256",
       state,
@@ -46,12 +53,18 @@ export function startOidcLogin(
   });
 }
 
+/** `groups` is not a standard scope. Entra ID and a default Keycloak reject a request that has it. */
+function listDefaultScopes(provider: Configuration): readonly string[] {
+  const hasGroups = provider.serverMetadata().scopes_supported?.includes("groups") ?? true;
+  return ["openid", "profile", "email", ...(hasGroups ? ["groups"] : [])];
+}
+
 /** Redeems the code in the callback's query string. @throws AppError `request-refused` */
 export function finishOidcLogin(
   settings: OidcSettings,
   attempt: LoginAttempt,
   search: string,
-): Promise<Identity> {
+): Promise<OidcLogin> {
   const { issuer, redirectUri, userClaim, groupsClaim } = settings;
   return withProvider(settings, async (client, provider) => {
     const tokens = await client.authorizationCodeGrant(provider, new URL(redirectUri + search), {
@@ -71,13 +84,15 @@ export function finishOidcLogin(
     const name = claims[userClaim];
     const groups = [claims[groupsClaim]].flat().filter((group) => typeof group === "string");
     // The prefix keeps these names apart from those of file users in the history.
-    return {
+    const identity: Identity = {
       kind: "oidc",
       name: `oidc:${typeof name === "string" ? name : subject}`,
       issuer,
       subject,
       groups,
     };
+    const areGroupsOmitted = groups.length === 0 && groupsClaim in objectOrEmpty(claims["_claim_names"]);
+    return { identity, areGroupsOmitted };
   });
 }
 

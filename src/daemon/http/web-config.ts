@@ -49,7 +49,8 @@ export interface OidcConfig {
   readonly clientId: string;
   readonly clientSecretFile: string | null;
   readonly caFile: string | null;
-  readonly scopes: readonly string[];
+  /** Null if the provider's metadata decides. */
+  readonly scopes: readonly string[] | null;
   readonly userClaim: string;
   readonly groupsClaim: string;
   readonly groups: ReadonlyMap<string, readonly Binding[]>;
@@ -196,7 +197,7 @@ function toOidc(oidc: v.InferOutput<typeof oidcSection>, file: string): OidcConf
     clientId: oidc.client_id,
     clientSecretFile: resolve(oidc.client_secret_file),
     caFile: resolve(oidc.ca_file),
-    scopes: [...new Set(["openid", ...(oidc.scopes ?? ["profile", "email", "groups"])])],
+    scopes: oidc.scopes ? [...new Set(["openid", ...oidc.scopes])] : null,
     userClaim: oidc.user_claim ?? "email",
     groupsClaim: oidc.groups_claim ?? "groups",
     groups: oidc.groups,

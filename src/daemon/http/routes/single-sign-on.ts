@@ -36,8 +36,7 @@ export function listSingleSignOnRoutes({ access, oidc, prefix, log }: Dependenci
       return c.redirect(await findTarget(settings));
     } catch (error) {
       log("warn", "login-failed", { from: c.env.from, ...errorFields(error) });
-      const hasNoRole = isAppError(error, "request-refused") && error.params.fault === "no-role";
-      return c.redirect(`${prefix}/?login=${hasNoRole ? "no-role" : "failed"}`);
+      return c.redirect(`${prefix}/?login=${lacksRole(error) ? "no-role" : "failed"}`);
     }
   };
   return [
@@ -61,18 +60,28 @@ export function listSingleSignOnRoutes({ access, oidc, prefix, log }: Dependenci
         deleteCookie(c, cookieName, cookieOptions);
         if (!state || !nonce || !verifier)
           throw refusal("sso-failed", "the login cookie is missing or has expired");
-        const identity = await finishOidcLogin(
+        const { identity, areGroupsOmitted } = await finishOidcLogin(
           settings,
           { state, nonce, verifier },
           new URL(c.req.url).search,
         );
-        const { principal, cookie } = await access.logIn(identity);
+        const { principal, cookie } = await access.logIn(identity).catch((error: unknown) => {
+          if (!areGroupsOmitted || !lacksRole(error)) throw error;
+          throw refusal(
+            "sso-failed",
+            `the provider omitted the groups of ${identity.name}: make it send only the application's groups, or set groups_claim to roles`,
+          );
+        });
         log("info", "login", { user: principal.user, role: principal.role, from: c.env.from });
         c.header("Set-Cookie", cookie, { append: true });
         return prefix + toLocalPath(next);
       }),
     ),
   ];
+}
+
+function lacksRole(error: unknown): boolean {
+  return isAppError(error, "request-refused") && error.params.fault === "no-role";
 }
 
 /** Replaces anything that could lead to another site with the overview's path. */
