@@ -4,6 +4,7 @@ import type { PgBoss } from "pg-boss";
 import { errorMessage } from "../../core/model/errors.ts";
 import { objectOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { Log } from "../log.ts";
+import { toConnectionString } from "../store/postgresql.ts";
 import type { JobEngine, Queue, QueueOptions } from "./queue.ts";
 
 const queueSettings = {
@@ -37,7 +38,7 @@ export function createPgBossEngine(url: string, log: Log): JobEngine {
   const connect = retryOnFailure(async () => {
     const { PgBoss } = await import("pg-boss");
     const boss = new PgBoss({
-      connectionString: url,
+      connectionString: toConnectionString(url),
       application_name: "perennial",
       schema: "perennial_jobs",
       max: 4,
