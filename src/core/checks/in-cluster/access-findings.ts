@@ -183,7 +183,7 @@ function findInvalid(needed: readonly Needed[], at: number): AccessFailure | nul
 function uncheckedFindings(unchecked: readonly UncheckedItem[]): readonly AnyFinding[] {
   const groups = new Map<string, readonly [UncheckedItem, ...UncheckedItem[]]>();
   for (const item of unchecked) {
-    const key = item.isForbidden === true ? "" : `${item.isRequired === true} ${String(item.reason)}`;
+    const key = `${item.isRequired === true} ${item.isForbidden === true ? "" : String(item.reason)}`;
     const group = groups.get(key);
     groups.set(key, group === undefined ? [item] : [...group, item]);
   }

@@ -213,7 +213,7 @@ export interface UncheckedItem {
   /** The resource, object or server that could not be checked. */
   readonly what: string;
   readonly reason: Reason;
-  /** Set if the command counts as incomplete without this item. A missing permission alone does not set this field. */
+  /** Set if the command counts as incomplete without this item. A missing permission sets it only for webhooks. */
   readonly isRequired?: true;
   /** Set if the operator specified the item and it does not exist. */
   readonly isMissing?: true;

@@ -24,6 +24,8 @@ export interface ListQuery
   readonly namespace?: string | null;
   /** Set if the check is incomplete when the list fails for another reason than a missing permission. */
   readonly isRequired?: true;
+  /** Set if a missing permission makes the check incomplete too. */
+  readonly needsPermission?: boolean;
   /** Set if the caller has an alternative, so that a failure is not recorded. */
   readonly isQuiet?: boolean;
 }
@@ -84,7 +86,7 @@ function createApiReader(client: KubeClient, signal: AbortSignal): ApiReader {
     if (!isAppError(error)) throw error;
     const what = [formatResource(query), query.namespace ?? []].flat().join("/");
     const isForbidden = refusalStatus(error) === 403;
-    const isRequired = query.isRequired === true && !isForbidden;
+    const isRequired = query.isRequired === true && (!isForbidden || query.needsPermission === true);
     if (query.isQuiet !== true)
       record({
         what,

@@ -185,7 +185,9 @@ async function readCallers(reader: ScopedReader): Promise<readonly ParsedCaller[
 
 async function readKind(reader: ScopedReader, kind: CallerRef["kind"]): Promise<readonly ParsedCaller[]> {
   const { namespaces, selector } = reader.scope;
-  const query = { ...callerResources[kind], isRequired: true } as const;
+  // A user who checks only some namespaces often has no cluster-wide permissions.
+  const needsPermission = namespaces.length === 0 && (kind === "validating" || kind === "mutating");
+  const query = { ...callerResources[kind], isRequired: true, needsPermission } as const;
   const [all, selected] = await Promise.all([
     reader.list({ ...query, ...(kind === "conversion" && { pageSize: definitionsPerPage }) }, (item) =>
       parseCallers(kind, item),
