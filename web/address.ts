@@ -22,6 +22,8 @@ export interface Address {
   readonly open: string | null;
   /** The cluster whose history is shown, or null for all clusters. */
   readonly cluster: string | null;
+  /** The user whose history is shown, or null for all users. */
+  readonly user: string | null;
   readonly lang: Language | null;
 }
 
@@ -38,6 +40,7 @@ export const defaultAddress: Address = {
   ends: null,
   open: null,
   cluster: null,
+  user: null,
   lang: null,
 };
 
@@ -59,6 +62,7 @@ export function parseNavigationUrl(url: URL): Address {
     ends: ends !== null && parseDateRange(ends) !== null ? ends : null,
     open: words.get("open"),
     cluster: words.get("cluster"),
+    user: words.get("user"),
     lang: lang === "en" || lang === "zh" ? lang : null,
   };
 }
@@ -79,7 +83,7 @@ export function formatHref(address: Address): string {
   for (const label of address.labels) words.append("label", label);
   if (address.range !== defaultAddress.range) words.set("range", String(address.range));
   if (address.order !== defaultAddress.order) words.set("order", address.order);
-  for (const name of ["ends", "open", "cluster", "lang"] as const) {
+  for (const name of ["ends", "open", "cluster", "user", "lang"] as const) {
     const value = address[name];
     if (value !== null) words.set(name, value);
   }

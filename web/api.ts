@@ -6,6 +6,8 @@ import { prefix } from "./prefix.ts";
 export interface Api {
   readonly get: (path: string) => Promise<unknown>;
   readonly send: (method: "POST" | "DELETE", path: string, body?: unknown) => Promise<unknown>;
+  /** Creates a plan, which can take minutes in a large cluster. */
+  readonly plan: (path: string, body?: unknown) => Promise<{ readonly id: string }>;
 }
 
 /**
@@ -13,8 +15,11 @@ export interface Api {
  * valid.
  */
 export function createApi(session: () => Session | null, onLoggedOut: () => void): Api {
-  const request = async (path: string, init: RequestInit): Promise<unknown> => {
-    const response = await fetch(`${prefix}/api/${path}`, { ...init, signal: AbortSignal.timeout(30_000) });
+  const request = async (path: string, init: RequestInit, timeoutMs = 30_000): Promise<unknown> => {
+    const response = await fetch(`${prefix}/api/${path}`, {
+      ...init,
+      signal: AbortSignal.timeout(timeoutMs),
+    });
     const text = await response.text();
     if (response.ok) return text === "" ? null : (JSON.parse(text) as unknown);
     if (response.status === 401 && path !== "session") onLoggedOut();
@@ -24,17 +29,18 @@ export function createApi(session: () => Session | null, onLoggedOut: () => void
       throw new TypeError(`status ${response.status}`);
     throw new DaemonResponseError(response.status, problem ?? { error: `HTTP ${response.status}`, hint: "" });
   };
+  const toInit = (method: string, body: unknown): RequestInit => ({
+    method,
+    headers: {
+      "content-type": "application/json",
+      ...(session() ? { "x-csrf-token": session()?.csrf ?? "" } : {}),
+    },
+    ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+  });
   return {
     get: (path) => request(path, { headers: { accept: "application/json" } }),
-    send: (method, path, body) =>
-      request(path, {
-        method,
-        headers: {
-          "content-type": "application/json",
-          ...(session() ? { "x-csrf-token": session()?.csrf ?? "" } : {}),
-        },
-        ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-      }),
+    send: (method, path, body) => request(path, toInit(method, body)),
+    plan: async (path, body) => (await request(path, toInit("POST", body), 12 * 60_000)) as { id: string },
   };
 }
 

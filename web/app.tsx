@@ -136,7 +136,7 @@ function Inside({ theme, onLogOut, ...given }: InsideProps): JSX.Element {
   );
 }
 
-function Shown({ address: { view, id, cluster } }: { readonly address: Address }): JSX.Element {
+function Shown({ address: { view, id, cluster, user } }: { readonly address: Address }): JSX.Element {
   switch (view) {
     case "clusters":
       return id === null ? <Overview /> : <Cluster key={id} id={id} />;
@@ -145,7 +145,7 @@ function Shown({ address: { view, id, cluster } }: { readonly address: Address }
     case "runs":
       return id === null ? <Runs /> : <Run key={id} id={id} />;
     case "history":
-      return <History key={cluster} cluster={cluster} />;
+      return <History key={`${cluster} ${user}`} cluster={cluster} user={user} />;
   }
 }
 
@@ -197,7 +197,7 @@ function useAddress(): readonly [Address, Page["go"]] {
     const onClick = (event: MouseEvent): void => {
       const isPlain =
         event.button === 0 && !(event.metaKey || event.ctrlKey || event.shiftKey || event.altKey);
-      const link = event.target instanceof Element ? event.target.closest("a") : null;
+      const link = event.target instanceof Element ? event.target.closest("a:not([download])") : null;
       const href = link?.getAttribute("href");
       if (!isPlain || event.defaultPrevented || href === null || href === undefined || !href.startsWith("/"))
         return;

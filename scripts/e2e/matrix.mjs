@@ -34,6 +34,7 @@ export const freshMachine = "fresh-machine";
  */
 export const scenarios = /** @type {const} */ ({
   production: ["1.34", "1.34-containerd2"],
+  dashboard: ["1.34"],
   kubespray: ["1.34"],
   "readme-recovery": ["1.34", "1.29", "1.20"],
   recovery: ["1.34", "1.29", "1.20"],

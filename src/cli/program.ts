@@ -20,7 +20,7 @@ import {
 import { addRepair } from "./commands/repair/add-repair.ts";
 import { addRotate } from "./commands/rotate/add-rotate.ts";
 import { addRuns } from "./commands/runs/add-runs.ts";
-import { addServe } from "./commands/serve/add-serve.ts";
+import { addServe, addServeOperation } from "./commands/serve/add-serve.ts";
 import { commandPath, output, type CommandContext, type CommandMessages } from "./commands/command-parts.ts";
 import type { Shell } from "./commands/completion/completion.ts";
 import { closestName } from "../report/closest-name.ts";
@@ -54,6 +54,7 @@ const groups = [
   { commands: ["resume", "rollback", "runs"], add: addRuns },
   { commands: ["job"], add: addJob },
   { commands: ["serve"], add: addServe },
+  { commands: ["serve-operation"], add: addServeOperation },
   { commands: ["init"], add: addInit },
   { commands: ["profile"], add: addProfiles },
   { commands: ["lab"], add: addLab },

@@ -4,6 +4,7 @@ import { getPlanId } from "./model/plan-id.ts";
 import type { FleetChange } from "./store/fleet-store.ts";
 import type { Change } from "./views/documents.ts";
 import { findEndedRun } from "./views/events.ts";
+import { listPlans } from "./model/records.ts";
 
 type ClusterChange = Change & { readonly cluster: string | null };
 
@@ -16,8 +17,12 @@ export function describeChanges({ records, historyId }: FleetChange): readonly C
       JSON.stringify({ ...run, heartbeatAt: 0 }) === JSON.stringify({ ...oldRun, heartbeatAt: 0 });
     const isHeartbeat = isSameRun && run?.heartbeatAt !== oldRun?.heartbeatAt;
     if (isHeartbeat) return [];
-    const plans = record.plan === before?.plan ? [] : [before?.plan ?? null, record.plan];
-    const planIds = new Set(plans.filter((plan) => plan !== null).map(getPlanId));
+    const [oldPlans, plans] = [before === undefined ? [] : listPlans(before), listPlans(record)];
+    const planIds = new Set(
+      [...oldPlans, ...plans]
+        .filter((plan) => oldPlans.includes(plan) !== plans.includes(plan))
+        .map(getPlanId),
+    );
     return [
       { kind: "cluster", id: cluster, cluster },
       ...[...planIds].map((id) => ({ kind: "plan", id, cluster }) as const),

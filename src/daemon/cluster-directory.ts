@@ -96,6 +96,7 @@ async function parseFile({ id, path }: FileName): Promise<ClusterFile | null> {
     labels,
     // The windows and the automatic renewal of a refused file must not be shown as if they applied.
     policy: faults === undefined ? upkeep : { ...defaultRenewalPolicy, before: upkeep.before },
+    ...(cluster.requiredApprovals !== undefined && { requiredApprovals: cluster.requiredApprovals }),
     target,
     isLive,
     ...(scope && { isScanOnly: true }),

@@ -24,14 +24,16 @@ import { createFleetStore, type FleetStore } from "./store/fleet-store.ts";
 import { importV1State } from "./store/import-v1.ts";
 import { deleteOldRows } from "./store/retention.ts";
 import type { OpenSql } from "./store/sql.ts";
+import { readFilesMs } from "./store/replicas.ts";
+import type { ClusterRecord } from "./model/records.ts";
 
 export interface DaemonOptions {
   readonly source: ClusterSource;
   readonly commands: Commands;
   readonly openSql: OpenSql;
   readonly engine: JobEngine;
-  /** True if other replicas may write to the database. */
-  readonly isShared: boolean;
+  /** A name that survives a restart, if other replicas may write to the database; otherwise null. */
+  readonly replica: string | null;
   /** The directory to import the state of release 0.1 from; null for none. */
   readonly stateDirectory: string | null;
   readonly settings: DaemonSettings;
@@ -51,7 +53,6 @@ export interface Daemon extends Service {
   readonly close: () => Promise<void>;
 }
 
-const readFilesMs = 10_000;
 const refreshMs = 1_000;
 const cleanUpMs = 86_400_000;
 
@@ -63,6 +64,7 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
   const store = createFleetStore(database, { clock, settings });
   const files = createFileWatcher({
     source,
+    replica: options.replica,
     store,
     settings,
     clock,
@@ -102,7 +104,7 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
   const scheduler = startScheduler({ ...context, reporter }, engine);
   const stoppers = [
     repeat(clock, readFilesMs, readFiles),
-    ...(options.isShared ? [repeat(clock, refreshMs, background("refresh", store.refresh))] : []),
+    ...(options.replica !== null ? [repeat(clock, refreshMs, background("refresh", store.refresh))] : []),
   ];
   let stoppingJobs: Promise<void> | undefined;
   const stopJobs = (): Promise<void> => {
@@ -114,13 +116,16 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
     const error = files.error();
     return error === null ? [] : [renderError(error, lang).error];
   };
-  const listProblems = (lang: Language): readonly string[] => {
-    const [outage, conflicts] = [database.outage(), files.listConflicts()];
+  const listProblems = (visible: readonly ClusterRecord[], lang: Language): readonly string[] => {
+    const [outage, conflicts] = [
+      database.outage(),
+      visible.filter(files.hasConflict).map(({ file }) => file.id),
+    ];
     const messages = serveMessages(lang).problems;
     return [
       ...(outage === null ? [] : [messages.database(renderError(outage, lang).error)]),
       ...listUnreadyReasons(lang),
-      ...(conflicts.length === 0 ? [] : [messages.conflicts(conflicts.length)]),
+      ...(conflicts.length === 0 ? [] : [messages.conflicts(conflicts)]),
     ];
   };
   return {

@@ -3,8 +3,8 @@ import type { Language } from "../report/language.ts";
 import type { Clock } from "./clock.ts";
 import type { Commands } from "./commands/commands.ts";
 import { getPlanId, planId } from "./model/plan-id.ts";
-import { type ClusterRecord, findOpenPlan, type RunRecord } from "./model/records.ts";
-import { listOfferedWindows } from "./policy/approval.ts";
+import { type ClusterRecord, type RunRecord, isOpenPlan, listPlans } from "./model/records.ts";
+import { listOfferedWindows, countRequiredApprovals } from "./policy/approval.ts";
 import type { ClusterFilter, Queries } from "./service.ts";
 import type { FleetStore } from "./store/fleet-store.ts";
 import { listHistory } from "./store/history.ts";
@@ -19,14 +19,15 @@ import { toRunRow } from "./views/run-row.ts";
 import type { RunOutput } from "./views/run-table.ts";
 import { toRunView } from "./views/run.ts";
 import { searchCertificates } from "./views/search.ts";
+import { toOperationsView } from "./views/operations.ts";
 
 export interface QueryContext {
   readonly store: FleetStore;
   readonly clock: Clock;
-  readonly commands: Pick<Commands, "renderPlan">;
+  readonly commands: Pick<Commands, "renderPlan" | "propose">;
   readonly directory: string;
   /** Returns the problems of the daemon itself, such as a database outage. */
-  readonly listProblems: (lang: Language) => readonly string[];
+  readonly listProblems: (visible: readonly ClusterRecord[], lang: Language) => readonly string[];
 }
 
 const historyPageSize = 100;
@@ -48,7 +49,7 @@ export function createQueries({ store, clock, commands, directory, listProblems 
   return {
     overview: (lang, filter) => {
       const clusters = list(filter).map(store.assess);
-      const problems = listProblems(lang);
+      const problems = listProblems(list(filter), lang);
       return toOverview(
         { now: clock.now(), clusters, directory, isLoaded: store.isLoaded(), problems },
         lang,
@@ -57,13 +58,18 @@ export function createQueries({ store, clock, commands, directory, listProblems 
     cluster: (id, lang, filter) => {
       const record = store.get(id);
       if (record === undefined || record.isRemoved || !visibility(filter)(id)) return null;
-      return toClusterView(store.assess(record), clock.now(), lang);
+      return {
+        ...toClusterView(store.assess(record), clock.now(), lang),
+        ...(commands.propose && { operations: toOperationsView(record, clock.now(), lang) }),
+      };
     },
     labels: (id) => store.get(id)?.file.labels ?? null,
+    targetArgs: (id) => store.get(id)?.file.targetArgs ?? [],
     search: (text, filter) => searchCertificates(list(filter), text),
     plans: (lang, filter) =>
       list(filter)
-        .flatMap((record) => (record.plan?.state === "running" ? record.plan : (findOpenPlan(record) ?? [])))
+        .flatMap(listPlans)
+        .filter((plan) => plan.state === "running" || isOpenPlan(plan))
         .map((plan) => toPlanRow(plan, { now: clock.now(), scan: currentScan(plan.cluster) }, lang))
         .toSorted((a, b) => (a.latestStart ?? 0) - (b.latestStart ?? 0)),
     plan: async (id, lang, filter) => {
@@ -74,10 +80,17 @@ export function createQueries({ store, clock, commands, directory, listProblems 
       if (found === null) return null;
       const { plan, document } = found;
       const now = clock.now();
-      const policy = store.get(plan.cluster)?.file.policy;
-      const windows = policy === undefined ? [] : listOfferedWindows(policy, now);
-      const printed = document === null ? null : commands.renderPlan(document, plan.path, lang);
-      return toPlanView(plan, { now, scan: currentScan(plan.cluster), printed, windows }, lang);
+      const file = store.get(plan.cluster)?.file;
+      const windows = file === undefined ? [] : listOfferedWindows(file.policy, now);
+      const requiredApprovals = countRequiredApprovals(file ?? {});
+      const printed =
+        plan.summary.operation?.text[lang] ??
+        (document === null ? null : commands.renderPlan(document, plan.path, lang));
+      return toPlanView(
+        plan,
+        { now, scan: currentScan(plan.cluster), printed, windows, requiredApprovals },
+        lang,
+      );
     },
     runs: (lang, filter) =>
       listAll(filter)

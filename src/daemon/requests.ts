@@ -7,10 +7,11 @@ import { type ClusterRecord, findActiveRun, findOpenPlan } from "./model/records
 import { createRunId } from "./model/run.ts";
 import * as transitions from "./policy/requests.ts";
 import { requestScan } from "./policy/scans.ts";
-import type { Requests } from "./service.ts";
+import type { Requests, Requester } from "./service.ts";
 import type { FleetStore, FleetTransaction } from "./store/fleet-store.ts";
 import { findPlan } from "./store/plans.ts";
-import type { User } from "./views/documents.ts";
+import { planTimeoutMs } from "./policy/operations.ts";
+import { decodeError } from "../core/model/plan/decode-refusal.ts";
 
 export interface RequestsContext {
   readonly store: FleetStore;
@@ -32,9 +33,6 @@ interface Request {
   readonly change: (record: ClusterRecord, id: string, context: transitions.RequestContext) => ClusterRecord;
 }
 
-/** How long a request for a plan waits for the result. */
-const planTimeoutMs = 11 * 60_000;
-
 const byCluster =
   (id: string): Locate =>
   async ({ get }) => ({ id, record: get(id)?.isRemoved ? undefined : get(id) });
@@ -55,12 +53,15 @@ const byPlan =
 
 export function createRequests(context: RequestsContext): Requests {
   const { store, random } = context;
-  const perform = ({ user: by }: User, { locate, audit, change }: Request): Promise<ClusterRecord> =>
+  const perform = (
+    { user: by, role, account = by }: Requester,
+    { locate, audit, change }: Request,
+  ): Promise<ClusterRecord> =>
     store.write(async (transaction) => {
       const { now, put, addHistory } = transaction;
       const { id, record } = await locate(transaction);
       if (record === undefined) throw new AppError("request-refused", { fault: "not-there", detail: id });
-      const next = change(record, id, { by, now, id: createRunId(now, random()) });
+      const next = change(record, id, { by, role, account, now, id: createRunId(now, random()) });
       if (audit !== null)
         await addHistory({
           cluster: record.file.id,
@@ -80,7 +81,20 @@ export function createRequests(context: RequestsContext): Requests {
     },
     createPlan: async (id, by) => {
       await perform(by, { locate: byCluster(id), audit: "plan", change: transitions.requestPlan });
-      return getPlanResult(await waitForPlanning(context, id));
+      return getPlanResult(await waitForPlanning(context, id, ({ planning }) => !planning.isRequested));
+    },
+    planOperation: async (id, operation, by) => {
+      const change: Request["change"] = (record, _, request) =>
+        transitions.requestOperation(record, operation, request);
+      const at = (await perform(by, { locate: byCluster(id), audit: "plan", change })).operationPlanning?.at;
+      const { operationPlanning: last } = await waitForPlanning(
+        context,
+        id,
+        (record) => record.operationPlanning?.result !== null,
+      );
+      if (!last?.result || last.at !== at) throw new AppError("not-now", { why: "answered", detail: id });
+      if ("plan" in last.result) return last.result.plan;
+      throw decodeError(last.result.error);
     },
     approve: async (id, approval, by) => {
       const change: Request["change"] = (record, planId, request) =>
@@ -98,8 +112,10 @@ export function createRequests(context: RequestsContext): Requests {
     stopRun: async (id, by) => {
       await perform(by, { locate: byRun(id), audit: "stop", change: transitions.stopRun });
     },
-    rollBackRun: async (id, by) => {
-      await perform(by, { locate: byRun(id), audit: "undo", change: transitions.rollBackRun });
+    rollBackRun: async (id, by, allowed = false) => {
+      const change: Request["change"] = (record, runId, request) =>
+        transitions.rollBackRun(record, { runId, allowed }, request);
+      await perform(by, { locate: byRun(id), audit: "undo", change });
     },
     resumeRun: async (id, by) => {
       const change: Request["change"] = (record, _, request) => transitions.resumeRun(record, request);
@@ -117,7 +133,11 @@ export function createRequests(context: RequestsContext): Requests {
 }
 
 /** Waits until a replica has handled the request for a plan. @throws AppError `not-now` if none does in time */
-function waitForPlanning({ store, clock, signal }: RequestsContext, id: string): Promise<ClusterRecord> {
+function waitForPlanning(
+  { store, clock, signal }: RequestsContext,
+  id: string,
+  isDone: (record: ClusterRecord) => boolean,
+): Promise<ClusterRecord> {
   return new Promise((resolve, reject) => {
     const stop = (): void => {
       unwatch();
@@ -130,7 +150,7 @@ function waitForPlanning({ store, clock, signal }: RequestsContext, id: string):
     };
     const check = (): void => {
       const record = store.get(id);
-      if (record === undefined || record.planning.isRequested) return;
+      if (record === undefined || !isDone(record)) return;
       stop();
       resolve(record);
     };

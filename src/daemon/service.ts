@@ -15,6 +15,13 @@ import type {
   SearchHit,
   User,
 } from "./views/documents.ts";
+import type { OperationRequest } from "../core/model/plan/operation-request.ts";
+
+/** The user who makes a request, with the role for the cluster concerned. */
+export interface Requester extends User {
+  /** Identifies the user, whichever session or token is used. The default is the name. */
+  readonly account?: string;
+}
 
 /** Selects the clusters that a reader may see. Without a filter, all clusters are visible. */
 export type ClusterFilter = (labels: ClusterLabels) => boolean;
@@ -28,6 +35,8 @@ export interface Queries {
   cluster: (id: string, lang: Language, filter?: ClusterFilter) => ClusterView | null;
   /** Returns the labels of a cluster, also of a removed one, or null if the cluster is unknown. */
   labels: (cluster: string) => ClusterLabels | null;
+  /** Returns the command-line arguments that select a cluster. */
+  targetArgs: (cluster: string) => readonly string[];
   /** Returns up to 50 certificates. */
   search: (text: string, filter?: ClusterFilter) => readonly SearchHit[];
   plans: (lang: Language, filter?: ClusterFilter) => readonly PlanRow[];
@@ -39,25 +48,28 @@ export interface Queries {
 }
 
 /**
- * Each request is stored with its history entry before its promise resolves. The caller checks the user's permissions.
+ * Each request is stored with its history entry before its promise resolves. The caller checks the role that the route needs.
  * @throws AppError `not-now`, `request-refused` or `database-unavailable`; nothing has changed then
  */
 export interface Requests {
   /** Scans a cluster soon, regardless of its schedule. */
-  scan: (cluster: string, by: User) => Promise<void>;
-  /** Creates a plan and returns its id. */
-  createPlan: (cluster: string, by: User) => Promise<string>;
-  approve: (plan: string, approval: ApprovalRequest, by: User) => Promise<void>;
-  reject: (plan: string, reason: string, by: User) => Promise<void>;
+  scan: (cluster: string, by: Requester) => Promise<void>;
+  /** Plans a repair, a CSR approval or a key rotation, and returns the id of the plan. */
+  planOperation: (cluster: string, request: OperationRequest, by: Requester) => Promise<string>;
+  /** Creates a renewal plan and returns its id. */
+  createPlan: (cluster: string, by: Requester) => Promise<string>;
+  approve: (plan: string, approval: ApprovalRequest, by: Requester) => Promise<void>;
+  reject: (plan: string, reason: string, by: Requester) => Promise<void>;
   /** Withdraws the rejection of a plan. */
-  reopen: (plan: string, by: User) => Promise<void>;
+  reopen: (plan: string, by: Requester) => Promise<void>;
   /** Stops a run after its current step. */
-  stopRun: (run: string, by: User) => Promise<void>;
-  rollBackRun: (run: string, by: User) => Promise<void>;
+  stopRun: (run: string, by: Requester) => Promise<void>;
+  /** `allowed` accepts the run's `undoRisk`. */
+  rollBackRun: (run: string, by: Requester, allowed?: boolean) => Promise<void>;
   /** Resumes a cluster's interrupted run, and returns the id of the new run. */
-  resumeRun: (cluster: string, by: User) => Promise<string>;
+  resumeRun: (cluster: string, by: Requester) => Promise<string>;
   /** Lets the automatic renewals of other clusters continue, although an automatic run of this cluster failed. */
-  acknowledgeFailure: (cluster: string, by: User) => Promise<void>;
+  acknowledgeFailure: (cluster: string, by: Requester) => Promise<void>;
 }
 
 export interface Service extends Queries, Requests {

@@ -4,14 +4,31 @@ import { fileAddress } from "../../src/core/model/address.ts";
 import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
 import { defaultRenewalPolicy, type RenewalPolicy } from "../../src/core/model/cluster/renewal-policy.ts";
 import type { Clock } from "../../src/daemon/clock.ts";
-import type { Commands, PlanOutcome, RunCommands } from "../../src/daemon/commands/commands.ts";
+import type {
+  Commands,
+  PlanOutcome,
+  RunCommands,
+  Journal,
+  ProposalOutcome,
+} from "../../src/daemon/commands/commands.ts";
 import type { ClusterFile } from "../../src/daemon/model/cluster-file.ts";
 import type { Notification } from "../../src/daemon/model/events.ts";
 import type { RunLine, RunOrder } from "../../src/daemon/model/run.ts";
-import type { ScannedCertificate, ScanResult } from "../../src/daemon/model/scan-result.ts";
+import type { ScannedCertificate, ScanResult, InClusterScan } from "../../src/daemon/model/scan-result.ts";
 import { noReason } from "../../src/core/model/reason.ts";
 import { jsonColumn } from "../../src/daemon/store/sql.ts";
-import { createFile, dayMs, type Simulated, type SimulatedOverrides, simulated, start } from "./simulated.ts";
+import {
+  createFile,
+  dayMs,
+  type Simulated,
+  type SimulatedOverrides,
+  simulated,
+  start,
+  onlyClusters,
+} from "./simulated.ts";
+import type { OperationRequest } from "../../src/core/model/plan/operation-request.ts";
+import { nextTurn } from "./manual-clock.ts";
+import type { Requests } from "../../src/daemon/service.ts";
 
 export interface ClusterSpec extends Partial<RenewalPolicy> {
   readonly id: string;
@@ -19,6 +36,7 @@ export interface ClusterSpec extends Partial<RenewalPolicy> {
   readonly days: number;
   readonly labels?: ClusterFile["labels"];
   readonly runError?: string;
+  readonly requiredApprovals?: number;
   readonly inCluster?: ScanResult["inCluster"];
 }
 
@@ -35,6 +53,12 @@ export interface FakeCluster {
   findings: readonly AnyFinding[];
   /** The run that is in progress. */
   run: RunOrder | null;
+  runMs: number;
+  /** Newest first. */
+  journals: readonly Journal[];
+  /** False if the last scan failed, or missed a node or the webhooks. */
+  wasFullyScanned: boolean;
+  scannedAt: number;
   /** True if the last successful scan found an expired certificate on every node. */
   wasSeenDown: boolean;
 }
@@ -44,6 +68,10 @@ export interface FakeFleet extends Simulated {
   /** All runs that were started, oldest first. */
   readonly orders: readonly RunOrder[];
   readonly commands: Commands;
+  /** Returns the commands of another machine, which has no runs yet. */
+  readonly createCommands: (clock: Clock) => Commands;
+  /** Starts a replica on another machine. With `ids`, its directory has only those files. */
+  readonly addReplica: (name: string, ids?: readonly string[]) => Promise<Simulated>;
 }
 
 export interface FleetOptions extends SimulatedOverrides {
@@ -53,6 +81,7 @@ export interface FleetOptions extends SimulatedOverrides {
 
 export const runMs = 5_000;
 const path = "/etc/kubernetes/pki/apiserver.crt";
+const actor = { host: "daemon", pid: 1 };
 const nodes = ["m1", "m2", "m3"];
 const text = (message: string) => ({ en: message, zh: message });
 
@@ -63,16 +92,22 @@ export async function startFleet(
   const clusters = new Map(specs.map((spec) => [spec.id, createCluster(spec)]));
   const cluster = (id: string): FakeCluster => clusters.get(id)!;
   const orders: RunOrder[] = [];
-  let commands!: Commands;
-  const daemon = await simulated(0, ({ clock }) => {
+  const source = { directory: "clusters", list: async () => [...clusters.values()].flatMap(readFile) };
+  const createCommands = (clock: Clock): Commands => {
     const runs = fakeRuns(cluster, clock);
-    commands = {
+    return {
       ...runs,
-      scan: async ({ id }) =>
-        cluster(id).unreachable === "all"
+      scan: async ({ id }) => {
+        const { unreachable, inCluster } = cluster(id);
+        const wasFullyScanned = unreachable === "none" && inCluster !== forbiddenWebhooks;
+        Object.assign(cluster(id), { wasFullyScanned, scannedAt: clock.now() });
+        return unreachable === "all"
           ? { failure: text("timed out") }
-          : { scan: scan(cluster(id), clock.now()) },
+          : { scan: scan(cluster(id), clock.now()) };
+      },
       plan: async ({ id }, { withinMs }) => plan(cluster(id), clock.now(), withinMs),
+      propose: async (_, request) => propose(request),
+      listJournals: async ({ id }) => (cluster(id).unreachable === "all" ? null : cluster(id).journals),
       renderPlan: () => "",
       start: (order, document) => {
         onStart?.(order, clusters, clock.now());
@@ -80,10 +115,53 @@ export async function startFleet(
         return runs.start(order, document);
       },
     };
-    const list = async () => [...clusters.values()].flatMap(readFile);
-    return { source: { directory: "clusters", list }, commands, ...overrides };
-  });
-  return { ...daemon, cluster, orders, commands };
+  };
+  let commands!: Commands;
+  const daemon = await simulated(0, ({ clock }) => ({
+    source,
+    commands: (commands = createCommands(clock)),
+    ...overrides,
+  }));
+  const addReplica: FakeFleet["addReplica"] = (replica, ids) =>
+    daemon.startReplica({
+      replica,
+      source: ids ? onlyClusters(source, ids) : source,
+      commands: createCommands(daemon.clock),
+      notify: undefined,
+    });
+  return { ...daemon, cluster, orders, commands, createCommands, addReplica };
+}
+
+const forbiddenItem = {
+  items: ["validatingwebhookconfigurations.admissionregistration.k8s.io"],
+  count: 1,
+  reason: noReason,
+  isForbidden: true,
+};
+const notChecked = { node: "", code: "in-cluster-not-checked", severity: "warning" } as const;
+
+/** The result of a scan whose user may not list webhooks. */
+export const forbiddenWebhooks: InClusterScan = {
+  certificates: [],
+  callers: [],
+  pendingCsrs: 0,
+  unchecked: {},
+  omitted: { certificates: 0, callers: 0 },
+  findings: [
+    { ...notChecked, slot: null, name: "cluster", address: fileAddress("", ""), params: forbiddenItem },
+  ],
+  findingCounts: [{ ...notChecked, count: 1 }],
+};
+
+/** Plans an operation, and advances the clock until the daemon has responded. */
+export async function planOperation(
+  { service, clock }: Simulated,
+  ...request: Parameters<Requests["planOperation"]>
+): Promise<string> {
+  const planning = service.planOperation(...request);
+  const ended = Promise.allSettled([planning]);
+  for (let ms = 1; (await Promise.race([ended, nextTurn()])) === undefined; ms *= 10) await clock.jump(ms);
+  return planning;
 }
 
 /** Returns the stored notifications, oldest first. */
@@ -94,9 +172,17 @@ export async function listNotifications({
   return rows.map((row) => jsonColumn<Notification>(row, "body"));
 }
 
-function createCluster({ id, days, labels = {}, runError, inCluster, ...policy }: ClusterSpec): FakeCluster {
+function createCluster({
+  id,
+  days,
+  labels = {},
+  runError,
+  inCluster,
+  requiredApprovals = 1,
+  ...policy
+}: ClusterSpec): FakeCluster {
   return {
-    file: createFile({ id, labels, policy: { ...defaultRenewalPolicy, ...policy } }),
+    file: createFile({ id, labels, requiredApprovals, policy: { ...defaultRenewalPolicy, ...policy } }),
     fileState: "valid",
     expiries: nodes.map(() => start + days * dayMs),
     unreachable: "none",
@@ -104,6 +190,10 @@ function createCluster({ id, days, labels = {}, runError, inCluster, ...policy }
     inCluster,
     findings: [],
     run: null,
+    runMs,
+    journals: [],
+    wasFullyScanned: false,
+    scannedAt: 0,
     wasSeenDown: false,
   };
 }
@@ -132,6 +222,7 @@ function scan(cluster: FakeCluster, at: number): ScanResult {
         error: { code: "internal", params: { reason: noReason } },
       },
     });
+  if (cluster.run !== null) findings.push(createLockFinding(cluster.run, at));
   cluster.wasSeenDown = read.length === 3 && read.every((notAfter) => notAfter <= at);
   const probes = { proved: 0, failed: 0, skipped: 0 };
   return {
@@ -147,6 +238,25 @@ function scan(cluster: FakeCluster, at: number): ScanResult {
     ...(cluster.inCluster && { inCluster: cluster.inCluster }),
     probes,
   };
+}
+
+function createLockFinding({ key: run, startedAt: sinceAt }: RunOrder, heardAt: number): AnyFinding {
+  const params = { run, what: "renew", holder: "root", ...actor, sinceAt, heardAt, life: "alive" } as const;
+  return {
+    code: "run-locked",
+    severity: "warning",
+    node: "m1",
+    slot: null,
+    name: run,
+    address: fileAddress("m1", "/"),
+    params,
+  };
+}
+
+function propose(request: OperationRequest): ProposalOutcome {
+  const digest = `sha256:${createHash("sha256").update(JSON.stringify(request)).digest("hex")}`;
+  const risk = request.suspendWebhooks ? "suspension" : null;
+  return { proposal: { digest, document: digest, preview: { text: text("preview"), risk, dependants: [] } } };
 }
 
 function createCertificate(node: string, notAfter: number): ScannedCertificate {
@@ -228,10 +338,13 @@ function plan({ file, expiries }: FakeCluster, now: number, withinMs: number): P
 /** Runs take `runMs`, and continue while no daemon follows them. */
 function fakeRuns(getCluster: (id: string) => FakeCluster, clock: Clock): RunCommands {
   const runs = new Map<string, { lines: RunLine[]; listeners: Set<(line: RunLine) => void> }>();
-  const finish = ({ key, cluster: id }: RunOrder): void => {
+  const finish = ({ key, cluster: id, what, request }: RunOrder): void => {
     const [cluster, at, { lines, listeners }] = [getCluster(id), clock.now(), runs.get(key)!];
     const code = cluster.runError;
-    if (code === null) cluster.expiries = nodes.map(() => at + 365 * dayMs);
+    if (code === null && request === undefined)
+      cluster.expiries = nodes.map(() => at + (what === "rollback" ? 20 : 365) * dayMs);
+    const state = code === null ? "succeeded" : "abandoned";
+    cluster.journals = cluster.journals.map((one) => (one.run === key ? { ...one, state } : one));
     cluster.run = null;
     lines.push(
       code === null
@@ -244,8 +357,11 @@ function fakeRuns(getCluster: (id: string) => FakeCluster, clock: Clock): RunCom
   return {
     start: async (order) => {
       runs.set(order.key, { lines: [], listeners: new Set() });
-      getCluster(order.cluster).run = order;
-      clock.after(runMs, () => finish(order));
+      const cluster = getCluster(order.cluster);
+      const journal = { run: order.key, startedAt: clock.now(), planDigest: `sha256:${order.plan}`, actor };
+      cluster.run = order;
+      cluster.journals = [{ ...journal, state: "running-or-crashed" }, ...cluster.journals];
+      clock.after(cluster.runMs, () => finish(order));
     },
     hasRun: (key) => runs.has(key),
     follow: ({ key }, listener) => {

@@ -128,6 +128,23 @@ describe(
       expect((await run("check", "-f", file, "--context", "other")).code).toBe(2);
     });
 
+    it("is not healthy if its webhooks cannot be listed", async () => {
+      const directory = writeFiles();
+      copyFileSync(server.strangerKubeconfig, join(directory, "admin.conf"));
+      const { out } = await run("verify", "-f", join(directory, "managed.yaml"), "-o", "json");
+      expect(JSON.parse(out)).toMatchObject({
+        findings: expect.arrayContaining([
+          expect.objectContaining({ code: "in-cluster-not-checked", severity: "warning" }),
+        ]),
+      });
+      const api = await connectToDaemon((await spawnServe(directory, freshFolder())).url);
+      const { row } = await api.waitUntil<ClusterView>(
+        "/api/clusters/managed",
+        (view) => view.row.status !== "unknown",
+      );
+      expect(row.status).toBe("unreachable");
+    });
+
     it("is scanned by the daemon, which changes nothing and stores no key", async () => {
       const [directory, home] = [writeFiles(), freshFolder()];
       const { url, stop } = await spawnServe(directory, home);
@@ -154,14 +171,27 @@ describe(
       expect(metrics).toContain(
         'perennial_cluster_status{cluster="managed",status="due",severity="critical"} 1',
       );
-      for (const action of ["plan", "resume"]) {
+      for (const [action, text] of [
+        ["plan", "only a kubeconfig"],
+        ["resume", "no interrupted run"],
+      ] as const) {
         const response = await api.post(`/api/clusters/managed/${action}`);
-        expect([response.status, await response.text()]).toEqual([
-          409,
-          expect.stringContaining("only scans"),
-        ]);
+        expect([response.status, await response.text()]).toEqual([409, expect.stringContaining(text)]);
       }
       expect([await api.get("/api/plans"), await api.get("/api/runs")]).toEqual([[], []]);
+
+      const plan = (operation: string, ...names: string[]) =>
+        api.post("/api/clusters/managed/operations", { operation, names });
+      expect(view.operations?.offered).toMatchObject([{ operation: "repair", names: ["webhook/policy"] }]);
+      const { id: planId } = (await (await plan("repair", "webhook/policy")).json()) as { id: string };
+      expect(await api.get(`/api/plans/${planId}`)).toMatchObject({
+        state: "waiting",
+        command: view.row.command,
+        printed: expect.stringContaining("policy.shop.svc"),
+      });
+      const unknown = await plan("repair", "webhook/typo");
+      expect([unknown.status, await unknown.text()]).toEqual([409, expect.stringContaining("webhook/typo")]);
+      expect((await plan("approve-csrs")).status).toBe(409);
 
       // An unreachable cluster keeps the metrics of its last scan.
       const kubeconfig = readFileSync(server.kubeconfig, "utf8").replace(`:${server.port}`, ":1");

@@ -2,9 +2,9 @@
 import { expect, it } from "vitest";
 import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
 import { tryParseSelector } from "../../src/core/model/cluster/labels.ts";
-import type { ClusterRecord } from "../../src/daemon/model/records.ts";
+import { type ClusterRecord, updateLatestRun } from "../../src/daemon/model/records.ts";
 import { defaultSettings } from "../../src/daemon/model/settings.ts";
-import { recordLostRun, updateLatestRun } from "../../src/daemon/policy/runs.ts";
+import { recordLostRun } from "../../src/daemon/policy/runs.ts";
 import { recordScan, requestScan } from "../../src/daemon/policy/scans.ts";
 import { claimRun } from "../../src/daemon/policy/start.ts";
 import { assess } from "../../src/daemon/policy/status.ts";

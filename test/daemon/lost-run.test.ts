@@ -1,29 +1,66 @@
-// A replica can die before it has reported the id of its run's journal. The next scan then identifies the journal.
+// A run outlives its replica. Another replica takes its state from the cluster's lock and journals.
 import { expect, it } from "vitest";
-import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
-import { createRunId } from "../../src/daemon/model/run.ts";
-import { defaultSettings } from "../../src/daemon/model/settings.ts";
-import { createRun, recordLostRun } from "../../src/daemon/policy/runs.ts";
-import { recordScan } from "../../src/daemon/policy/scans.ts";
-import { minuteMs, recordWith, simulated, start } from "./simulated.ts";
+import { startNow } from "../support/daemon-client.ts";
+import { listNotifications, startFleet } from "./fake-fleet.ts";
+import { hourMs, minuteMs, start } from "./simulated.ts";
 
-it("treats an open run as the lost one only if it began while that was active", async () => {
-  const { service, close } = await simulated(1);
-  const scan = service.store.list()[0]!.scan!;
-  await close();
-  const order = { key: "a", cluster: "lab", path: "lab.yaml", plan: null, run: null, by: "wei", ticket: "" };
-  const run = createRun({ ...order, what: "apply", window: null, startedAt: start }, null, false);
-  const lost = recordLostRun(recordWith({ runs: [run] }), start + minuteMs);
-  const scanWithRunAt = (at: number) => {
-    const params = { run: createRunId(at, 0.5) };
-    const findings = [{ code: "run-unfinished", severity: "critical", params } as AnyFinding];
-    const outcome = { scan: { ...scan, findings } };
-    const report = { outcome, isSlow: false, requests: lost.scanning.requests, random: 0.5 };
-    return recordScan(lost, report, { now: start + 9 * minuteMs, settings: defaultSettings }).runs[0];
-  };
-  expect(scanWithRunAt(start)).toMatchObject({
-    state: "stopped",
-    progress: { journalId: createRunId(start, 0.5) },
-  });
-  for (const at of [start - minuteMs, start + 2 * minuteMs]) expect(scanWithRunAt(at)?.state).toBe("failed");
+const wei = { user: "wei", role: "approver" } as const;
+
+/** Starts a run of three minutes, and kills its replica before it has reported a journal. */
+async function loseReplica() {
+  const fleet = await startFleet([{ id: "a", days: 20 }], { replica: "first" });
+  const cluster = fleet.cluster("a");
+  cluster.runMs = 3 * minuteMs;
+  await fleet.service.approve(fleet.service.plans("en")[0]!.id, startNow, wei);
+  await fleet.clock.pass(1000);
+  await fleet.kill();
+  const { service } = await fleet.addReplica("second");
+  const listKinds = async () =>
+    (await service.history({ before: null, cluster: "a" }, "en")).entries.map(({ kind }) => kind);
+  return { fleet, cluster, service, listKinds, clock: fleet.clock };
+}
+
+it("reports a run that finishes without its replica as running, and then as succeeded", async () => {
+  const { fleet, service, clock, listKinds } = await loseReplica();
+  await clock.pass(2 * minuteMs);
+  expect(service.runs("en")).toMatchObject([{ state: "running" }]);
+  await clock.pass(1.5 * minuteMs);
+  expect(service.runs("en")).toMatchObject([{ state: "succeeded" }]);
+  expect(service.overview("en").clusters).toMatchObject([{ status: "healthy" }]);
+  const kinds = await listKinds();
+  expect(kinds).not.toContain("changed");
+
+  // The first replica returns with the output of the run.
+  await fleet.restart();
+  await clock.pass(minuteMs);
+  expect(await listKinds()).toEqual(kinds);
+  expect((await listNotifications(fleet)).filter(({ kind }) => kind === "run")).toEqual([]);
 });
+
+it("corrects the result when an unreachable cluster can be read again", async () => {
+  const { cluster, service, clock, listKinds } = await loseReplica();
+  cluster.unreachable = "all";
+  await clock.pass(4 * minuteMs);
+  expect(service.runs("en")).toMatchObject([{ state: "failed" }]);
+  cluster.unreachable = "none";
+  await clock.jump(hourMs);
+  expect(service.runs("en")).toMatchObject([{ state: "succeeded" }]);
+  expect(await listKinds()).not.toContain("changed");
+});
+
+it.each([
+  [-minuteMs, "failed"],
+  [1000, "stopped"],
+  [2 * minuteMs, "failed"],
+])(
+  "treats an open journal as the lost run's only if it began while that was active (%i ms)",
+  async (ms, state) => {
+    const { cluster, service, clock } = await loseReplica();
+    cluster.run = null;
+    cluster.journals = cluster.journals.map((one) => ({ ...one, startedAt: start + ms }));
+    await clock.pass(minuteMs);
+    expect(service.runs("en")).toMatchObject([
+      { state, journalId: state === "stopped" ? cluster.journals[0]!.run : null },
+    ]);
+  },
+);

@@ -14,6 +14,8 @@ interface Decision {
 interface Approval extends Decision {
   /** `now`, or the start of a window. */
   readonly start: string;
+  readonly user: string;
+  readonly role: string;
 }
 
 interface Observation {
@@ -32,18 +34,35 @@ export type Oracle = ReturnType<typeof createOracle>;
 export function createOracle(maxAutomaticRuns: number) {
   const violations: string[] = [];
   const runKinds: string[] = [];
-  const approvals = new Map<FakeCluster, WithTarget<Approval>>();
-  const rejections = new Map<FakeCluster, WithTarget<Decision> & { readonly untilAt: number }>();
+  const approvals = new Map<string, readonly WithTarget<Approval>[]>();
+  const toKey = ({ file }: FakeCluster, digest: string): string => `${file.id} ${digest}`;
+  const listed = new Set<string>();
+  const rejections = new Map<FakeCluster, number>();
   const tamperedAt = new Map<FakeCluster, number>();
   const demand = (holds: boolean, violation: string): void => void (holds || violations.push(violation));
   const isUnnoticed = (cluster: FakeCluster, now: number): boolean =>
     now < (tamperedAt.get(cluster) ?? 0) + maxScanAgeMs;
 
-  const checkApprovedStart = ({ plan, cluster: id }: RunOrder, cluster: FakeCluster, now: number): void => {
-    const approval = approvals.get(cluster);
-    approvals.delete(cluster);
-    if (approval?.digest !== `sha256:${plan}`) return demand(false, `${id} ran a plan that is not approved`);
-    demand(approval.target === cluster.file.target, `${id} ran with an approval for other nodes`);
+  const checkApprovedStart = (
+    { plan, cluster: id, request }: RunOrder,
+    cluster: FakeCluster,
+    now: number,
+  ): void => {
+    const key = toKey(cluster, `sha256:${plan}`);
+    const given = approvals.get(key) ?? [];
+    const approval = given.at(-1);
+    approvals.delete(key);
+    if (approval === undefined) return demand(false, `${id} ran a plan that is not approved`);
+    const valid = given.filter(
+      ({ start, target, role }) =>
+        start === approval.start &&
+        target === cluster.file.target &&
+        (request?.operation !== "rotate" || role === "admin"),
+    );
+    const users = new Set(valid.map(({ user }) => user)).size;
+    demand(users >= (cluster.file.requiredApprovals ?? 1), `${id} ran with ${users} valid approvals`);
+    if (users > 1) runKinds.push("two-approvers");
+    if (request !== undefined) runKinds.push("operation");
     runKinds.push(approval.start === "now" ? "approved-now" : "approved-window");
     if (approval.start === "now")
       return demand(now <= approval.at + 15 * minuteMs, `${id} ran long after "now"`);
@@ -55,10 +74,8 @@ export function createOracle(maxAutomaticRuns: number) {
   };
 
   const checkAutomaticStart = (cluster: FakeCluster, running: number, now: number): void => {
-    const { id, policy, target } = cluster.file;
-    const rejection = rejections.get(cluster);
+    const { id, policy } = cluster.file;
     demand(policy.leaves === "alone", `${id} ran automatically against its policy`);
-    demand(rejection?.target !== target || now >= rejection.untilAt, `${id} ran despite a rejection`);
     runKinds.push(
       cluster.wasSeenDown ? "outage" : policy.windows.length > 0 ? "automatic-window" : "automatic",
     );
@@ -72,26 +89,26 @@ export function createOracle(maxAutomaticRuns: number) {
     /** The justification of each run. */
     runKinds,
     recordApproval: (cluster: FakeCluster, approval: Approval): void => {
-      approvals.set(cluster, { ...approval, target: cluster.file.target });
-      rejections.delete(cluster);
+      const key = toKey(cluster, approval.digest);
+      approvals.set(key, [...(approvals.get(key) ?? []), { ...approval, target: cluster.file.target }]);
     },
-    recordRejection: (cluster: FakeCluster, rejection: Decision): void => {
-      approvals.delete(cluster);
-      // The rejected plan may be for certificates that have been replaced since.
-      if (isUnnoticed(cluster, rejection.at)) return;
-      const untilAt = rejection.at + Math.min(dayMs, (Math.min(...cluster.expiries) - rejection.at) / 2);
-      rejections.set(cluster, { ...rejection, untilAt, target: cluster.file.target });
+    /** `untilAt` is the end that the user was shown, if the plan is a renewal. */
+    recordRejection: (cluster: FakeCluster, digest: string, untilAt: number | null): void => {
+      approvals.delete(toKey(cluster, digest));
+      if (untilAt !== null) rejections.set(cluster, untilAt);
     },
+    recordWithdrawal: (cluster: FakeCluster): void => void rejections.delete(cluster),
     /** Records that certificates were replaced without the daemon's knowledge. */
     recordTampering: (cluster: FakeCluster, now: number): void => {
       tamperedAt.set(cluster, now);
-      rejections.delete(cluster);
     },
     checkStart: (order: RunOrder, clusters: ReadonlyMap<string, FakeCluster>, now: number): void => {
       const cluster = clusters.get(order.cluster)!;
       demand(cluster.fileState === "valid", `${order.cluster} ran although its file is ${cluster.fileState}`);
       demand(cluster.run === null, `${order.cluster} has two runs`);
-      if (order.by !== "perennial") return checkApprovedStart(order, cluster, now);
+      const isRenewal = order.request === undefined;
+      demand(!isRenewal || now >= (rejections.get(cluster) ?? 0), `${order.cluster} ran despite a rejection`);
+      if (order.by !== "perennial" || !isRenewal) return checkApprovedStart(order, cluster, now);
       const running = [...clusters.values()].filter(({ run }) => run?.by === "perennial").length;
       checkAutomaticStart(cluster, running, now);
     },
@@ -101,6 +118,34 @@ export function createOracle(maxAutomaticRuns: number) {
         Math.min(...cluster.expiries) > now,
         `${cluster.file.id} is healthy with an expired certificate`,
       );
+    },
+    checkScan: (
+      { file, wasFullyScanned, scannedAt }: FakeCluster,
+      status: ClusterStatus,
+      now: number,
+    ): void =>
+      demand(
+        status !== "healthy" || (wasFullyScanned && now - scannedAt <= maxScanAgeMs),
+        `${file.id} is healthy without a recent and complete scan`,
+      ),
+    /** `lastEvent` is the kind of the cluster's latest history entry that is not about a run. */
+    checkMonitoring: (
+      { file: { id }, fileState }: FakeCluster,
+      isListed: boolean,
+      lastEvent: string | undefined,
+    ): void => {
+      demand(isListed || fileState === "removed", `${id} is not monitored although a replica has its file`);
+      demand(isListed || !listed.has(id) || lastEvent === "removed", `${id} left without an event`);
+      if (isListed) listed.add(id);
+    },
+    /** A success always needs a journal that agrees. A failure may be corrected until the cluster can be read. */
+    checkResult: ({ journals }: FakeCluster, { id, cluster, state }: RunRow, isFinal: boolean): void => {
+      const hasSucceeded = journals.find(({ run }) => run === id)?.state === "succeeded";
+      if (state === "succeeded" || isFinal)
+        demand(
+          (state === "succeeded") === hasSucceeded,
+          `run ${id} of ${cluster} is ${state}, unlike its journal`,
+        );
     },
     checkNotifications: (observation: Observation): void =>
       void violations.push(...listLostNotifications(observation)),

@@ -1,6 +1,6 @@
 // Real `perennial serve` processes that share a PostgreSQL database. Takeovers are in test/e2e/replicas.test.ts.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { HistoryPage, Overview, PlanView } from "../../src/daemon/views/documents.ts";
+import type { HistoryPage, Overview, PlanView, RunRow } from "../../src/daemon/views/documents.ts";
 import { startNow } from "../support/daemon-client.ts";
 import { type DatabaseServer, startDatabase } from "../support/databases.ts";
 import { freshFolder } from "../support/fixtures.ts";
@@ -79,6 +79,22 @@ describe("three replicas", needs("postgres"), () => {
     await run.finish();
     await waitForRun(first, "restart", "succeeded");
     expect(await listRuns(first, "restart")).toHaveLength(1);
+  });
+
+  it("take the result of a run from its journal if its replica stays down", async () => {
+    await writeDueCluster(directory, "orphan");
+    const run = await startPausedRun(first, "orphan");
+    const all = [first, second, third];
+    const victim = all.find(({ pid }) => pid === run.replicaPid)!;
+    [first, second] = all.filter((replica) => replica !== victim) as [Replica, Replica];
+    await victim.stop("SIGKILL");
+    await run.finish();
+    const ended = await first.api.waitForItem<RunRow>(
+      "/api/runs",
+      ({ cluster, state }) => cluster === "orphan" && state !== "running",
+    );
+    expect(ended.state).toBe("succeeded");
+    third = await start(victim.options);
   });
 
   it("show and approve the clusters of another site, but leave their runs to it", async () => {

@@ -20,12 +20,12 @@ import { listNotifications } from "./fake-fleet.ts";
 const timeout = 120_000;
 
 /** Starts a daemon for one cluster with these directories as m1, m2 and so on, and waits for its first scan. */
-async function scanCluster(roots: readonly string[]) {
+async function scanCluster(roots: readonly string[], policy = "") {
   const directory = freshFolder();
   const nodes = roots.map((root, index) => `{name: m${index + 1}, root: ${root}}`).join(", ");
   writeFileSync(
     join(directory, "prod.yaml"),
-    `apiVersion: perennial/v1\nkind: Cluster\nname: prod\nnodes: [${nodes}]\n`,
+    `apiVersion: perennial/v1\nkind: Cluster\nname: prod\nnodes: [${nodes}]\n${policy}`,
   );
   const commands = realCommands({
     tool: { program: process.execPath, args: [builtCli()] },
@@ -33,10 +33,10 @@ async function scanCluster(roots: readonly string[]) {
   });
   const daemon = await startDaemon({
     source: openClusterDirectory(directory, []),
-    commands: { ...commands, plan: async () => ({ nothing: true }) },
+    commands: policy !== "" ? commands : { ...commands, plan: async () => ({ nothing: true }) },
     openSql: openSqlite(":memory:"),
     engine: createLocalEngine(),
-    isShared: false,
+    replica: null,
     stateDirectory: null,
     settings: defaultSettings,
     clock: machineClock,
@@ -128,5 +128,23 @@ it(
     expect(onM3("perennial_node_last_read_timestamp_seconds")).toEqual([
       expect.stringMatching(` ${Math.floor(row.readAt! / 1000)}(\\.\\d+)?$`),
     ]);
+  },
+);
+
+it(
+  "does not warn about an embedded kubelet certificate that a scheduled plan renews",
+  { timeout },
+  async () => {
+    const weekday = new Date(Date.now() + 4 * day).toUTCString().slice(0, 3).toLowerCase();
+    const { daemon, view, notifications } = await scanCluster(
+      [await controlPlane({ issuedAt: today - 340 * day, kubelet: "embedded" })],
+      `renewalPolicy: {renew: auto, windows: [{days: [${weekday}], from: "02:00", to: "04:00", zone: UTC}]}`,
+    );
+    await expect.poll(() => daemon.plans("en")).toMatchObject([{ state: "approved" }]);
+    expect([view().row.status, await notifications()]).toEqual(["healthy", []]);
+
+    const { id, title } = daemon.plans("en")[0]!;
+    await daemon.reject(id, "", { user: "wei", role: "approver" });
+    expect(view().row.headline).toContain(`${/\d+ certificates/.exec(title)?.[0]} expire`);
   },
 );

@@ -15,7 +15,7 @@ export function startSimulatedReplica(url: string, notify?: NotifyConfig): Promi
     notify,
     openSql: openPostgresql(url),
     engine: createPgBossEngine(url, ignoreLog),
-    isShared: true,
+    replica: String(process.pid),
     stateDirectory: null,
     settings: defaultSettings,
     clock: machineClock,

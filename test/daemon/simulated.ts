@@ -8,9 +8,9 @@ import type { ClusterRecord } from "../../src/daemon/model/records.ts";
 import { type DaemonSettings, defaultSettings } from "../../src/daemon/model/settings.ts";
 import { createRecord } from "../../src/daemon/policy/files.ts";
 import { simulate } from "../../src/daemon/simulation/clusters.ts";
-import type { OpenSql, Sql, SqlConnection } from "../../src/daemon/store/sql.ts";
-import { openSqlite } from "../../src/daemon/store/sqlite.ts";
+import type { OpenSql, Sql } from "../../src/daemon/store/sql.ts";
 import { type ManualClock, manualClock } from "./manual-clock.ts";
+import { type SharedDatabase, shareSqlite } from "./shared-database.ts";
 
 export { type ManualClock, manualClock };
 
@@ -26,6 +26,8 @@ export type SimulatedOverrides = Partial<Omit<DaemonOptions, "settings" | "clock
   readonly settings?: Partial<DaemonSettings>;
   /** The SQLite file. The default is a database in memory, which also survives `restart`. */
   readonly databasePath?: string;
+  /** Replaces SQLite. */
+  readonly database?: SharedDatabase;
 };
 
 export interface Simulated {
@@ -42,13 +44,16 @@ export interface Simulated {
    * Simulated runs continue. `downMs` is the time without a daemon.
    */
   readonly restart: (options?: SimulatedOverrides & { readonly downMs?: number }) => Promise<Simulated>;
+  readonly kill: () => Promise<void>;
+  /** Starts another daemon with the same database, clusters and clock. */
+  readonly startReplica: (options: SimulatedOverrides) => Promise<Simulated>;
   /** Stops the daemon and closes the database. */
   readonly close: () => Promise<void>;
 }
 
 interface Environment {
   readonly defaults: SimulatedDefaults;
-  readonly connection: SqlConnection;
+  readonly database: SharedDatabase;
   readonly logs: Record<string, unknown>[];
   readonly random: () => number;
   isDown: boolean;
@@ -59,30 +64,34 @@ export async function simulated(
   count = 12,
   override: (defaults: SimulatedDefaults) => SimulatedOverrides = () => ({}),
 ): Promise<Simulated> {
-  const clock = manualClock(start);
+  const clock = manualClock(start, () => database.settle());
   const defaults = { ...simulate({ count, seed: "test", clock, scanMs: 0, stepMs: 100 }), clock };
   const overrides = override(defaults);
-  const connection = await openSqlite(overrides.databasePath ?? ":memory:")();
+  const database: SharedDatabase =
+    overrides.database ?? (await shareSqlite(overrides.databasePath ?? ":memory:"));
   // Nearly constant, so that scans have no jitter and runs that start together still get different ids.
   let draws = 0;
   const random = (): number => 0.5 + (draws++ % 4096) / 2 ** 24;
-  return launch({ defaults, connection, logs: [], random, isDown: false }, overrides);
+  return launch({ defaults, database, logs: [], random, isDown: false }, overrides);
 }
 
 async function launch(environment: Environment, overrides: SimulatedOverrides): Promise<Simulated> {
-  const { defaults, connection, logs, random } = environment;
+  const { defaults, database, logs, random } = environment;
   const { clock } = defaults;
   let isKilled = false;
-  const all: Sql["all"] = async (text, values) => {
-    if (isKilled || (environment.isDown && text !== "ROLLBACK")) throw new Error("connection refused");
-    return connection.all(text, values);
+  const openSql: OpenSql = async () => {
+    const connection = await database.open();
+    const all: Sql["all"] = async (text, values) => {
+      if ((isKilled || environment.isDown) && text !== "ROLLBACK") throw new Error("connection refused");
+      return connection.all(text, values);
+    };
+    return { ...connection, all };
   };
-  const openSql: OpenSql = async () => ({ dialect: "sqlite", all, close: async () => {} });
   const service = await startDaemon({
     ...defaults,
     openSql,
     engine: createLocalEngine(),
-    isShared: false,
+    replica: null,
     stateDirectory: null,
     random,
     log: (level, event, fields) => void (isKilled || logs.push({ level, event, ...fields })),
@@ -91,22 +100,26 @@ async function launch(environment: Environment, overrides: SimulatedOverrides): 
   });
   onTestFinished(service.close);
   await clock.pass(1000);
+  const kill = (): Promise<void> => {
+    isKilled = true;
+    return service.close();
+  };
   return {
     service,
     clock,
     logs,
-    query: connection.all,
+    query: database.query,
+    kill,
+    startReplica: (changed) => launch(environment, { ...overrides, ...changed }),
     setDatabaseDown: (isDown) => void (environment.isDown = isDown),
     restart: async ({ downMs = 0, ...changed } = {}) => {
-      isKilled = true;
-      await service.close();
-      await connection.all("ROLLBACK").catch(() => []);
+      await kill();
       await clock.pass(downMs);
       return launch(environment, { ...overrides, ...changed });
     },
     close: async () => {
       await service.close();
-      await connection.close();
+      await database.close();
     },
   };
 }

@@ -38,8 +38,8 @@ const listIds = (store: FleetStore) =>
     .map(({ file }) => file.id)
     .toSorted();
 
-async function listUsers({ database }: FleetStore): Promise<readonly string[]> {
-  const query = { before: null, cluster: "prod", limit: 100, isVisible: () => true };
+async function listUsers({ database }: FleetStore, name?: string): Promise<readonly string[]> {
+  const query = { before: null, cluster: "prod", user: name, limit: 100, isVisible: () => true };
   const events = await database.read((sql) => listHistory(sql, query));
   return events.map(({ body }) => (body.kind === "asked" ? body.by : body.kind));
 }
@@ -55,6 +55,13 @@ function describeContract(createDatabase: () => Promise<OpenSql>): void {
     await addRequest(second, "c");
     expect(await listUsers(second)).toEqual(["c", "b", "a"]);
     expect(second.list()).toEqual([record]);
+  });
+
+  it("selects the history of one user and of that user's tokens", async () => {
+    const store = openStore(await createDatabase());
+    for (const by of ["wei", "Wei", "weiming", "wei (token ci)", 'x","by":"wei']) await addRequest(store, by);
+    expect(await listUsers(store, "wei")).toEqual(["wei (token ci)", "wei"]);
+    expect(await listUsers(store, "%")).toEqual([]);
   });
 
   it("stores nothing of a failed transaction, and reports no outage for rejected values", async () => {
@@ -159,6 +166,23 @@ describe("PostgreSQL", needs("postgres"), () => {
     for (const store of stores) await store.refresh();
     expect(stores.map(listIds)).toEqual([names, names, names]);
     expect((await listUsers(stores[0])).toSorted()).toEqual(names);
+  });
+
+  it("postpones an upgrade during a run of an older replica, and then shuts that replica out", async () => {
+    const open = await createDatabase();
+    await openStore(open).refresh();
+    const old = await open();
+    onTestFinished(old.close);
+    await old.all(
+      "DROP TABLE replicas; ALTER TABLE revision_3 RENAME TO revision; DELETE FROM migration WHERE number = 3",
+    );
+    const run = { order: { key: "r" }, state: "running", heartbeatAt: start - 5000 };
+    await old.all("INSERT INTO runs VALUES ('r', 'prod', 1, NULL, ?)", [JSON.stringify(run)]);
+    await expect(openStore(open).refresh()).rejects.toMatchObject({ code: "database-unavailable" });
+    expect(await old.all("SELECT * FROM revision")).toHaveLength(1);
+    await old.all("UPDATE runs SET body = ?", [JSON.stringify({ ...run, state: "succeeded" })]);
+    await openStore(open).refresh();
+    await expect(old.all("SELECT * FROM revision")).rejects.toMatchObject({ code: "42P01" });
   });
 
   it("follows a restored backup, even if another replica has written to it first", async () => {

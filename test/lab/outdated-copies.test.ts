@@ -139,7 +139,7 @@ async function serve(
     random: () => 0,
     openSql: openSqlite(":memory:"),
     engine: createLocalEngine(),
-    isShared: false,
+    replica: null,
     stateDirectory: null,
     settings: defaultSettings,
     log: () => {},

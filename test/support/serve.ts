@@ -1,6 +1,6 @@
 // Runs `perennial serve`, in this process or in its own. Its scans, plans and runs are real child processes.
 import { spawn } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync, cpSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { builtCli, finished, runCli } from "./cli.ts";
@@ -21,17 +21,20 @@ export interface ServeOptions {
   /** False makes every `perennial plan` of the daemon fail. */
   readonly canPlan?: boolean;
   readonly args?: readonly string[];
+  /** The directory of the built dashboard. The default is an empty page. */
+  readonly page?: string;
 }
 
 /** Starts the daemon for the cluster files in `directory`, on a free loopback port. */
 export async function startServe(
   directory: string,
-  { state = freshFolder(), journals = freshFolder(), canPlan = true, args = [] }: ServeOptions = {},
+  { state = freshFolder(), journals = freshFolder(), canPlan = true, args = [], page }: ServeOptions = {},
 ): Promise<RunningServe> {
   const [home, { argv, execArgv }, controller] = [freshFolder(), process, new AbortController()];
   // The daemon finds the executable and the dashboard through the path that the process was started with.
   mkdirSync(join(home, "web"));
   writeFileSync(join(home, "web/index.html"), "<!doctype html>");
+  if (page !== undefined) cpSync(page, join(home, "web"), { recursive: true });
   // Without --state-dir, the child processes would keep their journals in the machine's own directory.
   const launcher = `
     if (process.argv[2] === "plan" && ${!canPlan}) process.exit(1);

@@ -132,6 +132,11 @@ export function createFakeService(more = 0): FakeService {
       return Promise.resolve({ entries, before: from.length > 3 ? (entries.at(-1)?.id ?? null) : null });
     },
     scan: async (cluster, { user }) => void requests.push(`scan ${cluster} by ${user}`),
+    targetArgs: (id) => ["-f", `${id}.yaml`],
+    planOperation: async (cluster, request, { user }) => {
+      requests.push(`plan ${JSON.stringify(request)} for ${cluster} by ${user}`);
+      return planId;
+    },
     createPlan: (cluster, { user }) => {
       requests.push(`plan ${cluster} by ${user}`);
       return cluster === "pay-prod"

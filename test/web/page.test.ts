@@ -80,7 +80,10 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
     };
     const options = { listen, page: folder, localUser: "wei", webConfig, log };
     // Tests replace methods of the service later, so the server must not get a copy.
-    const http = await startHttp(Object.assign(service, { store: createMemoryStore(log) }), options);
+    const http = await startHttp(
+      async () => Object.assign(service, { store: createMemoryStore(log) }),
+      options,
+    );
     cleanups.push(() => http.close());
     return http;
   }
@@ -96,7 +99,7 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
     expect(await page.locator(".group h2").allInnerTexts()).toEqual([
       "Down 1",
       "Needs attention 3",
-      "Renewing 1",
+      "In progress 1",
       "Unreachable 1",
       "Healthy 4",
     ]);
@@ -104,6 +107,40 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
     expect(await first.locator("code").innerText()).toBe("perennial renew -f pay-prod.yaml");
     await first.getByRole("link", { name: "Review and renew pay-prod" }).click();
     await expect.poll(() => page.url()).toContain(`/plans/${planId}`);
+  });
+
+  it("plans an operation with the chosen names and options", async () => {
+    const { service, http } = await show("/");
+    const { cluster } = service;
+    const offer = {
+      operation: "rotate",
+      names: ["ca", "sa"],
+      options: ["restartWorkloads", "acceptOutage", "ignore"],
+      role: "admin",
+    } as const;
+    service.cluster = (id, lang) => ({ ...cluster(id, lang)!, operations: { offered: [offer], plans: [] } });
+    await page.goto(`${http.url}/clusters/pay-prod`);
+    await page.getByRole("button", { name: "Rotate keys" }).click();
+    await page.getByLabel("sa", { exact: true }).check();
+    await page.getByLabel("--restart-workloads").check();
+    await page.getByLabel("--ignore").fill(" node/w1，node/w2 ");
+    await page.getByRole("button", { name: "Create plan" }).click();
+    await page.waitForURL(`**/plans/${planId}`);
+    expect(service.requests).toEqual([
+      'plan {"operation":"rotate","restartWorkloads":true,"ignore":["node/w1","node/w2"],"names":["sa"]} for pay-prod by wei',
+    ]);
+  });
+
+  it("exports the history of the chosen user", async () => {
+    await show("/history");
+    await page.getByLabel("User", { exact: true }).fill("wei");
+    await page.getByRole("button", { name: "Filter" }).click();
+    await page.locator('a[download][href*="user=wei"]').waitFor();
+    const [download] = await Promise.all([
+      page.waitForEvent("download"),
+      page.getByRole("link", { name: "Export" }).click(),
+    ]);
+    expect([query(), download.suggestedFilename()]).toEqual(["?user=wei", "perennial-history.jsonl"]);
   });
 
   it("keeps the range, sort order and selected months in the URL", async () => {

@@ -41,9 +41,7 @@ export function RowAction({ row }: { readonly row: ClusterRow }): JSX.Element | 
   if (action.kind === "look") return <ScanButton row={row} />;
   if (session.role === "viewer") return null;
   const makePlan = async (): Promise<void> => {
-    const { id: plan } = (await api.send("POST", `clusters/${encodeURIComponent(id)}/plan`)) as {
-      id: string;
-    };
+    const { id: plan } = await api.plan(`clusters/${encodeURIComponent(id)}/plan`);
     go(addressWith(page, { view: "plans", id: plan }));
   };
   return (

@@ -15,13 +15,14 @@ import { ButtonWithCommand } from "../parts/button-with-command.tsx";
 import { hasOutdatedScan } from "../status.ts";
 import { Backends } from "./backends.tsx";
 import { CertificateGraph } from "./certificate-graph.tsx";
+import { Operations } from "./operations.tsx";
 
 export function Cluster({ id }: { readonly id: string }): JSX.Element {
   const page = usePage();
   const { words } = page;
   const { value: cluster, problem } = useDocument<ClusterView>(`clusters/${encodeURIComponent(id)}`);
   if (cluster === null) return <DocumentPlaceholder title={id} problem={problem} />;
-  const { row, nodes, policy, look, findings, authorities, inCluster } = cluster;
+  const { row, nodes, policy, look, findings, authorities, inCluster, operations } = cluster;
   const { status } = row;
   const [shape, tone] = shapes[status];
   return (
@@ -61,6 +62,7 @@ export function Cluster({ id }: { readonly id: string }): JSX.Element {
         </div>
       </div>
       <Findings findings={findings} shown={row.action?.kind === "look" ? look : row.command} />
+      {operations === undefined ? null : <Operations cluster={id} operations={operations} />}
       <CertificateGraph authorities={authorities} nodes={nodes} isOld={hasOutdatedScan(status)} />
       {inCluster === undefined ? null : <Backends inCluster={inCluster} />}
     </>

@@ -8,11 +8,16 @@ import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
 import { Title } from "../parts/title.tsx";
 import { ProblemMessage } from "../parts/problem-message.tsx";
 import { useAction } from "../parts/use-action.ts";
+import type { Address } from "../address.ts";
+import { prefix } from "../prefix.ts";
 
-export function History({ cluster }: { readonly cluster: string | null }): JSX.Element {
+export function History({ cluster, user }: Pick<Address, "cluster" | "user">): JSX.Element {
   const page = usePage();
   const { words, api, dates, lang } = page;
-  const only = cluster === null ? "" : `cluster=${encodeURIComponent(cluster)}`;
+  const only = new URLSearchParams({
+    ...(cluster !== null && { cluster }),
+    ...(user !== null && { user }),
+  }).toString();
   const { value: first, problem } = useDocument<HistoryPage>(only === "" ? "history" : `history?${only}`);
   const [older, setOlder] = useState<readonly HistoryPage[]>([]);
   const action = useAction();
@@ -45,6 +50,7 @@ export function History({ cluster }: { readonly cluster: string | null }): JSX.E
             )}
           </p>
         </div>
+        <Filter query={only} />
       </div>
       <ProblemMessage problem={problem} />
       {entries.size === 0 ? <p>{words.noHistory}</p> : null}
@@ -69,6 +75,31 @@ export function History({ cluster }: { readonly cluster: string | null }): JSX.E
       )}
       <ProblemMessage problem={action.problem} />
     </>
+  );
+}
+
+function Filter({ query }: { readonly query: string }): JSX.Element {
+  const { words, address, lang, go } = usePage();
+  const [user, setUser] = useState(address.user ?? "");
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    go({ ...address, user: user.trim() || null });
+  };
+  return (
+    <form class="history-filter" onSubmit={submit}>
+      <label class="field">
+        {words.user}
+        <input
+          value={user}
+          autocomplete="off"
+          onInput={({ currentTarget }) => setUser(currentTarget.value)}
+        />
+      </label>
+      <button class="button">{words.applyFilter}</button>
+      <a class="button" download href={`${prefix}/api/history/export?lang=${lang}&${query}`}>
+        {words.exportHistory}
+      </a>
+    </form>
   );
 }
 

@@ -56,8 +56,25 @@ export function PlanAnswerForm({ plan }: { readonly plan: PlanView }): JSX.Eleme
           {form}
         </>
       ) : null}
+      <Approvals plan={plan} />
       <ProblemMessage problem={action.problem} />
     </aside>
+  );
+}
+
+function Approvals({ plan: { approvals, starts } }: { readonly plan: PlanView }): JSX.Element | null {
+  const { words, dates } = usePage();
+  if (approvals === undefined) return null;
+  return (
+    <div role="status">
+      <small>{words.needsApprovals(approvals.required)}</small>
+      {approvals.given.map(({ by, at, start }) => (
+        <small key={`${by} ${at}`}>
+          <Icon shape="ok" /> <b>{words.approvedBy(by, dates.moment(at))}</b> ·{" "}
+          {starts.find(({ id }) => id === start)?.label ?? dates.moment(Number(start))}
+        </small>
+      ))}
+    </div>
   );
 }
 
@@ -68,9 +85,16 @@ interface FormProps {
   readonly onReject: (reason: string) => void;
 }
 
-function Form({ plan: { starts, mustAllow }, action, onApprove, onReject }: FormProps): JSX.Element {
-  const { words } = usePage();
-  const [start, setStart] = useState(starts[0]?.id ?? "now");
+function Form({
+  plan: { starts, mustAllow, approvals, needsAdmin },
+  action,
+  onApprove,
+  onReject,
+}: FormProps): JSX.Element {
+  const { words, session } = usePage();
+  const { required = 1, given = [] } = approvals ?? {};
+  const [start, setStart] = useState(given[0]?.start ?? starts[0]?.id ?? "now");
+  const isLast = given.filter((one) => one.start === start && one.by !== session.user).length + 1 >= required;
   const [isAllowed, setAllowed] = useState(false);
   const [note, setNote] = useState("");
   const submit = (event: Event): void => {
@@ -113,9 +137,13 @@ function Form({ plan: { starts, mustAllow }, action, onApprove, onReject }: Form
           onInput={({ currentTarget }) => setNote(currentTarget.value)}
         />
       </label>
-      <button class="button strong" aria-disabled={action.isBusy}>
-        {start === "now" ? words.approveAndStart : words.approve}
-      </button>
+      {needsAdmin === true && session.role !== "admin" ? (
+        <p>{words.onlyAdminsApprove}</p>
+      ) : (
+        <button class="button strong" aria-disabled={action.isBusy}>
+          {start === "now" && isLast ? words.approveAndStart : words.approve}
+        </button>
+      )}
       <button
         type="button"
         class="button"

@@ -9,6 +9,7 @@ import { ProblemMessage } from "../parts/problem-message.tsx";
 import { RecommendedActions } from "../parts/recommended-actions.tsx";
 import { Phrases, Title } from "../parts/title.tsx";
 import { PlanAnswerForm } from "./plan-answer.tsx";
+import { Dependants } from "../parts/dependants.tsx";
 
 export function Plan({ id }: { readonly id: string }): JSX.Element {
   const page = usePage();
@@ -72,9 +73,10 @@ export function Plan({ id }: { readonly id: string }): JSX.Element {
             </section>
           ))}
           <Changes changes={plan.changes} />
-          <details>
+          <Dependants dependants={plan.dependants} />
+          <details open={plan.operation !== undefined}>
             <summary>{words.printed}</summary>
-            <pre class="log">{plan.printed}</pre>
+            <pre class={plan.operation === undefined ? "log" : "log wrapped"}>{plan.printed}</pre>
           </details>
         </div>
       </div>

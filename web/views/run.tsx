@@ -12,6 +12,7 @@ import { ProblemMessage } from "../parts/problem-message.tsx";
 import { useAction } from "../parts/use-action.ts";
 import { useNow } from "../parts/use-now.ts";
 import { ButtonWithCommand } from "../parts/button-with-command.tsx";
+import { Dependants } from "../parts/dependants.tsx";
 
 export function Run({ id }: { readonly id: string }): JSX.Element {
   const page = usePage();
@@ -38,7 +39,9 @@ export function Run({ id }: { readonly id: string }): JSX.Element {
             text={
               run.isIncomplete
                 ? words.incompleteAnswer(cluster)
-                : words.runAnswer[run.state](cluster, place, run.after !== null)
+                : run.isPaused
+                  ? words.pausedAnswer(cluster)
+                  : words.runAnswer[run.state](cluster, place, run.after !== null)
             }
           />
           <p class="facts">
@@ -57,6 +60,12 @@ export function Run({ id }: { readonly id: string }): JSX.Element {
           <RecommendedActions actions={actions} />
         </section>
       )}
+      {run.isPaused && run.after === null ? (
+        <p>
+          {words.afterPause} <a href={linkTo(page, { id: cluster })}>{words.toCluster}</a>
+        </p>
+      ) : null}
+      <Dependants dependants={run.dependants} />
       {quorum === null ? null : <Quorum quorum={quorum} />}
       <Grid run={run} />
       <div class="two">
@@ -118,7 +127,7 @@ function Actions({ run }: { readonly run: RunView }): JSX.Element | null {
     });
   const undo = (): void =>
     ask(async () => {
-      await api.send("POST", `${path}/undo`);
+      await api.send("POST", `${path}/undo${run.undoRisk === undefined ? "" : "?allowed=true"}`);
       // The rollback is a separate run, which appears first in the list.
       go(addressWith(page, { view: "runs" }));
     });
@@ -147,6 +156,11 @@ function Actions({ run }: { readonly run: RunView }): JSX.Element | null {
         <section class="answer-box" aria-label={words.undoTitle}>
           <h2>{words.undoTitle}</h2>
           <p>{words.undoText}</p>
+          {run.undoRisk === undefined ? null : (
+            <p>
+              <b>{run.undoRisk}</b>
+            </p>
+          )}
           {session.role === "admin" ? (
             <button type="button" class="button" aria-disabled={isBusy} onClick={undo}>
               {words.undoNow}

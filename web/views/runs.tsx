@@ -68,7 +68,8 @@ function Line({ run }: { readonly run: RunRow }): JSX.Element {
         {endedAt === null ? "" : `${words.clause}${words.took(words.length((endedAt - startedAt) / 1000))}`}
       </td>
       <td class="together">
-        <Icon shape={shape} tone={tone} /> {run.isIncomplete ? words.incomplete : words.runStates[state]}
+        <Icon shape={shape} tone={tone} />{" "}
+        {run.isIncomplete ? words.incomplete : run.isPaused ? words.pausedRun : words.runStates[state]}
       </td>
     </tr>
   );

@@ -6,7 +6,7 @@ const counted = (count: number, one: string): string => `${count} ${one}${count 
 const statuses: Record<ClusterStatus, string> = {
   down: "Down",
   due: "Needs attention",
-  running: "Renewing",
+  running: "In progress",
   unreachable: "Unreachable",
   invalid: "Invalid file",
   stale: "Stale",
@@ -28,7 +28,7 @@ const runStates: Record<RunRow["state"], string> = {
   succeeded: "renewed and verified",
   "rolled-back": "rolled back",
   stopped: "interrupted",
-  ended: "finished from the CLI",
+  ended: "ended outside the daemon",
   failed: "failed",
 };
 
@@ -185,7 +185,32 @@ export const en = {
   state: "State",
   overdue: "overdue",
   review: "Review",
-  noPlans: "A plan appears here when a cluster needs a renewal.",
+  noPlans: "A plan appears here when a cluster needs a renewal, or when you create one on a cluster's page.",
+
+  operations: "Operations",
+  operationNames: {
+    repair: "Repair a webhook",
+    "approve-csrs": "Approve kubelet CSRs",
+    rotate: "Rotate keys",
+    "finish-rotation": "Finish the rotation",
+  },
+  operationOptions: {
+    suspendWebhooks: "Suspend webhooks that block their own repair (--suspend-webhooks)",
+    restartWorkloads: "Restart the workloads that use the old keys (--restart-workloads)",
+    acceptOutage: "Allow an outage of the API (--accept-outage)",
+    restart: "Also restart these protected workloads (--restart)",
+    ignore: "Continue although these dependants will stop working (--ignore)",
+  },
+  createPlan: "Create plan",
+  planChangesNothing: "Nothing changes until the plan is approved.",
+  dependants: "Dependants of the old keys",
+  noDependants: "None were found.",
+  unseenDependants: "Perennial cannot find kubeconfigs and other credentials outside the cluster.",
+  pausedRun: "paused",
+  pausedAnswer: (cluster: string) => `${cluster}: the rotation has reached its pause`,
+  afterPause: "The old keys stay trusted until you finish the rotation on the cluster's page.",
+  needsApprovals: (count: number) => `${count} different users must approve the same start time.`,
+  onlyAdminsApprove: "Only an admin can approve this plan.",
 
   approval: "Approval",
   start: "Start",
@@ -214,7 +239,7 @@ export const en = {
   whatNow: {
     waiting: "",
     approved: "The plan starts at the selected time, unless the cluster changes before then.",
-    rejected: "Nothing was changed. The cluster still needs a renewal.",
+    rejected: "Nothing was changed.",
     running: "The plan is running.",
     done: "The plan was completed and verified.",
     failed: "The plan failed. See the run for the cause and the next steps.",
@@ -240,7 +265,7 @@ export const en = {
     "rolled-back": (cluster: string) => `${cluster}: all changes were rolled back`,
     stopped: (cluster: string, _: string, isOver: boolean) =>
       isOver ? `${cluster}: interrupted` : `${cluster}: interrupted; resume it or roll it back`,
-    ended: (cluster: string) => `${cluster}: the run was finished from the CLI`,
+    ended: (cluster: string) => `${cluster}: the run ended outside the daemon`,
     failed: (cluster: string) => `${cluster}: the run failed`,
   } satisfies Record<RunRow["state"], (cluster: string, place: string, isOver: boolean) => string>,
   nodeOf: (node: string, index: number, count: number) => ` on ${node}, ${index} of ${count}`,
@@ -287,6 +312,8 @@ export const en = {
 
   whatHappened: "History",
   historyLead: "Runs, approvals, rejections, and changes made outside the daemon.",
+  applyFilter: "Filter",
+  exportHistory: "Export",
   noHistory: "No events yet.",
   older: "Older",
   of: (cluster: string) => `Showing only ${cluster}.`,

@@ -5,7 +5,7 @@ import type { Words } from "./en.ts";
 const statuses: Record<ClusterStatus, string> = {
   down: "不可用",
   due: "需要处理",
-  running: "正在续期",
+  running: "执行中",
   unreachable: "无法连接",
   invalid: "文件无效",
   stale: "已过时",
@@ -27,7 +27,7 @@ const runStates: Record<RunRow["state"], string> = {
   succeeded: "已续期并通过验证",
   "rolled-back": "已回滚",
   stopped: "已中断",
-  ended: "已在命令行结束",
+  ended: "已在守护进程之外结束",
   failed: "失败",
 };
 
@@ -174,7 +174,32 @@ export const zh: Words = {
   state: "状态",
   overdue: "已逾期",
   review: "查看",
-  noPlans: "集群需要续期时，计划会显示在这里。",
+  noPlans: "集群需要续期或你在集群页面生成计划后，计划会显示在这里。",
+
+  operations: "操作",
+  operationNames: {
+    repair: "修复 Webhook",
+    "approve-csrs": "批准 kubelet CSR",
+    rotate: "轮换密钥",
+    "finish-rotation": "完成轮换",
+  },
+  operationOptions: {
+    suspendWebhooks: "暂停阻碍自身修复的 Webhook（--suspend-webhooks）",
+    restartWorkloads: "重启使用旧密钥的工作负载（--restart-workloads）",
+    acceptOutage: "允许 API 中断（--accept-outage）",
+    restart: "同时重启这些受保护的工作负载（--restart）",
+    ignore: "即使这些依赖方将失效也继续（--ignore）",
+  },
+  createPlan: "生成计划",
+  planChangesNothing: "计划获批之前不会做任何改动。",
+  dependants: "旧密钥的依赖方",
+  noDependants: "未发现依赖方。",
+  unseenDependants: "Perennial 无法发现集群之外的 kubeconfig 和其他凭据。",
+  pausedRun: "已暂停",
+  pausedAnswer: (cluster) => `${cluster}：轮换已到达暂停点`,
+  afterPause: "在集群页面完成轮换之前，旧密钥仍受信任。",
+  needsApprovals: (count) => `需要 ${count} 位不同的用户批准相同的开始时间。`,
+  onlyAdminsApprove: "只有管理员可以批准该计划。",
 
   approval: "审批",
   start: "开始时间",
@@ -201,7 +226,7 @@ export const zh: Words = {
   whatNow: {
     waiting: "",
     approved: "如果集群没有变化，计划将在选定的时间开始。",
-    rejected: "未做任何改动。该集群仍需续期。",
+    rejected: "未做任何改动。",
     running: "已开始执行。",
     done: "已完成并通过验证。",
     failed: "计划执行失败。原因和后续步骤见运行页面。",
@@ -225,7 +250,7 @@ export const zh: Words = {
     "rolled-back": (cluster) => `${cluster}：所有更改已回滚`,
     stopped: (cluster, _, isOver) =>
       isOver ? `${cluster}：运行已中断` : `${cluster}：运行已中断，请继续或回滚`,
-    ended: (cluster) => `${cluster}：该运行已在命令行结束`,
+    ended: (cluster) => `${cluster}：该运行已在守护进程之外结束`,
     failed: (cluster) => `${cluster}：运行失败`,
   },
   nodeOf: (node, index, count) => `，节点 ${node}（${index}/${count}）`,
@@ -271,6 +296,8 @@ export const zh: Words = {
 
   whatHappened: "历史",
   historyLead: "运行、审批，以及在守护进程之外所做的更改。",
+  applyFilter: "筛选",
+  exportHistory: "导出",
   noHistory: "还没有记录。",
   older: "更早",
   of: (cluster) => `仅显示 ${cluster}。`,

@@ -122,6 +122,7 @@ export const clusterCommands: ReadonlySet<string> = new Set([
   "diagnose",
   "copies",
   "collect",
+  "serve-operation",
   "plan",
   "renew",
   "apply",

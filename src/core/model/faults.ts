@@ -118,6 +118,12 @@ export type RequestConflict =
   /** The request specifies only a digest, which matches the plans of several clusters. */
   | "plan-ambiguous"
   | "nothing-due"
+  /** The requested operation would change nothing. */
+  | "nothing-to-do"
+  /** This user has approved the plan, which needs the approval of another one. */
+  | "already-approved"
+  /** The request does not accept the risk of an operation or of its rollback. */
+  | "risk-not-accepted"
   /** The plan causes an etcd outage, and the approval does not accept one. */
   | "not-allowed"
   /** The chosen maintenance window has passed, or is not one of the plan's windows. */
@@ -127,7 +133,7 @@ export type RequestConflict =
   | "nothing-open"
   /** No failed run of the cluster pauses the automatic renewals. */
   | "nothing-paused"
-  /** The cluster file has only a kubeconfig, so the daemon creates no plans for it. */
+  /** The cluster file has only a kubeconfig, so the daemon plans no renewal for it. */
   | "scan-only"
   /** No replica created the requested plan in time. */
   | "plan-pending"

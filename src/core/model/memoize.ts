@@ -1,7 +1,7 @@
 // Caches the results of pure functions.
 
 /** Computes a result once for each object, and keeps it as long as that object. The object must never change. */
-export function memoize<Key extends object, Result extends object>(
+export function memoize<Key extends object, Result extends object | string>(
   compute: (key: Key) => Result,
 ): (key: Key) => Result {
   const results = new WeakMap<Key, Result>();

@@ -28,6 +28,7 @@ import {
   problem,
   text,
   validField,
+  positiveInteger,
 } from "../config/config-schema.ts";
 import {
   clusterNamePattern,
@@ -114,6 +115,7 @@ function commonFields(file: string, { ids }: KnownProfiles) {
     profile: v.optional(either(isFile, profileFile, oneOf(ids))),
     set: v.optional(dictionary(text)),
     labels: v.optional(labels),
+    requiredApprovals: v.optional(positiveInteger),
     validity: v.optional(parsed(tryParseValidity, "not-a-duration", validityExamples)),
     renewalPolicy: v.optional(renewalPolicy),
     upkeep: v.optional(renewalPolicy),
@@ -183,6 +185,7 @@ function toCluster(
     params: Object.fromEntries(fields.set ?? []),
     ...location,
     ...(fields.labels && { labels: Object.fromEntries(fields.labels) }),
+    ...(fields.requiredApprovals !== undefined && { requiredApprovals: fields.requiredApprovals }),
     ...(fields.validity === undefined ? {} : { validitySeconds: fields.validity }),
     upkeep: fields.renewalPolicy ?? fields.upkeep ?? defaultRenewalPolicy,
   };

@@ -6,6 +6,9 @@ import type { LocalizedText } from "../model/localized-text.ts";
 import type { PlanSummary } from "../model/plan-summary.ts";
 import type { RunLine, RunOrder, RunProcess } from "../model/run.ts";
 import type { ScanResult } from "../model/scan-result.ts";
+import type { OperationRequest } from "../../core/model/plan/operation-request.ts";
+import type { Proposal } from "../model/proposal.ts";
+import type { RunSummary } from "../../core/model/run/run.ts";
 
 export type ScanOutcome =
   | { readonly scan: ScanResult }
@@ -17,6 +20,13 @@ export type PlanOutcome =
   | { readonly summary: PlanSummary; readonly document: string }
   | { readonly nothing: true }
   | { readonly refused: AppError };
+
+export type ProposalOutcome = { readonly proposal: Proposal | null } | { readonly refused: AppError };
+
+/** The parts of `runs list -o json` that identify a run and its result. */
+export type Journal = Pick<RunSummary, "run" | "state" | "startedAt" | "planDigest"> & {
+  readonly actor: RunProcess;
+};
 
 export interface PlanRequest {
   /** Certificates that expire within this time are renewed. */
@@ -44,6 +54,14 @@ export interface RunCommands {
 export interface Commands extends RunCommands {
   readonly scan: (cluster: ClusterFile, signal: AbortSignal) => Promise<ScanOutcome>;
   readonly plan: (cluster: ClusterFile, request: PlanRequest, signal: AbortSignal) => Promise<PlanOutcome>;
+  /** Plans an operation. Simulated clusters have none. */
+  readonly propose?: (
+    cluster: ClusterFile,
+    request: OperationRequest,
+    signal: AbortSignal,
+  ) => Promise<ProposalOutcome>;
+  /** Returns the cluster's journals, newest first, or null if they cannot be read. */
+  readonly listJournals: (cluster: ClusterFile, signal: AbortSignal) => Promise<readonly Journal[] | null>;
   /** Renders a plan file as `perennial plan -f PATH` prints it. Returns null if the file is invalid. */
   readonly renderPlan: (document: string, path: string, lang: Language) => string | null;
   /** Ends the processes that are kept between scans. */

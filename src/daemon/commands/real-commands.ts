@@ -19,10 +19,11 @@ import { toFindingContext } from "../model/scan-result.ts";
 import { toPlanArguments } from "../policy/renewal.ts";
 import { withWriteErrors } from "../store/state-file.ts";
 import { type ProcessResult, runTool, type Tool } from "./child-process.ts";
-import type { Commands, PlanOutcome, ScanOutcome } from "./commands.ts";
+import type { Commands, PlanOutcome, ScanOutcome, Journal, ProposalOutcome } from "./commands.ts";
 import { createRunProcesses } from "./run-processes.ts";
 import { parseScanDocument, type ScanDocument } from "./scan-document.ts";
 import { createWorkerPool } from "./worker-pool.ts";
+import { toOperationArguments } from "../../report/commands/operation-arguments.ts";
 
 /* oxlint-disable typescript/no-unsafe-type-assertion -- The child process is this program, whose JSON output is tested. */
 
@@ -72,6 +73,21 @@ export function realCommands({ tool, stateDirectory }: RealCommandsOptions): Com
       } finally {
         rmSync(directory, { recursive: true, force: true });
       }
+    },
+    propose: async ({ path }, request, signal) => {
+      const args = ["serve-operation", JSON.stringify(request), "-f", path];
+      const result = await runTool(tool, args, { signal, deadlineMs: planTimeoutMs, maxBytes });
+      if (result.code === 0) return JSON.parse(result.out) as ProposalOutcome;
+      const command = [...toOperationArguments(request), "-f", path].join(" ");
+      return {
+        refused:
+          findReportedError(result) ?? new AppError("tool-failed", { command, said: crashOutput(result) }),
+      };
+    },
+    listJournals: async ({ path }, signal) => {
+      const args = ["runs", "list", "-f", path, "-o", "json"];
+      const { code, out } = await runTool(tool, args, { signal, deadlineMs: scanTimeoutMs, maxBytes });
+      return code === 0 ? (JSON.parse(out) as readonly Journal[]) : null;
     },
     renderPlan: (document, path, lang) => {
       const plan = tryParsePlan(document);

@@ -10,10 +10,20 @@ import { renderEndedError, renderError } from "../../report/text/error-text.ts";
 import { localize } from "../model/localized-text.ts";
 import type { RunLine, RunResultLine } from "../model/run.ts";
 import { decodeRunLine } from "../model/decode-records.ts";
+import type { Dependant, RotationStage } from "../../core/model/plan/key-rotation.ts";
+import { rotationMessages, stageLine } from "../../report/text/plans/rotation-text.ts";
+import type { ShownDependant } from "../model/proposal.ts";
 
 type OutputLine = { readonly at?: number } & (
   | RunEvent
-  | (RunResultLine & { readonly type: "result"; readonly error: StoredError | null })
+  | (RunResultLine & {
+      readonly type: "result";
+      readonly run: string;
+      readonly error: StoredError | null;
+      readonly isIntermediate?: true;
+    })
+  | { readonly type: "rotation-stage-started"; readonly stage: RotationStage }
+  | { readonly type: "rotation-result"; readonly outcome: string; readonly dependants?: readonly Dependant[] }
   | { readonly type: "stages"; readonly stages: readonly StageOutcome[] }
   | ({ readonly type: "error" } & StoredError)
 );
@@ -111,14 +121,28 @@ export function parseRunOutput(text: string, targetArgs: readonly string[]): rea
   const at = line.at ?? Date.now();
   if (line.type === "error") return [toErrorLine(decodeError(line), { at, targetArgs })];
   if (line.type === "stages") return [decodeRunLine({ at, stages: line.stages })];
+  if (line.type === "rotation-stage-started")
+    return [{ at, note: localize((lang) => stageLine(line.stage, lang)) }];
+  if (line.type === "rotation-result") {
+    const pause = line.dependants && { dependants: describeDependants(line.dependants) };
+    return [{ at, result: { outcome: "succeeded", rolledBack: line.outcome === "rolled-back", ...pause } }];
+  }
   if (line.type !== "result")
     return Object.hasOwn(eventTypes, line.type) ? [decodeRunLine({ at, event: line })] : [];
+  if (line.isIntermediate) return [];
   const { run, outcome, rolledBack, error } = line;
   const errors =
     error === null
       ? []
       : [toErrorLine(decodeError(error), { at, targetArgs, hasEnded: outcome !== "interrupted" })];
   return [...errors, { at, result: { run, outcome, rolledBack } }];
+}
+
+export function describeDependants(dependants: readonly Dependant[]): readonly ShownDependant[] {
+  return dependants.map((one) => ({
+    name: one.name,
+    text: localize((lang) => `${one.key}: ${rotationMessages(lang).describeDependence(one)}`),
+  }));
 }
 
 /** If the run `hasEnded`, the advice omits `resume`, and commands for the run `last`, which may be another run by then. */

@@ -5,7 +5,7 @@ import { type ErrorCode, isAppError } from "../../core/model/errors.ts";
 import type { RequestFault } from "../../core/model/faults.ts";
 import { renderError } from "../../report/text/error-text.ts";
 import type { Problem } from "../views/documents.ts";
-import { getLanguage } from "./route.ts";
+import { getLanguage, type Env } from "./route.ts";
 import { isFromBrowser } from "./access.ts";
 import { localizeActions } from "../../report/text/action-text.ts";
 
@@ -39,6 +39,9 @@ const conflicts = new Set<ErrorCode>([
   "outside-window",
   "lifetime-too-short",
   "refused",
+  "repair-refused",
+  "repair-needs-api",
+  "rotation-refused",
   "run-unfinished",
   "run-unfinished-elsewhere",
   "run-not-open",
@@ -51,8 +54,8 @@ const conflicts = new Set<ErrorCode>([
 
 const badRequests = new Set<ErrorCode>(["usage", "value-invalid", "name-unknown", "confirmation-needed"]);
 
-export function toErrorResponse(error: unknown, c: Context): Response {
-  const { error: sentence, hint, actions } = renderError(error, getLanguage(c));
+export function toErrorResponse(error: unknown, c: Context<Env>): Response {
+  const { error: sentence, hint, actions } = renderError(error, getLanguage(c), c.get("targetArgs"));
   if (isAppError(error, "request-refused") && error.params.fault === "too-many")
     c.header("Retry-After", error.params.detail);
   const status = getStatus(error);

@@ -13,8 +13,12 @@ import { isSameSecret } from "./secrets.ts";
 
 export interface Env {
   readonly Bindings: Client;
-  /** Set after authentication, for the log. */
-  readonly Variables: { principal: Principal | undefined };
+  readonly Variables: {
+    /** Set after authentication, for the log. */
+    principal: Principal | undefined;
+    /** Selects the request's cluster in the commands that an error advises. */
+    targetArgs: readonly string[] | undefined;
+  };
 }
 
 interface Description<Body, Query, Result> {

@@ -47,11 +47,14 @@ const timeouts = { requestTimeout: 30_000, headersTimeout: 30_000 };
 const maxConnections = 1_024;
 const refreshCredentialsMs = 2_000;
 
-/** Starts the server. Sessions and tokens are kept in the database of the service's store. */
-export async function startHttp(
-  service: Service & { readonly store: FleetStore },
+/**
+ * Starts the server. `startService` is called only when the options are valid and the port is open, so that a daemon that cannot
+ * serve never writes to the database. Sessions and tokens are kept in the database of the service's store.
+ */
+export async function startHttp<S extends Service & { readonly store: FleetStore }>(
+  startService: () => Promise<S>,
   options: HttpOptions,
-): Promise<RunningHttp> {
+): Promise<RunningHttp & { readonly service: S }> {
   const { listen, webConfig, localUser, log } = options;
   const { host, port } = splitAddress(listen);
   const proxy = parseProxySettings(options.externalUrl ?? null, options.trustedProxies ?? []);
@@ -68,35 +71,57 @@ export async function startHttp(
         });
   const page = readPage(options.page, proxy.prefix);
   const settings = (): WebSettings | null => watched?.current() ?? null;
-  const { store } = service;
-  const access = createAccess({ config: () => settings()?.config ?? null, store, localUser, now: Date.now });
-  const events = startEvents(service);
-  const server = createAppServer({ service, access, events, page, proxy, settings, log });
-  const stopRefreshing = repeat(machineClock, refreshCredentialsMs, access.refresh);
-  const close = async (): Promise<void> => {
-    watched?.close();
-    events.close();
-    await Promise.all([stopRefreshing(), closeServer(server)]);
-  };
+  const server = createHttpServer(settings());
   try {
     await once(server.listen({ host, port }), "listening");
   } catch (error) {
-    await close();
+    watched?.close();
     const cause = (error as NodeJS.ErrnoException).code ?? "";
     throw new AppError("listen-failed", { address: listen, cause }, { cause: error });
   }
   // Without a listener, a failure to accept a connection would end the process.
   server.on("error", (error) => log("error", "task-failed", { task: "accept", ...errorFields(error) }));
+  const starting = startService().then((service) => {
+    const access = createAccess({
+      config: () => settings()?.config ?? null,
+      store: service.store,
+      localUser,
+      now: Date.now,
+    });
+    const parts = { service, access, events: startEvents(service), page, proxy, settings, log };
+    return { ...parts, handle: createListener(parts) };
+  });
+  server.on("request", (incoming: IncomingMessage, outgoing: ServerResponse) => {
+    starting
+      .then(({ handle }) => handle(incoming, outgoing))
+      .catch((error: unknown) => {
+        log("error", "request", errorFields(error));
+        outgoing.destroy();
+      });
+  });
+  const stopListening = (): Promise<void> => {
+    watched?.close();
+    return closeServer(server);
+  };
+  const { service, access, events } = await starting.catch(async (error: unknown) => {
+    await stopListening();
+    throw error;
+  });
+  const stopRefreshing = repeat(machineClock, refreshCredentialsMs, access.refresh);
   return {
+    service,
     url: `${"setSecureContext" in server ? "https" : "http"}://${urlHost(host)}:${(server.address() as AddressInfo).port}`,
     refresh: async () => void (await Promise.all([watched?.refresh(), access.refresh()])),
-    close,
+    close: async () => {
+      events.close();
+      await Promise.all([stopRefreshing(), stopListening()]);
+    },
   };
 }
 
-function createAppServer(parts: AppParts): AnyServer {
+function createListener(parts: AppParts): ReturnType<typeof getRequestListener> {
   const app = createApp(parts);
-  const listener = getRequestListener(
+  return getRequestListener(
     (request, { incoming: { socket } }) => {
       const forwardedFor = request.headers.get("x-forwarded-for") ?? "";
       const connection = {
@@ -108,19 +133,13 @@ function createAppServer(parts: AppParts): AnyServer {
     },
     { overrideGlobalObjects: false },
   );
-  const handle = (incoming: IncomingMessage, outgoing: ServerResponse): void =>
-    void listener(incoming, outgoing).catch((error: unknown) => {
-      parts.log("error", "request", errorFields(error));
-      outgoing.destroy();
-    });
-  const settings = parts.settings();
+}
+
+function createHttpServer(settings: WebSettings | null): AnyServer {
   const requestCert = settings?.config.tls?.clientAuthority != null;
   const server = settings?.secure
-    ? createSecureServer(
-        { ...timeouts, ...settings.secure, requestCert, rejectUnauthorized: requestCert },
-        handle,
-      )
-    : createServer(timeouts, handle);
+    ? createSecureServer({ ...timeouts, ...settings.secure, requestCert, rejectUnauthorized: requestCert })
+    : createServer(timeouts);
   server.maxConnections = maxConnections;
   return server;
 }

@@ -1,17 +1,14 @@
 // Reads this replica's cluster files, and stores what has changed in them.
-//
-// Only changes are stored, and all files once at start-up. Replicas whose copies of a file are updated at different times
-// therefore do not overwrite each other repeatedly.
 import { type AppError, isAppError } from "../../core/model/errors.ts";
 import { formatSelector, matchesSelector } from "../../core/model/cluster/labels.ts";
 import type { Clock } from "../clock.ts";
 import type { Log } from "../log.ts";
-import { type ClusterFile, type ClusterSource, isParsed, isSameFile } from "../model/cluster-file.ts";
+import { type ClusterFile, type ClusterSource, isParsed, hashFile } from "../model/cluster-file.ts";
 import type { ClusterRecord } from "../model/records.ts";
-import type { DaemonSettings, TransitionContext } from "../model/settings.ts";
-import { recordFile, recordRemoval } from "../policy/files.ts";
-import { staleAt } from "../policy/status.ts";
+import type { DaemonSettings } from "../model/settings.ts";
 import type { FleetStore } from "../store/fleet-store.ts";
+import { syncFiles } from "../policy/file-sync.ts";
+import { createAnnouncer } from "../store/replicas.ts";
 
 export interface FileWatcher {
   /** The formatted selector of this replica. */
@@ -22,12 +19,14 @@ export interface FileWatcher {
   readonly serves: (record: ClusterRecord) => boolean;
   /** Returns why the directory cannot be read, or null. */
   readonly error: () => AppError | null;
-  /** Returns the ids of local files that differ from the stored ones. */
-  readonly listConflicts: () => readonly string[];
+  /** Checks whether the replicas have different files for a cluster. */
+  readonly hasConflict: (record: ClusterRecord) => boolean;
 }
 
 export interface FileWatcherOptions {
   readonly source: ClusterSource;
+  /** The name of this replica; null if there are no others. */
+  readonly replica: string | null;
   readonly store: FleetStore;
   readonly settings: DaemonSettings;
   readonly clock: Clock;
@@ -38,6 +37,7 @@ export interface FileWatcherOptions {
 
 export function createFileWatcher({
   source,
+  replica,
   store,
   settings,
   clock,
@@ -57,34 +57,26 @@ export function createFileWatcher({
     return record === undefined || record.isRemoved || record.site === site;
   };
 
-  const isUnstored = (file: ClusterFile): boolean => {
-    const [previous, record] = [stored?.get(file.id), store.get(file.id)];
-    if (previous === undefined || record === undefined || !isSameFile(previous, file)) return true;
-    // Another site has given up the cluster, or has stopped scanning it.
-    return (
-      record.site !== site && (record.isRemoved || !isSiteActive(record, { now: clock.now(), settings }))
-    );
-  };
+  const announce = replica === null ? null : createAnnouncer(replica);
 
   const storeChanges = async (files: ReadonlyMap<string, ClusterFile>): Promise<void> => {
-    const changed = [...files.values()].filter(isUnstored);
-    const candidates = stored === null ? store.list().map(({ file }) => file.id) : [...stored.keys()];
-    const missing = candidates.filter((id) => !files.has(id));
-    if (changed.length + missing.length > 0)
-      await store.write(async (transaction) => {
-        const { get, put, now } = transaction;
-        for (const file of changed) {
-          const record = get(file.id);
-          if (record !== undefined && belongsToOtherSite(record, { file, site }, transaction)) continue;
-          const next = recordFile(record, { file, site, now });
-          if (next !== record) await put(next);
-        }
-        for (const record of missing.map(get))
-          if (record?.site === site && !record.isRemoved) await put(recordRemoval(record));
-      });
-    for (const { id, error: fileError } of changed)
-      if (fileError !== null) log("warn", "cluster-file-invalid", { cluster: id, error: fileError.en });
-    for (const id of missing) if (stored !== null) log("info", "cluster-removed", { cluster: id });
+    const sync = { site, files, previous: stored, settings };
+    const isNeeded =
+      announce !== null || syncFiles(store.list(), { ...sync, peers: [], now: clock.now() }).length > 0;
+    const changed = !isNeeded
+      ? []
+      : await store.write(async ({ sql, list, put, now }) => {
+          const hashes = new Map([...files].map(([id, file]) => [id, hashFile(file)]));
+          const peers = (await announce?.(sql, { site, hashes }, now)) ?? [];
+          const records = syncFiles(list(), { ...sync, peers, now });
+          for (const record of records) await put(record);
+          return records;
+        });
+    for (const { file, isRemoved } of changed)
+      if (isRemoved) log("info", "cluster-removed", { cluster: file.id });
+    for (const { id, error: fileError } of files.values())
+      if (fileError !== null && fileError.en !== stored?.get(id)?.error?.en)
+        log("warn", "cluster-file-invalid", { cluster: id, error: fileError.en });
     stored = files;
   };
 
@@ -97,6 +89,7 @@ export function createFileWatcher({
       // An unreadable directory removes no cluster.
       if (!isAppError(cause)) throw cause;
       error = cause;
+      if (stored !== null) await storeChanges(stored);
       return false;
     }
     if (stored === null) await store.refresh();
@@ -109,7 +102,7 @@ export function createFileWatcher({
   const serves = ({ file, site: owner, isRemoved }: ClusterRecord): boolean => {
     const local = stored?.get(file.id);
     if (local === undefined || owner !== site || isRemoved) return false;
-    return isSameFile(isParsed(local) ? local : { ...local, labels: file.labels }, file);
+    return hashFile(local) === hashFile(file);
   };
 
   return {
@@ -122,25 +115,7 @@ export function createFileWatcher({
     },
     serves,
     error: () => error,
-    listConflicts: () =>
-      [...(stored?.keys() ?? [])].filter((id) => {
-        const record = store.get(id);
-        return record !== undefined && !serves(record);
-      }),
+    hasConflict: (record) =>
+      record.hasFileConflict === true || (stored?.has(record.file.id) === true && !serves(record)),
   };
-}
-
-/** Checks whether an active site uses the same id for a different cluster. */
-function belongsToOtherSite(
-  record: ClusterRecord,
-  { file, site }: { readonly file: ClusterFile; readonly site: string },
-  context: TransitionContext,
-): boolean {
-  if (record.site === site || record.isRemoved || !isParsed(record.file)) return false;
-  return isSiteActive(record, context) && record.file.target !== file.target;
-}
-
-/** Checks whether the cluster's site still scans it. A file that cannot be parsed is never scanned, so its site counts as active. */
-function isSiteActive({ file, scanning }: ClusterRecord, { now, settings }: TransitionContext): boolean {
-  return !isParsed(file) || now < staleAt({ at: scanning.dueAt }, settings);
 }

@@ -1,4 +1,4 @@
-// Creates the plan of one cluster and stores it.
+// Creates a plan of one cluster and stores it.
 import { AppError, errorMessage, isAppError } from "../../core/model/errors.ts";
 import type { PlanOutcome } from "../commands/commands.ts";
 import { planId } from "../model/plan-id.ts";
@@ -7,6 +7,7 @@ import { buildPlanRequest } from "../policy/renewal.ts";
 import { assess } from "../policy/status.ts";
 import { savePlanDocument } from "../store/plans.ts";
 import { type JobContext, writeWithRetry } from "./context.ts";
+import { findPendingOperation, recordProposal } from "../policy/operations.ts";
 
 export async function handlePlanJob(context: JobContext, id: string, signal: AbortSignal): Promise<void> {
   const { store, files, commands, clock } = context;
@@ -36,7 +37,33 @@ export async function handlePlanJob(context: JobContext, id: string, signal: Abo
   });
 }
 
-function toRefusal(error: unknown): PlanOutcome {
+/** Plans the operation that a user has requested. */
+export async function handleOperationJob(
+  context: JobContext,
+  id: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const { store, files, commands, clock } = context;
+  await store.refresh();
+  const before = store.get(id);
+  const pending = before && findPendingOperation(before, clock.now());
+  if (!pending || !files.serves(before)) return;
+  const outcome = (await commands.propose?.(before.file, pending.request, signal).catch(toRefusal)) ?? {
+    proposal: null,
+  };
+  signal.throwIfAborted();
+  await writeWithRetry(context, signal, async ({ get, put, sql, now }) => {
+    const record = get(id);
+    const next = record && recordProposal(record, { before, outcome, now });
+    if (next === undefined || next === record) return;
+    await put(next);
+    const proposal = "proposal" in outcome ? outcome.proposal : null;
+    if (proposal !== null)
+      await savePlanDocument(sql, planId({ cluster: id, digest: proposal.digest }), proposal.document);
+  });
+}
+
+function toRefusal(error: unknown): { readonly refused: AppError } {
   return {
     refused: isAppError(error)
       ? error

@@ -1,23 +1,27 @@
 // Starts the run of one cluster, and watches it until it ends.
 //
 // The run is a separate process that outlives its replica. That replica reports the output and a heartbeat (run-reporter.ts).
-// If the replica dies, the job moves to another one, which waits for the heartbeat and otherwise records the run as lost.
+// If the replica dies, the job moves to another one, which waits for the heartbeat and otherwise follows the journal.
 import { isAppError } from "../../core/model/errors.ts";
 import { sleep } from "../clock.ts";
 import { toErrorLine } from "../commands/run-output.ts";
 import { planId } from "../model/plan-id.ts";
 import { type ClusterRecord, findActiveRun, type RunRecord } from "../model/records.ts";
-import { createRunId, type RunLine } from "../model/run.ts";
+import { createRunId, type RunLine, findTraits } from "../model/run.ts";
 import { findNameConflict } from "../policy/planning.ts";
 import { findQueuedRun, recordLostRun } from "../policy/runs.ts";
 import { claimRun, runDueAt } from "../policy/start.ts";
 import { loadPlanDocument } from "../store/plans.ts";
 import type { JobContext } from "./context.ts";
 import { heartbeatMs, type RunReporter } from "./run-reporter.ts";
+import { isStillWorking } from "../policy/journals.ts";
+import type { Journal } from "../commands/commands.ts";
 
 /** A run is lost after this many missed heartbeats. That leaves its replica time to restart. */
 const maxMissedHeartbeats = 5;
 const siteSilenceMs = 60_000;
+/** How long a staged operation may hold no lock while it plans its next stage. */
+const maxStageGapMs = 60_000;
 
 export async function handleRunJob(
   context: JobContext & { readonly reporter: RunReporter },
@@ -59,6 +63,8 @@ async function startRun(
     const { get, list, put, sql, now } = transaction;
     const before = get(id);
     if (before === undefined || !files.serves(before)) return null;
+    const earlier = findQueuedRun(before)?.order.sameReplicaAs;
+    if (earlier !== undefined && !commands.hasRun(earlier)) return null;
     const next = claimRun(before, { clusters: list(), id: createRunId(now, random()) }, transaction);
     if (next === before) return null;
     const record = await put(next);
@@ -95,15 +101,16 @@ async function startRun(
 
 /** Returns when the run has ended, or has been recorded as lost. */
 async function watchRun(
-  { store, clock }: JobContext,
+  context: JobContext,
   { order, heartbeatAt }: RunRecord,
   signal: AbortSignal,
 ): Promise<void> {
+  const { store, clock } = context;
   const findRun = (record = store.get(order.cluster)): RunRecord | null => {
     const run = record === undefined ? null : findActiveRun(record);
     return run?.order.key === order.key ? run : null;
   };
-  let [lastSeen, missed] = [heartbeatAt, 0];
+  let [lastSeen, missed, workingAt] = [heartbeatAt, 0, 0];
   while (findRun() !== null) {
     await sleep(clock, heartbeatMs, signal);
     // Only intervals in which the database worked count, because the other replica cannot report without it.
@@ -114,11 +121,31 @@ async function watchRun(
     const seen = findRun()?.heartbeatAt ?? null;
     missed = isAvailable && seen === lastSeen ? missed + 1 : 0;
     lastSeen = seen;
-    if (missed < maxMissedHeartbeats) continue;
+    const current = store.get(order.cluster);
+    if (missed < maxMissedHeartbeats || current === undefined) continue;
+    const { isWorking, journals } = await inspectSilentRun(context, current, signal);
+    if (isWorking || missed === maxMissedHeartbeats) workingAt = clock.now();
+    const mayContinue = isWorking || (findTraits(order)?.isStaged && clock.now() < workingAt + maxStageGapMs);
+    if (mayContinue && !findRun()?.isStopRequested) continue;
     await store.write(async ({ get, put, now }) => {
       const record = get(order.cluster);
       if (record !== undefined && findRun(record)?.heartbeatAt === seen)
-        await put(recordLostRun(record, now));
+        await put(recordLostRun(record, now, journals));
     });
   }
+}
+
+/** Reads the state of a run from its cluster. A replica of another site cannot. */
+async function inspectSilentRun(
+  { files, commands }: JobContext,
+  record: ClusterRecord,
+  signal: AbortSignal,
+): Promise<{ readonly isWorking: boolean; readonly journals: readonly Journal[] | null }> {
+  const outcome = files.serves(record) ? await commands.scan(record.file, signal).catch(() => null) : null;
+  const scan = outcome !== null && "scan" in outcome ? outcome.scan : null;
+  const isWorking = scan !== null && isStillWorking(record, scan);
+  const journals =
+    scan !== null && !isWorking ? await commands.listJournals(record.file, signal).catch(() => null) : null;
+  signal.throwIfAborted();
+  return { isWorking, journals };
 }

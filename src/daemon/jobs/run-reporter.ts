@@ -1,9 +1,9 @@
 // Copies the output of the runs on this machine to the database, with a heartbeat, and passes on requests to stop.
 import { sleep } from "../clock.ts";
 import { errorFields } from "../log.ts";
-import { findActiveRun, type RunRecord } from "../model/records.ts";
+import { findActiveRun, type RunRecord, updateLatestRun } from "../model/records.ts";
 import type { RunLine, RunOrder } from "../model/run.ts";
-import { isAwaitingOutput, recordOutput, updateLatestRun } from "../policy/runs.ts";
+import { isAwaitingOutput, recordOutput } from "../policy/runs.ts";
 import { appendRunLines } from "../store/runs.ts";
 import { countNodesDone } from "../views/run-table.ts";
 import { type JobContext, writeWithRetry } from "./context.ts";

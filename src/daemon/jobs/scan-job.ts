@@ -4,6 +4,7 @@ import { localizeError } from "../model/localized-text.ts";
 import type { ClusterRecord } from "../model/records.ts";
 import { recordScan, scanDueAt } from "../policy/scans.ts";
 import { type JobContext, writeWithRetry } from "./context.ts";
+import { needsJournals } from "../policy/journals.ts";
 
 /** A scan that takes longer than this moves to the queue of slow clusters if other clusters are waiting. */
 export const slowScanMs = 30_000;
@@ -48,10 +49,14 @@ export async function handleScanJob(
 
 async function scanOnce(
   context: JobContext,
-  { file, scanning: { requests } }: ClusterRecord,
+  before: ClusterRecord,
   { signal, hasBacklog }: { readonly signal: AbortSignal; readonly hasBacklog: () => boolean },
 ): Promise<void> {
   const { commands, clock, random, log } = context;
+  const {
+    file,
+    scanning: { requests },
+  } = before;
   const controller = new AbortController();
   const abort = (): void => controller.abort();
   const startedAt = clock.now();
@@ -62,6 +67,10 @@ async function scanOnce(
   let cancelTimer = clock.after(slowScanMs, yieldIfNeeded);
   signal.throwIfAborted();
   signal.addEventListener("abort", abort);
+  // They are read first, so that the scan shows the effect of a run that has ended.
+  const journals = needsJournals(before)
+    ? await commands.listJournals(file, controller.signal).catch(() => null)
+    : null;
   const outcome = await commands
     .scan(file, controller.signal)
     .catch((error: unknown): ScanOutcome => ({ failure: localizeError(error, file.path) }));
@@ -71,7 +80,13 @@ async function scanOnce(
   const hasYielded = controller.signal.aborted;
   if (!hasYielded && "failure" in outcome)
     log("warn", "not-read", { cluster: file.id, error: outcome.failure.en });
-  const report = { outcome, requests, isSlow: clock.now() - startedAt >= slowScanMs, random: random() };
+  const report = {
+    outcome,
+    journals,
+    requests,
+    isSlow: clock.now() - startedAt >= slowScanMs,
+    random: random(),
+  };
   await writeWithRetry(context, signal, async (transaction) => {
     const record = transaction.get(file.id);
     if (record === undefined) return;

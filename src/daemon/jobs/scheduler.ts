@@ -9,11 +9,12 @@ import { runDueAt } from "../policy/start.ts";
 import { computeHolds } from "../policy/waves.ts";
 import type { JobContext } from "./context.ts";
 import { createDispatcher, type Dispatcher } from "./dispatcher.ts";
-import { handlePlanJob } from "./plan-job.ts";
+import { handlePlanJob, handleOperationJob } from "./plan-job.ts";
 import type { JobEngine, QueueOptions } from "./queue.ts";
 import { handleRunJob, handleWatchJob, silentRunAt } from "./run-job.ts";
 import type { RunReporter } from "./run-reporter.ts";
 import { chooseScanQueue, handleScanJob, type ScanQueue } from "./scan-job.ts";
+import { findPendingOperation } from "../policy/operations.ts";
 
 export interface Scheduler {
   readonly close: () => Promise<void>;
@@ -123,6 +124,13 @@ function listWork(
         handle: (id, signal) => handlePlanJob(context, id, signal),
       }),
       dueAt: ({ planning }) => planning.dueAt,
+    },
+    {
+      dispatcher: open("operation", {
+        concurrency: concurrentPlans,
+        handle: (id, signal) => handleOperationJob(context, id, signal),
+      }),
+      dueAt: (record) => findPendingOperation(record, context.clock.now())?.at ?? null,
     },
     {
       dispatcher: open("run", {

@@ -32,6 +32,7 @@ export function listClusterSamples({ record, assessment }: Reconciled): Samples 
     ["perennial_cluster_info", [[{ cluster, quoted_path: shellQuote(path) }, 1]]],
     ["perennial_cluster_labels", [[{ cluster, ...Object.fromEntries(labelPairs) }, 1]]],
     ["perennial_cluster_file_up", [[{ path }, file.error === null ? 1 : 0]]],
+    ["perennial_cluster_file_conflict", record.hasFileConflict ? [[{ cluster }, 1]] : []],
     // Until the first scan has finished, it has neither succeeded nor failed.
     ["x509_source_up", status === "unknown" ? [] : [[source, isUp ? 1 : 0]]],
     ["x509_source_errors_total", [[{ ...source, reason: "read_failed" }, scanning.totalFailures]]],

@@ -28,6 +28,8 @@ export type HistoryBody =
       readonly title: LocalizedText;
       readonly state: RunRow["state"];
       readonly isIncomplete?: true;
+      /** Set for a successful operation other than a renewal. */
+      readonly outcome?: "completed" | "paused";
     }
   | { readonly kind: "asked"; readonly what: UserRequest; readonly by: string }
   /** These entries have an empty cluster. `scope` is the token's role and selector. */

@@ -12,6 +12,7 @@ import { stagePlanLines } from "../../report/text/plans/stage-text.ts";
 import { describePhase } from "../../report/steps.ts";
 import { clusterStateDirectory } from "../../core/model/run/state-paths.ts";
 import { listContentParts } from "../../core/codec/content.ts";
+import type { ProposedOperation } from "./proposal.ts";
 
 /** A column of the table of a run. */
 export type RunColumn = "save" | "issue" | "stage" | "gate" | "swap" | "restart" | "prove";
@@ -19,6 +20,8 @@ export type RunColumn = "save" | "issue" | "stage" | "gate" | "swap" | "restart"
 export const columns: readonly RunColumn[] = ["save", "issue", "stage", "gate", "swap", "restart", "prove"];
 
 export interface PlanSummary {
+  /** Set unless the plan is a renewal. The fields that describe certificates and nodes are empty then. */
+  readonly operation?: ProposedOperation;
   /** `sha256:…` */
   readonly digest: string;
   readonly madeAt: number;
@@ -45,7 +48,7 @@ export interface PlanSummary {
   }[];
   /** The earliest expiry date of the certificates that are replaced. */
   readonly endsAt: number | null;
-  /** True if the approver has to accept an outage of etcd. */
+  /** True if the approver has to accept an outage of etcd, or the risk of `operation`. */
   readonly mustAllow: boolean;
   /** The step ids of each node and column. */
   readonly work: readonly {
@@ -148,6 +151,14 @@ export function summarizePlan(plan: Plan): PlanSummary {
   };
 }
 
+export function summarizeOperation(
+  fields: Required<Pick<PlanSummary, "operation" | "digest" | "madeAt" | "cluster">>,
+): PlanSummary {
+  const lists = { nodes: [], authorities: [], restarts: [], steps: [], changes: [], work: [], proofs: [] };
+  const mustAllow = fields.operation.risk !== null;
+  return { ...fields, ...lists, order: "alone", members: 0, certificates: 0, endsAt: null, mustAllow };
+}
+
 function describeStages(plan: Plan): Pick<PlanSummary, "api"> {
   const { stages, preview = [] } = plan;
   if (stages === undefined) return {};
@@ -166,6 +177,13 @@ function describeStages(plan: Plan): Pick<PlanSummary, "api"> {
 /** True if the plan changes nothing on the nodes. */
 export function isApiOnly({ api, work }: PlanSummary): boolean {
   return api !== undefined && work.length === 0;
+}
+
+export function replacesCertificate(
+  { changes }: PlanSummary,
+  { name, node }: { readonly name: string; readonly node: string },
+): boolean {
+  return changes.some((change) => change.name === name && change.nodes.includes(node));
 }
 
 function listChanges(plan: Plan): PlanSummary["changes"] {

@@ -7,6 +7,8 @@ import type { LocalizedText } from "./localized-text.ts";
 import type { PlanSummary } from "./plan-summary.ts";
 import type { RunOrder, RunProcess, RunState } from "./run.ts";
 import type { ScanResult } from "./scan-result.ts";
+import type { OperationRequest } from "../../core/model/plan/operation-request.ts";
+import type { StoredError } from "../../core/model/run/encode-records.ts";
 
 export interface ClusterRecord {
   readonly file: ClusterFile;
@@ -18,8 +20,15 @@ export interface ClusterRecord {
   readonly scan: ScanResult | null;
   readonly scanning: ScanState;
   readonly planning: PlanningState;
-  /** The latest plan, in any state. */
+  /** Set while the replicas have different copies of the file, or only some have it. */
+  readonly hasFileConflict?: boolean;
+  /** The latest renewal plan, in any state. */
   readonly plan: PlanRecord | null;
+  /** The rejection of a renewal. It applies to every renewal plan until it expires or a user withdraws it. */
+  readonly rejection: Decision | null;
+  /** The latest plan of each operation that users have requested, in any state. */
+  readonly operationPlans: readonly PlanRecord[];
+  readonly operationPlanning?: OperationPlanning;
   /** The latest runs, newest first. */
   readonly runs: readonly RunRecord[];
   /**
@@ -67,6 +76,15 @@ export interface PlanningState {
   } | null;
 }
 
+/** The latest request to plan an operation. */
+export interface OperationPlanning {
+  readonly request: OperationRequest;
+  readonly by: string;
+  readonly at: number;
+  /** Null until a replica has handled the request. */
+  readonly result: { readonly plan: string } | { readonly error: StoredError } | null;
+}
+
 export interface PlanRecord {
   readonly summary: PlanSummary;
   readonly cluster: string;
@@ -76,12 +94,21 @@ export interface PlanRecord {
   readonly target: string | null;
   readonly state: PlanState;
   readonly decision: Decision | null;
+  /** The users' approvals. The plan is approved when enough of them agree on the start. Absent in older records. */
+  readonly approvals?: readonly Approval[];
   /** Why an automatic run of this plan has to wait for other clusters; null if it does not. */
   readonly hold: Hold | null;
   /** The id of the plan's latest run. */
   readonly run: string | null;
   /** Set if the cluster needed the plan when it was created. Such a plan is withdrawn when the need ends. */
   readonly wasNeeded?: boolean;
+}
+
+export interface Approval extends Pick<Decision, "by" | "at" | "ticket"> {
+  /** Identifies the user, whichever session or token was used. */
+  readonly account: string;
+  /** `now`, or the start of a maintenance window. */
+  readonly start: string;
 }
 
 /** An approval or a rejection of a plan. */
@@ -115,15 +142,15 @@ export interface RunRecord {
   readonly heartbeatAt: number | null;
   readonly process: RunProcess | null;
   readonly endedAt: number | null;
-  /** True if the run counts as interrupted only because its replica stopped reporting. */
+  /** True if its replica stopped reporting, so that the output is incomplete. */
   readonly isLost: boolean;
   readonly isStopRequested: boolean;
   /** True if a user let the automatic renewals of other clusters continue after this run failed. */
   readonly isAcknowledged: boolean;
   /** For a successful run: true once a later scan has found no outage. */
   readonly isVerified: boolean;
-  /** For an interrupted run that was finished from the command line: the outcome that a later scan suggests. */
-  readonly inferredState: "succeeded" | "rolled-back" | null;
+  /** For an interrupted run that was finished from the command line: the outcome in its journal. */
+  readonly inferredState: "succeeded" | "rolled-back" | "unknown" | null;
   /** Null for a rollback, and for a resumed run that was started from the command line. */
   readonly scope: RunScope | null;
   readonly progress: RunProgress;
@@ -143,7 +170,12 @@ export interface RunScope extends Pick<PlanSummary, "certificates" | "authoritie
 export interface RunProgress {
   /** The number of lines that are stored. */
   readonly lines: number;
+  /** The latest journal. A staged operation has one for each stage. */
   readonly journalId: string | null;
+  /** The journal of the last stage that succeeded. */
+  readonly completedJournalId?: string;
+  /** Set if the operation waits for another request. */
+  readonly isPaused?: true;
   readonly nodesDone: number;
   readonly errorCodes: readonly string[];
   /** The message of the first error, if there was one. */
@@ -153,10 +185,41 @@ export interface RunProgress {
   readonly isIncomplete: boolean;
 }
 
-/** Returns the plan if it can still be approved, started or reopened. */
+type Plans = Pick<ClusterRecord, "plan" | "operationPlans">;
+
+export function listPlans({ plan, operationPlans }: Plans): readonly PlanRecord[] {
+  return plan === null ? operationPlans : [...operationPlans, plan];
+}
+
+export function mapPlans(record: ClusterRecord, change: (plan: PlanRecord) => PlanRecord): ClusterRecord {
+  return {
+    ...record,
+    plan: record.plan && change(record.plan),
+    operationPlans: record.operationPlans.map(change),
+  };
+}
+
+export function updatePlan(
+  record: ClusterRecord,
+  plan: PlanRecord,
+  change: Partial<PlanRecord>,
+): ClusterRecord {
+  return mapPlans(record, (one) => (one === plan ? { ...one, ...change } : one));
+}
+
+/** Checks whether a plan can still be approved, started or reopened. */
+export function isOpenPlan({ state }: PlanRecord): boolean {
+  return state === "waiting" || state === "approved" || state === "rejected";
+}
+
+/** Returns the rejection in a plan. Earlier releases stored it only there. */
+export function findPlanRejection(plan: PlanRecord | null): Decision | null {
+  return plan?.decision?.startAt === null ? plan.decision : null;
+}
+
+/** Returns the renewal plan if it is open. */
 export function findOpenPlan({ plan }: Pick<ClusterRecord, "plan">): PlanRecord | null {
-  const isOpen = plan?.state === "waiting" || plan?.state === "approved" || plan?.state === "rejected";
-  return isOpen ? plan : null;
+  return plan !== null && isOpenPlan(plan) ? plan : null;
 }
 
 export function findActiveRun({ runs: [latest] }: Pick<ClusterRecord, "runs">): RunRecord | null {
@@ -166,4 +229,9 @@ export function findActiveRun({ runs: [latest] }: Pick<ClusterRecord, "runs">): 
 /** Returns the latest run if it was interrupted and has not been finished since. */
 export function findInterruptedRun({ runs: [latest] }: Pick<ClusterRecord, "runs">): RunRecord | null {
   return latest?.state === "stopped" && latest.inferredState === null ? latest : null;
+}
+
+export function updateLatestRun(record: ClusterRecord, change: Partial<RunRecord>): ClusterRecord {
+  const [latest, ...older] = record.runs;
+  return latest === undefined ? record : { ...record, runs: [{ ...latest, ...change }, ...older] };
 }

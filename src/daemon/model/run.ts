@@ -5,6 +5,12 @@ import type { Action } from "../../report/catalog/action.ts";
 import type { TimeWindow } from "../policy/windows.ts";
 import type { RunRow } from "../views/documents.ts";
 import type { Localized, LocalizedText } from "./localized-text.ts";
+import {
+  type OperationRequest,
+  type OperationTraits,
+  operationTraits,
+} from "../../core/model/plan/operation-request.ts";
+import type { ShownDependant } from "./proposal.ts";
 
 /** Identifies the process of a run as the lock on the nodes does. */
 export interface RunProcess {
@@ -31,12 +37,22 @@ export interface RunOrder {
   readonly startedAt: number;
   /** The process of the interrupted run. If it still holds the lock, this run takes the lock over. */
   readonly replaces?: RunProcess;
+  /** The operation that is applied, resumed or rolled back. Absent for a renewal. */
+  readonly request?: OperationRequest;
+  /** Set if only the replica of this earlier run has the journal. */
+  readonly sameReplicaAs?: string;
+}
+
+export function findTraits({ request }: Pick<RunOrder, "request">): OperationTraits | undefined {
+  return request && operationTraits[request.operation];
 }
 
 /** One line of a run's output. */
 export type RunLine =
   | { readonly at: number; readonly event: RunEvent }
   | { readonly at: number; readonly result: RunResultLine }
+  /** The progress of a staged operation, between the events of its runs. */
+  | { readonly at: number; readonly note: LocalizedText }
   /** The error of a result, or the error with which the run exited before it had a result. */
   | {
       readonly at: number;
@@ -54,9 +70,12 @@ export type RunLine =
   | { readonly at: number; readonly gone: true };
 
 export interface RunResultLine {
-  readonly run: string;
+  /** Absent in the result of a staged operation. */
+  readonly run?: string;
   readonly outcome: string;
   readonly rolledBack: boolean;
+  /** Set if the operation has paused: what still depends on the old state. */
+  readonly dependants?: readonly ShownDependant[];
 }
 
 /** `stopped` means interrupted: the run has to be resumed or rolled back. */
@@ -68,7 +87,10 @@ export function deriveRunState({ what }: Pick<RunOrder, "what">, lines: readonly
   if (result !== undefined) {
     const { outcome, rolledBack } = result;
     if (outcome === "interrupted") return "stopped";
-    if (outcome === "rolled-back" || rolledBack) return "rolled-back";
+    // The rollback of one failed stage leaves the earlier stages in place.
+    const isPartial =
+      result.run !== undefined && (findCompletedJournalId(lines) ?? result.run) !== result.run;
+    if (outcome === "rolled-back" || rolledBack) return isPartial ? "failed" : "rolled-back";
     if (outcome !== "succeeded") return "failed";
     return what === "rollback" ? "rolled-back" : "succeeded";
   }
@@ -77,13 +99,29 @@ export function deriveRunState({ what }: Pick<RunOrder, "what">, lines: readonly
   return findJournalId(lines) === null || lines.some((line) => "error" in line) ? "failed" : "stopped";
 }
 
-/** Returns the id that the command line uses for the run, or null if the run has not reported one. */
+/** Returns the id that the command line uses for the latest run, or null if the run has not reported one. */
 export function findJournalId(lines: readonly RunLine[]): string | null {
-  for (const line of lines) {
-    if ("result" in line) return line.result.run;
-    if ("event" in line && "run" in line.event) return line.event.run;
+  for (const line of lines.toReversed()) {
+    if ("result" in line && line.result.run !== undefined) return line.result.run;
+    if ("event" in line && "run" in line.event && line.event.type !== "untouched-ended")
+      return line.event.run;
   }
   return null;
+}
+
+export function findCompletedJournalId(lines: readonly RunLine[]): string | undefined {
+  return lines
+    .flatMap((line) =>
+      "event" in line && line.event.type === "run-ended" && line.event.outcome === "succeeded"
+        ? line.event.run
+        : [],
+    )
+    .at(-1);
+}
+
+/** Returns the dependants of an operation that has paused, or undefined if it has not. */
+export function findDependants(lines: readonly RunLine[]): readonly ShownDependant[] | undefined {
+  return lines.findLast((line) => "result" in line)?.result.dependants;
 }
 
 export function listStageOutcomes(lines: readonly RunLine[]): readonly StageOutcome[] {

@@ -80,7 +80,7 @@ export interface ScanResult extends Capabilities {
   readonly loaded: readonly LoadedCertificates[];
   /** The findings about the control plane. Plans, approvals and waves depend only on these. */
   readonly findings: readonly AnyFinding[];
-  /** The daemon reports these problems, and leaves their repair to the operator. */
+  /** The daemon reports these problems, and repairs them only on request. */
   readonly inCluster?: InClusterScan;
   /** The next step that the check advised. Simulated clusters have none. */
   readonly nextStep?: NextStepJson;

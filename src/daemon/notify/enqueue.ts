@@ -20,6 +20,7 @@ import { jsonColumn, type Sql } from "../store/sql.ts";
 import { toClusterRow } from "../views/overview.ts";
 import type { Receiver } from "./config.ts";
 import { acceptsSeverity, type OpenAlert, route } from "./routing.ts";
+import { revisionTable } from "../store/migrations.ts";
 
 /** The number of notifications that one transaction routes for a receiver, so that other writes do not wait for long. */
 const batchSize = 200;
@@ -56,7 +57,7 @@ export async function enqueueMessages(
 
 /** Returns the state of a new receiver, which skips all past notifications. */
 async function createState(sql: Sql): Promise<ReceiverState> {
-  const [row] = await sql.all("SELECT notification_id FROM revision");
+  const [row] = await sql.all(`SELECT notification_id FROM ${revisionTable}`);
   const notificationId = Number(row?.["notification_id"]);
   return { notificationId, messageId: 0, sendAt: 0, failures: 0, totalFailures: 0, totalDropped: 0 };
 }

@@ -1,12 +1,20 @@
 // Decides whether a plan is approved. An approval is always checked against the current cluster file and scan.
 import type { RenewalPolicy } from "../../core/model/cluster/renewal-policy.ts";
-import { type ClusterRecord, type Decision, findOpenPlan, type PlanRecord } from "../model/records.ts";
+import {
+  type ClusterRecord,
+  type Decision,
+  type PlanRecord,
+  type Approval,
+  isOpenPlan,
+  mapPlans,
+} from "../model/records.ts";
 import { countFailures, maxFailures, retryAt } from "./failures.ts";
 import { hasVerifiedOutage } from "./outage.ts";
 import { needsPlan } from "./planning.ts";
 import { findNextWindow, isAllowedByPolicy } from "./renewal.ts";
 import type { Assessment } from "./status.ts";
 import { listWindows, type TimeWindow } from "./windows.ts";
+import type { ClusterFile } from "../model/cluster-file.ts";
 
 /** The user name under which the daemon acts. */
 export const daemonUser = "perennial";
@@ -15,6 +23,8 @@ export const startNowMs = 15 * 60_000;
 
 const dayMs = 86_400_000;
 const maxRejectionMs = 7 * dayMs;
+/** Unlike a renewal plan, the plan of an operation is not created again when the cluster changes. */
+const maxOperationPlanMs = 30 * dayMs;
 
 /** Returns the maintenance windows that a user can approve a plan for. */
 export function listOfferedWindows({ windows }: RenewalPolicy, now: number): readonly TimeWindow[] {
@@ -38,19 +48,61 @@ export function isInVerifiedOutage({ scan, file, scanning }: ClusterRecord): boo
   return hasVerifiedOutage(scan, file.isLive);
 }
 
-/** Approves, reschedules, reopens or discards the cluster's open plan, so that it agrees with the file, the scan and the time. */
-export function reviewPlan(record: ClusterRecord, assessment: Assessment, now: number): PlanRecord | null {
-  const plan = findOpenPlan(record);
+/** The fields of a plan that has neither an approval nor a rejection. */
+export const undecided = { state: "waiting", decision: null, approvals: [], hold: null } as const;
+
+export function countRequiredApprovals({
+  requiredApprovals = 1,
+}: Pick<ClusterFile, "requiredApprovals">): number {
+  return requiredApprovals;
+}
+
+/** Returns the approvals of a plan that still count towards the required number. One for a window counts until that has ended. */
+export function listValidApprovals(
+  { approvals = [] }: PlanRecord,
+  windows: readonly TimeWindow[],
+  now: number,
+): readonly Approval[] {
+  return approvals.filter(({ start, at }) =>
+    start === "now" ? now < at + dayMs : windows.some(({ fromAt }) => String(fromAt) === start),
+  );
+}
+
+/** Approves, reschedules, reopens or discards the cluster's open plans, so that they agree with the file, the scan and the time. */
+export function reviewPlans(current: ClusterRecord, assessment: Assessment, now: number): ClusterRecord {
+  const rejection = now < (current.rejection?.untilAt ?? 0) ? current.rejection : null;
+  const record = { ...current, rejection };
   // A file that is being edited can be invalid for a moment. No run starts meanwhile.
-  if (plan === null || (record.file.error !== null && !record.isRemoved)) return record.plan;
-  if (record.isRemoved || plan.target !== record.file.target) return { ...plan, state: "stale", hold: null };
-  const { decision } = plan;
-  if (decision !== null && !decision.isAutomatic && isStillValid(decision, record.file.policy, now))
-    return plan;
-  const next = approveByPolicy(record, assessment, now);
-  if (next === null)
-    return decision === null ? plan : { ...plan, state: "waiting", decision: null, hold: null };
-  if (decision?.isAutomatic && hasSameSchedule(decision, next, now)) return plan;
+  if (record.file.error !== null && !record.isRemoved) return record;
+  return mapPlans(record, (plan) =>
+    isOpenPlan(plan) ? reviewPlan(plan, record, { assessment, now }) : plan,
+  );
+}
+
+function reviewPlan(
+  plan: PlanRecord,
+  record: ClusterRecord,
+  { assessment, now }: { readonly assessment: Assessment; readonly now: number },
+): PlanRecord {
+  const { file, rejection } = record;
+  const { decision, summary } = plan;
+  const isRenewal = summary.operation === undefined;
+  const isOld = !isRenewal && now >= summary.madeAt + maxOperationPlanMs;
+  if (record.isRemoved || plan.target !== file.target || isOld)
+    return { ...plan, state: "stale", hold: null };
+  if (isRenewal && rejection !== null)
+    return plan.state === "rejected"
+      ? plan
+      : { ...plan, ...undecided, state: "rejected", decision: rejection };
+  if (decision !== null && !decision.isAutomatic) {
+    const hasApprovers =
+      plan.state === "rejected" || (plan.approvals?.length ?? 1) >= countRequiredApprovals(file);
+    if (hasApprovers && isStillValid(decision, file.policy, now)) return plan;
+    return reviewPlan({ ...plan, ...undecided }, record, { assessment, now });
+  }
+  const next = isRenewal ? approveByPolicy(record, assessment, now) : null;
+  if (next === null) return decision === null ? plan : { ...plan, ...undecided };
+  if (decision !== null && hasSameSchedule(decision, next, now)) return plan;
   return { ...plan, state: "approved", decision: next };
 }
 
@@ -59,12 +111,19 @@ export function approveByPolicy(record: ClusterRecord, assessment: Assessment, n
   const { plan, file } = record;
   if (plan === null || assessment.status === "running" || !needsPlan(record, assessment, now)) return null;
   if (!isAllowedByPolicy(file.policy, plan.summary)) return null;
-  if (countFailures(record) >= maxFailures || now < (retryAt(record) ?? 0)) return null;
+  if (isAutomaticRenewalPaused(record, now)) return null;
   const approval = { by: daemonUser, at: now, isAutomatic: true, ticket: "", reason: "" };
   if (file.policy.windows.length === 0 || isInVerifiedOutage(record))
     return { ...approval, startAt: now, untilAt: null };
   const window = findNextWindow(file.policy, now);
   return window && { ...approval, startAt: Math.max(window.fromAt, now), untilAt: window.toAt };
+}
+
+export function isAutomaticRenewalPaused(record: ClusterRecord, now: number): boolean {
+  return (
+    countFailures(record) >= maxFailures ||
+    now < Math.max(retryAt(record) ?? 0, record.rejection?.untilAt ?? 0)
+  );
 }
 
 function hasSameSchedule(one: Decision, other: Decision, now: number): boolean {

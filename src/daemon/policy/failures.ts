@@ -15,9 +15,11 @@ const codesBeforeStart: ReadonlySet<string> = new Set([
   "run-unfinished",
 ]);
 
-/** Returns the runs that failed or were interrupted since the last successful one, newest first. */
+/** Returns the renewals that failed or were interrupted since the last successful one, newest first. */
 export function listFailedRuns({ runs }: Pick<ClusterRecord, "runs">): readonly RunRecord[] {
-  const renewals = runs.filter(({ order, state }) => order.what !== "rollback" && state !== "running");
+  const renewals = runs.filter(
+    ({ order, state }) => order.request === undefined && order.what !== "rollback" && state !== "running",
+  );
   const success = renewals.findIndex(({ state, inferredState }) => (inferredState ?? state) === "succeeded");
   return (success < 0 ? renewals : renewals.slice(0, success)).filter(
     ({ progress }) => !progress.errorCodes.some((code) => codesBeforeStart.has(code)),
@@ -32,8 +34,13 @@ export function countFailures(record: Pick<ClusterRecord, "runs">): number {
   );
 }
 
-/** Returns the end of the pause after the latest run, or null if that run succeeded. */
-export function retryAt({ runs: [latest] }: Pick<ClusterRecord, "runs">): number | null {
+/** Returns the end of the pause after the latest renewal or its rollback, or null if it succeeded. */
+export function retryAt(record: Pick<ClusterRecord, "runs">): number | null {
+  const latest = findLatestRenewal(record);
   if (latest === undefined || (latest.inferredState ?? latest.state) === "succeeded") return null;
   return latest.endedAt === null ? null : latest.endedAt + retryMs;
+}
+
+export function findLatestRenewal({ runs }: Pick<ClusterRecord, "runs">): RunRecord | undefined {
+  return runs.find(({ order }) => order.request === undefined);
 }

@@ -1,5 +1,5 @@
 // Records that a cluster file was added, edited or removed.
-import { type ClusterFile, isParsed, isSameFile } from "../model/cluster-file.ts";
+import { type ClusterFile, hashFile, isParsed } from "../model/cluster-file.ts";
 import type { ClusterRecord } from "../model/records.ts";
 import { requestScan } from "./scans.ts";
 
@@ -22,6 +22,8 @@ export function createRecord(file: ClusterFile, site: string, now: number): Clus
     },
     planning: noPlanning,
     plan: null,
+    rejection: null,
+    operationPlans: [],
     runs: [],
     status: { value: "unknown", since: now },
     notified: { status: "healthy", severity: null },
@@ -37,7 +39,7 @@ export function recordFile(
   if (record === undefined) return createRecord(read, site, now);
   // A file that cannot be parsed keeps its labels, so that the same users see the cluster and the same receivers are notified.
   const file = isParsed(read) ? read : { ...read, labels: record.file.labels };
-  if (!record.isRemoved && record.site === site && isSameFile(record.file, file)) return record;
+  if (!record.isRemoved && record.site === site && hashFile(record.file) === hashFile(file)) return record;
   const edited = {
     ...record,
     file,

@@ -118,7 +118,7 @@ export function findUnfinishedRun(scan: ScanResult) {
 
 /**
  * Returns the id of the unfinished run if the daemon may resume it. A run for a single node is resumed on that node. A repair
- * is resumed only from the command line, because it may suspend a webhook or approve a CSR.
+ * from the command line is resumed only there, because it may suspend a webhook or approve a CSR.
  */
 export function findResumableRun(scan: ScanResult): string | null {
   const open = findUnfinishedRun(scan);
@@ -138,5 +138,12 @@ export function earliest(times: readonly (number | null)[]): number | null {
   return times.reduce<number | null>(
     (first, at) => (at !== null && at < (first ?? Infinity) ? at : first),
     null,
+  );
+}
+
+/** Returns the kubelets' certificates that `check` warns about, because the kubelet does not rotate them. */
+export function listUnrotated(scan: ScanResult): readonly ScannedCertificate[] {
+  return listReported(scan, "certificate-expiring", ["warning"]).filter(
+    ({ management }) => management === "kubelet",
   );
 }

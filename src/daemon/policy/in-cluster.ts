@@ -24,3 +24,12 @@ export function listInClusterExpiries({ inCluster }: ScanResult): readonly numbe
 export function findFirstInClusterExpiry(scan: ScanResult, now: number): number | null {
   return earliest(listInClusterExpiries(scan).filter((at) => at > now));
 }
+
+export function hasUnlistedWebhooks({ inCluster }: ScanResult): boolean {
+  return (inCluster?.findings ?? []).some(
+    ({ code, severity, params }) =>
+      code === "in-cluster-not-checked" &&
+      severity !== "info" &&
+      params.items.some((item) => /^(?:validating|mutating)webhookconfigurations\b/.test(item)),
+  );
+}

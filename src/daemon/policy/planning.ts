@@ -103,14 +103,7 @@ export function recordPlanOutcome(
     run: null,
     wasNeeded,
   };
-  // A rejection postpones the renewal, so it also applies to the plan that replaces the rejected one, unless more has expired.
-  const isPostponed = open?.state === "rejected" && open.summary.endsAt === summary.endsAt;
-  return {
-    ...attempted,
-    plan: isPostponed
-      ? { ...plan, state: "rejected", decision: open.decision }
-      : { ...plan, state: "waiting", decision: null },
-  };
+  return { ...attempted, plan: { ...plan, state: "waiting", decision: null } };
 }
 
 /** Returns an error if an earlier cluster file of the same site has the same `name`, because their journals would be mixed. */
@@ -118,7 +111,7 @@ export function findNameConflict(
   { file, scan, site }: ClusterRecord,
   clusters: Iterable<ClusterRecord>,
 ): AppError<"name-shared"> | null {
-  if (scan === null) return null;
+  if (scan === null || file.isScanOnly) return null;
   for (const other of clusters)
     if (
       other.scan?.cluster === scan.cluster &&

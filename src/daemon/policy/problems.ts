@@ -1,7 +1,6 @@
 // Ranks the findings of a scan, and returns the one that decides the cluster's status.
 import { distinct } from "../../core/model/distinct.ts";
 import type { AnyFinding, FindingCode } from "../../core/model/checks/finding.ts";
-import type { RenewalPolicy } from "../../core/model/cluster/renewal-policy.ts";
 import { findRemedies } from "../../core/plan/copies/remedies.ts";
 import type { ClusterStatusDetail, ClusterStatusReason } from "../../report/catalog/serve/cluster-status.ts";
 import type { ScannedCertificate, ScanResult } from "../model/scan-result.ts";
@@ -13,9 +12,12 @@ import {
   listFindings,
   listReported,
   sortByExpiry,
+  listUnrotated,
 } from "./findings.ts";
 import { isAboutNodeAgent, mayBeNeeded, servesExpired } from "./outage.ts";
 import { isDue } from "./renewal.ts";
+import { type ClusterRecord, findOpenPlan } from "../model/records.ts";
+import { replacesCertificate } from "../model/plan-summary.ts";
 
 export interface Problem {
   readonly reason: ClusterStatusReason;
@@ -81,14 +83,16 @@ export function findExpired(scan: ScanResult): Problem | null {
  */
 export function findExpiring(
   scan: ScanResult,
-  { policy, now, isAutomaticWorking }: { policy: RenewalPolicy; now: number; isAutomaticWorking: boolean },
+  { file: { policy }, plan, planning }: ClusterRecord,
+  { now, isAutomaticWorking }: { now: number; isAutomaticWorking: boolean },
 ): Problem | null {
   const due = sortByExpiry(scan.certificates.filter((one) => isDue(one, policy, now)));
   const leaves = due.filter(isRenewable);
-  if (leaves.length > 0 && !(isAutomaticWorking && policy.leaves === "alone")) {
+  const isAutomatic = isAutomaticWorking && policy.leaves === "alone";
+  if (leaves.length > 0 && !isAutomatic) {
     const nodes = new Set(scan.certificates.filter(isRenewable).map(({ node }) => node));
     return {
-      reason: { code: "ends", ...describeDates(leaves) },
+      reason: { code: "ends", ...describeDates(sortByExpiry([...leaves, ...listUnrotated(scan)])) },
       detail: { code: nodes.size > 1 && !hasSingleApiServer(scan) ? "rolling" : "outage" },
     };
   }
@@ -97,9 +101,12 @@ export function findExpiring(
   );
   if (authority !== undefined)
     return { reason: { code: "authority-ends", name: authority.name, at: authority.notAfter }, detail: null };
+  const open = findOpenPlan({ plan });
+  const isPlanned = (one: ScannedCertificate): boolean =>
+    isAutomatic && (open === null ? planning.lastAttempt === null : replacesCertificate(open.summary, one));
   // The policy does not apply to certificates that another program renews, so the warning of `check` decides.
   const others = sortByExpiry(listReported(scan, "certificate-expiring", ["warning"])).filter(
-    ({ management }) => management === "observe" || management === "kubelet",
+    (one) => one.management === "observe" || (one.management === "kubelet" && !isPlanned(one)),
   );
   if (others.length === 0) return null;
   const isManual = others.every(({ management }) => management === "observe");

@@ -1,7 +1,7 @@
 // Completes every change of a cluster's record: it updates the approval, the status and the times of the next actions.
-import { type ClusterRecord, findOpenPlan, type NotifiedStatus } from "../model/records.ts";
+import { type ClusterRecord, type NotifiedStatus, isOpenPlan, listPlans } from "../model/records.ts";
 import type { TransitionContext } from "../model/settings.ts";
-import { decisionEnd, reviewPlan } from "./approval.ts";
+import { decisionEnd, reviewPlans } from "./approval.ts";
 import { retryAt } from "./failures.ts";
 import { earliest } from "./findings.ts";
 import { planningDueAt } from "./planning.ts";
@@ -19,19 +19,19 @@ export function reconcile(changed: ClusterRecord, context: TransitionContext): R
   const isUnclaimed = queued !== null && (changed.isRemoved || queuedRunEnd(queued) <= now);
   const current = isUnclaimed ? unqueueRun(changed) : changed;
   const before = assess(current, context);
-  const plan = reviewPlan(current, before, now);
-  const record = { ...current, plan };
-  const assessment = plan === current.plan ? before : assess(record, context);
+  const record = reviewPlans(current, before, now);
+  const assessment = record.plan === current.plan ? before : assess(record, context);
   const status = updateStatus(record, assessment, now);
   // After a pause of the daemon every scan is stale. Notify only if the next scan does not arrive either.
   const notifyAt = status.value === "stale" ? status.since + settings.scanIntervalMs : now;
-  const decision = findOpenPlan(record)?.decision;
   const run = findQueuedRun(record);
   const times = [
     assessment.changesAt,
     notifyAt,
     retryAt(record),
-    decision ? decisionEnd(decision) : null,
+    ...listPlans(record)
+      .filter(isOpenPlan)
+      .map(({ decision }) => decision && decisionEnd(decision)),
     run && queuedRunEnd(run),
   ];
   return {

@@ -6,6 +6,7 @@ import type { PlanSummary } from "../model/plan-summary.ts";
 import type { ScannedCertificate, ScanResult } from "../model/scan-result.ts";
 import { listWindows, type TimeWindow } from "./windows.ts";
 import { defaultWithinMs } from "../../core/model/duration.ts";
+import { listUnrotated } from "./findings.ts";
 
 const dayMs = 86_400_000;
 /** A CA is due earlier than a leaf certificate, because the new one has to reach every client that trusts it. */
@@ -34,6 +35,10 @@ export function overdueAt(certificate: ScannedCertificate, policy: RenewalPolicy
   return due === null ? null : Math.round((due + (certificate.notAfter ?? due)) / 2);
 }
 
+export function hasAutomaticRenewal({ leaves, authorities }: RenewalPolicy): boolean {
+  return leaves === "alone" || authorities.length > 0;
+}
+
 export function isRenewedAutomatically(
   { kind, name, management }: ScannedCertificate,
   { leaves, authorities }: RenewalPolicy,
@@ -43,11 +48,14 @@ export function isRenewedAutomatically(
 
 /** Returns the certificates that are due and that the policy renews without an approval. */
 export function listAutomaticallyDue(
-  { certificates }: ScanResult,
+  scan: ScanResult,
   policy: RenewalPolicy,
   now: number,
 ): readonly ScannedCertificate[] {
-  return certificates.filter((one) => isRenewedAutomatically(one, policy) && isDue(one, policy, now));
+  return [
+    ...scan.certificates.filter((one) => isRenewedAutomatically(one, policy) && isDue(one, policy, now)),
+    ...(policy.leaves === "alone" ? listUnrotated(scan) : []),
+  ];
 }
 
 /** Checks whether the policy allows everything in a plan. A plan that renews no certificate always needs an approval. */

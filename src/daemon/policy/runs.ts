@@ -10,6 +10,9 @@ import {
   type RunProgress,
   type RunRecord,
   type RunScope,
+  listPlans,
+  mapPlans,
+  updateLatestRun,
 } from "../model/records.ts";
 import {
   deriveRunState,
@@ -17,10 +20,15 @@ import {
   listStageOutcomes,
   type RunLine,
   type RunOrder,
+  findCompletedJournalId,
+  findDependants,
+  findTraits,
 } from "../model/run.ts";
-import { daemonUser, startNowMs } from "./approval.ts";
+import { daemonUser, startNowMs, undecided } from "./approval.ts";
 import { countFailures, maxFailures } from "./failures.ts";
 import { requestScan } from "./scans.ts";
+import { closePlanOfRun, hasFinalState, recordJournals } from "./journals.ts";
+import type { Journal } from "../commands/commands.ts";
 
 /** The number of runs that are kept for each cluster. The history keeps the outcome of older ones. */
 export const maxRuns = 20;
@@ -74,27 +82,34 @@ function createOrder({ file }: ClusterRecord, by: string, { id, now }: NewRun) {
 
 /** Adds a run, and marks the plan that it executes as running. */
 function addRun(record: ClusterRecord, run: RunRecord): ClusterRecord {
-  const { plan, runs, planning } = record;
-  const isExecuted = plan !== null && bareDigest(plan.summary.digest) === run.order.plan;
-  return {
+  const { runs, planning } = record;
+  const added = {
     ...record,
     runs: [run, ...runs].slice(0, maxRuns),
     planning: { ...planning, isRequested: false },
-    plan: isExecuted ? { ...plan, state: "running", hold: null, run: run.order.key } : plan,
   };
+  return mapPlans(added, (plan) =>
+    bareDigest(plan.summary.digest) === run.order.plan
+      ? { ...plan, state: "running", hold: null, run: run.order.key }
+      : plan,
+  );
 }
 
-/** Returns the plan if it is approved, its start time has come, and nothing about this cluster prevents the run. */
-export function findDuePlan(record: ClusterRecord, now: number): PlanRecord | null {
-  const { plan, file, scan, scanning } = record;
-  if (plan?.state !== "approved" || (plan.decision?.startAt ?? Infinity) > now) return null;
-  if (file.error !== null || scan === null || findActiveRun(record) !== null) return null;
-  return plan.decision?.isAutomatic && scanning.outdatedBy !== null ? null : plan;
+/** Returns the approved plans whose start time has come, unless something about this cluster prevents a run. */
+export function listDuePlans(record: ClusterRecord, now: number): readonly PlanRecord[] {
+  const { file, scan, scanning } = record;
+  if (file.error !== null || scan === null || findActiveRun(record) !== null) return [];
+  return listPlans(record).filter(
+    ({ state, decision }) =>
+      state === "approved" &&
+      (decision?.startAt ?? Infinity) <= now &&
+      !(decision?.isAutomatic && scanning.outdatedBy !== null),
+  );
 }
 
-/** Queues the run of the approved plan. Does nothing if the plan is not due. */
-export function queueApply(record: ClusterRecord, run: NewRun): ClusterRecord {
-  const plan = findDuePlan(record, run.now);
+/** Queues the run of the approved plan with this digest. Does nothing if the plan is not due. */
+export function queueApply(record: ClusterRecord, digest: string, run: NewRun): ClusterRecord {
+  const plan = listDuePlans(record, run.now).find(({ summary }) => summary.digest === digest);
   if (!plan?.decision) return record;
   const { by, ticket, startAt, untilAt, isAutomatic } = plan.decision;
   const order: RunOrder = {
@@ -104,8 +119,21 @@ export function queueApply(record: ClusterRecord, run: NewRun): ClusterRecord {
     run: null,
     ticket,
     window: untilAt === null || startAt === null ? null : { fromAt: startAt, toAt: untilAt },
+    ...(plan.summary.operation && { request: plan.summary.operation.request }),
   };
   return addRun(record, createRun(order, toRunScope(plan.summary), isAutomatic));
+}
+
+/** Returns the fields that a run takes from the run that it resumes or rolls back. */
+function continueOrder(
+  { file }: ClusterRecord,
+  { order, state, process }: RunRecord,
+): Pick<RunOrder, "replaces" | "request" | "sameReplicaAs"> {
+  return {
+    ...(state === "stopped" && process && { replaces: process }),
+    ...(order.request && { request: order.request }),
+    ...(file.isScanOnly && { sameReplicaAs: order.key }),
+  };
 }
 
 /** Queues a run that resumes the journal `journalId`. `by` is null if the policy resumes it. */
@@ -127,7 +155,7 @@ export function queueResume(
     plan: before?.order.plan ?? null,
     run: journalId,
     window,
-    ...(before?.process && { replaces: before.process }),
+    ...(before && continueOrder(record, before)),
   };
   return addRun(record, createRun(order, before?.scope ?? null, by === null));
 }
@@ -140,17 +168,18 @@ export function queueRollback(
     ...createOrder(record, by, run),
     what: "rollback",
     plan: null,
-    run: of.progress.journalId,
-    ...(of.state === "stopped" && of.process && { replaces: of.process }),
+    run: findJournalToUndo(of),
+    ...continueOrder(record, of),
   };
   return addRun(record, createRun(order, null, false));
 }
 
-/** Returns the journal that `afterCrash: resume` resumes, or null. A run that a user stopped is never resumed automatically. */
+/** Returns the journal that `afterCrash: resume` resumes, or null. It applies only to renewals that no user stopped. */
 export function findCrashedJournal(record: ClusterRecord): string | null {
   const run = findInterruptedRun(record);
   if (run === null || run.progress.hasResult || run.isStopRequested || run.order.what === "rollback")
     return null;
+  if (run.order.request !== undefined) return null;
   const { file, isRemoved, scanning } = record;
   if (isRemoved || file.error !== null || scanning.outdatedBy === "file") return null;
   return file.policy.afterCrash === "resume" && countFailures(record) < maxFailures
@@ -172,21 +201,12 @@ export function queuedRunEnd({ order }: RunRecord): number {
 export function unqueueRun(record: ClusterRecord): ClusterRecord {
   const run = findQueuedRun(record);
   if (run === null) return record;
-  const { plan } = record;
   const runs = record.runs.slice(1);
-  if (plan?.run !== run.order.key) return { ...record, runs };
-  if (run.order.what === "apply") {
-    const approval = run.isStopRequested
-      ? ({ state: "waiting", decision: null } as const)
-      : ({ state: "approved" } as const);
-    return { ...record, runs, plan: { ...plan, ...approval, run: null } };
-  }
-  return { ...record, runs, plan: { ...plan, state: "failed", run: runs[0]?.order.key ?? null } };
-}
-
-export function updateLatestRun(record: ClusterRecord, change: Partial<RunRecord>): ClusterRecord {
-  const [latest, ...older] = record.runs;
-  return latest === undefined ? record : { ...record, runs: [{ ...latest, ...change }, ...older] };
+  return mapPlans({ ...record, runs }, (plan) => {
+    if (plan.run !== run.order.key) return plan;
+    if (run.order.what !== "apply") return { ...plan, state: "failed", run: runs[0]?.order.key ?? null };
+    return { ...plan, state: "approved", ...(run.isStopRequested && undecided), run: null };
+  });
 }
 
 /** Checks whether a run may still report output: it is the latest one, and its process has not been seen to exit. */
@@ -208,6 +228,12 @@ export function recordOutput(record: ClusterRecord, { lines, nodesDone, now }: R
   const progress = summarizeOutput(lines, nodesDone);
   const exit = lines.find((line) => "gone" in line);
   const alive = { progress, heartbeatAt: now, isLost: false, inferredState: null };
+  // The journals have given the result already, so the late output only completes the log.
+  if (run.isLost && hasFinalState(run))
+    return updateLatestRun(record, {
+      progress: { ...progress, journalId: run.progress.journalId },
+      isLost: exit === undefined,
+    });
   if (exit === undefined) return updateLatestRun(record, { ...alive, state: "running", endedAt: null });
   return endRun(
     updateLatestRun(record, { ...alive, state: deriveRunState(run.order, lines), endedAt: exit.at }),
@@ -216,11 +242,14 @@ export function recordOutput(record: ClusterRecord, { lines, nodesDone, now }: R
 }
 
 export function summarizeOutput(lines: readonly RunLine[], nodesDone: number): RunProgress {
+  const completedJournalId = findCompletedJournalId(lines);
   const cause = lines.find((line) => "error" in line)?.error.message;
   return {
     ...(cause && { cause }),
     lines: lines.length,
     journalId: findJournalId(lines),
+    ...(completedJournalId !== undefined && { completedJournalId }),
+    ...(findDependants(lines) && { isPaused: true }),
     nodesDone,
     errorCodes: lines.flatMap((line) => ("error" in line ? [line.error.code] : [])),
     hasResult: lines.some((line) => "result" in line),
@@ -228,31 +257,50 @@ export function summarizeOutput(lines: readonly RunLine[], nodesDone: number): R
   };
 }
 
-/** Records that the replica of the active run has stopped reporting. */
-export function recordLostRun(record: ClusterRecord, now: number): ClusterRecord {
+/** Records that the replica of the active run has stopped reporting. `journals` is null unless they show the run's result. */
+export function recordLostRun(
+  record: ClusterRecord,
+  now: number,
+  journals: readonly Journal[] | null = null,
+): ClusterRecord {
   const run = findActiveRun(record);
   if (run === null) return record;
   const state = run.progress.journalId === null ? "failed" : "stopped";
-  return endRun(updateLatestRun(record, { state, isLost: true, endedAt: now }), now);
+  const lost = updateLatestRun(record, { state, isLost: true, endedAt: now });
+  return endRun(journals === null ? lost : recordJournals(lost, journals), now);
 }
 
 function endRun(record: ClusterRecord, now: number): ClusterRecord {
-  const { plan, planning, runs } = record;
-  const [run] = runs;
-  const ended = requestScan({ ...record, planning: { ...planning, lastAttempt: null } }, now, "run");
-  if (run === undefined || plan?.run !== run.order.key) return ended;
-  const failure = run.progress.errorCodes.includes("plan-stale") ? "stale" : "failed";
-  return { ...ended, plan: { ...plan, state: run.state === "succeeded" ? "done" : failure } };
+  return closePlanOfRun(
+    requestScan({ ...record, planning: { ...record.planning, lastAttempt: null } }, now, "run"),
+  );
 }
 
 /** Returns the later run that resumed or rolled back `run`, or null. */
 export function findSuccessor({ runs }: Pick<ClusterRecord, "runs">, run: RunRecord): RunRecord | null {
-  const { journalId } = run.progress;
+  const { journalId, completedJournalId } = run.progress;
   if (journalId === null) return null;
-  return runs.slice(0, runs.indexOf(run)).findLast(({ order }) => order.run === journalId) ?? null;
+  return (
+    runs.slice(0, runs.indexOf(run)).findLast(
+      ({ order, state, progress }) =>
+        (order.run === journalId || order.run === completedJournalId) &&
+        // A refused attempt has changed nothing, and can be repeated.
+        !(state === "failed" && progress.journalId === null),
+    ) ?? null
+  );
+}
+
+/** Returns the journal that a rollback starts from, or null if the run has left nothing to undo. */
+export function findJournalToUndo({ order, state, inferredState, progress }: RunRecord): string | null {
+  const traits = findTraits(order);
+  if (state === "stopped" && inferredState === null) return progress.journalId;
+  if (traits?.rollback === "impossible") return null;
+  if (state === "succeeded") return progress.journalId;
+  // The stages before a failure stay in place.
+  if (!traits?.isStaged || state === "running" || state === "rolled-back") return null;
+  return progress.completedJournalId ?? order.run;
 }
 
 export function canRollBack(record: Pick<ClusterRecord, "runs">, run: RunRecord): boolean {
-  if (run.progress.journalId === null || findSuccessor(record, run) !== null) return false;
-  return run.state === "succeeded" || (run.state === "stopped" && run.inferredState === null);
+  return findJournalToUndo(run) !== null && findSuccessor(record, run) === null;
 }

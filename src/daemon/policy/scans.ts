@@ -1,5 +1,5 @@
 // Schedules the scans of a cluster, and records their results.
-import type { ScanOutcome } from "../commands/commands.ts";
+import type { ScanOutcome, Journal } from "../commands/commands.ts";
 import {
   type ClusterRecord,
   findActiveRun,
@@ -9,15 +9,15 @@ import {
   type RunScope,
   type ScanState,
 } from "../model/records.ts";
-import { createRunId } from "../model/run.ts";
 import type { ScanResult } from "../model/scan-result.ts";
 import type { TransitionContext } from "../model/settings.ts";
-import { earliest, keepUnreachableNodes, listUnreachableNodes } from "./findings.ts";
+import { earliest, keepUnreachableNodes, listUnreachableNodes, listFindings } from "./findings.ts";
 import { findFirstInClusterExpiry } from "./in-cluster.ts";
 import { withdrawUnneededPlan } from "./planning.ts";
 import { findOutage } from "./problems.ts";
 import { assess } from "./status.ts";
 import { isParsed } from "../model/cluster-file.ts";
+import { recordJournals } from "./journals.ts";
 
 const minuteMs = 60_000;
 /** The interval for a cluster that is down or locked, if the configured one is longer. */
@@ -25,6 +25,8 @@ const urgentMs = 5 * minuteMs;
 
 export interface ScanReport {
   readonly outcome: ScanOutcome;
+  /** The journals from before the scan, if they were needed and could be read. */
+  readonly journals?: readonly Journal[] | null;
   /** The value of `scanning.requests` when the scan started. */
   readonly requests: number;
   readonly isSlow: boolean;
@@ -50,17 +52,21 @@ export function requestScan(
 }
 
 export function recordScan(
-  record: ClusterRecord,
+  current: ClusterRecord,
   report: ScanReport,
   context: TransitionContext,
 ): ClusterRecord {
-  const { outcome, isSlow } = report;
-  const { scanning } = record;
+  const { outcome, isSlow, journals } = report;
+  const { scanning } = current;
   const isLatest = report.requests === scanning.requests;
   // A scan that overlapped with a run or an edit of the cluster file describes neither the old state nor the new one.
   const isOutdated = !isLatest && scanning.outdatedBy !== null;
   const isOvertaken = !isLatest && !scanning.isRequested;
-  if (scanDueAt(record) === null || isOutdated || isOvertaken) return record;
+  if (scanDueAt(current) === null || isOutdated || isOvertaken) return current;
+  const record =
+    journals && "scan" in outcome
+      ? recordJournals(current, journals, listUnreachableNodes(outcome.scan).length === 0)
+      : current;
   const scanned: ClusterRecord =
     "failure" in outcome
       ? {
@@ -81,7 +87,7 @@ export function recordScan(
           ...record,
           scan: keepUnreachableNodes(outcome.scan, record.scan),
           scanning: { ...scanning, isSlow, failure: null, outdatedBy: null },
-          runs: inferLatestRun(record.runs, outcome.scan),
+          runs: verifyLatestRun(record.runs, outcome.scan),
           plan: discardObsoletePlan(record, outcome.scan),
         };
   const isPlanChecked = "scan" in outcome && findOpenPlan(scanned) !== null;
@@ -98,7 +104,10 @@ function scheduleNextScan(record: ClusterRecord, random: number, context: Transi
   if (failure !== null)
     return now + Math.min(settings.scanIntervalMs, minuteMs * 2 ** Math.min(failure.count - 1, 20)) * jitter;
   const { status } = assess(record, context);
-  const isUrgent = status === "down" || status === "running";
+  const isUrgent =
+    status === "down" ||
+    status === "running" ||
+    (record.scan !== null && listFindings(record.scan, "run-locked").length > 0);
   const periodic = now + Math.min(settings.scanIntervalMs, isUrgent ? urgentMs : Infinity) * jitter;
   // Scan soon after an expiry, to verify its effect.
   const expiries = record.scan?.certificates.map(({ notAfter }) => notAfter) ?? [];
@@ -120,30 +129,9 @@ function containsAny({ certificates }: ScanResult, old: RunScope["replaces"]): b
   return old.some(({ name, was }) => certificates.some((one) => one.name === name && one.notAfter === was));
 }
 
-/** Records what a scan shows about the latest run: that it left no outage, or that it was finished from the command line. */
-function inferLatestRun(runs: readonly RunRecord[], scan: ScanResult): readonly RunRecord[] {
+/** Records that the latest run has left no outage. */
+function verifyLatestRun(runs: readonly RunRecord[], scan: ScanResult): readonly RunRecord[] {
   const [run, ...older] = runs;
-  if (run?.isLost && run.progress.journalId === null) return [identifyLostRun(run, scan), ...older];
-  if (run?.state === "succeeded" && !run.isVerified && findOutage(scan) === null)
-    return [{ ...run, isVerified: true }, ...older];
-  if (run?.state !== "stopped") return runs;
-  const mayBeOpen = scan.findings.some((one) =>
-    one.code === "run-unfinished"
-      ? one.params.run === run.progress.journalId
-      : one.code === "run-locked" || one.code === "node-unreachable",
-  );
-  if (mayBeOpen) return runs;
-  const inferredState =
-    run.scope !== null && !containsAny(scan, run.scope.replaces) ? "succeeded" : "rolled-back";
-  return inferredState === run.inferredState ? runs : [{ ...run, inferredState }, ...older];
-}
-
-/** Finds the journal of a run whose replica died before it reported one: an open run that began while this one was active. */
-function identifyLostRun(run: RunRecord, { findings }: ScanResult): RunRecord {
-  const { order, endedAt, progress } = run;
-  const [from, to] = [createRunId(order.startedAt, 0), createRunId((endedAt ?? 0) + 1_000, 0)];
-  const journalId = findings
-    .flatMap((one) => (one.code === "run-unfinished" || one.code === "run-locked" ? [one.params.run] : []))
-    .find((id) => id === order.run || (order.what === "apply" && from <= id && id < to));
-  return journalId === undefined ? run : { ...run, state: "stopped", progress: { ...progress, journalId } };
+  const isVerified = run?.state === "succeeded" && !run.isVerified && findOutage(scan) === null;
+  return isVerified ? [{ ...run, isVerified }, ...older] : runs;
 }

@@ -1,27 +1,30 @@
 // Decides whether a run starts. It is evaluated under the write lock, right after the cluster file was read again.
-import { type ClusterRecord, findActiveRun } from "../model/records.ts";
+import { type ClusterRecord, findActiveRun, updateLatestRun } from "../model/records.ts";
 import type { TransitionContext } from "../model/settings.ts";
 import { isInVerifiedOutage, startNowMs } from "./approval.ts";
 import { reconcile } from "./reconcile.ts";
 import { findNextWindow } from "./renewal.ts";
 import {
   findCrashedJournal,
-  findDuePlan,
+  listDuePlans,
   findQueuedRun,
   queueApply,
   queueResume,
   unqueueRun,
-  updateLatestRun,
 } from "./runs.ts";
 import { computeHolds } from "./waves.ts";
 import type { TimeWindow } from "./windows.ts";
+import { earliest } from "./findings.ts";
 
 /** Returns when the cluster needs a replica to start or watch a run, or null if it does not. */
 export function runDueAt(record: ClusterRecord, now: number): number | null {
   if (findActiveRun(record) !== null) return 0;
   if (findCrashedJournal(record) !== null) return findResumeWindow(record, now)?.fromAt ?? 0;
-  const plan = findDuePlan(record, Infinity);
-  return plan === null || plan.hold !== null ? null : (plan.decision?.startAt ?? null);
+  return earliest(
+    listDuePlans(record, Infinity).map(({ hold, decision }) =>
+      hold === null ? (decision?.startAt ?? null) : null,
+    ),
+  );
 }
 
 /** Returns the maintenance window in which an interrupted run is resumed automatically, or null if it is not limited to one. */
@@ -59,6 +62,8 @@ export function claimRun(
   const record = { ...reconcile(unqueueRun(current), context).record, notified: current.notified };
   const fleet = clusters.map((one) => (one.file.id === record.file.id ? record : one));
   const hold = computeHolds(fleet, context).get(record.file.id) ?? null;
-  if (hold !== null && record.plan !== null) return { ...record, plan: { ...record.plan, hold } };
-  return claim(queueApply(record, { id: queued?.order.key ?? id, now }));
+  const [plan] = listDuePlans(record, now);
+  if (plan === undefined) return record;
+  if (hold !== null && plan === record.plan) return { ...record, plan: { ...plan, hold } };
+  return claim(queueApply(record, plan.summary.digest, { id: queued?.order.key ?? id, now }));
 }

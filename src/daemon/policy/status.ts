@@ -7,12 +7,13 @@ import {
   findInterruptedRun,
   findOpenPlan,
   type Urgency,
+  type RunRecord,
 } from "../model/records.ts";
 import { getPlanId } from "../model/plan-id.ts";
 import type { ScanResult } from "../model/scan-result.ts";
 import type { DaemonSettings, TransitionContext } from "../model/settings.ts";
 import type { ClusterAction, ClusterStatus } from "../views/documents.ts";
-import { countFailures, maxFailures } from "./failures.ts";
+import { countFailures, maxFailures, findLatestRenewal, retryAt } from "./failures.ts";
 import {
   advanceScan,
   earliest,
@@ -25,7 +26,7 @@ import {
   listUnreachableNodes,
   sortByExpiry,
 } from "./findings.ts";
-import { countInClusterProblems, findFirstInClusterExpiry } from "./in-cluster.ts";
+import { countInClusterProblems, findFirstInClusterExpiry, hasUnlistedWebhooks } from "./in-cluster.ts";
 import { findExpired, findExpiring, findOtherProblem, findOutage, type Problem } from "./problems.ts";
 import {
   buildPlanRequest,
@@ -35,6 +36,7 @@ import {
   overdueAt,
   renewalAt,
   toPlanArguments,
+  hasAutomaticRenewal,
 } from "./renewal.ts";
 
 export interface Assessment {
@@ -120,18 +122,21 @@ function describeOwnRun(record: ClusterRecord, now: number): Verdict | null {
     run.state !== "stopped" &&
     now < (run.endedAt ?? 0) + verificationMs;
   if (findActiveRun(record) === null && !isVerifying) return null;
-  const progress: ClusterStatusReason =
-    run.order.what === "rollback"
-      ? { code: "undoing" }
-      : { code: "renewing", done: run.progress.nodesDone, nodes: run.scope?.nodes ?? 0 };
   return {
     status: "running",
     severity: null,
-    reason: run.state === "running" ? progress : { code: "verifying" },
+    reason: run.state === "running" ? describeProgress(run) : { code: "verifying" },
     detail: null,
     command: run.progress.journalId === null ? null : `runs show ${run.progress.journalId}`,
     action: { kind: "watch", run: run.order.key },
   };
+}
+
+function describeProgress({ order: { what, request }, progress, scope }: RunRecord): ClusterStatusReason {
+  if (what === "rollback") return { code: "undoing" };
+  return request
+    ? { code: "operating", request }
+    : { code: "renewing", done: progress.nodesDone, nodes: scope?.nodes ?? 0 };
 }
 
 /** Describes a run that was started from the command line. A lock that the daemon's interrupted run left does not count. */
@@ -157,7 +162,7 @@ function describeProblem(record: ClusterRecord, scan: ScanResult, now: number): 
     status,
     severity: status === "down" ? "critical" : "warning",
     reason,
-    detail: isManual === true ? detail : (describePlanning(record) ?? detail),
+    detail: isManual === true ? detail : (describePlanning(record, now) ?? detail),
     ...chooseNextStep(record, scan, { now, isManual: isManual === true }),
   });
   const outage = findOutage(scan);
@@ -171,10 +176,9 @@ function describeProblem(record: ClusterRecord, scan: ScanResult, now: number): 
   }
   const expired = findExpired(scan);
   if (expired !== null) return toVerdict("due", expired);
-  const { policy } = record.file;
   const lateWindow = findLateWindow(record, scan, now);
   const isAutomaticWorking = lateWindow === null && !isAutomaticRenewalStuck(record, scan, now);
-  const expiring = findExpiring(scan, { policy, now, isAutomaticWorking });
+  const expiring = findExpiring(scan, record, { now, isAutomaticWorking });
   if (expiring !== null && lateWindow !== null)
     return { ...toVerdict("due", expiring), detail: { code: "window-too-late", at: lateWindow } };
   const problem = expiring ?? findOtherProblem(scan);
@@ -204,7 +208,7 @@ function isAutomaticRenewalStuck(record: ClusterRecord, scan: ScanResult, now: n
 }
 
 /** Describes the state of the plan that would resolve a problem. */
-function describePlanning(record: ClusterRecord): ClusterStatusDetail | null {
+function describePlanning(record: ClusterRecord, now: number): ClusterStatusDetail | null {
   const plan = findOpenPlan(record);
   if (plan?.hold) return { code: "held", hold: plan.hold };
   const { startAt = null, untilAt = null, by = "" } = plan?.decision ?? {};
@@ -213,9 +217,12 @@ function describePlanning(record: ClusterRecord): ClusterStatusDetail | null {
   const failure = record.planning.lastAttempt?.failure;
   if (plan === null && failure) return { code: "no-plan", text: failure.reason };
   const failures = countFailures(record);
+  if (!hasAutomaticRenewal(record.file.policy))
+    return failures === 0 ? null : { code: "run-failed", failures };
+  const [latest, until] = [findLatestRenewal(record)?.order, retryAt(record) ?? 0];
+  if (latest?.what === "rollback" && now < until && failures < maxFailures)
+    return { code: "after-rollback", by: latest.by, until };
   if (failures === 0) return null;
-  const { leaves, authorities } = record.file.policy;
-  if (leaves !== "alone" && authorities.length === 0) return { code: "run-failed", failures };
   return failures < maxFailures ? { code: "once-more" } : { code: "paused", failures };
 }
 
@@ -235,7 +242,10 @@ function chooseNextStep(
   if (isManual) return hasManualStep ? { ...scanAgain, command: null } : scanAgain;
   const plan = findOpenPlan(record);
   const action = { kind: "plan", plan: plan && getPlanId(plan) } as const;
-  if (hasManualStep) return { command: null, action };
+  // `renew` would bypass the maintenance window of an approved plan.
+  const startAt = plan?.decision?.startAt ?? 0;
+  const isScheduled = now < startAt && startAt < (plan?.summary.endsAt ?? 0);
+  if (hasManualStep || (isScheduled && findOutage(scan) === null)) return { command: null, action };
   const args = ["renew", ...toPlanArguments(buildPlanRequest(scan, record.file.policy, now))];
   return { command: args.map(shellQuote).join(" "), action };
 }
@@ -248,6 +258,7 @@ function describeIncompleteScan(
   const base = { severity: "warning", detail: null, ...scanAgain } as const;
   const nodes = listUnreachableNodes(scan);
   if (nodes.length > 0) return { ...base, status: "unreachable", reason: { code: "node-silent", nodes } };
+  if (hasUnlistedWebhooks(scan)) return { ...base, status: "unreachable", reason: { code: "not-inspected" } };
   if (scanning.outdatedBy === null && now < staleAt(scan, settings)) return null;
   return { ...base, status: "stale", reason: { code: "scan-outdated", at: scan.at } };
 }

@@ -10,8 +10,8 @@ import {
 import type { DaemonSettings, TransitionContext } from "../model/settings.ts";
 import { isInVerifiedOutage } from "./approval.ts";
 import { listFailedRuns, retryAt } from "./failures.ts";
-import { listAutomaticallyDue } from "./renewal.ts";
-import { findDuePlan } from "./runs.ts";
+import { listAutomaticallyDue, hasAutomaticRenewal } from "./renewal.ts";
+import { listDuePlans } from "./runs.ts";
 import { staleAt } from "./status.ts";
 
 /** Returns the index of the cluster's wave. */
@@ -61,7 +61,7 @@ export function computeHolds(
     if (failure !== undefined) return { kind: "failure", cluster: failure.file.id };
     if (pending !== undefined && findWave(pending, settings) < findWave(record, settings))
       return { kind: "wave", cluster: pending.file.id };
-    if (findDuePlan(record, now) === null) return null;
+    if (!listDuePlans(record, now).some((plan) => plan === record.plan)) return null;
     if (free <= 0) return { kind: "limit" };
     // A cluster whose replicas are down would never use its turn.
     if (!isAbandoned(record, context)) free -= 1;
@@ -103,7 +103,7 @@ function isPending(record: ClusterRecord, context: TransitionContext): boolean {
   if (isRenewingAutomatically(record)) return true;
   if (record.isRemoved || file.error !== null) return false;
   if (findOpenPlan(record)?.decision?.isAutomatic === true) return true;
-  if (file.policy.leaves !== "alone" && file.policy.authorities.length === 0) return false;
+  if (!hasAutomaticRenewal(file.policy)) return false;
   // Until its scan and its plan are done, the cluster may turn out to be due.
   if (scan === null) return scanning.failure === null;
   const isUnsuccessful = scanning.failure !== null || listFailedRuns(record).length > 0;

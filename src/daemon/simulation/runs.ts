@@ -49,6 +49,8 @@ export function simulateRuns(options: SimulatedRunsOptions): Omit<Commands, "sca
       plans.set(bareDigest(plan.digest), plan);
       return Promise.resolve({ summary: plan, document: plan.digest });
     },
+    // A simulated run is never lost, and is finished only by the daemon.
+    listJournals: async () => null,
     renderPlan: (digest, _path, lang) => {
       const plan = plans.get(bareDigest(digest));
       return plan === undefined ? null : renderSimulatedPlan(plan, lang);

@@ -1,14 +1,25 @@
 // Maps cluster records to the tables `clusters`, `scans`, `plans`, `approvals` and `runs`.
 import { groupBy } from "../../core/model/group-by.ts";
 import { getPlanId } from "../model/plan-id.ts";
-import { type ClusterRecord, findOpenPlan, type RunRecord } from "../model/records.ts";
+import {
+  type ClusterRecord,
+  type RunRecord,
+  findPlanRejection,
+  isOpenPlan,
+  listPlans,
+  type PlanRecord,
+} from "../model/records.ts";
 import { internScan, type ScanResult } from "../model/scan-result.ts";
 import { savePlan, selectPlans } from "./plans.ts";
 import { saveRuns } from "./runs.ts";
 import { jsonColumn, type Sql, upsert } from "./sql.ts";
 import { decodeScan } from "../model/decode-records.ts";
 
-type ClusterBody = Omit<ClusterRecord, "scan" | "plan" | "runs">;
+/** Release 0.2 stored neither of the optional fields. */
+interface ClusterBody extends Omit<ClusterRecord, "scan" | "plan" | "runs" | "operationPlans" | "rejection"> {
+  readonly operationPlans?: readonly string[];
+  readonly rejection?: ClusterRecord["rejection"];
+}
 
 /** The number of clusters that are loaded with one query. It limits the memory that a large fleet needs at start-up. */
 const pageSize = 100;
@@ -22,17 +33,17 @@ export async function saveCluster(
     revision,
   }: { before: ClusterRecord | undefined; record: ClusterRecord; revision: number },
 ): Promise<void> {
-  const { scan, plan, runs, ...body } = record;
+  const { scan, plan, runs, ...rest } = record;
+  const body: ClusterBody = { ...rest, operationPlans: record.operationPlans.map(getPlanId) };
   const { id } = record.file;
   await upsert(sql, "clusters", { id, revision, plan: plan && getPlanId(plan), body: JSON.stringify(body) });
   if (scan !== before?.scan)
     await upsert(sql, "scans", { cluster: id, revision, body: JSON.stringify(scan) });
-  if (plan !== null && plan !== before?.plan) {
-    const replaced = before === undefined ? null : findOpenPlan(before);
-    if (replaced !== null && getPlanId(replaced) !== getPlanId(plan))
-      await savePlan(sql, { ...replaced, state: "stale", hold: null });
-    await savePlan(sql, plan);
-  }
+  const [oldPlans, plans] = [before === undefined ? [] : listPlans(before), listPlans(record)];
+  for (const old of oldPlans.filter(isOpenPlan))
+    if (!plans.some(({ summary }) => summary.digest === old.summary.digest))
+      await savePlan(sql, { ...old, state: "stale", hold: null });
+  for (const one of plans) if (!oldPlans.includes(one)) await savePlan(sql, one);
   if (runs !== before?.runs) await saveRuns(sql, before?.runs ?? [], runs);
 }
 
@@ -72,10 +83,17 @@ export async function loadChangedClusters(
     for (const row of rows) {
       const id = String(row["id"]);
       const scan = scans.get(id);
+      const body = jsonColumn<ClusterBody>(row, "body");
+      const plan = plans.find(({ cluster }) => cluster === id) ?? null;
+      const operationPlans: PlanRecord[] = [];
+      for (const planId of body.operationPlans ?? [])
+        operationPlans.push(...(await selectPlans(sql, "plans.id = ?", [planId])));
       records.push({
-        ...jsonColumn<ClusterBody>(row, "body"),
+        rejection: findPlanRejection(plan),
+        ...body,
+        operationPlans,
         scan: scan === undefined ? (known.get(id)?.scan ?? null) : scan && internScan(scan),
-        plan: plans.find(({ cluster }) => cluster === id) ?? null,
+        plan,
         runs: runs.get(id) ?? [],
       });
     }

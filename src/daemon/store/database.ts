@@ -51,7 +51,7 @@ export function openDatabase({ open, clock, log }: { open: OpenSql; clock: Clock
     try {
       opened = await open();
       await opened.all("BEGIN");
-      await migrate(opened);
+      await migrate(opened, clock.now());
       await opened.all("COMMIT");
       connection = opened;
       connections += 1;

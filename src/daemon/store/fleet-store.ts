@@ -1,6 +1,6 @@
 // Keeps the records of all clusters in the database, and a copy of them in memory for reading.
 //
-// A write locks the row of the table `revision`, loads what other replicas have changed, applies its change, and stores the
+// A write locks the row of the revision table, loads what other replicas have changed, applies its change, and stores the
 // record together with its history entries and notifications. Writes therefore take effect one after another on all replicas,
 // and each one sees the current state of the whole fleet. The copy in memory changes only after a commit.
 import type { Clock } from "../clock.ts";
@@ -14,6 +14,7 @@ import { loadChangedClusters, saveCluster } from "./clusters.ts";
 import type { Database } from "./database.ts";
 import { insertHistory } from "./history.ts";
 import type { Sql } from "./sql.ts";
+import { revisionTable } from "./migrations.ts";
 
 export interface FleetTransaction extends TransitionContext {
   readonly sql: Sql;
@@ -75,7 +76,7 @@ export function createFleetStore(
   let connection = 0;
 
   const loadChanges = async (sql: Sql): Promise<Pending> => {
-    const [row] = await sql.all("SELECT * FROM revision");
+    const [row] = await sql.all(`SELECT * FROM ${revisionTable}`);
     const revision = {
       number: Number(row?.["number"]),
       historyId: Number(row?.["history_id"]),
@@ -105,7 +106,7 @@ export function createFleetStore(
   const write: FleetStore["write"] = async (action) => {
     const { result } = await database.write(
       async (sql) => {
-        if (sql.dialect === "postgresql") await sql.all("SELECT number FROM revision FOR UPDATE");
+        if (sql.dialect === "postgresql") await sql.all(`SELECT number FROM ${revisionTable} FOR UPDATE`);
         const pending = await loadChanges(sql);
         const { revision } = pending;
         revision.number += 1;
@@ -114,7 +115,7 @@ export function createFleetStore(
           createTransaction(sql, { pending, committed }, { now: clock.now(), settings }),
         );
         const values = [revision.number, revision.historyId, revision.notificationId];
-        await sql.all("UPDATE revision SET number = ?, history_id = ?, notification_id = ?", values);
+        await sql.all(`UPDATE ${revisionTable} SET number = ?, history_id = ?, notification_id = ?`, values);
         return { result: value, pending };
       },
       ({ pending }) => apply(pending),

@@ -8,6 +8,8 @@ export interface HistoryQuery {
   /** Only entries with a smaller id. */
   readonly before: number | null;
   readonly cluster: string | null;
+  /** Only the entries of this user, including those made with the user's API tokens. */
+  readonly user?: string | undefined;
 }
 
 export async function insertHistory(
@@ -26,22 +28,35 @@ export async function listHistory(
   {
     before,
     cluster,
+    user,
     limit,
     isVisible,
   }: HistoryQuery & { limit: number; isVisible: (cluster: string) => boolean },
 ): Promise<readonly StoredHistoryEvent[]> {
   const events: StoredHistoryEvent[] = [];
+  const find = sql.dialect === "sqlite" ? "instr" : "strpos";
+  const byUser = `AND (${find}(body, ?) > 0 OR ${find}(body, ?) > 0)`;
   let below = before ?? Number.MAX_SAFE_INTEGER;
   for (let size = limit; events.length < limit; size = Math.min(size * 4, 10_000)) {
     const rows = await sql.all(
-      `SELECT * FROM history WHERE id < ? ${cluster === null ? "" : "AND cluster = ?"} ORDER BY id DESC LIMIT ?`,
-      [below, ...(cluster === null ? [] : [cluster]), size],
+      `SELECT * FROM history WHERE id < ? ${cluster === null ? "" : "AND cluster = ?"} ${user === undefined ? "" : byUser} ORDER BY id DESC LIMIT ?`,
+      [
+        below,
+        ...(cluster === null ? [] : [cluster]),
+        ...(user === undefined ? [] : toUserFields(user)),
+        size,
+      ],
     );
     events.push(...rows.filter((row) => isVisible(String(row["cluster"]))).map(toEvent));
     if (rows.length < size) break;
     below = Number(rows.at(-1)?.["id"]);
   }
   return events.slice(0, limit);
+}
+
+/** Returns the JSON of the field `by` for a user, and its start for the user's tokens. Quotes in other fields are escaped. */
+function toUserFields(user: string): readonly string[] {
+  return [`"by":${JSON.stringify(user)}`, `"by":${JSON.stringify(`${user} (token `).slice(0, -1)}`];
 }
 
 function toEvent(row: SqlRow): StoredHistoryEvent {

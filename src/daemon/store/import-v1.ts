@@ -15,6 +15,7 @@ import {
   type NotifiedStatus,
   type PlanRecord,
   type RunRecord,
+  findPlanRejection,
 } from "../model/records.ts";
 import { deriveRunState, type RunLine, type RunOrder } from "../model/run.ts";
 import { daemonUser, rejectionEnd } from "../policy/approval.ts";
@@ -116,7 +117,13 @@ async function importCluster(
   for (const { run, lines } of runs) await appendRunLines(sql, run.order.key, { lines, from: 0 });
   const current =
     plans.findLast(({ plan }) => plan.state === "running" || findOpenPlan({ plan }) !== null) ?? plans.at(-1);
-  await put({ ...record, plan: current?.plan ?? null, runs: runs.map(({ run }) => run) });
+  const latest = current?.plan ?? null;
+  await put({
+    ...record,
+    plan: latest,
+    rejection: findPlanRejection(latest),
+    runs: runs.map(({ run }) => run),
+  });
 }
 
 /** Returns the plans, oldest first. */

@@ -1,6 +1,7 @@
 // The database schema, as a list of migrations. A released migration is never edited.
 import { AppError } from "../../core/model/errors.ts";
-import type { Sql } from "./sql.ts";
+import { type Sql, jsonColumn } from "./sql.ts";
+import type { RunRecord } from "../model/records.ts";
 
 const migrations: readonly (readonly string[])[] = [
   [
@@ -77,21 +78,45 @@ const migrations: readonly (readonly string[])[] = [
     "CREATE INDEX outbox_of_cluster ON outbox (receiver, cluster)",
     "CREATE TABLE notifications (id BIGINT PRIMARY KEY, at BIGINT NOT NULL, cluster TEXT NOT NULL, body TEXT NOT NULL)",
   ],
+  [
+    "CREATE TABLE replicas (name TEXT PRIMARY KEY, site TEXT NOT NULL, seen_at BIGINT NOT NULL, files TEXT NOT NULL)",
+    // Replicas check the schema only when they connect, and read this table every second. A new name disconnects the old ones.
+    "ALTER TABLE revision RENAME TO revision_3",
+  ],
 ];
+
+/** Every migration must rename this table. */
+export const revisionTable = `revision_${migrations.length}`;
+/** A run whose heartbeat is older has lost its replica. */
+const maxHeartbeatAgeMs = 60_000;
 
 /** An arbitrary key for PostgreSQL's advisory lock. */
 const migrationLock = 9793;
 
 /** Applies the missing migrations. Call it in a transaction. @throws AppError `database-too-new` */
-export async function migrate(sql: Sql): Promise<void> {
+export async function migrate(sql: Sql, now: number): Promise<void> {
   if (sql.dialect === "postgresql") await sql.all(`SELECT pg_advisory_xact_lock(${migrationLock})`);
   await sql.all("CREATE TABLE IF NOT EXISTS migration (number BIGINT PRIMARY KEY)");
   const found = (await sql.all("SELECT number FROM migration")).length;
   if (found > migrations.length)
     throw new AppError("database-too-new", { found, supported: migrations.length });
+  if (sql.dialect === "postgresql" && found >= 2 && found < migrations.length)
+    await assertNoActiveRun(sql, found, now);
   for (const [index, statements] of migrations.entries()) {
     if (index < found) continue;
     for (const statement of statements) await sql.all(statement);
     await sql.all("INSERT INTO migration (number) VALUES (?)", [index + 1]);
   }
+}
+
+/** Postpones an upgrade during a run, because its replica could no longer store the result. */
+async function assertNoActiveRun(sql: Sql, version: number, now: number): Promise<void> {
+  // No run can start while the table is locked.
+  await sql.all(`LOCK TABLE ${version === 2 ? "revision" : `revision_${version}`}`);
+  const rows = await sql.all(`SELECT body FROM runs WHERE body LIKE '%"state":"running"%'`);
+  const active = rows
+    .map((row) => jsonColumn<RunRecord>(row, "body"))
+    .find(({ heartbeatAt }) => heartbeatAt !== null && now - heartbeatAt < maxHeartbeatAgeMs);
+  if (active !== undefined)
+    throw new Error(`the schema upgrade waits for run ${active.order.key} of an older replica`);
 }

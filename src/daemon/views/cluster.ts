@@ -25,14 +25,17 @@ import type {
   UsedLine,
 } from "./documents.ts";
 import { localizeActions } from "../../report/text/action-text.ts";
+import type { ClusterRecord } from "../model/records.ts";
+import { hasAutomaticRenewal } from "../policy/renewal.ts";
+import { isAutomaticRenewalPaused } from "../policy/approval.ts";
 
 export function toClusterView(source: Reconciled, now: number, lang: Language): ClusterView {
-  const { policy, targetArgs, path, isScanOnly } = source.record.file;
+  const { targetArgs, path, isScanOnly } = source.record.file;
   const { scan } = source.assessment;
   return {
     row: toClusterRow(source, now, lang),
     nodes: scan?.nodes ?? [],
-    policy: isScanOnly ? serveMessages(lang).policy.scanOnly : policyText(policy, lang),
+    policy: describePolicy(source.record, now, lang),
     look: toolCommand(["-f", path])(isScanOnly || isLive(scan) ? "verify" : "check"),
     findings: scan === null ? [] : groupFindings(scan, targetArgs, lang),
     authorities: scan === null ? [] : groupByAuthority(scan, { now, lang }),
@@ -45,6 +48,14 @@ function isLive(scan: ScanResult | null): boolean {
   if (scan === null) return true;
   const { proved, failed, skipped } = scan.probes;
   return proved + failed + skipped > 0;
+}
+
+function describePolicy(record: ClusterRecord, now: number, lang: Language): string {
+  const [{ policy, isScanOnly }, messages] = [record.file, serveMessages(lang).policy];
+  if (isScanOnly) return messages.scanOnly;
+  return hasAutomaticRenewal(policy) && isAutomaticRenewalPaused(record, now)
+    ? messages.paused
+    : policyText(policy, lang);
 }
 
 export function policyText({ leaves, before }: RenewalPolicy, lang: Language): string {

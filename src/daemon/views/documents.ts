@@ -19,6 +19,7 @@ export type UsedLine = Infer<typeof cluster.usedLineSchema>;
 export type ShownCertificate = Infer<typeof cluster.shownCertificateSchema>;
 export type ShownAuthority = Infer<typeof cluster.shownAuthoritySchema>;
 export type InClusterView = Infer<typeof cluster.inClusterViewSchema>;
+export type OperationsView = Infer<typeof cluster.operationsViewSchema>;
 export type ClusterView = Infer<typeof cluster.clusterViewSchema>;
 export type SearchHit = Infer<typeof cluster.searchHitSchema>;
 

@@ -8,7 +8,13 @@ import { inLocalTime } from "../../report/time.ts";
 import { groupBy } from "../../core/model/group-by.ts";
 import type { HistoryBody, HistoryEvent, Notification, RunFailure } from "../model/events.ts";
 import { type LocalizedText, localize } from "../model/localized-text.ts";
-import type { ClusterRecord, PlanRecord, RunRecord } from "../model/records.ts";
+import {
+  type ClusterRecord,
+  type PlanRecord,
+  type RunRecord,
+  listPlans,
+  isOpenPlan,
+} from "../model/records.ts";
 import type { ScanResult } from "../model/scan-result.ts";
 import type { Reconciled } from "../policy/reconcile.ts";
 import { toClusterRow } from "./overview.ts";
@@ -16,6 +22,7 @@ import { planTitle } from "./plan.ts";
 import { toRunRow } from "./run-row.ts";
 import { toolCommand } from "../../report/tool-command.ts";
 import { findExpired, findExpiring, findOtherProblem, findOutage } from "../policy/problems.ts";
+import { needsJournals } from "../policy/journals.ts";
 
 export interface RecordChange extends Reconciled {
   readonly before: ClusterRecord;
@@ -38,7 +45,9 @@ export function listHistoryEvents(change: RecordChange): readonly HistoryEvent[]
   const isFirstAndHealthy = before.status.value === "unknown" && status === "healthy";
   const isNews = status !== before.status.value && status !== "unknown" && !isOwnRun && !isFirstAndHealthy;
   return [
-    ...describeDecision(before.plan, record.plan).map(event),
+    ...listPlans(record)
+      .flatMap((plan) => describeDecision(before, plan))
+      .map(event),
     ...own,
     ...(isNews ? [{ ...event({ kind: "standing", reason }), status }] : []),
     ...compareScans(before, record).map(event),
@@ -82,35 +91,46 @@ export function findEndedRun({ before, record }: Pick<RecordChange, "before" | "
 
 function describeRun(record: ClusterRecord, run: RunRecord): HistoryBody {
   const rows = localize((lang) => toRunRow(record, run, lang));
-  const { by, state, isIncomplete } = rows.en;
+  const { by, state, isIncomplete, isPaused } = rows.en;
   const title = localize((lang) => rows[lang].title);
-  return { kind: "run", by, title, state, ...(isIncomplete && { isIncomplete }) };
+  return {
+    kind: "run",
+    by,
+    title,
+    state,
+    ...(isIncomplete && { isIncomplete }),
+    ...(run.order.request && state === "succeeded" && { outcome: isPaused ? "paused" : "completed" }),
+  };
 }
 
 /** Describes a user's approval or rejection, and an approval that is no longer valid. */
-function describeDecision(before: PlanRecord | null, plan: PlanRecord | null): readonly HistoryBody[] {
-  if (plan === null || before?.summary.digest !== plan.summary.digest) return [];
-  const [old, { decision }] = [before.decision, plan];
+function describeDecision(earlier: ClusterRecord, plan: PlanRecord): readonly HistoryBody[] {
+  const { summary, decision, approvals = [] } = plan;
+  const before = listPlans(earlier).find((one) => one.summary.digest === summary.digest);
+  // A plan that is created again with the same digest has no new decision.
+  if (before === undefined || before === plan || !(isOpenPlan(before) || before.state === "running"))
+    return [];
+  const title = localize((lang) => planTitle(summary, lang));
+  const added = approvals.find((one) => !before.approvals?.includes(one));
+  if (added !== undefined) return [{ kind: "approved", by: added.by, title, note: added.ticket }];
+  const old = before.decision;
   if (old === decision) return [];
-  const title = localize((lang) => planTitle(plan.summary, lang));
-  if (decision?.isAutomatic === false) {
-    const { by, startAt, reason, ticket } = decision;
-    return [{ kind: startAt === null ? "rejected" : "approved", by, title, note: reason || ticket }];
-  }
-  const hasLapsed =
-    old?.isAutomatic === false &&
-    old.startAt !== null &&
-    before.state !== "failed" &&
-    before.state !== "done";
+  if (decision?.startAt === null)
+    return decision === earlier.rejection
+      ? []
+      : [{ kind: "rejected", by: decision.by, title, note: decision.reason }];
+  const hasLapsed = old?.isAutomatic === false && old.startAt !== null;
   return hasLapsed ? [{ kind: "lapsed", by: old.by, title, note: old.ticket }] : [];
 }
 
 function compareScans(before: ClusterRecord, { scan }: ClusterRecord): readonly HistoryBody[] {
   if (before.scan === null || scan === null || before.scan === scan) return [];
+  const mayBeOwnChange =
+    before.scanning.outdatedBy === "run" || (before.runs[0]?.isLost && needsJournals(before));
   const appeared = describeFindingsOnlyIn(scan, before.scan);
   const resolved = describeFindingsOnlyIn(before.scan, scan);
   return [
-    ...(before.scanning.outdatedBy === "run" ? [] : describeReplaced(before.scan, scan)),
+    ...(mayBeOwnChange ? [] : describeReplaced(before.scan, scan)),
     ...(appeared.length === 0 ? [] : [{ kind: "appeared", told: appeared } as const]),
     ...(resolved.length === 0 ? [] : [{ kind: "ended", told: resolved } as const]),
   ];
@@ -155,7 +175,7 @@ function describeRunFailure(
       ? null
       : (findOutage(scan) ??
         findExpired(scan) ??
-        findExpiring(scan, { policy: record.file.policy, now, isAutomaticWorking: false }) ??
+        findExpiring(scan, record, { now, isAutomaticWorking: false }) ??
         findOtherProblem(scan));
   const lost = isLost ? localize((lang) => serveMessages(lang).run.lost(process?.host ?? "")) : null;
   const tool = toolCommand(["-f", order.path]);

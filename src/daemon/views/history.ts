@@ -11,6 +11,8 @@ export function toHistoryEntry(event: StoredHistoryEvent, lang: Language): Histo
     id,
     at,
     cluster,
+    kind: body.kind,
+    ...("by" in body && { by: body.by }),
     standing: status && toLegacyStatus(status),
     status,
     run,
@@ -22,6 +24,7 @@ export function toHistoryEntry(event: StoredHistoryEvent, lang: Language): Histo
 
 function describeOutcome({ status, body }: StoredHistoryEvent, lang: Language): string {
   const { history: messages } = serveMessages(lang);
+  if (body.kind === "run" && body.outcome) return serveMessages(lang).operation.outcomes[body.outcome];
   if (body.kind === "run") return body.isIncomplete ? messages.incomplete : messages.outcomes[body.state];
   return status === null ? "" : messages.statuses[status];
 }

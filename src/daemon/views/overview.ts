@@ -11,7 +11,7 @@ import { placeText } from "../../report/text/action-text.ts";
 import { messagesFor } from "../../report/messages.ts";
 import { toolCommand } from "../../report/tool-command.ts";
 import { toLegacyStatus } from "../model/legacy-status.ts";
-import { findOpenPlan } from "../model/records.ts";
+import { listPlans } from "../model/records.ts";
 import { countFailures } from "../policy/failures.ts";
 import { findManualStep } from "../policy/findings.ts";
 import type { Reconciled } from "../policy/reconcile.ts";
@@ -99,7 +99,7 @@ export function toOverview(
     folder: directory,
     firstCommand: toolCommand([])(`init --out ${shellQuote(`${directory}/cluster.yaml`)}`),
     counts: {
-      plans: records.filter((record) => findOpenPlan(record)?.state === "waiting").length,
+      plans: records.flatMap(listPlans).filter(({ state }) => state === "waiting").length,
       runs: records.filter(({ runs }) => runs[0]?.state === "running").length,
     },
     problems,

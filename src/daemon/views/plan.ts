@@ -6,7 +6,7 @@ import { serveMessages, statusDetailText } from "../../report/text/checks/cluste
 import { shellQuote } from "../../report/shell.ts";
 import { toPlanArguments } from "../policy/renewal.ts";
 import { toolCommand } from "../../report/tool-command.ts";
-import { isApiOnly, type PlanSummary } from "../model/plan-summary.ts";
+import { isApiOnly, type PlanSummary, replacesCertificate } from "../model/plan-summary.ts";
 import { getPlanId } from "../model/plan-id.ts";
 import { type PlanRecord, findOpenPlan } from "../model/records.ts";
 import type { ScanResult, ScannedCertificate } from "../model/scan-result.ts";
@@ -18,6 +18,10 @@ import type { TimeWindow } from "../policy/windows.ts";
 import { distinct } from "../../core/model/distinct.ts";
 import { localizeActions } from "../../report/text/action-text.ts";
 import { requestFromExternalCa } from "../../report/catalog/common/advice.ts";
+import { listValidApprovals } from "../policy/approval.ts";
+import type { ProposedOperation } from "../model/proposal.ts";
+import { operationTraits } from "../../core/model/plan/operation-request.ts";
+import { toOperationArguments } from "../../report/commands/operation-arguments.ts";
 
 /** The time that a run is given to finish before the first expiry. */
 const marginMs = 30 * 60_000;
@@ -43,15 +47,19 @@ export function findLatestStart(plan: PlanRecord, { now, scan }: PlanContext): n
 
 export function toPlanRow(plan: PlanRecord, context: PlanContext, lang: Language): PlanRow {
   const { summary, cluster, state } = plan;
+  const { operation } = summary;
   return {
     id: getPlanId(plan),
     digest: summary.digest,
     cluster,
     state,
     title: planTitle(summary, lang),
-    api: serveMessages(lang).plan[findApiImpact(plan, context)],
+    ...(operation && { operation: operation.request.operation }),
+    api: operation
+      ? serveMessages(lang).operation.api
+      : serveMessages(lang).plan[findApiImpact(plan, context)],
     madeAt: summary.madeAt,
-    latestStart: findLatestStart(plan, context),
+    latestStart: operation ? null : findLatestStart(plan, context),
   };
 }
 
@@ -74,7 +82,8 @@ function findApiImpact(plan: PlanRecord, { now, scan }: PlanContext) {
 
 export function planTitle(summary: PlanSummary, lang: Language): string {
   const { plan: messages } = serveMessages(lang);
-  const { certificates, authorities, restarts, api } = summary;
+  const { certificates, authorities, restarts, api, operation } = summary;
+  if (operation) return serveMessages(lang).operation.title(operation.request);
   if (api !== undefined && isApiOnly(summary)) return messages.update(api.objects, api.workloads);
   return certificates + authorities.length === 0
     ? messages.restart(restarts)
@@ -83,35 +92,80 @@ export function planTitle(summary: PlanSummary, lang: Language): string {
 
 export interface PlanViewSource extends PlanContext {
   readonly printed: string | null;
+  readonly requiredApprovals?: number;
   /** The next maintenance windows. */
   readonly windows: readonly TimeWindow[];
 }
 
 export function toPlanView(plan: PlanRecord, source: PlanViewSource, lang: Language): PlanView {
-  const { plan: messages } = serveMessages(lang);
-  const { printed, windows, scan } = source;
+  const { printed, windows, now, requiredApprovals: required = 1 } = source;
   const { summary, path, run } = plan;
-  const row = toPlanRow(plan, source, lang);
-  const { mustAllow, nodes, order } = summary;
-  const args = ["renew", ...toPlanArguments(summary), ...(mustAllow ? ["--accept-outage"] : [])];
+  const { args, facts, ...content } = summary.operation
+    ? describeOperation(summary.operation, lang)
+    : describeRenewal(plan, source, lang);
+  const approvals =
+    plan.decision?.isAutomatic === false ? (plan.approvals ?? []) : listValidApprovals(plan, windows, now);
   return {
-    ...row,
-    staysExpired: scan && describeStillExpired(plan, scan, lang),
-    lead: isApiOnly(summary) ? messages.nodesUnchanged : messages.lead(nodes, order),
-    facts: [
-      ...describeSchedule(plan, source.now, lang),
-      { label: messages.labels.api, text: row.api },
-      ...describeEffects(summary, lang),
-    ],
+    ...toPlanRow(plan, source, lang),
+    ...content,
+    facts: [...describeSchedule(plan, now, lang), ...facts],
     steps: summary.steps.map(({ phase, text }) => ({ phase: phaseName(phase, lang), text: text[lang] })),
     stages: (summary.api?.stages ?? []).map(({ [lang]: [title = "", ...lines] }) => ({ title, lines })),
     changes: summary.changes,
-    starts: [{ id: "now", label: messages.now }, ...windows.map((window) => toStartOption(window, lang))],
-    mustAllow: mustAllow ? messages.mayStop : null,
+    starts: [
+      { id: "now", label: serveMessages(lang).plan.now },
+      ...windows.map((window) => toStartOption(window, lang)),
+    ],
     printed: printed ?? "",
     command: toolCommand(["-f", path])(args.map(shellQuote).join(" ")),
     ...describeDecision(plan),
+    ...(required > 1 && {
+      approvals: { required, given: approvals.map(({ by, at, start }) => ({ by, at, start })) },
+    }),
     run,
+  };
+}
+
+interface PlanContent extends Pick<
+  PlanView,
+  "staysExpired" | "lead" | "facts" | "mustAllow" | "dependants" | "needsAdmin"
+> {
+  /** The arguments of the equivalent command. */
+  readonly args: readonly string[];
+}
+
+function describeRenewal(plan: PlanRecord, context: PlanContext, lang: Language): PlanContent {
+  const { plan: messages } = serveMessages(lang);
+  const { summary } = plan;
+  const { mustAllow, nodes, order } = summary;
+  return {
+    args: ["renew", ...toPlanArguments(summary), ...(mustAllow ? ["--accept-outage"] : [])],
+    staysExpired: context.scan && describeStillExpired(plan, context.scan, lang),
+    lead: isApiOnly(summary) ? messages.nodesUnchanged : messages.lead(nodes, order),
+    facts: [
+      { label: messages.labels.api, text: messages[findApiImpact(plan, context)] },
+      ...describeEffects(summary, lang),
+    ],
+    mustAllow: mustAllow ? messages.mayStop : null,
+  };
+}
+
+function describeOperation(
+  { request, by, risk, dependants }: ProposedOperation,
+  lang: Language,
+): PlanContent {
+  const { operation: messages, plan } = serveMessages(lang);
+  const { rollback, role } = operationTraits[request.operation];
+  return {
+    args: toOperationArguments(request),
+    staysExpired: null,
+    lead: messages.requestedBy(by),
+    facts: [{ label: plan.labels.undo, text: messages.rollback[rollback] }],
+    mustAllow: risk && messages.risks[risk],
+    needsAdmin: role === "admin",
+    ...(dependants.length > 0 && {
+      dependants: dependants.map(({ name, text }) => ({ name, text: text[lang] })),
+    }),
   };
 }
 
@@ -169,16 +223,17 @@ function toStartOption({ fromAt, toAt }: TimeWindow, lang: Language): StartOptio
 /** Returns the expired certificates of the scan that the plan does not replace. A later scan says nothing about an old plan. */
 function listStillExpired(plan: PlanRecord, scan: ScanResult): readonly ScannedCertificate[] {
   if (findOpenPlan({ plan }) === null && plan.state !== "running") return [];
-  const { authorities, changes } = plan.summary;
-  const isReplaced = ({ name, node }: ScannedCertificate): boolean =>
-    changes.some((change) => change.name === name && change.nodes.includes(node));
+  const { authorities } = plan.summary;
   return [
     ...listReported(scan, "authority-expired", ["critical"]).filter(
       ({ name }) => !authorities.includes(name),
     ),
     // A copy is updated with its original, and a kubelet requests its own certificate.
     ...listExpiredLeaves(scan).filter(
-      (leaf) => leaf.management !== "copy" && leaf.management !== "kubelet" && !isReplaced(leaf),
+      (leaf) =>
+        leaf.management !== "copy" &&
+        leaf.management !== "kubelet" &&
+        !replacesCertificate(plan.summary, leaf),
     ),
   ];
 }

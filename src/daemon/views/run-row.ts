@@ -13,6 +13,7 @@ export function toRunRow(record: Pick<ClusterRecord, "runs">, run: RunRecord, la
     cluster: order.cluster,
     state: inferredState === null ? state : "ended",
     ...(state === "succeeded" && progress.isIncomplete && { isIncomplete: true }),
+    ...(progress.isPaused && { isPaused: true }),
     title: runTitle(run, lang),
     by: order.by,
     startedAt: order.startedAt,
@@ -25,6 +26,7 @@ function runTitle({ order, scope }: RunRecord, lang: Language): string {
   const messages = serveMessages(lang).run;
   if (order.what === "rollback") return messages.undo;
   if (order.what === "resume") return messages.resume;
+  if (order.request) return serveMessages(lang).operation.title(order.request);
   if (scope?.isApiOnly) return messages.update;
   const { certificates = 0, authorities = [], restarts = [] } = scope ?? {};
   return certificates + authorities.length === 0

@@ -13,8 +13,8 @@ import { toolCommand } from "../../report/tool-command.ts";
 import { planId } from "../model/plan-id.ts";
 import type { PlanSummary } from "../model/plan-summary.ts";
 import type { ClusterRecord, RunRecord } from "../model/records.ts";
-import { listStageOutcomes } from "../model/run.ts";
-import { canRollBack } from "../policy/runs.ts";
+import { listStageOutcomes, findDependants, findTraits } from "../model/run.ts";
+import { canRollBack, findJournalToUndo } from "../policy/runs.ts";
 import type { RunView } from "./documents.ts";
 import { toRunRow } from "./run-row.ts";
 import {
@@ -26,6 +26,7 @@ import {
   listVerifications,
   type RunOutput,
 } from "./run-table.ts";
+import { hasFinalState } from "../policy/journals.ts";
 
 export interface RunDetails {
   readonly record: Pick<ClusterRecord, "runs">;
@@ -37,7 +38,9 @@ export interface RunDetails {
 
 export function toRunView(details: RunDetails, lang: Language): RunView {
   const { record, run } = details;
-  const { order, process, progress } = run;
+  const { order, process } = run;
+  const dependants = findDependants(details.output.lines);
+  const trustsOldKeys = findTraits(order)?.rollback === "trusts-old-keys";
   const row = toRunRow(record, run, lang);
   const tool = toolCommand(["-f", order.path]);
   const isRunning = row.state === "running";
@@ -51,7 +54,11 @@ export function toRunView(details: RunDetails, lang: Language): RunView {
     stop: isRunning && process !== null && !run.isStopRequested ? `kill -INT ${process.pid}` : null,
     host: process?.host ?? null,
     resume: row.state === "stopped" && row.after === null ? tool("resume") : null,
-    undo: canRollBack(record, run) ? tool(`rollback ${progress.journalId ?? ""}`) : null,
+    undo: canRollBack(record, run)
+      ? tool(`rollback ${findJournalToUndo(run) ?? ""}${trustsOldKeys ? " --trust-old-keys" : ""}`)
+      : null,
+    ...(trustsOldKeys && { undoRisk: serveMessages(lang).operation.rollback["trusts-old-keys"] }),
+    ...(dependants && { dependants: dependants.map(({ name, text }) => ({ name, text: text[lang] })) }),
   };
 }
 
@@ -66,8 +73,13 @@ function describeProgress(
   lang: Language,
 ): Pick<RunView, "phases" | "nodes" | "quorum" | "proofs"> {
   const { run, plan, output } = details;
-  // No steps are pending in a run that never started, or that was finished from the command line.
-  if (plan === null || wasRefused(details) || run.inferredState !== null)
+  // No steps are pending in a run that never started, or that ended outside the daemon.
+  if (
+    plan === null ||
+    wasRefused(details) ||
+    run.inferredState !== null ||
+    (run.isLost && hasFinalState(run))
+  )
     return { phases: [], nodes: [], quorum: null, proofs: [] };
   const lines = includeEarlierLines(plan, output);
   const isRunning = run.state === "running";
@@ -133,12 +145,17 @@ function renderLog({ run, plan, output: { lines } }: RunDetails, lang: Language)
     const { at } = line;
     if ("error" in line) return [{ at, phase: "failed", text: line.error.message[lang] }];
     if ("gone" in line) return hasOutcome ? [] : [{ at, phase: "failed", text: messages.cutOff }];
+    if ("note" in line) return [{ at, phase: "", text: line.note[lang] }];
     if ("result" in line || "stages" in line) return [];
     return inLocalTime(() => progress.linesFor(line.event)).map(({ phase, text }) => ({ at, phase, text }));
   });
   if (!run.isLost) return entries;
   return [
     ...entries,
-    { at: run.endedAt ?? 0, phase: "failed", text: messages.lost(run.process?.host ?? "") },
+    {
+      at: run.endedAt ?? 0,
+      phase: hasFinalState(run) ? "" : "failed",
+      text: messages.lost(run.process?.host ?? ""),
+    },
   ];
 }

@@ -27,6 +27,7 @@ export const metricHelp = {
   perennial_findings: "Number of findings in the last check",
   perennial_check_timestamp_seconds: "Time of the last check, as a Unix timestamp",
   perennial_cluster_file_up: "Whether the cluster file could be loaded and checked",
+  perennial_cluster_file_conflict: "Whether the replicas have different copies of the cluster file",
   x509_source_up: "Whether the last scan of the cluster succeeded",
   x509_source_bundles: "Number of files and entries with certificates in the last scan",
   x509_source_errors_total: "Total number of failed scans",

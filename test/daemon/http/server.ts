@@ -60,7 +60,7 @@ export async function startServer(
   );
   writeFileSync(join(page, "page-AB12CD34.js"), `//${"x".repeat(2_000)}`);
   const logs: Record<string, unknown>[] = [];
-  const http = await startHttp(service, {
+  const http = await startHttp(async () => service, {
     listen: "127.0.0.1:0",
     webConfig: null,
     page,

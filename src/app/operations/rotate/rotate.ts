@@ -1,6 +1,6 @@
 // A key rotation as an operation, and the use cases that start, continue and roll back one.
 import { formatWorkload } from "../../../core/model/cluster/workload.ts";
-import type { RotationMark, RotationStatus } from "../../../core/model/plan/key-rotation.ts";
+import type { RotationMark, RotationStatus, StageOptions } from "../../../core/model/plan/key-rotation.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { RotationPreview } from "../../../core/plan/rotation/preview.ts";
 import { findExpiryRefusal, listExpiredLeaves } from "../../../core/plan/rotation/outage.ts";
@@ -53,6 +53,25 @@ export async function continueRotation(
 ): Promise<RotationResult | null> {
   if (options.interrupted === undefined) await refuseUnfinishedRun(target);
   return runRotation(target, options);
+}
+
+/**
+ * Returns what the operator would have to approve to start the requested rotation, or to continue the open one. Changes nothing.
+ * @throws AppError as {@link startRotation} does, also if there is nothing to approve
+ */
+export async function previewRotation(
+  target: Target,
+  options: StageOptions & Pick<RotationTask, "request">,
+): Promise<RotationPreview> {
+  await refuseUnfinishedRun(target);
+  return withRotationSnapshot(target, async (snapshot) => {
+    const rotation = await openRotation(snapshot, { ...options, run: {}, onEvent: () => {} });
+    if (rotation === null) throw refuse({ why: "not-open" });
+    const next = await findNextRun(snapshot, rotation, { done: [], needsApproval: true });
+    if (next.type === "plan") for (const bytes of next.supplied?.values() ?? []) bytes.fill(0);
+    if (next.type === "plan" && next.preview !== undefined) return next.preview;
+    throw refuse({ why: "already-open", keys: rotation.record.keys.map(({ name }) => name) });
+  });
 }
 
 /** Undoes the runs of a rotation, newest first. @throws AppError `rotation-refused`, and the errors of `rollback` */

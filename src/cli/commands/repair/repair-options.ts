@@ -6,6 +6,7 @@ import {
   isCsrTarget,
   type RepairTarget,
   repairTargetFor,
+  tryParseRepairTarget,
 } from "../../../core/model/cluster/in-cluster.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { Repair } from "../../../core/model/plan/repair.ts";
@@ -37,6 +38,29 @@ const repairFlags: ReadonlySet<string> = new Set(
 );
 
 const backendFlags: ReadonlySet<string> = new Set([flags.validity, flags.suspendWebhooks, flags.restart]);
+
+/** Parses the arguments of `repair`. @throws AppError `usage` if a name is not that of a webhook, CRD or APIService */
+export function parseRepairNames(names: readonly string[], { lang }: Io): readonly RepairTarget[] {
+  return [...new Set(names)].map((name) => {
+    const target = tryParseRepairTarget(name);
+    if (target !== null && !isCsrTarget(target)) return target;
+    throw new AppError("usage", {
+      reason: foreignText(messagesFor(lang).repair.usage.notRepairable(safeText(name))),
+    });
+  });
+}
+
+/** Parses the arguments of `csr approve`. @throws AppError `usage` if a name is not that of a CSR */
+export function parseCsrNames(names: readonly string[], { lang }: Io): readonly RepairTarget[] {
+  if (names.length === 0) return [{ kind: "kubelet-csrs" }];
+  return [...new Set(names)].map((name) => {
+    const target = tryParseRepairTarget(name) ?? tryParseRepairTarget(`csr/${name}`);
+    if (target !== null && isCsrTarget(target)) return target;
+    throw new AppError("usage", {
+      reason: foreignText(messagesFor(lang).repair.usage.notCsr(safeText(name))),
+    });
+  });
+}
 
 /** Rejects certificate names next to repair targets, and options that have no effect on them. @throws AppError `usage` */
 export function refuseUnusedOptions(
@@ -112,7 +136,6 @@ export function skipsPrompt(
   const isYes = options.yes === true;
   if (!listRepairSteps(plan).some(({ kind }) => kind === "approve-csr")) return isYes;
   if (!isYes && io.isInteractive) return false;
-  // The daemon passes both --approved and --yes, so it cannot apply such a plan either.
   if (!isYes && options.approved === plan.digest) return true;
   if (options.approved !== undefined)
     throw new AppError("approval-needed", { isYes, typed: typedWithoutYes(io) });

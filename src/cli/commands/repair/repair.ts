@@ -4,21 +4,12 @@ import type { SortedNames } from "../../../app/operations/repair/repair-targets.
 import { applySinglePlan } from "../../../app/operations/single-plan.ts";
 import { dryRunPlan, refuseUnfinishedRun, refuseWhileOpen } from "../../../app/operations/run/apply.ts";
 import type { Target } from "../../../app/target/target.ts";
-import { AppError } from "../../../core/model/errors.ts";
-import {
-  formatRepairTarget,
-  isCsrTarget,
-  type RepairTarget,
-  tryParseRepairTarget,
-} from "../../../core/model/cluster/in-cluster.ts";
+import { formatRepairTarget, type RepairTarget } from "../../../core/model/cluster/in-cluster.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { Repair } from "../../../core/model/plan/repair.ts";
-import { foreignText } from "../../../core/model/reason.ts";
 import type { RepairPlan } from "../../../core/plan/repair/to-plan.ts";
 import { hasChanges } from "../../../core/plan/common/steps.ts";
 import { cliMessages } from "../../../report/cli-messages.ts";
-import { safeText } from "../../../report/escape.ts";
-import { messagesFor } from "../../../report/messages.ts";
 import { repairVerb } from "../../../report/commands/repair-targets.ts";
 import { shellQuote } from "../../../report/shell.ts";
 import { confirm } from "../../operation/confirm.ts";
@@ -34,6 +25,8 @@ import {
   refuseYesForCsrs,
   type RepairOptions,
   skipsPrompt,
+  parseCsrNames,
+  parseRepairNames,
 } from "./repair-options.ts";
 import { buildRenewRequest } from "../../options/requests.ts";
 import {
@@ -59,36 +52,20 @@ export type RepairCommandOptions = RepairOptions &
   PlanOptions &
   RunOptions & { readonly resume?: boolean; readonly dryRun?: string | true };
 
-/** Runs `repair`. @throws AppError `usage` if a name is not that of a webhook, CRD or APIService */
 export function runRepairCommand(
   names: readonly string[],
   options: RepairCommandOptions,
   io: Io,
 ): Promise<number> {
-  const targets = [...new Set(names)].map((name) => {
-    const target = tryParseRepairTarget(name);
-    if (target !== null && !isCsrTarget(target)) return target;
-    throw new AppError("usage", {
-      reason: foreignText(messagesFor(io.lang).repair.usage.notRepairable(safeText(name))),
-    });
-  });
-  return runOnTargets(targets, options, io);
+  return runOnTargets(parseRepairNames(names, io), options, io);
 }
 
-/** Runs `csr approve`. @throws AppError `usage` if a name is not that of a CSR */
 export function runApproveCommand(
   names: readonly string[],
   options: RepairCommandOptions,
   io: Io,
 ): Promise<number> {
-  const targets = [...new Set(names)].map((name) => {
-    const target = tryParseRepairTarget(name) ?? tryParseRepairTarget(`csr/${name}`);
-    if (target !== null && isCsrTarget(target)) return target;
-    throw new AppError("usage", {
-      reason: foreignText(messagesFor(io.lang).repair.usage.notCsr(safeText(name))),
-    });
-  });
-  return runOnTargets(targets.length > 0 ? targets : [{ kind: "kubelet-csrs" }], options, io);
+  return runOnTargets(parseCsrNames(names, io), options, io);
 }
 
 function runOnTargets(
@@ -107,7 +84,7 @@ function runOnTargets(
   });
 }
 
-async function makePlan(
+export async function makePlan(
   { targets }: SortedNames,
   { options, io, target }: RepairCall<PlanOptions>,
 ): Promise<RepairPlan> {

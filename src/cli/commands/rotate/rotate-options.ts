@@ -13,6 +13,7 @@ import type { Io } from "../../terminal/io.ts";
 import type { NodeOptions, PlanningOptions } from "../../options/options.ts";
 import type { RunCommandOptions } from "../../operation/run-output.ts";
 import { outFailed } from "../../terminal/write-out.ts";
+import type { RotationPreview } from "../../../core/plan/rotation/preview.ts";
 
 export interface RotateCommandOptions extends NodeOptions, RunCommandOptions, PlanningOptions {
   readonly output: string;
@@ -29,6 +30,8 @@ export interface RotateCommandOptions extends NodeOptions, RunCommandOptions, Pl
   /** False for `--no-snapshot`. */
   readonly snapshot?: boolean;
   readonly trustOldKeys?: boolean;
+  /** Compares the preview with one that was approved earlier. Throws to refuse. */
+  readonly checkApproval?: (preview: RotationPreview) => void;
 }
 
 /** Parses the arguments of `rotate`. @throws AppError `usage` */

@@ -44,7 +44,8 @@ export const rotationCommands: OperationCommands = {
     const approved = inheritOptions(parseStageOptions(options), mark);
     const first = {
       interrupted: stored.isRun ? stored : undefined,
-      onResumed: (result: RunResult) => print(call, [], { type: "result", ...runResultToJson(result) }),
+      onResumed: (result: RunResult) =>
+        print(call, [], { type: "result", ...runResultToJson(result), isIntermediate: true }),
     };
     // The advice for a blocking workload depends on whether the command already restarts workloads.
     const repeated = { ...options, restartWorkloads: approved.restartsWorkloads };

@@ -93,11 +93,11 @@ export function runRotateStatus(options: RotateCommandOptions, io: Io): Promise<
 }
 
 /** Validates the options before any node is contacted, and runs `action` in a target. */
-async function withRotationContext(
+export async function withRotationContext<T>(
   options: RotateCommandOptions,
   io: Io,
-  action: (context: RotationContext) => Promise<number>,
-): Promise<number> {
+  action: (context: RotationContext) => Promise<T>,
+): Promise<T> {
   parseStageOptions(options);
   checkKubeconfigOut(options, io);
   try {
@@ -114,6 +114,7 @@ async function approve(preview: RotationPreview, command: string, context: Rotat
   const { plan } = preview;
   printPreview(preview, context);
   if (isDryRun(options)) throw new DryRunEnd();
+  options.checkApproval?.(preview);
   const confirmOptions = { isYes: options.yes === true, command, io };
   if (plan) await confirmClock(plan, confirmOptions);
   await confirm(rotationMessages(io.lang).ask.rotate, confirmOptions);

@@ -1,8 +1,15 @@
-// Defines the command `serve`.
+// Defines the command `serve`, and the hidden command with which it plans and runs operations.
 import type { Command } from "commander";
-import type { CommandContext } from "../command-parts.ts";
+import { type CommandContext, output } from "../command-parts.ts";
 import type { ServeOptions } from "./serve.ts";
-import { collect } from "../../options/options.ts";
+import {
+  collect,
+  addClusterOption,
+  addLiveOptions,
+  addNodeOptions,
+  addRunOptions,
+} from "../../options/options.ts";
+import type { ServeOperationOptions } from "./serve-operation.ts";
 
 export function addServe(program: Command, { io, messages: words, done }: CommandContext): void {
   program
@@ -28,5 +35,19 @@ export function addServe(program: Command, { io, messages: words, done }: Comman
     .action(async (directory: string | undefined, _: unknown, command: Command) => {
       const { runServe } = await import("./serve.ts");
       await done(runServe(directory, command.optsWithGlobals<ServeOptions>(), io));
+    });
+}
+
+export function addServeOperation(program: Command, { io, messages: words, done }: CommandContext): void {
+  const hidden = addNodeOptions(program.command("serve-operation", { hidden: true }), words);
+  addRunOptions(addClusterOption(addLiveOptions(hidden, words, "restarts"), words), words)
+    .argument("<request>")
+    .option("--approved <digest>", words.options.approved)
+    .option("--document <file>")
+    .option("--window <start/end>", words.options.window)
+    .addOption(output(words, "json"))
+    .action(async (request: string, _: unknown, command: Command) => {
+      const { runServeOperation } = await import("./serve-operation.ts");
+      await done(runServeOperation(request, command.optsWithGlobals<ServeOperationOptions>(), io));
     });
 }

@@ -1,6 +1,6 @@
 // `perennial serve`: starts the daemon and its HTTP server.
 import { once } from "node:events";
-import { homedir, userInfo } from "node:os";
+import { homedir, userInfo, hostname } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { readSecretSetting } from "../../../app/target/cluster-files.ts";
 import { AppError } from "../../../core/model/errors.ts";
@@ -9,7 +9,7 @@ import { machineClock } from "../../../daemon/clock.ts";
 import { openClusterDirectory } from "../../../daemon/cluster-directory.ts";
 import { claimStateDirectory, noClaim } from "../../../daemon/commands/process-identity.ts";
 import { realCommands } from "../../../daemon/commands/real-commands.ts";
-import { type DaemonOptions, startDaemon } from "../../../daemon/daemon.ts";
+import { type DaemonOptions, startDaemon, type Daemon } from "../../../daemon/daemon.ts";
 import { startHttp } from "../../../daemon/http/start-http.ts";
 import { createLocalEngine } from "../../../daemon/jobs/local-engine.ts";
 import { createPgBossEngine } from "../../../daemon/jobs/pg-boss-engine.ts";
@@ -69,28 +69,23 @@ export async function runServe(
     process.on("unhandledRejection", (error) =>
       log("error", "task-failed", { task: "unknown", ...errorFields(error) }),
     );
-    const backends =
-      simulated === undefined
-        ? realBackends({ directory, state, log }, options)
-        : simulatedBackends(simulated, io);
-    const daemon = await startDaemon({
-      ...backends,
-      settings,
-      notify,
-      clock: machineClock,
-      random: Math.random,
+    const start = async (): Promise<Daemon> => {
+      const backends =
+        simulated === undefined
+          ? realBackends({ directory, state, log }, options)
+          : simulatedBackends(simulated, io);
+      return startDaemon({ ...backends, settings, notify, clock: machineClock, random: Math.random, log });
+    };
+    const { service: daemon, ...http } = await startHttp(start, {
+      listen: options.listen,
+      page: dashboardDirectory(),
+      localUser: userInfo().username,
+      webConfig: options.webConfig ?? null,
+      externalUrl: options.externalUrl ?? null,
+      trustedProxies: options.trustedProxy ?? [],
       log,
     });
     try {
-      const http = await startHttp(daemon, {
-        listen: options.listen,
-        page: dashboardDirectory(),
-        localUser: userInfo().username,
-        webConfig: options.webConfig ?? null,
-        externalUrl: options.externalUrl ?? null,
-        trustedProxies: options.trustedProxy ?? [],
-        log,
-      });
       // Print to stdout, because stderr carries the machine-readable log.
       io.out(`${serveMessages(io.lang).listening(http.url)}\n`);
       if (!io.signal.aborted) await once(io.signal, "abort");
@@ -152,8 +147,12 @@ function realBackends(
     }),
     stateDirectory: state,
     ...(url === null
-      ? { openSql: openSqlite(locateSqliteFile(state)), engine: createLocalEngine(), isShared: false }
-      : { openSql: openPostgresql(url), engine: createPgBossEngine(url, log), isShared: true }),
+      ? { openSql: openSqlite(locateSqliteFile(state)), engine: createLocalEngine(), replica: null }
+      : {
+          openSql: openPostgresql(url),
+          engine: createPgBossEngine(url, log),
+          replica: `${hostname()}:${state}`,
+        }),
   };
 }
 
@@ -167,7 +166,7 @@ function simulatedBackends(value: string | true, { lang }: Io): Backends {
     ...simulate({ count, seed: "perennial", clock: machineClock, scanMs: 200, stepMs: 400 }),
     openSql: openSqlite(":memory:"),
     engine: createLocalEngine(),
-    isShared: false,
+    replica: null,
     stateDirectory: null,
   };
 }

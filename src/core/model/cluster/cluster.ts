@@ -63,6 +63,8 @@ export interface Cluster {
   readonly validitySeconds?: number;
   /** Labels by which `perennial serve` selects clusters for replicas, waves, permissions and notifications. */
   readonly labels?: Readonly<Record<string, string>>;
+  /** The number of different users who must approve a plan in `perennial serve`. The default is 1. */
+  readonly requiredApprovals?: number;
   /** The renewal policy that `perennial serve` applies to this cluster. */
   readonly upkeep: RenewalPolicy;
   /** Settings that would make a renewal do harm. The daemon scans such a cluster, and starts no run. */

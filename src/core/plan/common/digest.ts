@@ -43,7 +43,7 @@ export function isIntact(plan: Covered): boolean {
   return plan.digest === digestOf({ format, toolVersion, root, profile, guards, phases, nodes, manual });
 }
 
-function digestOf(covered: Readonly<Record<string, unknown>>): string {
+export function digestOf(covered: Readonly<Record<string, unknown>>): string {
   return `sha256:${sha256Hex(new TextEncoder().encode(canonicalJson(covered)))}`;
 }
 

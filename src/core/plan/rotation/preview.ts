@@ -7,6 +7,7 @@ import type {
 } from "../../model/plan/key-rotation.ts";
 import type { Plan } from "../../model/plan/plan.ts";
 import type { RestartPreview } from "../../checks/key-rotation/api-workloads.ts";
+import { digestOf } from "../common/digest.ts";
 
 /** What the operator approves. */
 export interface RotationPreview extends RestartPreview {
@@ -23,4 +24,22 @@ export interface RotationPreview extends RestartPreview {
   readonly skippedKeyFiles?: readonly string[];
   readonly notices?: RotationStatus["notices"];
   readonly isOutage: boolean;
+}
+
+/**
+ * Returns a digest of the effects that a preview announces. It omits the new keys of a rotation that has not started, because they
+ * are generated again for the run.
+ */
+export function digestOfPreview(preview: RotationPreview, request: object): string {
+  const { record, stages, restarted, withDowntime, dependants = [], isOutage } = preview;
+  return digestOf({
+    request,
+    id: stages[0] === "trust" ? null : record.id,
+    keys: record.keys.map(({ name, oldPem }) => [name, oldPem]),
+    stages,
+    restarted: restarted.toSorted(),
+    withDowntime: withDowntime.toSorted(),
+    leaves: dependants.flatMap(({ leaves = [] }) => leaves.map(({ sha256 }) => sha256)).toSorted(),
+    isOutage,
+  });
 }

@@ -10,6 +10,8 @@ import { runRowSchema, runViewSchema } from "../../views/schemas/run.ts";
 import type { Access } from "../access.ts";
 import type { Events } from "../events.ts";
 import { defineRoute, type Route } from "../route.ts";
+import type { HistoryQuery } from "../../store/history.ts";
+import type { HistoryPage } from "../../views/documents.ts";
 
 const read = { method: "GET", role: "viewer" } as const;
 
@@ -19,6 +21,7 @@ const historyQuery = v.object({
     describe(v.pipe(v.string(), v.regex(/^\d{1,16}$/)), "The `before` of the previous page."),
   ),
   cluster: v.optional(text("Returns only the entries of this cluster.")),
+  user: v.optional(text("Returns only the entries of this user and of the user's API tokens.")),
 });
 
 export function listDocumentRoutes(service: Service): readonly Route[] {
@@ -65,17 +68,51 @@ export function listDocumentRoutes(service: Service): readonly Route[] {
         query: historyQuery,
         response: historyPageSchema,
       },
-      ({ query: { before, cluster }, lang, filter }) =>
-        service.history(
-          {
-            before: before === undefined ? null : Number(before),
-            cluster: cluster?.replaceAll("\0", "") ?? null,
-          },
-          lang,
-          filter,
-        ),
+      ({ query, lang, filter }) => service.history(toHistoryQuery(query), lang, filter),
+    ),
+    defineRoute(
+      {
+        ...read,
+        path: "/api/history/export",
+        summary: "Export all history entries as JSON lines",
+        query: historyQuery,
+        mediaType: "application/x-ndjson",
+      },
+      async ({ c, query, lang, filter }) => {
+        const first = toHistoryQuery(query);
+        // The first page is read before the response starts, so that a database outage gets its status code.
+        const stream = streamHistory(await service.history(first, lang, filter), (before) =>
+          service.history({ ...first, before }, lang, filter),
+        );
+        return c.body(stream, 200, {
+          "Content-Type": "application/x-ndjson",
+          "Content-Disposition": 'attachment; filename="perennial-history.jsonl"',
+        });
+      },
     ),
   ];
+}
+
+function toHistoryQuery({ before, cluster, user }: v.InferOutput<typeof historyQuery>): HistoryQuery {
+  return {
+    before: before === undefined ? null : Number(before),
+    cluster: cluster?.replaceAll("\0", "") ?? null,
+    user,
+  };
+}
+
+function streamHistory(
+  first: HistoryPage,
+  readPage: (before: number) => Promise<HistoryPage>,
+): ReadableStream<Uint8Array> {
+  let page = first;
+  return new ReadableStream({
+    async pull(controller) {
+      controller.enqueue(Buffer.from(page.entries.map((entry) => `${JSON.stringify(entry)}\n`).join("")));
+      if (page.before === null) controller.close();
+      else page = await readPage(page.before);
+    },
+  });
 }
 
 export function defineEventsRoute(events: Events, access: Access): Route {

@@ -12,6 +12,8 @@ import {
   timestamp,
 } from "./common.ts";
 import { clusterRowSchema } from "./overview.ts";
+import { offeredOperationSchema } from "./operation.ts";
+import { planRowSchema } from "./plan.ts";
 
 export const shownFindingSchema = describe(
   v.object({
@@ -96,6 +98,11 @@ export const inClusterViewSchema = describe(
   "The webhooks and aggregated APIs of a cluster. Absent if the scan did not read the cluster's API.",
 );
 
+export const operationsViewSchema = describe(
+  v.object({ offered: v.array(offeredOperationSchema), plans: v.array(planRowSchema) }),
+  "The operations that can be planned for the cluster, and their open plans.",
+);
+
 export const clusterViewSchema = describe(
   v.object({
     row: clusterRowSchema,
@@ -104,6 +111,7 @@ export const clusterViewSchema = describe(
     look: text("The command that scans the cluster."),
     findings: describe(v.array(shownFindingSchema), "The findings of the last scan, most urgent first."),
     authorities: v.array(shownAuthoritySchema),
+    operations: v.exactOptional(operationsViewSchema),
     inCluster: v.exactOptional(inClusterViewSchema),
   }),
   "The details of a cluster.",

@@ -29,7 +29,7 @@ export const clusterStatusSchema = describe(
     "`down`: the control plane is failing.",
     "`due`: an approval or another action is required.",
     "`running`: a run is in progress.",
-    "`unreachable`: the cluster or one of its nodes could not be scanned.",
+    "`unreachable`: the cluster, one of its nodes or its webhooks could not be scanned.",
     "`invalid`: the cluster file cannot be used.",
     "`unknown`: the cluster has not been scanned yet.",
     "`stale`: the last scan found no problem, but is too old or predates a change.",

@@ -9,7 +9,9 @@ import {
   text,
   texts,
   timestamp,
+  count,
 } from "./common.ts";
+import { dependantsSchema, operationNameSchema } from "./operation.ts";
 
 export const planStateSchema = describe(
   v.picklist(["waiting", "approved", "rejected", "running", "done", "failed", "stale"]),
@@ -21,6 +23,7 @@ const rowEntries = {
   digest: text("The digest as the command line prints it: `sha256:…`."),
   cluster: text("The id of the cluster."),
   state: planStateSchema,
+  operation: v.exactOptional(operationNameSchema),
   title: text("What the plan does."),
   api: text("How the run affects the Kubernetes API."),
   madeAt: timestamp("When the plan was created."),
@@ -64,6 +67,23 @@ export const planViewSchema = describe(
         }),
       ),
       "The certificates that are replaced.",
+    ),
+    dependants: v.exactOptional(dependantsSchema),
+    needsAdmin: v.exactOptional(flag("True if only an administrator can approve the plan.")),
+    approvals: v.exactOptional(
+      describe(
+        v.object({
+          required: count("The number of different users who must approve the same start."),
+          given: v.array(
+            v.object({
+              by: v.string(),
+              at: timestamp("When the user approved."),
+              start: text("The approved start."),
+            }),
+          ),
+        }),
+        "Absent if one approval is enough.",
+      ),
     ),
     starts: v.array(startOptionSchema),
     mustAllow: optionalText("A risk that the approval has to accept with `allowed`; null if there is none."),

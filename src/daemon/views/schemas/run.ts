@@ -11,6 +11,7 @@ import {
   texts,
   timestamp,
 } from "./common.ts";
+import { dependantsSchema } from "./operation.ts";
 
 const rowEntries = {
   id: text("The id of the run in this API and in the metrics."),
@@ -20,10 +21,13 @@ const rowEntries = {
   cluster: text("The id of the cluster."),
   state: describe(
     v.picklist(["running", "succeeded", "rolled-back", "stopped", "ended", "failed"]),
-    "`running` includes queued runs. `stopped` means interrupted. `ended` means interrupted, and then finished from the command line.",
+    "`running` includes queued runs. `stopped` means interrupted. `ended` means that the run ended outside the daemon.",
   ),
   isIncomplete: v.exactOptional(
     describe(v.literal(true), "Set if the run succeeded on the nodes, but did not change all API objects."),
+  ),
+  isPaused: v.exactOptional(
+    describe(v.literal(true), "Set if a rotation has reached its pause, and waits for `finish-rotation`."),
   ),
   title: text("What the run does."),
   by: text("The user who started it; `perennial` for an automatic run."),
@@ -90,6 +94,8 @@ export const runViewSchema = describe(
       "The host of the run's process, on which `stop` has to be executed; null if it is queued.",
     ),
     resume: optionalText("The command that resumes the run; null unless it was interrupted."),
+    dependants: v.exactOptional(dependantsSchema),
+    undoRisk: v.exactOptional(text("A risk that a rollback has to accept with `allowed=true`.")),
     undo: optionalText("The command that rolls the run back; null if that is not possible."),
   }),
   "The details of a run.",

@@ -28,13 +28,16 @@ const notNow: Readonly<Record<RequestConflict, (detail: string) => string>> = {
   "plan-ambiguous": (detail) =>
     `this ID is a plan digest (hash), and several clusters have a plan with that digest: ${detail}`,
   "nothing-due": (detail) => `no certificate of cluster ${detail} is due for renewal`,
+  "nothing-to-do": (detail) => `the operation would change nothing in cluster ${detail}`,
+  "already-approved": (detail) => `${detail} has already approved this plan`,
+  "risk-not-accepted": () => "the request does not accept the risk of this change",
   "not-allowed": () => "this plan stops etcd and the API server, but the approval does not allow an outage",
   "no-such-start": (detail) => `${detail} is not an available start time for this plan`,
   "run-over": (detail) => `run ${detail} has already finished`,
   "nothing-open": (detail) => `${detail} has no interrupted run`,
   "nothing-paused": (detail) => `no failed run of cluster ${detail} is pausing automatic renewals`,
   "scan-only": (detail) =>
-    `the daemon only scans cluster ${detail}, because its cluster file has only a kubeconfig`,
+    `the daemon cannot renew the control plane of cluster ${detail}, because its cluster file has only a kubeconfig`,
   "plan-pending": (detail) => `the plan for cluster ${detail} has not been created yet`,
   busy: (detail) => `another run on cluster ${detail} is in progress`,
 };
@@ -103,6 +106,8 @@ export const daemonWords = {
         "choose-start": "reload the page and choose one of the start times that it shows",
         "open-run-page": "the run's page shows the result and how to roll the run back",
         "reload-last-run": "reload the page to see the result of the last run",
+        "ask-other-approver": "ask another user to approve the same start time",
+        "accept-risk": "read the warning in the dashboard and confirm it; in a script, set allowed to true",
         "await-run": "wait until the run in progress finishes, or stop that run on its page in the dashboard",
         "check-replicas":
           "check that a daemon whose --selector matches this cluster is running; the plan appears when that daemon has created it",

@@ -1,5 +1,6 @@
 // The reasons and details of a cluster's status, which the daemon derives and the messages describe.
 import type { Language } from "../../language.ts";
+import type { OperationRequest } from "../../../core/model/plan/operation-request.ts";
 
 /** The main reason for a cluster's status. Timestamps are in ms since the epoch. */
 export type ClusterStatusReason =
@@ -23,6 +24,9 @@ export type ClusterStatusReason =
   | { readonly code: "authority-ends"; readonly name: string; readonly at: number }
   | { readonly code: "held"; readonly by: string; readonly since: number }
   | { readonly code: "renewing"; readonly done: number; readonly nodes: number }
+  | { readonly code: "operating"; readonly request: OperationRequest }
+  /** The API responds, but the webhook configurations could not be listed. */
+  | { readonly code: "not-inspected" }
   | { readonly code: "undoing" }
   /** A run has ended, and the scan that verifies its result is pending. */
   | { readonly code: "verifying" }
@@ -53,6 +57,8 @@ export type ClusterStatusDetail =
   /** Why no plan can be made. */
   | { readonly code: "no-plan"; readonly text: Readonly<Record<Language, string>> }
   | { readonly code: "once-more" }
+  /** Automatic renewal waits, because a user rolled back a run. */
+  | { readonly code: "after-rollback"; readonly by: string; readonly until: number }
   /** The automatic renewal waits for other clusters. */
   | {
       readonly code: "held";

@@ -2,6 +2,7 @@
 import { localTime } from "../../local-time.ts";
 import type { ClusterStatusDetail, ClusterStatusReason } from "./cluster-status.ts";
 import type { MessagesOf } from "../types.ts";
+import type { OperationRequest } from "../../../core/model/plan/operation-request.ts";
 
 const certificates = (count: number): string => (count === 1 ? "1 certificate" : `${count} certificates`);
 
@@ -45,6 +46,8 @@ const reasons = (now: number): MessagesOf<ClusterStatusReason> => {
     verifying: () => "The run has ended. Scanning the cluster.",
     "scan-outdated": ({ at }) => `The last scan, ${when(at)}, is out of date.`,
     "valid-until": ({ at }) => `Healthy. The first certificate expires on ${day(at)}.`,
+    operating: ({ request }) => `In progress: ${operationTitle(request)}.`,
+    "not-inspected": () => "The webhooks could not be checked.",
     undoing: () => "Rollback in progress.",
     "no-answer": ({ since }) => `No response since ${moment(since)}.`,
     "node-silent": ({ nodes }) => `No response from ${nodes.join(", ")}.`,
@@ -79,6 +82,8 @@ const details = (now: number): MessagesOf<ClusterStatusDetail> => ({
     `The next maintenance window, ${localTime(now, "en").moment(at)}, is too late. Approve the plan to start earlier.`,
   "last-known": ({ node, at }) =>
     `${node} is unreachable, and was last read ${localTime(now, "en").moment(at)}.`,
+  "after-rollback": ({ by, until }) =>
+    `Automatic renewal is paused until ${localTime(now, "en").moment(until)}, because ${by} rolled back a run. To postpone it further, reject the plan.`,
   "once-more": () => "The last run failed. Automatic renewal is retried once, after at least an hour.",
   "run-failed": ({ failures }) =>
     `${failures === 1 ? "The last run" : `The last ${failures} runs`} failed. Fix the cause, then approve a plan.`,
@@ -141,6 +146,21 @@ export const serveEn = {
     now: "Start now",
     mayStop: "Allow etcd and the API to be unavailable during this run",
   },
+  operation: {
+    title: operationTitle,
+    requestedBy: (by: string) => `Requested by ${by}.`,
+    risks: {
+      outage: "Allow the API to be unavailable during this run",
+      suspension: "Allow the listed webhooks to be bypassed during this run",
+    },
+    api: "See the plan",
+    rollback: {
+      possible: "An administrator can roll the operation back on the page of its run.",
+      impossible: "This operation cannot be rolled back.",
+      "trusts-old-keys": "A rollback trusts the old keys again, and so every credential that they signed.",
+    },
+    outcomes: { completed: "completed and verified", paused: "paused" },
+  },
   run: {
     renew: (count: number, authorities: readonly string[]) => `Renewal of ${renewed(count, authorities)}`,
     restart: (names: readonly string[]) => `Restart of ${names.length === 0 ? "components" : joined(names)}`,
@@ -159,7 +179,7 @@ export const serveEn = {
     failed: "failed",
     notBegun:
       "The run did not start, and nothing was changed. Fix the cause, then try again from the cluster's page.",
-    elsewhere: "The run was interrupted, and later finished from the CLI. To see the result",
+    elsewhere: "The run ended outside the daemon. To see the result",
     lost: (host: string) => `the daemon${host === "" ? "" : ` on ${host}`} stopped reporting this run`,
     cutOff: "the process exited without a result",
   },
@@ -167,8 +187,8 @@ export const serveEn = {
   problems: {
     database: (error: string) =>
       `The last known state is shown, and no scans or runs start, because ${error}`,
-    conflicts: (count: number) =>
-      `${count} of this replica's cluster files differ from the files with the same names on another replica. This replica does not scan or renew those clusters.`,
+    conflicts: (names: readonly string[]) =>
+      `The replicas' cluster files differ for ${shortened(names)}. Only replicas that have the stored version scan and renew a cluster. Give all replicas of a site the same files.`,
   },
   scanFailures: {
     timeout: (minutes: number) => `timed out after ${minutes} minutes`,
@@ -193,7 +213,7 @@ export const serveEn = {
       succeeded: "renewed and verified",
       "rolled-back": "rolled back",
       stopped: "interrupted",
-      ended: "finished from the CLI",
+      ended: "ended outside the daemon",
       failed: "failed",
     },
     incomplete: "API updates incomplete",
@@ -207,7 +227,7 @@ export const serveEn = {
     rejected: (title: string, by: string, note: string) =>
       `${by} rejected: ${title}${note === "" ? "" : ` (${note})`}.`,
     lapsed: (title: string, by: string, note: string) =>
-      `The approval by ${by} is no longer valid, because the approved start time has passed or the maintenance windows changed: ${title}${note === "" ? "" : ` (${note})`}.`,
+      `The approval by ${by} is no longer valid, because the approved start time has passed, or the maintenance windows or required approvals changed: ${title}${note === "" ? "" : ` (${note})`}.`,
     run: (title: string, by: string) =>
       `${title}, ${by === "perennial" ? "started automatically" : `approved by ${by}`}.`,
     removed: "The cluster file was removed.",
@@ -239,7 +259,8 @@ export const serveEn = {
   policy: {
     days: (ms: number) => `${Math.round(ms / 86_400_000)} days`,
     share: (share: number) => `${Math.round(share * 100)}% of their lifetime`,
-    scanOnly: "scanned only, never renewed by the daemon",
+    scanOnly: "the daemon does not renew this control plane",
+    paused: "automatic renewal is paused",
     ask: (span: string) => `requests approval ${span} before certificates expire`,
     alone: (span: string) => `renews automatically ${span} before certificates expire`,
   },
@@ -263,7 +284,7 @@ export const serveEn = {
     due: (count: number, hasDown: boolean) =>
       `${count}${hasDown ? " more" : ` ${count === 1 ? "cluster" : "clusters"}`} ${count === 1 ? "needs" : "need"} attention`,
     unreachable: (count: number) => `${count} ${count === 1 ? "cluster is" : "clusters are"} unreachable`,
-    running: (count: number) => `${count} ${count === 1 ? "cluster is" : "clusters are"} being renewed`,
+    running: (count: number) => `${count} ${count === 1 ? "cluster is" : "clusters are"} being updated`,
     unknown: (count: number) => `the state of ${count} ${count === 1 ? "cluster" : "clusters"} is unknown`,
     notLoaded: "The clusters cannot be loaded",
     join: (parts: readonly string[]) => parts.join(", ").replace(/^the /, "The "),
@@ -272,6 +293,15 @@ export const serveEn = {
     empty: (directory: string) => `Add a cluster file to ${directory}. The command below generates one.`,
   },
 };
+
+function operationTitle({ operation, names }: OperationRequest): string {
+  return {
+    repair: `Repair ${shortened(names)}`,
+    "approve-csrs": names.length === 0 ? "Approve the kubelets' CSRs" : `Approve ${shortened(names)}`,
+    rotate: `Rotate ${joined(names)}`,
+    "finish-rotation": "Finish the key rotation",
+  }[operation];
+}
 
 function shortened(names: readonly string[]): string {
   const maxNames = 4;

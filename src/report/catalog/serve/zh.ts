@@ -1,6 +1,7 @@
 // Chinese: `perennial serve` and its notifications.
 import { localTime } from "../../local-time.ts";
 import type { serveEn } from "./en.ts";
+import type { OperationRequest } from "../../../core/model/plan/operation-request.ts";
 
 export const serveZh: typeof serveEn = {
   listening: (url) => `仪表板地址：${url}。按 Ctrl-C 停止守护进程，进行中的运行不受影响。`,
@@ -35,6 +36,8 @@ export const serveZh: typeof serveEn = {
       verifying: () => "运行已结束，正在扫描集群。",
       "scan-outdated": ({ at }) => `上次扫描（${moment(at)}）的结果已过时。`,
       "valid-until": ({ at }) => `集群健康。最早的证书将于 ${day(at)}到期。`,
+      operating: ({ request }) => `正在执行：${operationTitle(request)}。`,
+      "not-inspected": () => "无法检查 Webhook。",
       undoing: () => "正在回滚。",
       "no-answer": ({ since }) => `自 ${moment(since)} 起无响应。`,
       "node-silent": ({ nodes }) => `${nodes.join("、")} 无响应。`,
@@ -65,6 +68,8 @@ export const serveZh: typeof serveEn = {
     "window-too-late": ({ at }) =>
       `下一个维护窗口（${localTime(now, "zh").moment(at)}）晚于证书到期时间。请批准计划以提前续期。`,
     "last-known": ({ node, at }) => `${node} 无法连接，上次读取于 ${localTime(now, "zh").moment(at)}。`,
+    "after-rollback": ({ by, until }) =>
+      `${by} 回滚了一次运行，自动续期暂停至 ${localTime(now, "zh").moment(until)}。如需继续推迟，请拒绝该计划。`,
     "once-more": () => "上次运行失败。自动续期将在至少一小时后重试一次。",
     "run-failed": ({ failures }) => `最近 ${failures} 次运行失败。请排除原因后再批准计划。`,
     paused: ({ failures }) => `最近 ${failures} 次运行失败。自动续期已暂停，批准计划后恢复。`,
@@ -110,6 +115,18 @@ export const serveZh: typeof serveEn = {
     now: "立即开始",
     mayStop: "允许本次运行期间 etcd 和 API 不可用",
   },
+  operation: {
+    title: operationTitle,
+    requestedBy: (by) => `由 ${by} 申请。`,
+    risks: { outage: "允许本次运行期间 API 不可用", suspension: "允许本次运行期间绕过所列的 Webhook" },
+    api: "见计划",
+    rollback: {
+      possible: "管理员可以在运行页面回滚该操作。",
+      impossible: "该操作无法回滚。",
+      "trusts-old-keys": "回滚会重新信任旧密钥及其签发的所有凭据。",
+    },
+    outcomes: { completed: "已完成并通过验证", paused: "已暂停" },
+  },
   run: {
     renew: (count, authorities) => `续期 ${renewed(count, authorities)}`,
     restart: (names) => (names.length === 0 ? "重启组件" : `重启 ${names.join("、")}`),
@@ -127,14 +144,14 @@ export const serveZh: typeof serveEn = {
     },
     failed: "失败",
     notBegun: "运行没有开始，未做任何改动。排除原因后，请在集群页面重试。",
-    elsewhere: "该运行被中断，之后已在命令行结束。查看结果",
+    elsewhere: "该运行已在守护进程之外结束。查看结果",
     lost: (host) => `${host === "" ? "" : `${host} 上的`}守护进程不再报告此运行的状态`,
     cutOff: "进程已退出，但没有返回结果",
   },
   problems: {
     database: (error) => `${error}。当前显示的是最后已知的状态，不会开始新的扫描或运行。`,
-    conflicts: (count) =>
-      `此副本有 ${count} 个集群文件与其他副本上的同名文件不一致。此副本不会扫描或续期这些集群。`,
+    conflicts: (names) =>
+      `${names.length} 个集群（包括 ${names.slice(0, 4).join("、")}）的文件在各副本上不一致。只有持有已存储版本的副本会扫描和续期该集群。请让同一站点的副本使用相同的文件。`,
   },
   scanFailures: {
     timeout: (minutes) => `等待 ${minutes} 分钟后超时`,
@@ -157,7 +174,7 @@ export const serveZh: typeof serveEn = {
       succeeded: "已续期并通过验证",
       "rolled-back": "已回滚",
       stopped: "已中断",
-      ended: "已在命令行结束",
+      ended: "已在守护进程之外结束",
       failed: "失败",
     },
     incomplete: "API 更新未完成",
@@ -169,7 +186,7 @@ export const serveZh: typeof serveEn = {
     approved: (title, by, note) => `${by} 批准：${title}${note === "" ? "" : `（${note}）`}。`,
     rejected: (title, by, note) => `${by} 拒绝：${title}${note === "" ? "" : `（${note}）`}。`,
     lapsed: (title, by, note) =>
-      `${by} 的批准已失效（批准的时间已过，或维护窗口已更改）：${title}${note === "" ? "" : `（${note}）`}。`,
+      `${by} 的批准已失效（批准的时间已过，或维护窗口、所需审批人数已更改）：${title}${note === "" ? "" : `（${note}）`}。`,
     run: (title, by) => `${title}，${by === "perennial" ? "自动执行" : `由 ${by} 批准`}。`,
     removed: "集群文件已删除。",
     "token-created": (by, name, scope) => `${by} 创建了 API 令牌 ${name}（${scope}）。`,
@@ -195,7 +212,8 @@ export const serveZh: typeof serveEn = {
   policy: {
     days: (ms) => `${Math.round(ms / 86_400_000)} 天`,
     share: (share) => `有效期的 ${Math.round(share * 100)}%`,
-    scanOnly: "仅扫描，守护进程不会续期",
+    scanOnly: "守护进程不会为该控制平面续期",
+    paused: "自动续期已暂停",
     ask: (span) => `证书到期前 ${span}请求审批`,
     alone: (span) => `证书到期前 ${span}自动续期`,
   },
@@ -212,7 +230,7 @@ export const serveZh: typeof serveEn = {
     down: (names, more) => `${names.join("、")}${more > 0 ? ` 等 ${names.length + more} 个集群` : ""} 不可用`,
     due: (count, hasDown) => (hasDown ? `另有 ${count} 个需要处理` : `${count} 个集群需要处理`),
     unreachable: (count) => `${count} 个集群无法连接`,
-    running: (count) => `${count} 个集群正在续期`,
+    running: (count) => `${count} 个集群正在更新`,
     unknown: (count) => `${count} 个集群状态未知`,
     notLoaded: "无法加载集群",
     join: (parts) => parts.join("，"),
@@ -220,6 +238,15 @@ export const serveZh: typeof serveEn = {
     empty: (folder) => `请在 ${folder} 中添加集群文件。以下命令可生成集群文件。`,
   },
 };
+
+function operationTitle({ operation, names }: OperationRequest): string {
+  return {
+    repair: `修复 ${names.join("、")}`,
+    "approve-csrs": `批准 ${names.join("、") || "kubelet 的 CSR"}`,
+    rotate: `轮换 ${names.join("、")}`,
+    "finish-rotation": "完成密钥轮换",
+  }[operation];
+}
 
 function renewed(count: number, authorities: readonly string[]): string {
   const cas = authorities.length === 0 ? [] : [`CA ${authorities.join("、")}`];

@@ -1,0 +1,67 @@
+// An operation that a user requests through the daemon, as data (ADR 0037).
+
+export const operationNames = ["repair", "approve-csrs", "rotate", "finish-rotation"] as const;
+export type OperationName = (typeof operationNames)[number];
+
+export const operationOptionNames = [
+  "suspendWebhooks",
+  "restartWorkloads",
+  "acceptOutage",
+  "restart",
+  "ignore",
+] as const;
+export type OperationOption = (typeof operationOptionNames)[number];
+
+/** The options have the meaning of the command-line flags with the same names. */
+export interface OperationRequest {
+  readonly operation: OperationName;
+  /** The arguments of the command: objects, CSRs or keys. */
+  readonly names: readonly string[];
+  readonly suspendWebhooks?: boolean;
+  readonly restartWorkloads?: boolean;
+  readonly acceptOutage?: boolean;
+  readonly restart?: readonly string[];
+  readonly ignore?: readonly string[];
+}
+
+export interface OperationTraits {
+  readonly command: readonly string[];
+  readonly names: "required" | "optional" | "none";
+  readonly options: readonly OperationOption[];
+  /** The role that may plan, approve and resume it. */
+  readonly role: "approver" | "admin";
+  /** True if it consists of several runs, between which no lock is held. */
+  readonly isStaged: boolean;
+  readonly rollback: "possible" | "impossible" | "trusts-old-keys";
+}
+
+const singlePlan = { role: "approver", isStaged: false } as const;
+const rotation = {
+  options: ["restartWorkloads", "acceptOutage", "restart", "ignore"],
+  role: "admin",
+  isStaged: true,
+} as const;
+
+export const operationTraits: Readonly<Record<OperationName, OperationTraits>> = {
+  repair: {
+    ...singlePlan,
+    command: ["repair"],
+    names: "required",
+    options: ["suspendWebhooks", "restart"],
+    rollback: "possible",
+  },
+  "approve-csrs": {
+    ...singlePlan,
+    command: ["csr", "approve"],
+    names: "optional",
+    options: [],
+    rollback: "impossible",
+  },
+  rotate: { ...rotation, command: ["rotate"], names: "required", rollback: "possible" },
+  "finish-rotation": {
+    ...rotation,
+    command: ["rotate", "finish"],
+    names: "none",
+    rollback: "trusts-old-keys",
+  },
+};
