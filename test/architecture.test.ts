@@ -191,6 +191,7 @@ describe("the layering of imports", () => {
       "core/plan/common/parse-plan.ts",
       "daemon/commands/real-commands.ts",
       "daemon/commands/run-output.ts",
+      "daemon/requests.ts",
       "engine/journal/runs.ts",
     ]);
   });
