@@ -4,10 +4,11 @@ import { describe, expect, it } from "vitest";
 import { needs } from "../support/prerequisites.ts";
 import { startCluster } from "./cluster/cluster.ts";
 import { expectRecovery } from "./cluster/expect-recovery.ts";
-import { enterNewDirectory } from "./cluster/operator.ts";
+import { enterNewDirectory, followAdvice, transcript } from "./cluster/operator.ts";
 import { expireKubeletServing } from "./cluster/unlisted-leaves.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { onAllPlatforms } from "./tags.ts";
+import { initOnM1 } from "./cluster/planned-change.ts";
 
 describe("three control-plane nodes and a worker", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);
@@ -27,6 +28,33 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
       await cluster.expire(...flags);
       await expectRecovery(cluster, host);
     });
+
+  it("running, with files of other nodes and roles: the advice repairs the files and the processes", async () => {
+    const cluster = await getCluster();
+    const enter = await initOnM1(cluster);
+    const client = "/var/lib/kubelet/pki/kubelet-client-current.pem";
+    await cluster.exec(
+      "m2",
+      `cd /etc/kubernetes && cp scheduler.conf controller-manager.conf && scp ${client} w1:${client}`,
+    );
+    await cluster.exec("w1", "systemctl restart kubelet");
+    await cluster.exec(
+      "m3",
+      "cd /etc/kubernetes/pki && openssl genrsa -out sa.key && openssl pkey -pubout -in sa.key -out sa.pub",
+    );
+    await cluster.reboot("m3");
+    const ready = "kubectl --kubeconfig /etc/kubernetes/scheduler.conf get --raw /readyz";
+    await expect
+      .poll(() => cluster.ssh("m3", ready), { interval: 1000, timeout: 180_000 })
+      .toMatchObject({ code: 0 });
+
+    const { out } = await cluster.ssh("m1", `${enter} && perennial -f cluster.yaml`);
+    const [, first = "false"] = /then check again: (.+)/.exec(out) ?? [];
+    const steps = await followAdvice(cluster, "m1", { enter, first });
+
+    expect(steps.length, transcript(steps)).toBeLessThanOrEqual(3);
+    await cluster.prove();
+  });
 
   it("expired while running, with the kubelets' serving certificates: one renewal replaces these too", async () => {
     const cluster = await getCluster();

@@ -30,7 +30,7 @@ export async function fakeLiveScan(
     recreationSources: "always",
   });
   const slots = [...gathered.facts.slots].map(([id, slot]) => [id, writtenThen(slot, writtenAt)] as const);
-  const facts = { ...gathered.facts, slots: new Map(slots) };
+  const facts = withKeysWrittenAt({ ...gathered.facts, slots: new Map(slots) }, 0);
   const { processes } = gathered.live;
   return {
     facts,
@@ -43,6 +43,17 @@ export async function fakeLiveScan(
         ),
       ),
     },
+  };
+}
+
+/** Sets the modification time of the service account keys. */
+export function withKeysWrittenAt(facts: Facts, mtimeMs: number): Facts {
+  return {
+    ...facts,
+    keyPairs: facts.keyPairs.map((pair) => ({
+      ...pair,
+      objects: pair.objects.map((one) => ({ ...one, mtimeMs })),
+    })),
   };
 }
 

@@ -68,28 +68,37 @@ async function fromKubelet(
   const user = await parsed(view, path, (bytes) => currentUser(parseKubeconfig(bytes)));
   // After TLS bootstrap the user is called `default-auth`, and only the certificate has the node's name.
   const configuredName = nodeIn(user?.name);
-  return configuredName ?? (await fromCertificate(view, user?.certificate, path));
+  const name = configuredName ?? nodeIn(await readCommonName(view, user?.certificate, path));
+  // A cloud provider may name a node differently from its host.
+  if (name === null || flags.has("cloud-provider")) return name;
+  const host = (await readHostnameFile(view))?.toLowerCase();
+  if (host === undefined || host.split(".")[0] === name.split(".")[0]) return name;
+  // The kubelet names its self-signed certificate `HOST@TIME`. If that agrees with the host name, the credential is another node's.
+  const serving = `${flags.get("cert-dir") ?? params["kubeletPkiDir"] ?? "/var/lib/kubelet/pki"}/kubelet.crt`;
+  return (await readCommonName(view, { form: "file", path: serving }, path))?.startsWith(`${host}@`)
+    ? host
+    : name;
 }
 
 function nodeIn(name: string | undefined): string | null {
   return /^system:node:([^@]+)$/.exec(name ?? "")?.[1] ?? null;
 }
 
-async function fromCertificate(
+async function readCommonName(
   view: NodeView,
   certificate: KubeconfigSource | undefined,
   kubeconfig: string,
-): Promise<string | null> {
+): Promise<string | undefined> {
   const read = (pem: Uint8Array): string | undefined => {
     const block = parsePem(pem).blocks.find(({ label }) => label === "CERTIFICATE");
     return block && (commonName(parseName(parseCertificate(block.der).subjectDer)) ?? undefined);
   };
-  if (certificate === undefined) return null;
+  if (certificate === undefined) return undefined;
   const name =
     certificate.form === "file"
       ? await parsed(view, posix.resolve(posix.dirname(kubeconfig), certificate.path), read)
       : attempt(() => read(certificate.pem));
-  return isAppError(name) ? null : nodeIn(name);
+  return isAppError(name) ? undefined : name;
 }
 
 /** Returns the name in /etc/hostname, or null if it is missing or invalid. */

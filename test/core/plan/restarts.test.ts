@@ -4,7 +4,7 @@ import type { RestartDecision } from "../../../src/core/model/cluster/live.ts";
 import { foreignText, makeReason } from "../../../src/core/model/reason.ts";
 import { decideRestarts } from "../../../src/core/plan/common/restarts.ts";
 import { findReloadSupport } from "../../../src/core/checks/restart/reloads.ts";
-import { controlPlane, day, issuedAt, today } from "../../support/control-plane.ts";
+import { controlPlane, day, issuedAt, today, pki } from "../../support/control-plane.ts";
 import {
   rewritten,
   type FakeLiveScan,
@@ -14,7 +14,9 @@ import {
   withRotatedPair,
   withServed,
   withVersion,
+  withKeysWrittenAt,
 } from "../../support/live-facts.ts";
+import { copyFileSync } from "node:fs";
 
 const base = {} as { healthy: FakeLiveScan; expired: FakeLiveScan };
 
@@ -111,6 +113,26 @@ describe("restarts", () => {
     expect(of("kube-scheduler", decide(rewritten(base.healthy, "m1/scheduler.conf", startedAt)))).toBe(
       "keep nothing-changes",
     );
+  });
+
+  it("are needed for the processes that started before the service account keys were repaired", () => {
+    const facts = withKeysWrittenAt(base.healthy.facts, startedAt + 1);
+    expect(decide({ ...base.healthy, facts }).filter(({ action }) => action === "bounce")).toEqual(
+      ["kube-apiserver", "kube-controller-manager"].map((consumer) => ({
+        consumer,
+        action: "bounce",
+        reasons: [{ code: "started-before", slot: "m1/sa", startedAt }],
+      })),
+    );
+  });
+
+  it("do not make a working process load a newer file that is wrong", async () => {
+    const root = await controlPlane({ caIssuedAt: issuedAt - 400 * day });
+    copyFileSync(pki(root, "../scheduler.conf"), pki(root, "../controller-manager.conf"));
+    copyFileSync(pki(root, "apiserver.key"), pki(root, "sa.key"));
+    const { facts, live } = rewritten(await fakeLiveScan(root), "m1/controller-manager.conf", startedAt + 1);
+    const decisions = decide({ live, facts: withKeysWrittenAt(facts, startedAt + 1) });
+    expect(decisions.filter(({ action }) => action !== "keep")).toEqual([]);
   });
 
   it("are not needed for a newer file if the process reloads it or its start time is unknown", () => {

@@ -88,7 +88,9 @@ function closing({ draft, next }: InitOutcome, options: InitOptions, io: Io): st
         ]
       : []),
     init.next(
-      ofCluster(next === null ? "" : next.code === "renew" ? renewalArguments(next) : "check"),
+      ofCluster(
+        next === null ? "" : next.code === "renew" && !next.needsRepair ? renewalArguments(next) : "check",
+      ),
       isComplete,
     ),
     "",

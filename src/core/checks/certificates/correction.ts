@@ -118,7 +118,8 @@ function usagesOfRole(
   };
 }
 
-function subjectOfRole(facts: Facts, slot: SlotFacts, leaf: Certificate): Correction["subject"] {
+/** Returns the subject of the slot's role if the certificate has that of another role or node. */
+export function subjectOfRole(facts: Facts, slot: SlotFacts, leaf: Certificate): Correction["subject"] {
   const { commonNames, organizations: sets } = slot.slot.expected;
   const [own] = commonNames ?? [];
   if (own === undefined || commonNames === null) return undefined;

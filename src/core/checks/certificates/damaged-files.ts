@@ -153,7 +153,7 @@ export function listDamagedConfiguration(inventory: NodeInventory): readonly Dam
 }
 
 /** Returns the components on the file's node that need it, each with its reference to the file. */
-function listReferences(
+export function listReferences(
   { inventory }: Facts,
   address: Address,
 ): readonly { readonly component: Component; readonly file: NamedFile }[] {

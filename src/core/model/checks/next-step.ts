@@ -81,6 +81,8 @@ export interface RepairFilesStep {
   readonly code: "repair-files";
   readonly repairs: readonly FileRepair[];
   readonly renewal?: Renewal;
+  /** Set if running processes may have loaded the wrong file, which a check of the files would not show. */
+  readonly thenVerifies?: true;
 }
 
 /** Checks whether every renewal is refused until an unfinished run has ended. */
@@ -106,6 +108,8 @@ export interface Renewal {
   readonly chosenOptions?: readonly string[];
   /** Set if one node was read and other nodes have to be renewed in the same run, with a cluster file. */
   readonly peers?: Peers;
+  /** Set if a damaged file must first be copied from one of the `peers`. A check of all nodes advises that. */
+  readonly needsRepair?: true;
 }
 
 /**

@@ -109,8 +109,8 @@ interface RefusalFields<E> {
   /** `procedure` is how the distribution renews it, if that is known. */
   "renewed-elsewhere": SlotsAt & { readonly procedure: string | null };
   "missing-not-recreated": SlotsAt & Installer & { readonly path: string };
-  /** `oldCopy` is the path of an old certificate of the CA. */
-  "authority-missing": SlotsAt & { readonly oldCopy: string | null };
+  /** `oldCopy` is the path of an old certificate of the CA. `isWorker` is set if the node must not get its key. */
+  "authority-missing": SlotsAt & { readonly oldCopy: string | null; readonly isWorker?: true };
   "authority-not-recreatable": SlotsAt & { readonly because: "there" | "key-there" | "not-allowed" };
 
   // --- renewing a CA with its existing key

@@ -17,7 +17,7 @@ import { missingAuthority } from "../recreate/refusals.ts";
 export function renewalObstacle(facts: Facts, authority: AuthorityFacts): Refusal | null {
   const { slot, certificate, key, signing } = authority;
   if (certificate.state === "missing")
-    return missingAuthority(authority, oldAuthorityPath(facts, authority))[0] ?? null;
+    return missingAuthority(facts, authority, oldAuthorityPath(facts, authority))[0] ?? null;
   if (certificate.state !== "present" || signing === null)
     return {
       code: "authority-not-usable",

@@ -36,6 +36,8 @@ export function recoveryStep(situation: SituationWithFacts): NextStep {
     const replaced = replacedAuthorities(facts, onNodes);
     if (replaced.length > 0) return { code: "confirm-ca", files: replaced, renewal };
     if (renewal.acceptsClock) return clockStep(findings, renewal) ?? renewal;
+    if (shared.length > 0 && renewal.peers !== undefined && !("endpoint" in renewal.peers))
+      return { ...renewal, needsRepair: true };
     // The advice for a single node of several starts with a cluster file.
     const isBlocked =
       situation.restartsProcesses === true &&
@@ -107,7 +109,15 @@ function repairStep(repairs: readonly FileRepair[], situation: SituationWithFact
     const planned = situation.plan(one, removed);
     return planned?.refusals.length === 0 && hasChanges(planned);
   });
-  return { code: "repair-files", repairs, ...(renewal && { renewal }) };
+  const thenVerifies =
+    situation.restartsProcesses === true &&
+    situation.findings.some(({ code }) => code === "service-account-pair-differs");
+  return {
+    code: "repair-files",
+    repairs,
+    ...(renewal && { renewal }),
+    ...(thenVerifies && { thenVerifies }),
+  };
 }
 
 function mentionsOldCopy(refusal: Refusal): boolean {

@@ -82,21 +82,25 @@ export function candidates({ facts, findings, withinSeconds }: SituationWithFact
     (name) => !withKey.includes(name),
   );
   const base = {
-    ...renewalOfDue(withinSeconds),
+    ...baseRenewal(findings, withinSeconds),
     authorities: withKey,
     recreatedAuthorities,
     ...(listFutureDates(findings).length > 0 && { acceptsClock: true as const }),
   };
-  // Only unreachable workers are skipped. The operator has to decide how to handle an unreachable control-plane node.
-  const unreachable = findings.filter(({ code }) => code === "node-unreachable");
-  const canSkip = unreachable.length > 0 && unreachable.every(({ severity }) => severity === "warning");
-  const renewals = [
+  return [
     // The planner refuses this candidate, and its refusal reports where the key of an expired CA may be.
     ...(keyless.length > 0 ? [{ ...base, authorities: [...withKey, ...keyless] }] : []),
     base,
     ...(recreatedAuthorities.length > 0 ? [{ ...base, recreatedAuthorities: [] }] : []),
   ];
-  return canSkip ? renewals.map((renewal) => ({ ...renewal, skipsUnreachable: true })) : renewals;
+}
+
+/** Only unreachable workers are skipped. The operator has to decide how to handle an unreachable control-plane node. */
+function baseRenewal(findings: readonly AnyFinding[], withinSeconds: number): Renewal {
+  const unreachable = findings.filter(({ code }) => code === "node-unreachable");
+  const skipsUnreachable =
+    unreachable.length > 0 && unreachable.every(({ severity }) => severity === "warning");
+  return { ...renewalOfDue(withinSeconds), skipsUnreachable };
 }
 
 /** Checks whether renewing everything that is due may resolve the finding. The planner makes the final decision. */
@@ -131,7 +135,7 @@ export function namesStep({ facts, findings, withinSeconds, plan }: SituationWit
     (id) => facts.slots.has(id),
   );
   if (addSans.length + slots.length === 0) return null;
-  const renewal = { ...renewalOfDue(withinSeconds), slots, addSans };
+  const renewal = { ...baseRenewal(findings, withinSeconds), slots, addSans };
   const planned = plan(renewal);
   return planned?.refusals.length === 0 && hasChanges(planned) ? { code: "renew", ...renewal } : null;
 }
@@ -159,7 +163,7 @@ function isCorrectedByName({ params, unwritten, refusals }: AnyFinding): boolean
 export function untracedStep({ findings, withinSeconds, plan }: SituationWithFacts): NextStep | null {
   const slots = findings.flatMap((finding) => untracedSlot(finding) ?? []);
   if (slots.length === 0 || findings.some(({ severity }) => severity === "critical")) return null;
-  const renewal = { ...renewalOfDue(withinSeconds), slots };
+  const renewal = { ...baseRenewal(findings, withinSeconds), slots };
   const planned = plan(renewal);
   return planned?.refusals.length === 0 && hasChanges(planned) ? { code: "renew", ...renewal } : null;
 }
@@ -170,7 +174,10 @@ export function keylessAuthorityStep({ findings, withinSeconds, plan }: Situatio
     ({ code, params }) => code === "authority-expiring" && params.key === undefined,
   );
   if (keyless.length === 0) return null;
-  const renewal = { ...renewalOfDue(withinSeconds), authorities: distinct(keyless.map(({ name }) => name)) };
+  const renewal = {
+    ...baseRenewal(findings, withinSeconds),
+    authorities: distinct(keyless.map(({ name }) => name)),
+  };
   const { refusals = [] } = plan(renewal) ?? {};
   return refusals.length === 0 ? null : { code: "resolve-refusals", renewal, refusals };
 }

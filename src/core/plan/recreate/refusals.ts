@@ -26,12 +26,19 @@ export function missingAuthorities(
     return [[authority.slot.id, { authority, found: reason.found }] as const];
   });
   return [...new Map(found).values()].flatMap(({ authority, found: old }) =>
-    missingAuthority(authority, old),
+    missingAuthority(facts, authority, old),
   );
 }
 
 /** Returns the refusal for a missing CA. `found` is the path of an old copy of its certificate, if there is one. */
-export function missingAuthority({ slot }: AuthorityFacts, found: string | null): readonly Refusal[] {
+export function missingAuthority(
+  { inventory }: Facts,
+  { slot }: AuthorityFacts,
+  found: string | null,
+): readonly Refusal[] {
   const address = formatAddress(slot.certificate);
-  return [{ code: "authority-missing", slots: [slot.id], address, oldCopy: found }];
+  const isWorker = inventory.nodes.some((one) => one.node === slot.node && one.isWorker === true);
+  return [
+    { code: "authority-missing", slots: [slot.id], address, oldCopy: found, ...(isWorker && { isWorker }) },
+  ];
 }

@@ -156,7 +156,8 @@ function refuseUnrecreatable(facts: Facts, slot: SlotFacts, request: RenewReques
         ...(isWorkersOnly(facts) && { isWorker: true as const }),
       },
     ];
-  if (reason?.code === "authority-missing" && authority) return missingAuthority(authority, reason.found);
+  if (reason?.code === "authority-missing" && authority)
+    return missingAuthority(facts, authority, reason.found);
   const { certificate } = slot;
   const path = certificate.state === "missing" ? certificate.address.path : slot.slot.name;
   return [{ code: "missing-not-recreated", ...locateRefusedSlot(slot.slot), path }];

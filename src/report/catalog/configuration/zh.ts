@@ -25,7 +25,8 @@ export const configurationWords: Translation<typeof englishWords> = {
       meaning: "为某个节点读取到的文件属于另一个节点。",
       message: (p) => `配置为节点 ${p.node} 的主机实际是 ${p.found}`,
       actions: {
-        "correct-node": "请在集群文件中更正该节点的名称或地址：名称与 kubectl get nodes 一致",
+        "correct-node":
+          "请在集群文件中更正该节点的名称或地址：名称与 kubectl get nodes 一致。如果两者都正确，则该节点上有其他节点的文件：对于工作节点，请移走 kubelet-client-current.pem 后重新检查",
       },
     },
     "profiles-differ": {

@@ -383,7 +383,7 @@ export const diagnoseEn = {
     clock: "Recovery: correct the clock first; expiry dates cannot be checked with a wrong clock",
     authority: "Recovery: renew the CA first; certificates signed by an expired CA are rejected",
     files:
-      "Recovery: a renewal cannot recreate some missing files. Restore them from a backup, then check again. Copy only CAs and service account keys from another control-plane node",
+      "Recovery: a renewal cannot recreate some missing files. Restore them from a copy or a backup, then check again. Copy only CAs and service account keys from another control-plane node",
     copyAuthority:
       "First check the other control-plane nodes: if one has front-proxy-ca, copy that CA's certificate and key to this node. Do not create a second CA",
     kubelet:

@@ -317,7 +317,7 @@ export const diagnoseZh: typeof diagnoseEn = {
     clock: "恢复办法：先校准时钟，在此之前各项日期都不可信",
     authority: "恢复办法：先续期 CA；由过期 CA 签发的证书会被拒绝",
     files:
-      "恢复办法：先从备份恢复续期无法重新生成的文件，再重新检查。只有 CA 和服务账号密钥可以从其他控制平面节点复制",
+      "恢复办法：先从副本或备份恢复续期无法重新生成的文件，再重新检查。只有 CA 和服务账号密钥可以从其他控制平面节点复制",
     copyAuthority:
       "请先检查其他控制平面节点：若有节点存有 front-proxy-ca，把其证书和私钥复制到本节点，不要再建一个 CA",
     kubelet: "恢复办法：先修复 kubelet 的文件；重启其他组件需要 kubelet",

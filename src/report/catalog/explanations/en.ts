@@ -324,7 +324,7 @@ export const explanationsEn: ExplanationMessages = {
     fix: `If the node has already joined the cluster, the kubelet's client certificate is expired, missing or damaged. ${reissue["kubelet-client"]}`,
   }),
   "node-name": () => ({
-    fix: "Restore the host name or set --hostname-override to the name in the certificate. To keep the new name, join the node to the cluster again with that name.",
+    fix: "If the certificate was copied from another node, move it aside and renew from a control-plane node. If this host was renamed, restore the host name or set --hostname-override to the name in the certificate. To keep the new name, join the node to the cluster again with that name.",
   }),
   loopback: () => ({
     fix: "Restart kube-apiserver on each control-plane node, one at a time. kube-apiserver creates the loopback certificate at startup, so no file needs renewal.",

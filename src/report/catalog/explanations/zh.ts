@@ -296,7 +296,7 @@ export const explanationsZh: ExplanationMessages = {
     fix: `如果节点已加入集群，说明 kubelet 的客户端证书已过期、丢失或损坏。${reissue["kubelet-client"]}`,
   }),
   "node-name": () => ({
-    fix: "恢复主机名，或把 --hostname-override 设为证书中的名称。如果要保留新名称，请以新名称重新加入集群。",
+    fix: "如果证书是从其他节点复制来的，请移走它，再从控制平面节点续期。如果主机改过名，请恢复主机名，或把 --hostname-override 设为证书中的名称。如果要保留新名称，请以新名称重新加入集群。",
   }),
   loopback: () => ({
     fix: "逐个重启各控制平面节点上的 kube-apiserver。回环证书在启动时生成，无需续期任何文件。",

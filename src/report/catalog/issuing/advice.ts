@@ -99,7 +99,8 @@ export const issuingAdvice = {
     "renewed-elsewhere": ({ procedure }) => [
       procedure === null ? note("issuer-signs-again") : note("issuer-procedure", { procedure }),
     ],
-    "authority-missing": ({ address, oldCopy }, tool) => restoreCa(address, oldCopy, tool),
+    "authority-missing": ({ address, oldCopy, isWorker }, tool) =>
+      isWorker ? [run("show-repair", tool(""))] : restoreCa(address, oldCopy, tool),
     "authority-not-recreatable": ({ address, because }, tool) =>
       because === "not-allowed" ? restoreCa(address, null, tool) : [run("check-ca", tool("check"))],
     "missing-not-recreated": restoreOrRecreate,

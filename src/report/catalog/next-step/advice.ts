@@ -195,17 +195,21 @@ function formatDuration(seconds: number): string {
 }
 
 export function renewalCommands(renewal: Renewal, tool: Tool): readonly string[] {
-  const args = renewalArguments(renewal);
+  const args = renewal.needsRepair ? "" : renewalArguments(renewal);
   return renewal.peers === undefined ? [tool(args)] : clusterFileCommands(tool, args);
 }
 
 /**
  * Returns the command line that repairs files and then runs the renewal.
- * If no renewal is needed, it runs Perennial without a subcommand to check the result.
+ * If no renewal is needed, it checks the result.
  */
-export function repairStepCommand({ repairs, renewal }: RepairFilesStep, root: string, tool: Tool): string {
+export function repairStepCommand(
+  { repairs, renewal, thenVerifies }: RepairFilesStep,
+  root: string,
+  tool: Tool,
+): string {
   return [
     ...repairs.map((repair) => repairCommand(repair, root)),
-    tool(renewal === undefined ? "" : renewalArguments(renewal)),
+    tool(renewal ? renewalArguments(renewal) : thenVerifies ? "verify" : ""),
   ].join(" && ");
 }
