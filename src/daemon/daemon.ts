@@ -26,6 +26,7 @@ import { deleteOldRows } from "./store/retention.ts";
 import type { OpenSql } from "./store/sql.ts";
 import { readFilesMs } from "./store/replicas.ts";
 import type { ClusterRecord } from "./model/records.ts";
+import { isSchemaMismatch } from "./store/migrations.ts";
 
 export interface DaemonOptions {
   readonly source: ClusterSource;
@@ -112,9 +113,16 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
     return (stoppingJobs ??= Promise.all([scheduler.close(), notifier?.close()]).then(() => engine.close()));
   };
 
-  const listUnreadyReasons = (lang: Language): readonly string[] => {
+  const listFileErrors = (lang: Language): readonly string[] => {
     const error = files.error();
     return error === null ? [] : [renderError(error, lang).error];
+  };
+  // Other outages affect all replicas, which stay ready so that users can see the problem.
+  const listUnreadyReasons = (lang: Language): readonly string[] => {
+    const outage = database.outage();
+    return outage !== null && isSchemaMismatch(outage)
+      ? [renderError(outage, lang).error]
+      : listFileErrors(lang);
   };
   const listProblems = (visible: readonly ClusterRecord[], lang: Language): readonly string[] => {
     const [outage, conflicts] = [
@@ -124,7 +132,7 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
     const messages = serveMessages(lang).problems;
     return [
       ...(outage === null ? [] : [messages.database(renderError(outage, lang).error)]),
-      ...listUnreadyReasons(lang),
+      ...listFileErrors(lang),
       ...(conflicts.length === 0 ? [] : [messages.conflicts(conflicts)]),
     ];
   };

@@ -101,6 +101,16 @@ function describeContract(createDatabase: () => Promise<OpenSql>): void {
     await expect(openStore(open).refresh()).rejects.toMatchObject({ code: "database-too-new" });
   });
 
+  it("makes a replica unready while the schema belongs to a later release", async () => {
+    const openSql = await createDatabase();
+    const { database } = openStore(openSql);
+    await database.write((sql) => sql.all("INSERT INTO migration (number) VALUES (1000)"));
+    await database.close();
+    const { service, close } = await simulated(1, () => ({ openSql }));
+    expect(service.listUnreadyReasons("en")).toEqual([expect.stringContaining("schema")]);
+    await close();
+  });
+
   it("deletes history entries after two years", async () => {
     const store = openStore(await createDatabase());
     await addRequest(store, "a");

@@ -93,6 +93,13 @@ const maxHeartbeatAgeMs = 60_000;
 /** An arbitrary key for PostgreSQL's advisory lock. */
 const migrationLock = 9793;
 
+class MigrationPostponed extends Error {}
+
+/** Checks whether an outage affects only the replicas of this release, because the database has the schema of another. */
+export function isSchemaMismatch({ code, cause }: AppError): boolean {
+  return code === "database-too-new" || cause instanceof MigrationPostponed;
+}
+
 /** Applies the missing migrations. Call it in a transaction. @throws AppError `database-too-new` */
 export async function migrate(sql: Sql, now: number): Promise<void> {
   if (sql.dialect === "postgresql") await sql.all(`SELECT pg_advisory_xact_lock(${migrationLock})`);
@@ -118,5 +125,5 @@ async function assertNoActiveRun(sql: Sql, version: number, now: number): Promis
     .map((row) => jsonColumn<RunRecord>(row, "body"))
     .find(({ heartbeatAt }) => heartbeatAt !== null && now - heartbeatAt < maxHeartbeatAgeMs);
   if (active !== undefined)
-    throw new Error(`the schema upgrade waits for run ${active.order.key} of an older replica`);
+    throw new MigrationPostponed(`the schema upgrade waits for run ${active.order.key} of an older replica`);
 }
