@@ -22,6 +22,7 @@ recognise:
   - "{pkiDir}/etcd/ca.crt"
   - "{kubernetesDir}/kubelet.conf"
   - "{kubernetesDir}/admin.conf"
+  - "{kubeletDir}/kubeadm-flags.env"
 # With one of these it fits whatever else is there: other distributions have files of the other names, too.
 preferWhen:
   any:

@@ -33,6 +33,10 @@ const formerViolations = [
   "kubeadm-other-directory: ca-truncated@front-proxy-ca, manifest-not-yaml@kube-apiserver",
   "kubeadm-worker: wrong-usage@kubelet",
   "kubeadm-worker: context-missing@kubelet, ca-missing@ca",
+  "kubeadm-worker: kubeconfig-missing@kubelet, ca-missing@ca",
+  "kubeadm: kubelet-is-admin@kubelet, kubeconfig-missing@kubelet",
+  "tos: signed-by-other-cluster@etcd-server, ca-key-truncated@etcd-ca",
+  "tkestack: kind-new-address@node, key-world-readable@admin, manifest-moved@etcd",
   "canonical-kubernetes: expired@etcd-server",
   "openshift: expiring@apiserver",
 ];

@@ -132,6 +132,8 @@ async function followAdvice(session: Session, backup: Backup): Promise<string> {
       const situation = { site, verdict: session.verdict, backup, action };
       const request = findRequest(situation, next);
       const result = request && supply(request, situation);
+      // A restored file can reveal other problems, which the action's command has not caused.
+      if (result === "supplied") session.verdict = judge(site.root, site.layout);
       if (!(await perform(action, session))) return "stuck";
       if (request === null) continue;
       if (result === "unjustified")

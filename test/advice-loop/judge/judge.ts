@@ -113,7 +113,7 @@ function judgeKey(
 }
 
 function judgeUse(use: Use, context: Context): void {
-  const { root, require } = context;
+  const { root, layout, require } = context;
   const { path, text } = use.certificate;
   const certificate = parseCertificate(text);
   judgeKey(use.key, use.certificate, context);
@@ -123,7 +123,10 @@ function judgeUse(use: Use, context: Context): void {
   // OpenSSL takes such a certificate for a self-signed one. Only Go programs verify client certificates.
   if (use.usages.includes("serverAuth"))
     require(certificate.ca || certificate.subject !== certificate.issuer, path, "same-subject-as-ca");
-  const authority = parseCertificate(readText(root, use.trustedBy));
+  const { copies = [] } = layout.authorities.find((one) => one.certificate === use.trustedBy) ?? {};
+  const [authority = null] = [use.trustedBy, ...copies].flatMap(
+    (one) => parseCertificate(readText(root, one)) ?? [],
+  );
   if (authority !== null) require(isIssuedBy(certificate, authority), path, "wrong-issuer");
   // A CA that has signed the certificate under another name has been recreated wrongly.
   if (

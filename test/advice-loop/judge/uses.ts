@@ -58,10 +58,18 @@ export function listUses(root: string, layout: Layout, configuration: Configurat
       return [kubeconfig.path, ...(kubeconfig.copies ?? [])].flatMap((path) => {
         const login = logins.get(path);
         const trustedBy = server?.get("client-ca-file") ?? common.trustedBy;
-        if (login) return { ...common, trustedBy, certificate: login.certificate, key: login.key };
-        return isEmbedded(leaf)
+        const stored = isEmbedded(leaf)
           ? []
-          : { ...common, trustedBy, certificate: file(leaf.certificate), key: file(leaf.key) };
+          : [{ ...common, trustedBy, certificate: file(leaf.certificate), key: file(leaf.key) }];
+        if (!login) return stored;
+        // A kubelet prefers its rotated certificate to one that its kubeconfig embeds.
+        const preferred = stored.filter(
+          ({ certificate }) =>
+            certificate.path.endsWith("/kubelet-client-current.pem") &&
+            certificate.path !== login.certificate.path &&
+            certificate.text !== null,
+        );
+        return [{ ...common, trustedBy, certificate: login.certificate, key: login.key }, ...preferred];
       });
     const [component, certificateFlag = "", keyFlag = ""] = roles[name] ?? [];
     const own = component && flags[component];

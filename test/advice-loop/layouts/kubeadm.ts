@@ -121,7 +121,10 @@ function workerLayout(): Layout {
     authorities: [authority("ca", { certificate: `${home}/pki/ca.crt` }, "kubernetes")],
     leaves: leaves.filter(({ name }) => name === "kubelet"),
     components: {},
-    files: { [configuration]: files[configuration] ?? "" },
+    files: {
+      [configuration]: files[configuration] ?? "",
+      "/var/lib/kubelet/kubeadm-flags.env": 'KUBELET_KUBEADM_ARGS=""\n',
+    },
     isWorker: true,
   };
 }

@@ -210,6 +210,7 @@ export function takeBackup(site: Site): Backup {
   const { root, layout } = site;
   const paths = [
     ...listSharedFiles(site),
+    ...layout.authorities.flatMap(({ copies = [] }) => copies),
     ...Object.values(layout.components),
     ...layout.leaves.flatMap(({ certificate, key, kubeconfig }) => [
       certificate,

@@ -52,8 +52,10 @@ export function openTreeTerminal(site: Site): Terminal {
       process.chdir(cwd);
       // The program does this when it starts.
       setHasClusterFile(existsSync(defaultClusterFile));
+      // With a cluster file, the default state directory is that of the machine that runs the tests.
+      const state = args.includes("-f") && !args.includes("--state-dir") ? ["--state-dir", "state"] : [];
       try {
-        return await runCli(args, { answer: "yes", input: Buffer.from(input) });
+        return await runCli([...args, ...state], { answer: "yes", input: Buffer.from(input) });
       } finally {
         setHasClusterFile(false);
         process.chdir(before);

@@ -36,5 +36,5 @@ export function withBlockingFixes(step: NextStep, facts: Facts, findings: readon
   const fixes = listOwnFiles(findings).filter((one) => isBlocking(one, facts));
   if (fixes.length === 0 || step.code === "none") return step;
   const isExplanation = step.code === "resolve-refusals" || step.code === "resolve-finding";
-  return isExplanation ? { code: "fix-files", fixes } : { ...step, fixes };
+  return (isExplanation ? fixFilesStep(facts, findings) : null) ?? { ...step, fixes };
 }

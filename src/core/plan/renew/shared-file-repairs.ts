@@ -159,6 +159,7 @@ function repairAuthority(copies: readonly AuthorityFacts[], facts: Facts): reado
 /** Returns the files of a CA to restore if no node has the right certificate. */
 function listLostFiles({ slot, signing, key }: AuthorityFacts, facts: Facts): readonly NodeFile[] {
   if (signing === null) return [fileAt(slot.certificate)];
+  if (key.state === "broken" && isReplaceable(key)) return [fileAt(slot.key)];
   if (key.state !== "present" || isKeyOf(signing.spkiDer, key)) return [];
   // Only a leaf shows which file of a mismatched pair is the right one.
   const leaves = leavesOf(slotsBelow(slot.name, facts));
