@@ -14,6 +14,8 @@ export interface Invocation {
   readonly isCluster: boolean;
   /** True with `--probe`. */
   readonly isProbe: boolean;
+  /** True with `--facts`. */
+  readonly isCollected: boolean;
   /** The options that select the same cluster for kubectl. */
   readonly kubectlOptions: readonly string[];
 }
@@ -33,6 +35,7 @@ export function toolCommand(targetArgs: readonly string[], program = programName
     root: find(flags.root)?.[1] ?? "/",
     isCluster: find("-f") !== undefined,
     isProbe: find(flags.probe) !== undefined,
+    isCollected: find(flags.facts) !== undefined,
     kubectlOptions: options.filter(([arg]) => arg === flags.kubeconfig || arg === flags.context).flat(),
   };
   const build = (args: string): string =>

@@ -1,5 +1,5 @@
 // On a running node, one renewal must repair everything that its verification depends on.
-import { rmSync } from "node:fs";
+import { rmSync, truncateSync } from "node:fs";
 import { expect, it } from "vitest";
 import { check } from "../../../src/core/checks/check.ts";
 import { nextStep } from "../../../src/core/plan/next-step/next-step.ts";
@@ -23,3 +23,22 @@ it("adds a missing SAN in the run that replaces a lost key, if processes are res
     addSans: [{ slot: "m1/apiserver", value: "192.0.2.99" }],
   });
 });
+
+it.each(["front-proxy-ca.crt", "sa.key"])(
+  "restores a damaged %s before a renewal that restarts processes",
+  async (name) => {
+    const root = await controlPlane();
+    truncateSync(pki(root, name), 100);
+    rmSync(pki(root, "etcd/server.key"));
+    const facts = await factsOf(root);
+    const findings = check(facts, { withinMs: 0 });
+    const plan = trialPlanner(facts, null);
+    const situation = { facts, findings, withinSeconds: 0, hasClusterFile: false, peers: null, plan };
+
+    expect(nextStep(situation)).toMatchObject({ code: "renew" });
+    expect(nextStep({ ...situation, restartsProcesses: true })).toEqual({
+      code: "restore-lost-files",
+      files: [{ node: "m1", path: `/etc/kubernetes/pki/${name}` }],
+    });
+  },
+);

@@ -1,21 +1,42 @@
 // Chooses the repair for the damaged files that would stop a component at its next start, and that no renewal replaces. Pure.
 import type { AnyFinding } from "../../model/checks/finding.ts";
-import type { NextStep, NodeFile } from "../../model/checks/next-step.ts";
+import type { NextStep, NodeFile, Renewal } from "../../model/checks/next-step.ts";
 import {
   type DamagedFile,
   listDamagedConfiguration,
   listDamagedFiles,
+  listDamagedSharedFiles,
   mayBeTemporary,
   needsRenewal,
 } from "../../checks/certificates/damaged-files.ts";
 import type { Facts } from "../../checks/facts.ts";
 import { repairSharedFiles, repairSigningKeys } from "../renew/shared-file-repairs.ts";
+import type { SituationWithFacts } from "./situation.ts";
 
 /** Returns the repair for the damage that is reported only as a warning: a missing signing key or a configuration file. */
 export function repairBeforeRestart(facts: Facts, findings: readonly AnyFinding[]): NextStep | null {
   const repairs = repairSigningKeys(facts);
   if (repairs.length > 0) return { code: "repair-files", repairs };
   return resolveFirst(facts.inventory.nodes.flatMap(listDamagedConfiguration), findings);
+}
+
+/**
+ * Returns the lost files without which a renewal cannot restart a component. The trial planner misses them, because it plans no
+ * restarts. As in `refuseDamagedRestarts`, a CA's private key is exempt.
+ */
+export function listLostForRestarts(
+  { recreatedAuthorities, peers }: Renewal,
+  { facts, findings, restartsProcesses }: SituationWithFacts,
+): readonly NodeFile[] {
+  // Other nodes may have copies.
+  if (restartsProcesses !== true || (peers !== undefined && !("endpoint" in peers))) return [];
+  const needed = listDamagedSharedFiles(facts).filter(
+    (file) =>
+      (file.kind === "trust" || file.kind === "token-key") && !recreatedAuthorities.includes(file.name),
+  );
+  return repairSharedFiles(facts, findings).flatMap(({ code, file }) =>
+    code === "lost" && includesFile(needed, file) ? file : [],
+  );
 }
 
 /** Returns the step for the signing keys that no checked node has. */

@@ -20,6 +20,7 @@ import {
 } from "./renewal-steps.ts";
 import { repairOf, workerStep } from "./worker-step.ts";
 import { firstCritical, listFutureDates, resolve, type SituationWithFacts } from "./situation.ts";
+import { listLostForRestarts } from "./damage-steps.ts";
 
 export function recoveryStep(situation: SituationWithFacts): NextStep {
   const { facts, findings, hasClusterFile } = situation;
@@ -35,6 +36,8 @@ export function recoveryStep(situation: SituationWithFacts): NextStep {
   if (renewal?.code === "renew") {
     const replaced = replacedAuthorities(facts, onNodes);
     if (replaced.length > 0) return { code: "confirm-ca", files: replaced, renewal };
+    const needed = listLostForRestarts(renewal, situation);
+    if (needed.length > 0) return { code: "restore-lost-files", files: needed };
     if (renewal.acceptsClock) return clockStep(findings, renewal) ?? renewal;
     if (shared.length > 0 && renewal.peers !== undefined && !("endpoint" in renewal.peers))
       return { ...renewal, needsRepair: true };
@@ -107,7 +110,11 @@ function repairStep(repairs: readonly FileRepair[], situation: SituationWithFact
   const removed = repairs.map(({ file }) => file);
   const renewal = (isKnown ? candidates(situation) : []).find((one) => {
     const planned = situation.plan(one, removed);
-    return planned?.refusals.length === 0 && hasChanges(planned);
+    return (
+      planned?.refusals.length === 0 &&
+      hasChanges(planned) &&
+      listLostForRestarts(one, situation).length === 0
+    );
   });
   const thenVerifies =
     situation.restartsProcesses === true &&

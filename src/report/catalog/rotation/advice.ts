@@ -82,8 +82,8 @@ export function replaceLostKeys(
   const keys = rotatedKeyNames.filter((name) => authorities.includes(name));
   const options = [flags.lostKey, flags.restartWorkloads, ...(hasExpired ? [flags.acceptOutage] : [])];
   const args = ["rotate", ...keys, ...options].join(" ");
-  // A rotation needs the running control plane, which `--root` alone does not reach.
-  const isRunning = tool.root === "/" || tool.isProbe;
+  // A rotation needs the running control plane, which neither `--facts` nor `--root` alone reaches.
+  const isRunning = (tool.root === "/" && !tool.isCollected) || tool.isProbe;
   return when(
     keys.length > 0,
     isRunning ? run("rotate-lost-key", tool(args)) : onControlPlane(run("rotate-lost-key", remoteTool(args))),
