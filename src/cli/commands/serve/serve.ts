@@ -69,13 +69,12 @@ export async function runServe(
     process.on("unhandledRejection", (error) =>
       log("error", "task-failed", { task: "unknown", ...errorFields(error) }),
     );
-    const start = async (): Promise<Daemon> => {
-      const backends =
-        simulated === undefined
-          ? realBackends({ directory, state, log }, options)
-          : simulatedBackends(simulated, io);
-      return startDaemon({ ...backends, settings, notify, clock: machineClock, random: Math.random, log });
-    };
+    const backends =
+      simulated === undefined
+        ? realBackends({ directory, state, log }, options)
+        : simulatedBackends(simulated, io);
+    const start = (): Promise<Daemon> =>
+      startDaemon({ ...backends, settings, notify, clock: machineClock, random: Math.random, log });
     const { service: daemon, ...http } = await startHttp(start, {
       listen: options.listen,
       page: dashboardDirectory(),
