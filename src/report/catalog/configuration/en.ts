@@ -26,7 +26,7 @@ export const configurationWords = {
       message: (p) => `the host configured as node ${p.node} identifies itself as ${p.found}`,
       actions: {
         "correct-node":
-          "correct the name or the address of the node in the cluster file: names must match kubectl get nodes. If both are correct, the node has another node's files: on a worker, move kubelet-client-current.pem aside and check again",
+          "correct the name or the address of the node in the cluster file: names must match kubectl get nodes; if both are correct, the node has another node's files: on a worker, move kubelet-client-current.pem aside and check again",
       },
     },
     "profiles-differ": {
