@@ -78,11 +78,12 @@ async function publish(kube: KubeClient, { rootCa, tokenKey }: ControllerSetting
   }));
 }
 
-/** Gives each Deployment one running pod of its current generation. */
+/** Gives each Deployment that is not paused one running pod of its current generation. */
 async function rollOut(kube: KubeClient): Promise<void> {
   for (const item of (await kube.list("/apis/apps/v1/deployments")).items) {
     const { namespace, name, generation, uid } = objectOrEmpty(item["metadata"]);
     if (objectOrEmpty(item["status"])["observedGeneration"] === generation) continue;
+    if (objectOrEmpty(item["spec"])["paused"] === true) continue;
     const [scope, app, hash] = [
       `namespaces/${stringOrEmpty(namespace)}`,
       stringOrEmpty(name),

@@ -115,7 +115,8 @@ describe("changes", () => {
     const spy = vi.spyOn(fleet.service, operation).mockResolvedValue(result);
     const server = await startServer(fleet, { webConfig: writeWebConfig(users) });
     expect((await server.client(basic("root")).send(`/api/${kind}/${id}/${action}`)).status).toBe(status);
-    expect(spy.mock.calls).toMatchObject([[id, { user: "root" }]]);
+    const isRiskAllowed = operation === "rollBackRun" ? [false] : [];
+    expect(spy.mock.calls).toMatchObject([[id, { user: "root" }, ...isRiskAllowed]]);
   });
 
   it("need a valid JSON body", async () => {
