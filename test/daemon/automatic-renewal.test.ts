@@ -81,7 +81,7 @@ it("does not count a run as failed that was resumed from the command line", asyn
     expect(await service.run(run?.id ?? "", "en")).toMatchObject({
       nodes: [],
       proofs: [],
-      next: [expect.stringContaining("finished from the CLI")],
+      next: [expect.stringContaining("ended outside the daemon")],
     });
     // An unreachable node does not make the run count as interrupted again.
     more = [

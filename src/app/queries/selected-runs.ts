@@ -6,6 +6,9 @@ import { readClusterRunStates } from "../snapshot/run-states.ts";
 import { type Target, findOtherCluster } from "../target/target.ts";
 import { listRunSummaries } from "../operations/run/runs.ts";
 import { evaluateRuns } from "./check/run-findings.ts";
+import { findRuns, runPlaces } from "../target/run-copies.ts";
+import { readRunDetails } from "../../engine/journal/runs.ts";
+import { summarizeRun } from "../operations/run/run-summary.ts";
 
 /** Lists the runs of the target and of the other cluster that its kubeconfig selects, newest first. */
 export async function listSelectedRuns(target: Target): Promise<readonly RunSummary[]> {
@@ -14,6 +17,18 @@ export async function listSelectedRuns(target: Target): Promise<readonly RunSumm
   if (other === null) return own;
   // With `--state-dir`, both targets have the same runs.
   const all = distinctBy([...own, ...(await listRunSummaries(other))], ({ run }) => run);
+  return all.toSorted((a, b) => b.startedAt - a.startedAt);
+}
+
+/** Also lists the runs of other machines, from their copies on the nodes. The newest copy of a journal gives the state. */
+export async function listRunsWithCopies(target: Target): Promise<readonly RunSummary[]> {
+  const found = await findRuns(runPlaces(target));
+  const copied = await Promise.all(
+    found
+      .filter(({ from, isSummary }) => from.node !== null && !isSummary)
+      .map(async ({ from, run }) => summarizeRun(await readRunDetails(from.state, run))),
+  );
+  const all = distinctBy([...copied, ...(await listSelectedRuns(target))], ({ run }) => run);
   return all.toSorted((a, b) => b.startedAt - a.startedAt);
 }
 

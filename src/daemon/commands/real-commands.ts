@@ -85,7 +85,7 @@ export function realCommands({ tool, stateDirectory }: RealCommandsOptions): Com
       };
     },
     listJournals: async ({ path }, signal) => {
-      const args = ["runs", "list", "-f", path, "-o", "json"];
+      const args = ["runs", "list", "--with-copies", "-f", path, "-o", "json"];
       const { code, out } = await runTool(tool, args, { signal, deadlineMs: scanTimeoutMs, maxBytes });
       return code === 0 ? (JSON.parse(out) as readonly Journal[]) : null;
     },

@@ -1,13 +1,14 @@
 // Simulates the commands that plan and run. A run reports one event at a time, and then changes its cluster.
 import type { RunEvent } from "../../core/model/run/event.ts";
 import type { Clock } from "../clock.ts";
-import type { Commands } from "../commands/commands.ts";
+import type { Commands, Journal } from "../commands/commands.ts";
 import { bareDigest } from "../model/plan-id.ts";
 import type { PlanSummary } from "../model/plan-summary.ts";
 import type { RunLine, RunOrder } from "../model/run.ts";
 import type { ScanResult } from "../model/scan-result.ts";
 import { renderSimulatedPlan, simulatePlan } from "./plans.ts";
 import { listApplyEvents, listRollbackEvents } from "./run-events.ts";
+import { distinctBy } from "../../core/model/distinct.ts";
 
 export interface SimulatedRunsOptions {
   readonly clock: Clock;
@@ -49,8 +50,10 @@ export function simulateRuns(options: SimulatedRunsOptions): Omit<Commands, "sca
       plans.set(bareDigest(plan.digest), plan);
       return Promise.resolve({ summary: plan, document: plan.digest });
     },
-    // A simulated run is never lost, and is finished only by the daemon.
-    listJournals: async () => null,
+    listJournals: async ({ id }) => {
+      const own = [...runs.values()].filter(({ order }) => order.cluster === id).toReversed();
+      return distinctBy(own, ({ journalId }) => journalId).map(toJournal);
+    },
     renderPlan: (digest, _path, lang) => {
       const plan = plans.get(bareDigest(digest));
       return plan === undefined ? null : renderSimulatedPlan(plan, lang);
@@ -85,6 +88,17 @@ export function simulateRuns(options: SimulatedRunsOptions): Omit<Commands, "sca
     },
     findProcess: () => null,
     deleteRunsExcept: () => {},
+  };
+}
+
+function toJournal({ order, journalId, plan, pending }: SimulatedRun): Journal {
+  const result = order.what === "rollback" ? "rolled-back" : "succeeded";
+  return {
+    run: journalId,
+    state: pending.length > 0 ? "running-or-crashed" : result,
+    startedAt: order.startedAt,
+    planDigest: plan?.digest ?? "",
+    actor: { host: "", pid: 0 },
   };
 }
 

@@ -42,6 +42,8 @@ export function addRuns(program: Command, { io, messages: words, done }: Command
     words,
   )
     .addOption(alwaysVerbose())
+    // For the daemon, whose replicas do not share a state directory.
+    .addOption(new Option("--with-copies").hideHelp())
     .addOption(output(words, "table", "json", "yaml"))
     .action(async (_: unknown, command: Command) => {
       await done((await load()).runRunsList(command.optsWithGlobals<RunsOptions>(), io));

@@ -33,7 +33,12 @@ import { parseMinReadyOption } from "../../options/min-ready.ts";
 import type { PrintNext } from "../../operation/next-step-last.ts";
 import { type NodeOptions, nodeArguments } from "../../options/options.ts";
 import { withJsonErrors, runWithProgress } from "../../operation/run-output.ts";
-import { findTargetOfRun, listSelectedRuns, clusterRunsOn } from "../../../app/queries/selected-runs.ts";
+import {
+  findTargetOfRun,
+  listSelectedRuns,
+  clusterRunsOn,
+  listRunsWithCopies,
+} from "../../../app/queries/selected-runs.ts";
 import { withRunTarget } from "../../options/targets.ts";
 import { writeOut } from "../../terminal/write-out.ts";
 import type { OperationCommands, StoredRunOptions } from "./operations.ts";
@@ -101,9 +106,12 @@ function loadCommands({ plan }: OperationRun): Promise<OperationCommands> {
 
 export type RunsOptions = NodeOptions & { readonly output: string };
 
-export async function runRunsList(options: RunsOptions, io: Io): Promise<number> {
+export async function runRunsList(
+  options: RunsOptions & { readonly withCopies?: true },
+  io: Io,
+): Promise<number> {
   return withRunTarget({ ...options, isQuery: true }, io, async (target) => {
-    const list = await listSelectedRuns(target);
+    const list = await (options.withCopies ? listRunsWithCopies : listSelectedRuns)(target);
     const isOneNode = target.kind !== "cluster" && target.places.length > 0;
     const { noRuns, noRunsOfCluster } = cliMessages(io.lang);
     if (options.output === "json") io.out(renderJson(list));
