@@ -83,6 +83,14 @@ describe("the advice", needs("kubernetes", "kubectl", "etcd"), () => {
     await cluster.install([]);
     const result = await check(cluster.strangerKubeconfig, "--within", "1h");
     expect(findingsIn(result)).toMatchObject([
+      {
+        severity: "warning",
+        params: {
+          items: ["mutating", "validating"].map(
+            (kind) => `${kind}webhookconfigurations.admissionregistration.k8s.io`,
+          ),
+        },
+      },
       { severity: "info", params: { items: expect.arrayContaining(["secrets", "pods"]) } },
     ]);
     expect(await typeAdvice("finding in-cluster-not-checked: kubectl", result, { shell })).toContain(
