@@ -51,7 +51,7 @@ it("records the removal when the last replica with the file has stopped, and res
   await fleet.restart({ downMs: 3 * minuteMs });
   expect(fleet.logs.filter(({ event }) => event === "cluster-removed")).toMatchObject([{ cluster: "b" }]);
   const { entries } = await wrong.service.history({ before: null, cluster: "b" }, "en");
-  expect(entries.map(({ kind }) => kind)).toContain("removed");
+  expect(entries.map(({ event }) => event)).toContain("removed");
   await fleet.clock.pass(2000);
   expect(listStatuses(wrong)).toEqual(["b down", "a healthy"]);
 });

@@ -16,7 +16,7 @@ async function loseReplica() {
   await fleet.kill();
   const { service } = await fleet.addReplica("second");
   const listKinds = async () =>
-    (await service.history({ before: null, cluster: "a" }, "en")).entries.map(({ kind }) => kind);
+    (await service.history({ before: null, cluster: "a" }, "en")).entries.map(({ event }) => event);
   return { fleet, cluster, service, listKinds, clock: fleet.clock };
 }
 

@@ -75,11 +75,11 @@ async function check({ fleet, oracle, daemon }: World, isSettled: boolean): Prom
   for (const row of rows) oracle.checkScan(fleet.cluster(row.id), row.status, fleet.clock.now());
   for (const cluster of ids) {
     const { entries } = await daemon.service.history({ before: null, cluster }, "en");
-    const last = entries.find(({ kind }) => kind !== "run");
+    const last = entries.find(({ event }) => event !== "run");
     oracle.checkMonitoring(
       fleet.cluster(cluster),
       rows.some(({ id }) => id === cluster),
-      last?.kind,
+      last?.event,
     );
   }
 }

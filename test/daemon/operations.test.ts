@@ -94,7 +94,7 @@ describe("two required approvals", () => {
     await clock.jump(hourMs);
     expect(orders).toMatchObject([{ by: "lin", ticket: "CHG-1" }]);
     const { entries } = await service.history({ before: null, cluster: "a" }, "en");
-    expect(entries.filter(({ kind }) => kind === "approved").map(({ by }) => by)).toEqual([
+    expect(entries.filter(({ event }) => event === "approved").map(({ by }) => by)).toEqual([
       "lin",
       "lin",
       "wei",

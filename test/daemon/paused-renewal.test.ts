@@ -22,7 +22,7 @@ it.each<[string, (cluster: FakeCluster) => void]>([
   await clock.jump(6 * dayMs);
   expect([orders, service.plans("en")]).toMatchObject([[], [{ state: "rejected" }]]);
   const { entries } = await service.history({ before: null, cluster: "a", user: "wei" }, "en");
-  expect(entries.map(({ kind }) => kind)).toEqual(["rejected"]);
+  expect(entries.map(({ event }) => event)).toEqual(["rejected"]);
   await clock.jump(dayMs);
   expect(orders).toHaveLength(1);
 });

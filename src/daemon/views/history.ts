@@ -11,7 +11,7 @@ export function toHistoryEntry(event: StoredHistoryEvent, lang: Language): Histo
     id,
     at,
     cluster,
-    kind: body.kind,
+    event: body.kind,
     ...("by" in body && { by: body.by }),
     standing: status && toLegacyStatus(status),
     status,

@@ -16,7 +16,7 @@ export const historyEntrySchema = describe(
     id: count("The id of the entry. Later entries have higher ids."),
     at: timestamp("The time of the event."),
     cluster: text("The id of the cluster."),
-    kind: v.exactOptional(text("The kind of event, such as `approved`, `rejected`, `run` or `removed`.")),
+    event: v.exactOptional(text("The kind of event, such as `approved`, `rejected`, `run` or `removed`.")),
     by: v.exactOptional(text("The user who caused the event.")),
     text: text("What happened."),
     more: texts("Further findings that appeared or were resolved at the same time."),
