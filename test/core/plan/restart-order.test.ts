@@ -12,6 +12,7 @@ import {
   withProcess,
   withServed,
   withVersion,
+  withKeysWrittenAt,
 } from "../../support/live-facts.ts";
 import { renewRequest } from "../../support/renew-request.ts";
 
@@ -218,4 +219,15 @@ describe("the workloads of a hosted control plane", () => {
     expect(listParallel(base.expired)).toEqual(["kube-scheduler", "kube-controller-manager"]);
     expect(listParallel(base.healthy)).toEqual([]);
   });
+});
+
+it("restarts the kubelet after an API server whose service account key was replaced, so that pods get new tokens", () => {
+  const made = plan({ ...base.healthy, facts: withKeysWrittenAt(base.healthy.facts, today) }, { all: false });
+
+  expect(listRestartSteps(made).map(({ consumer }) => consumer)).toEqual([
+    "kube-apiserver",
+    "kube-controller-manager",
+    "kubelet",
+  ]);
+  expect(reasonsOf(made, "kubelet")).toEqual(["stale-tokens"]);
 });

@@ -247,6 +247,8 @@ export type RestartReason =
   | { readonly code: "serves-other"; readonly endpoint: string; readonly serialHex: string }
   /** A key rotation changes the keys that the process trusts or signs with. */
   | { readonly code: "key-rotation" }
+  /** The kubelet's pods may have tokens that a replaced service account key signed. */
+  | { readonly code: "stale-tokens" }
   /** The only etcd member that this API server knows is restarted. */
   | { readonly code: "etcd-restarts" }
   /** The API server's loopback certificate has to be replaced. `notAfter` is absent in plans that earlier releases stored. */

@@ -41,6 +41,7 @@ import {
   countToleratedFailures,
   nodeReady,
 } from "./readiness.ts";
+import { listStaleIssuers } from "./token-keys.ts";
 
 /**
  * The inputs of the planner other than stored files: running processes, the state of etcd, and the operator's cluster options.
@@ -234,21 +235,18 @@ function snapshot({ live, part }: ArrangeInput, order: readonly NodeName[]): rea
   return buildPhase("snapshot", [chosen], (node) => live.get(node)?.snapshot ?? []);
 }
 
-/** Returns the rolling phases: all dedicated etcd nodes first, then the nodes with API servers. */
+/**
+ * Returns the rolling phases: all dedicated etcd nodes first, then the nodes with API servers. An API server with an outdated
+ * service account key precedes the others, so that their kubelets request new tokens after its restart.
+ */
 function rolling(parts: ArrangeInput, order: readonly NodeName[], steps: FileSteps): readonly Phase[] {
-  const hosts = new Set(etcdHosts(parts.facts));
+  const hosts = etcdHosts(parts.facts);
+  const issuers = listStaleIssuers(parts.facts, parts.part.live);
   return [
-    ...buildRollPhases(
-      parts,
-      order.filter((node) => hosts.has(node)),
-      steps,
-    ),
-    ...buildRollPhases(
-      parts,
-      order.filter((node) => !hosts.has(node)),
-      steps,
-    ),
-  ];
+    order.filter((node) => hosts.includes(node)),
+    order.filter((node) => issuers.includes(node)),
+    order.filter((node) => !hosts.includes(node) && !issuers.includes(node)),
+  ].flatMap((nodes) => buildRollPhases(parts, nodes, steps));
 }
 
 function buildRollPhases(

@@ -82,6 +82,7 @@ export interface PlannedSlotChanges {
   readonly installs?: readonly SignedInstall[];
   readonly renewedUntil?: PlannedNodeState["renewedUntil"];
   readonly forced?: PlannedNodeState["forced"];
+  readonly hasStaleIssuer?: boolean;
 }
 
 /** The restart timeout in seconds for processes that are not Kubernetes components. */
@@ -93,10 +94,10 @@ const defaultTimeout = 90;
 export function liveSteps(
   facts: Facts,
   part: LiveNodeInput,
-  { changed, installs = [], renewedUntil, forced }: PlannedSlotChanges,
+  { changed, installs = [], renewedUntil, forced, hasStaleIssuer }: PlannedSlotChanges,
 ): LiveSteps {
   const live = part.facts;
-  const outcome = { facts, live, changed, renewedUntil, forced };
+  const outcome = { facts, live, changed, renewedUntil, forced, hasStaleIssuer };
   const restarts = decideRestarts(outcome, part.isGated ?? false).map((each) =>
     keepIfUnstartable(outcome, each),
   );

@@ -28,6 +28,7 @@ import { buildPhase } from "./build-phase.ts";
 import { buildForgetSteps } from "../external-ca/signed-plan.ts";
 import { refuseMissingMembers, refuseUnreachableQuorum } from "./quorum-refusals.ts";
 import { type ReadinessApis, findReadinessApis, defaultMinReady } from "./readiness.ts";
+import { listStaleIssuers } from "./token-keys.ts";
 
 /** The file changes and node data from which `planNodePhases` builds the ordered phases of a plan. */
 export interface NodesPlanInput {
@@ -150,6 +151,7 @@ function liveByNode(
     forced,
   }: NodesPlanInput,
 ): ReadonlyMap<NodeName, LiveSteps> {
+  const hasStaleIssuer = listStaleIssuers(facts, live).length > 0;
   return new Map(
     live.map((each) => {
       const { node } = each.inventory;
@@ -157,7 +159,16 @@ function liveByNode(
       const nodePart = { facts: each, takesSnapshot, isGated: isAlone !== true, commands };
       const consumers =
         forced && new Set(forced.filter((one) => one.node === node).map(({ consumer }) => consumer));
-      return [node, liveSteps(facts, nodePart, { changed: own, installs, renewedUntil, forced: consumers })];
+      return [
+        node,
+        liveSteps(facts, nodePart, {
+          changed: own,
+          installs,
+          renewedUntil,
+          forced: consumers,
+          hasStaleIssuer,
+        }),
+      ];
     }),
   );
 }

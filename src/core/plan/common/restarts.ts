@@ -2,7 +2,7 @@
 import { findConsumerKind } from "../../checks/nodes/consumers.ts";
 import type { SlotId } from "../../model/pki/inventory.ts";
 import type { ProcessFacts, ProcessSlot, RestartDecision, RestartReason } from "../../model/cluster/live.ts";
-import { type Facts, isSlotExpired, type ObjectFacts } from "../../checks/facts.ts";
+import { type Facts, isSlotExpired } from "../../checks/facts.ts";
 import { holdsAuthority } from "../../checks/certificates/authority-holders.ts";
 import { findReloadSupport, reloadsPromptly } from "../../checks/restart/reloads.ts";
 import { loopbackReasons } from "./loopback.ts";
@@ -11,8 +11,7 @@ import { type PlannedNodeState } from "./still-expired.ts";
 import { trustToCorrect } from "./trust.ts";
 import { hasReason, noReason } from "../../model/reason.ts";
 import { subjectOfRole } from "../../checks/certificates/correction.ts";
-import { listReferences } from "../../checks/certificates/damaged-files.ts";
-import { repairNamed } from "../renew/shared-file-repairs.ts";
+import { tokenKeyReasons } from "./token-keys.ts";
 
 /**
  * Decides for each process whether to restart it, and returns the decisions in restart order. `isGated` means that the run checks
@@ -70,7 +69,7 @@ function decide(outcome: PlannedNodeState, component: ProcessSlot, isGated: bool
     ...heldAuthorities(outcome, component),
     ...olderThanAuthority(outcome, component, running),
     ...heldInMemory(outcome, component, running),
-    ...olderThanTokenKeys(outcome, component, running),
+    ...tokenKeyReasons(outcome, consumer),
     ...servesOther(outcome, component),
     ...loopbackReasons(outcome, component, running),
   ];
@@ -196,27 +195,6 @@ function hasWrongIdentity(facts: Facts, id: SlotId): boolean {
     slot?.certificate.state === "present" &&
     subjectOfRole(facts, slot, slot.certificate.value.leaf) !== undefined
   );
-}
-
-/**
- * Returns a restart reason if a service account key was written after the process started, which reads it only once. A rotation
- * plans its own restarts, and keys that disagree have to be repaired first.
- */
-function olderThanTokenKeys(
-  { facts }: PlannedNodeState,
-  { consumer, node }: ProcessSlot,
-  { startedAt }: ProcessFacts,
-): readonly RestartReason[] {
-  if (startedAt === null || facts.openRotations !== undefined) return [];
-  const isNewer = ({ address, mtimeMs }: ObjectFacts): boolean =>
-    (mtimeMs ?? 0) > startedAt &&
-    listReferences(facts, address).some(({ component }) => component === consumer);
-  return facts.keyPairs
-    .filter(
-      ({ slot, objects }) =>
-        slot.node === node && objects.some(isNewer) && repairNamed(facts, new Set([slot.name])).length === 0,
-    )
-    .map(({ slot }) => ({ code: "started-before", slot: slot.id, startedAt }));
 }
 
 function isEmbedded(facts: Facts, id: SlotId): boolean {

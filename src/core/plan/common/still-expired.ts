@@ -26,6 +26,8 @@ export interface PlannedNodeState {
   readonly renewedUntil?: number | undefined;
   /** The processes that must restart. Set only in a stage of a key rotation. */
   readonly forced?: ReadonlySet<string> | undefined;
+  /** True if an API server of the plan started before its service account keys were replaced. */
+  readonly hasStaleIssuer?: boolean | undefined;
 }
 
 /** Checks whether a certificate has expired and the plan does not replace it. */

@@ -33,6 +33,8 @@ const restartReasons: MessagesOf<RestartReason> = {
   "serves-other": (r) =>
     `${r.endpoint} serves serial ${r.serialHex}, which differs from the certificate on disk`,
   "key-rotation": () => "the key rotation changes the keys that it trusts or signs with",
+  "stale-tokens": () =>
+    "its pods may have tokens from the previous service account key, which it replaces when it starts",
   "etcd-restarts": () => "it connects only to this node's etcd, so it is stopped while etcd restarts",
   "loopback-certificate": (r) =>
     `its in-memory loopback certificate expires ${r.notAfter === undefined ? "soon" : `on ${formatDate(r.notAfter)}`}, and only a restart replaces it`,

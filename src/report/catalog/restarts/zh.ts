@@ -37,6 +37,7 @@ export const live: typeof englishLive = {
     "started-before": (r) => `于 ${date(r.startedAt)} 启动，早于 ${r.slot} 的续期时间，内存中仍是旧证书`,
     "serves-other": (r) => `${r.endpoint} 使用的序列号是 ${r.serialHex}，与磁盘上的不同`,
     "key-rotation": () => "密钥轮换会更改它信任的密钥或用于签名的密钥",
+    "stale-tokens": () => "它的 Pod 可能持有旧服务账号密钥签发的令牌，重启后会换发新令牌",
     "etcd-restarts": () => "它只连接本节点的 etcd，因此在 etcd 重启期间先将其停止",
     "loopback-certificate": (r) =>
       `其内存中的回环证书${r.notAfter === undefined ? "即将" : `将于 ${date(r.notAfter)} `}过期，只有重启才能更换`,
