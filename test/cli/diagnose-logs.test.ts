@@ -2,6 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { causes, diagnosed } from "../support/diagnosis.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
+import { runCli } from "../support/cli.ts";
 
 const now = Date.UTC(2026, 11, 18, 12);
 const expiredLine = (date: string): string =>
@@ -114,4 +115,15 @@ Hint: Some lines were ellipsized, use -l to show in full.
       expect([causes(answer), answer.next]).toEqual([causes(english), english.next]);
     }
   });
+});
+
+it("shows how to pass a log line that was given instead of a file", async () => {
+  const root = fixture("kubeadm-ha-expired/m3");
+  const line = "x509: certificate has expired or is not yet valid";
+
+  const { err } = await runCli(["diagnose", line, "--root", root]);
+
+  expect(err.trimEnd().split("\n").at(-1)).toContain(
+    `printf '%s\\n' '${line}' | perennial diagnose - --root ${root}`,
+  );
 });

@@ -67,3 +67,14 @@ it("checks all nodes before it advises a renewal, if this node needs a CA from a
 
   expect(await readNext(["--root", root])).toBe(`init --root ${root}; then perennial -f cluster.yaml`);
 });
+
+it("reports the problems that remain after a run that skipped a worker", async () => {
+  const { folder, target } = damagedCluster(trees, ["m1", "w1"], []);
+  rmSync(join(folder, "w1"), { recursive: true });
+  const root = join(folder, "m1");
+  copyFileSync(pki(root, "../scheduler.conf"), pki(root, "../controller-manager.conf"));
+
+  const { out } = await runCli(["renew", "apiserver", "--skip-unreachable", "--yes", ...target]);
+
+  expect(out).toContain("Next: perennial renew m1/controller-manager.conf --skip-unreachable ");
+});

@@ -16,8 +16,7 @@ export async function listSelectedRuns(target: Target): Promise<readonly RunSumm
   const other = findOtherCluster(target);
   if (other === null) return own;
   // With `--state-dir`, both targets have the same runs.
-  const all = distinctBy([...own, ...(await listRunSummaries(other))], ({ run }) => run);
-  return all.toSorted((a, b) => b.startedAt - a.startedAt);
+  return mergeRuns(own, await listRunSummaries(other));
 }
 
 /** Also lists the runs of other machines, from their copies on the nodes. The newest copy of a journal gives the state. */
@@ -28,8 +27,13 @@ export async function listRunsWithCopies(target: Target): Promise<readonly RunSu
       .filter(({ from, isSummary }) => from.node !== null && !isSummary)
       .map(async ({ from, run }) => summarizeRun(await readRunDetails(from.state, run))),
   );
-  const all = distinctBy([...copied, ...(await listSelectedRuns(target))], ({ run }) => run);
-  return all.toSorted((a, b) => b.startedAt - a.startedAt);
+  return mergeRuns(copied, await listSelectedRuns(target));
+}
+
+function mergeRuns(preferred: readonly RunSummary[], others: readonly RunSummary[]): readonly RunSummary[] {
+  return distinctBy([...preferred, ...others], ({ run }) => run).toSorted(
+    (a, b) => b.startedAt - a.startedAt,
+  );
 }
 
 /** Returns the target that stores `run`, which is a run ID or `last`. */

@@ -496,6 +496,8 @@ export interface ErrorParams {
     readonly reason: Reason;
     /** Set if `path` is the name of a flag or key whose value may be a secret: the expected content of the file. */
     readonly contains?: "url" | "secret" | "settings";
+    /** Set if `path` appears to be a log line that was passed instead of a log file. */
+    readonly isLogLine?: true;
   };
   "secret-open": { readonly path: string; readonly mode: string };
   /** The lab lacks the keys of these CAs (common names), so it cannot change the dates of the certificates that they signed. */

@@ -74,7 +74,8 @@ async function fromKubelet(
   const host = (await readHostnameFile(view))?.toLowerCase();
   if (host === undefined || host.split(".")[0] === name.split(".")[0]) return name;
   // The kubelet names its self-signed certificate `HOST@TIME`. If that agrees with the host name, the credential is another node's.
-  const serving = `${flags.get("cert-dir") ?? params["kubeletPkiDir"] ?? "/var/lib/kubelet/pki"}/kubelet.crt`;
+  const usual = substitute(profile.kubelet.servingCertificate, params, profile.id);
+  const serving = posix.join(flags.get("cert-dir") ?? posix.dirname(usual), posix.basename(usual));
   return (await readCommonName(view, { form: "file", path: serving }, path))?.startsWith(`${host}@`)
     ? host
     : name;

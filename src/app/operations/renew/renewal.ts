@@ -78,7 +78,9 @@ function mayLeaveProblems(snapshot: Snapshot, plan: Plan): boolean {
   const replaced = replacedSlots(plan);
   return evaluateSnapshot(snapshot, plan.request.withinSeconds * 1000).findings.some(
     (finding) =>
-      finding.severity !== "info" && !(isFixedByRenewal(finding) && replaced.has(finding.slot ?? "")),
+      finding.severity !== "info" &&
+      finding.code !== "node-unreachable" &&
+      !(isFixedByRenewal(finding) && replaced.has(finding.slot ?? "")),
   );
 }
 

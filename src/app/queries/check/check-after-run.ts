@@ -8,12 +8,10 @@ import { checkNeeds, checkSnapshot } from "./check.ts";
 import { defaultWithinMs } from "../../../core/model/duration.ts";
 
 /**
- * Returns the result that `check` would print now. Returns null if the nodes cannot be read, which must not fail a finished run,
- * and if the plan has skipped unreachable nodes, which would time out again.
+ * Returns the result that `check` would print now. Returns null if the nodes cannot be read, which must not fail a finished run.
  */
 export async function checkAfterRun(target: Target, plan: Plan, at: number): Promise<CheckResult | null> {
   if (target.kind !== "node" && target.kind !== "cluster") return null;
-  if (plan.notices.some(({ code }) => code === "nodes-skipped")) return null;
   const { files: _, ...uncached } = target;
   const request = {
     // With a longer period, the certificates that the run has just issued could count as due.

@@ -15,9 +15,10 @@ export async function* readLogFile(path: string, signal: AbortSignal): AsyncGene
     signal.throwIfAborted();
     const code = errnoOf(error);
     if (code === null) throw error;
+    const isLogLine = (code === "ENOENT" || code === "ENAMETOOLONG") && /: |\s\S+\s/.test(path);
     throw new AppError(
       "input-unreadable",
-      { path, reason: reasons[code] ?? foreignText(code) },
+      { path, reason: reasons[code] ?? foreignText(code), ...(isLogLine && { isLogLine }) },
       { cause: error },
     );
   } finally {

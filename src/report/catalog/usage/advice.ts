@@ -68,13 +68,17 @@ export const usageAdvice = {
               ),
             ),
           ),
-    "input-unreadable": ({ path, reason, contains }) => [
+    "input-unreadable": ({ path, reason, contains, isLogLine }, tool) => [
       contains !== undefined
         ? note(`pass-${contains}-file`)
         : run(
             "list-file",
             `ls -l ${shellQuote(hasSystemCode(reason, "ENOENT") || hasReason(reason, "no-such-file") ? parentDirectory(path) : path)}`,
           ),
+      ...when(
+        isLogLine === true,
+        run("pipe-log-line", `printf '%s\\n' ${shellQuote(path)} | ${tool("diagnose -")}`),
+      ),
     ],
     "secret-open": ({ path }) => [run("restrict-mode", `chmod 600 ${shellQuote(path)}`)],
     "not-collected": ({ known }) => [

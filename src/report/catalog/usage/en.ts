@@ -117,6 +117,7 @@ export const usageWords = {
       message: (p) =>
         `failed to read ${p.contains === undefined ? "" : "the file specified by "}${p.path}: ${p.reason}`,
       actions: {
+        "pipe-log-line": "if this is a log line, pass it on standard input",
         "pass-url-file": "specify the path of an existing file that contains the URL, not the URL itself",
         "pass-secret-file":
           "specify the path of an existing file that contains the secret, not the secret itself",

@@ -108,6 +108,7 @@ export const usageWords: Translation<typeof englishWords> = {
       meaning: "无法读取输入文件。",
       message: (p) => `无法读取 ${p.path}${p.contains === undefined ? "" : " 指定的文件"}：${p.reason}`,
       actions: {
+        "pipe-log-line": "如果这是一行日志，请通过标准输入传入",
         "pass-url-file": "请指定存有该 URL 的现有文件的路径，而不是 URL 本身",
         "pass-secret-file": "请指定存有该密钥的现有文件的路径，而不是密钥本身",
         "pass-settings-file": "请指定配置文件的路径，而不是 URL",
