@@ -247,6 +247,18 @@ describe("diagnose confirms", () => {
 });
 
 describe("diagnose rules out", () => {
+  it.each(["front-proxy-ca.crt", "apiserver.crt", "sa.key"])(
+    "that %s is missing, if it exists with another problem",
+    async (name) => {
+      const root = fixture(validTree);
+      const path = `/etc/kubernetes/pki/${name}`;
+      writeFileSync(join(root, path), "");
+      const report = await runDiagnose(root, `open ${path}: no such file or directory\n`);
+      expect(find(report, "file-missing").certainty).toBe("rejected");
+      expect(find(report, "file-unusable").certainty).toBe("confirmed");
+    },
+  );
+
   it("certificates as the cause of context deadline exceeded, and suggests what to check", async () => {
     const root = fixture(validTree);
     const report = await runDiagnose(root, deadline);

@@ -153,6 +153,13 @@ export function evaluateMissingFile(symptom: Symptom, node: NodeKnowledge | null
     return [
       { ...base, certainty: "likely", certificates: [fileOnly(path)], evidence: [log, { code: "no-facts" }] },
     ];
+  const slot = findSlotByPath(node, path);
+  if (wasRead(node, path)) {
+    const certificates = [slot === null ? fileOnly(path) : toConcernedCertificate(slot)];
+    return [
+      { ...base, certainty: "rejected", certificates, evidence: [{ code: "file-is-there", path }, log] },
+    ];
+  }
   const findings = node.findings.filter(
     ({ address, severity }) => address.path === path && severity !== "info",
   );
@@ -161,11 +168,6 @@ export function evaluateMissingFile(symptom: Symptom, node: NodeKnowledge | null
     return [
       { ...base, certainty: "confirmed", certificates, evidence: [...findings.map(toFindingEvidence), log] },
     ];
-  }
-  const slot = findSlotByPath(node, path);
-  if (slot !== null && storedLeaf(slot) !== null) {
-    const evidence: readonly Evidence[] = [{ code: "file-is-there", path }, log];
-    return [{ ...base, certainty: "rejected", certificates: [toConcernedCertificate(slot)], evidence }];
   }
   const certificates = [fileOnly(path)];
   if (slot === null && isUnusedKubeadmFile(symptom, node))
@@ -189,6 +191,15 @@ function isUnusedKubeadmFile({ component, text, params }: Symptom, { facts }: No
   // The directory can be a symbolic link, so only the path below it is compared.
   const paths = processes.flatMap(({ files }) => files.flatMap(({ path, key }) => [path, key ?? ""]));
   return isComplete && !paths.some((path) => path.endsWith(name));
+}
+
+/** Checks whether a certificate, CA or key file exists, whatever its content. */
+function wasRead({ facts }: NodeKnowledge, path: string): boolean {
+  return [...facts.slots.values(), ...facts.authorities.values(), ...facts.keyPairs].some(({ objects }) =>
+    objects.some(
+      ({ address, size, mtimeMs }) => address.path === path && (size > 0 || mtimeMs !== undefined),
+    ),
+  );
 }
 
 function fileOnly(path: string): NonNullable<DiagnosisDraft["certificates"]>[number] {
