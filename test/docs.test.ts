@@ -273,12 +273,29 @@ describe("the documents", () => {
     expect(userPages.flatMap((page) => read(page).match(/\S+/g)).length).toBeLessThanOrEqual(38_000);
   });
 
-  it.each(["README.md", "README.zh.md"])("quote in %s only the times of the benchmark page", (readme) => {
-    const rounds = read("docs/development/benchmarks.md").match(/\d+\.\d(?:, \d+\.\d)+/g) ?? [];
-    const ranges = rounds
-      .map((cell) => cell.split(", ").toSorted((a, b) => Number(a) - Number(b)))
-      .map((times) => `${times[0]}–${times.at(-1)}`);
-    expect(ranges).toEqual(expect.arrayContaining([...(read(readme).match(/[\d.]+–[\d.]+/g) ?? [])]));
+  it("give measured times only on the benchmark page", () => {
+    const pages = [...top.slice(0, 2), ...userPages, ...userPages.map(chinesePage)];
+    expect(pages.filter((page) => /\d\.\d+ (?:m?s\b|秒)/.test(prose(page)))).toEqual([]);
+  });
+
+  it("summarize the measured recoveries in the README", () => {
+    const rows = /(?<=^\| (?:the API is ready|writes through).*\| )[\d.]+(?=x,)/gm;
+    const ratios = read("docs/development/benchmarks.md").match(rows) ?? [];
+    expect(read("README.md")).toContain("about a third of the time");
+    expect(new Set(ratios.map((ratio) => Math.round(1 / Number(ratio))))).toEqual(new Set([3]));
+  });
+
+  it("have upgrade notes for each release in the changelog", () => {
+    const releases = read("CHANGELOG.md").match(/(?<=^## \[)\d[^\]]*/gm) ?? [];
+    const notes = read("docs/install.md").match(/(?<=^### From (?:the )?)\d.*(?= \(`[\da-f]+`\)$)/gm);
+    expect(notes).toEqual(releases.toReversed());
+  });
+
+  it("describe each scenario that has a result", () => {
+    const [results = "", descriptions = ""] = read("docs/compatibility.md").split("## Scenarios");
+    const scenarios = results.match(/(?<=^\| )`[\w-]+`/gm) ?? [];
+    expect(scenarios.length).toBeGreaterThan(0);
+    expect(scenarios.filter((name) => !descriptions.includes(name))).toEqual([]);
   });
 
   it("name every exit code on the page of commands, and no other", () => {
