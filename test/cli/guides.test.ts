@@ -139,6 +139,18 @@ describe("the commands of a guide with a cluster file", needs("openssl"), () => 
       awk '/client-certificate-data/ { print $2 }' "$agent" | base64 -d | openssl x509 -noout -checkend 0`);
   });
 
+  it("rehearse a renewal", async () => {
+    const [up, renew, down] = readCommands("renew.md", "Rehearse").replaceAll("/tmp/", "").split("\n");
+    // The lab has the addresses of the collected node, so the renewal must work only on its files.
+    await runOnCluster(`mkdir facts && perennial collect >facts/m1.txt
+      command ${up} --files-only
+      grep root: rehearsal/cluster.yaml
+      ${renew} --no-probe
+      openssl x509 -noout -checkend 0 -in rehearsal/m1/etc/kubernetes/pki/apiserver.crt
+      command ${down}
+      test ! -e rehearsal/m1`);
+  });
+
   it("examine one certificate", async () => {
     // The guide also inspects a listener of the local machine, which a test must not connect to.
     const commands = readCommands("check.md", "Examine one certificate").replace(
