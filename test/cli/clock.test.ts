@@ -32,6 +32,14 @@ afterEach(() => {
 const clockBehind = regex`${catalogPattern(en.refusals["clock-behind-file"])}|${catalogPattern(en.refusals["clock-behind-run"])}|${catalogPattern(en.refusals["clock-behind-certificate"])}`;
 
 describe("a clock that was set back", () => {
+  it("can be accepted when CSRs are generated", async () => {
+    const root = expiredMaster();
+    writtenLater(root, manifest);
+    const generate = ["csr", "generate", "--out", join(root, "csr")];
+    expect((await on(root, ...generate)).err).toContain("--accept-clock");
+    expect(await on(root, ...generate, "--accept-clock")).toMatchObject({ code: 0 });
+  });
+
   it.each([
     ["a file of the control plane", manifest],
     ["a log of a pod", "var/log/pods/kube-system_etcd-m1_1/etcd/0.log"],

@@ -31,12 +31,14 @@ it("keeps the plans of several operations next to a renewal, and never runs them
   expect(service.plans("en")).toMatchObject([{ operation: "rotate", state: "waiting" }]);
 });
 
-it("requires the administrator role to plan or approve a rotation", async () => {
+it("requires the administrator role to plan, approve or reopen a rotation", async () => {
   const fleet = await startFleet([{ id: "a", days: 300 }]);
   const refused = { code: "request-refused", params: { fault: "role", detail: "admin" } };
   await expect(planOperation(fleet, "a", rotate, lin)).rejects.toMatchObject(refused);
   const id = await planOperation(fleet, "a", rotate, wei);
   await expect(fleet.service.approve(id, startNow, lin)).rejects.toMatchObject(refused);
+  await fleet.service.reject(id, "not this week", wei);
+  await expect(fleet.service.reopen(id, lin)).rejects.toMatchObject(refused);
 });
 
 it("requires explicit consent to suspend a webhook, and to trust old keys again", async () => {

@@ -45,6 +45,14 @@ it("localizes the error of a failed command", async () => {
   });
 });
 
+it("reports a plan that it cannot read, instead of concluding that nothing is due", async () => {
+  const tool = { program: "/bin/sh", args: ["-c", 'for out; do :; done; echo "{" > "$out"'] };
+  const commands = realCommands({ tool, stateDirectory: freshFolder() });
+  expect(
+    await commands.plan(clusterAt("c.yaml"), { withinMs: 86_400_000, authorities: [] }, signal),
+  ).toMatchObject({ refused: { code: "plan-invalid" } });
+});
+
 it("quotes the stderr of a command that crashed", async () => {
   const tool = { program: "/bin/sh", args: ["-c", "echo 'error: out of memory' >&2; exit 134"] };
   const commands = realCommands({ tool, stateDirectory: freshFolder() });

@@ -91,15 +91,14 @@ export function realCommands({ tool, stateDirectory }: RealCommandsOptions): Com
     },
     renderPlan: (document, path, lang) => {
       const plan = tryParsePlan(document);
-      return (
-        plan &&
-        renderPlan(plan, {
-          lang,
-          color: false,
-          targetArgs: ["-f", path],
-          nodeDirectory: clusterStateDirectory(plan.cluster),
-        })
-      );
+      return plan instanceof AppError
+        ? null
+        : renderPlan(plan, {
+            lang,
+            color: false,
+            targetArgs: ["-f", path],
+            nodeDirectory: clusterStateDirectory(plan.cluster),
+          });
     },
     ...createRunProcesses({ tool, directory: join(stateDirectory, "runs") }),
   };
@@ -160,12 +159,13 @@ function toPlanOutcome(result: ProcessResult, { draft, path }: { draft: string; 
     const cause = error === null ? { said: crashOutput(result) } : { said: "", error: codedError(error) };
     return { refused: new AppError("tool-failed", { command: `plan -f ${path}`, ...cause }) };
   }
-  const document = existsSync(draft) ? readFileSync(draft, "utf8") : "";
+  if (!existsSync(draft)) return { nothing: true };
+  const document = readFileSync(draft, "utf8");
   const plan = tryParsePlan(document);
-  return plan === null || !hasChanges(plan) ? { nothing: true } : { summary: summarizePlan(plan), document };
+  if (plan instanceof AppError) return { refused: plan };
+  return hasChanges(plan) ? { summary: summarizePlan(plan), document } : { nothing: true };
 }
 
-function tryParsePlan(document: string): Plan | null {
-  const plan = attempt(() => parsePlan("plan.json", Buffer.from(document)));
-  return plan instanceof Error ? null : plan;
+function tryParsePlan(document: string): Plan | AppError {
+  return attempt(() => parsePlan("plan.json", Buffer.from(document)));
 }

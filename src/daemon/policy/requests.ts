@@ -136,8 +136,9 @@ export function rejectPlan(
 }
 
 /** Withdraws the rejection of a plan. */
-export function reopenPlan(record: ClusterRecord, planId: string): ClusterRecord {
+export function reopenPlan(record: ClusterRecord, planId: string, context: RequestContext): ClusterRecord {
   const plan = getPlan(record, planId, ["rejected"]);
+  assertRole(plan.summary.operation?.request.operation, context);
   const reopened = updatePlan(record, plan, undecided);
   return plan === record.plan ? { ...reopened, rejection: null } : reopened;
 }

@@ -24,6 +24,7 @@ export function addCsr(program: Command, { io, messages, done }: CommandContext)
     .argument("[name...]", messages.args.names)
     .requiredOption("--out <dir>", messages.options.csrDir)
     .option("--skip-unreachable", messages.options.skipUnreachable)
+    .option("--accept-clock", messages.options.acceptClock)
     .option("--break-lock", messages.options.breakLock)
     // Nothing needs confirmation, but operators add --yes out of habit.
     .addOption(new Option("-y, --yes").hideHelp())

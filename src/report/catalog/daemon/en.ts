@@ -85,9 +85,10 @@ export const daemonWords = {
       },
     },
     "web-restart-needed": {
-      meaning: "The daemon must be restarted to enable or disable TLS or client certificates.",
+      meaning:
+        "The daemon must be restarted to enable or disable authentication, TLS or client certificates.",
       message: ({ path }) =>
-        `the change to ${path} enables or disables TLS or client certificates, which requires a restart of the daemon`,
+        `the change to ${path} enables or disables authentication, TLS or client certificates, which requires a restart of the daemon`,
       actions: {
         "restart-daemon": "restart the daemon; runs in progress are not interrupted",
       },

@@ -77,8 +77,8 @@ export const daemonWords: Translation<typeof englishWords> = {
       },
     },
     "web-restart-needed": {
-      meaning: "启用或停用 TLS 或客户端证书需要重启守护进程。",
-      message: ({ path }) => `${path} 开启或关闭了 TLS 或客户端证书，需要重启守护进程才能生效`,
+      meaning: "启用或停用身份认证、TLS 或客户端证书需要重启守护进程。",
+      message: ({ path }) => `${path} 开启或关闭了身份认证、TLS 或客户端证书，需要重启守护进程才能生效`,
       actions: {
         "restart-daemon": "请重启守护进程；进行中的运行不会中断",
       },
