@@ -12,6 +12,7 @@ import type { FleetStore, FleetTransaction } from "./store/fleet-store.ts";
 import { findPlan } from "./store/plans.ts";
 import { planTimeoutMs } from "./policy/operations.ts";
 import { decodeError } from "../core/model/plan/decode-refusal.ts";
+import type { OperationRequest } from "../core/model/plan/operation-request.ts";
 
 export interface RequestsContext {
   readonly store: FleetStore;
@@ -30,6 +31,7 @@ interface Request {
   readonly locate: Locate;
   /** The kind of its history entry. Approvals and rejections have none, because the change of the plan produces theirs. */
   readonly audit: UserRequest | null;
+  readonly operation?: OperationRequest;
   readonly change: (record: ClusterRecord, id: string, context: transitions.RequestContext) => ClusterRecord;
 }
 
@@ -55,7 +57,7 @@ export function createRequests(context: RequestsContext): Requests {
   const { store, random } = context;
   const perform = (
     { user: by, role, account = by }: Requester,
-    { locate, audit, change }: Request,
+    { locate, audit, operation, change }: Request,
   ): Promise<ClusterRecord> =>
     store.write(async (transaction) => {
       const { now, put, addHistory } = transaction;
@@ -67,7 +69,7 @@ export function createRequests(context: RequestsContext): Requests {
           cluster: record.file.id,
           status: null,
           run: null,
-          body: { kind: "asked", what: audit, by },
+          body: { kind: "asked", what: audit, by, ...(operation && { operation }) },
         });
       return put(next);
     });
@@ -86,7 +88,8 @@ export function createRequests(context: RequestsContext): Requests {
     planOperation: async (id, operation, by) => {
       const change: Request["change"] = (record, _, request) =>
         transitions.requestOperation(record, operation, request);
-      const at = (await perform(by, { locate: byCluster(id), audit: "plan", change })).operationPlanning?.at;
+      const at = (await perform(by, { locate: byCluster(id), audit: "plan", operation, change }))
+        .operationPlanning?.at;
       const { operationPlanning: last } = await waitForPlanning(
         context,
         id,

@@ -26,7 +26,7 @@ import {
   start,
   onlyClusters,
 } from "./simulated.ts";
-import type { OperationRequest } from "../../src/core/model/plan/operation-request.ts";
+import { type OperationRequest, operationTraits } from "../../src/core/model/plan/operation-request.ts";
 import { nextTurn } from "./manual-clock.ts";
 import type { Requests } from "../../src/daemon/service.ts";
 
@@ -344,7 +344,10 @@ function fakeRuns(getCluster: (id: string) => FakeCluster, clock: Clock): RunCom
     if (code === null && request === undefined)
       cluster.expiries = nodes.map(() => at + (what === "rollback" ? 20 : 365) * dayMs);
     const state = code === null ? "succeeded" : "abandoned";
-    cluster.journals = cluster.journals.map((one) => (one.run === key ? { ...one, state } : one));
+    const reaches = request && operationTraits[request.operation].goal;
+    cluster.journals = cluster.journals.map((one) =>
+      one.run === key ? { ...one, state, ...(reaches && { reaches }) } : one,
+    );
     cluster.run = null;
     lines.push(
       code === null

@@ -23,7 +23,14 @@ import { type DatabaseServer, startDatabase } from "../support/databases.ts";
 import { createSharedDatabase } from "../support/replicas.ts";
 import { readFileSync } from "node:fs";
 
-const seeds = Array.from({ length: Number(process.env["MODEL_SEEDS"] ?? 16) }, (_, index) => index + 1);
+/** In these histories, a rotation succeeds after its replica was lost. */
+const lostRotationSeeds = [99, 109];
+const seeds = [
+  ...new Set([
+    ...Array.from({ length: Number(process.env["MODEL_SEEDS"] ?? 16) }, (_, index) => index + 1),
+    ...lostRotationSeeds,
+  ]),
+];
 const eventsPerSeed = 80;
 
 function createChooser(seed: number): Choose {

@@ -53,7 +53,7 @@ it.each(["root/.kube/config", "etc/kubernetes/admin.conf"])(
     await planOf(api, "prod");
     const { row } = await api.get<ClusterView>("/api/clusters/prod");
     expect(row.standing).toBe("due");
-    expect(row.detail).not.toContain("new pods fail");
+    expect(row.detail).not.toContain("new pods may fail");
   },
 );
 

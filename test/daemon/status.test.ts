@@ -3,8 +3,12 @@ import { gunzipSync } from "node:zlib";
 import { expect, it } from "vitest";
 import type { Service } from "../../src/daemon/service.ts";
 import { startNow } from "../support/daemon-client.ts";
-import { listNotifications, startFleet } from "./fake-fleet.ts";
-import { dayMs, hourMs, minuteMs, simulated, start } from "./simulated.ts";
+import { listNotifications, startFleet, forbiddenWebhooks } from "./fake-fleet.ts";
+import { dayMs, hourMs, minuteMs, simulated, start, createFile } from "./simulated.ts";
+import { syncFiles } from "../../src/daemon/policy/file-sync.ts";
+import { assess } from "../../src/daemon/policy/status.ts";
+import { defaultSettings } from "../../src/daemon/model/settings.ts";
+import type { ScanResult } from "../../src/daemon/model/scan-result.ts";
 
 const wei = { user: "wei", role: "approver" } as const;
 /** Five days after the clock starts. */
@@ -107,4 +111,46 @@ it("sends no alert that describes a run that has just started", async () => {
   await Promise.all([fleet.clock.jump(21 * dayMs), fleet.service.approve(id, startNow, wei)]);
   expect(fleet.orders).toHaveLength(1);
   expect((await listNotifications(fleet)).map(({ row }) => row.en.status)).toEqual(["due"]);
+});
+
+it("keeps a rejection if the cluster file is renamed, and shows it before there is a new plan", async () => {
+  const { service, clock } = await rejectPlan(20);
+  const old = service.store.get("prod")!;
+  const context = { now: clock.now(), settings: defaultSettings };
+  const files = new Map([
+    ["renamed", { ...old.file, id: "renamed" }],
+    ["other", createFile({ id: "other" })],
+  ]);
+
+  const [renamed, other] = syncFiles([old], { ...context, site: old.site, files, previous: null, peers: [] });
+
+  expect(assess({ ...renamed!, scan: old.scan }, context).detail).toMatchObject({
+    code: "rejected",
+    by: "wei",
+  });
+  expect(other?.rejection).toBeNull();
+});
+
+it("offers no plan for a problem that needs a manual step, once its plan has turned out empty", async () => {
+  const { service, clock } = await startFleet([{ id: "prod", days: 20 }]);
+  const record = service.store.get("prod")!;
+  const scan = { ...record.scan!, nextStep: { code: "repair-files", actions: [] } } as unknown as ScanResult;
+  const findAction = (planning: typeof record.planning) =>
+    assess({ ...record, scan, plan: null, planning }, { now: clock.now(), settings: defaultSettings }).action
+      ?.kind;
+
+  expect(findAction({ ...record.planning, lastAttempt: null })).toBe("plan");
+  expect(findAction(record.planning)).toBe("look");
+});
+
+it("says that the scan of a healthy cluster has skipped optional objects", async () => {
+  const findings = [{ ...forbiddenWebhooks.findings[0]!, severity: "info" } as const];
+  const { service } = await startFleet([
+    { id: "prod", days: 200, inCluster: { ...forbiddenWebhooks, findings, findingCounts: [] } },
+  ]);
+
+  expect(rowOf(service)).toMatchObject({
+    status: "healthy",
+    detail: expect.stringContaining("could not be checked"),
+  });
 });

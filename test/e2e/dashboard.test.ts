@@ -115,7 +115,7 @@ async function rollBack(page: Page): Promise<void> {
   await page.waitForURL("**/runs");
   await page.goto(url);
   await page.getByRole("link", { name: "View the follow-up run" }).click();
-  await page.getByText("Rollback of a run").waitFor();
+  await page.getByText(/^Rollback of run /).waitFor();
   await expectResult(page, "all changes were rolled back");
 }
 

@@ -77,6 +77,10 @@ describe.sequential("a key rotation on a running node", needs("lab"), () => {
 
   it("pauses with all certificates signed by the new CAs, and accepts both keys", async () => {
     await perennial("rotate", "all", "--yes");
+    const [latest] = JSON.parse(
+      (await spawnCli(["runs", "list", "-o", "json", ...target.filter((one) => one !== "--probe")])).out,
+    ) as readonly unknown[];
+    expect(latest).toMatchObject({ state: "succeeded", reaches: "pause" });
     const signers = readSigners();
     for (const name of cas) {
       const signer = signers[name] ?? "";

@@ -24,7 +24,7 @@ export type PlanOutcome =
 export type ProposalOutcome = { readonly proposal: Proposal | null } | { readonly refused: AppError };
 
 /** The parts of `runs list -o json` that identify a run and its result. */
-export type Journal = Pick<RunSummary, "run" | "state" | "startedAt" | "planDigest"> & {
+export type Journal = Pick<RunSummary, "run" | "state" | "startedAt" | "planDigest" | "reaches"> & {
   readonly actor: RunProcess;
 };
 

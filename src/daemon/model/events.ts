@@ -4,6 +4,7 @@ import type { ClusterStatusReason } from "../../report/catalog/serve/cluster-sta
 import type { ClusterRow, ClusterStatus, RunRow } from "../views/documents.ts";
 import type { Localized, LocalizedText } from "./localized-text.ts";
 import type { NotifiedStatus, Urgency } from "./records.ts";
+import type { OperationRequest } from "../../core/model/plan/operation-request.ts";
 
 export type UserRequest = "look" | "plan" | "stop" | "undo" | "resume" | "reopen" | "continue";
 
@@ -31,7 +32,12 @@ export type HistoryBody =
       /** Set for a successful operation other than a renewal. */
       readonly outcome?: "completed" | "paused";
     }
-  | { readonly kind: "asked"; readonly what: UserRequest; readonly by: string }
+  | {
+      readonly kind: "asked";
+      readonly what: UserRequest;
+      readonly by: string;
+      readonly operation?: OperationRequest;
+    }
   /** These entries have an empty cluster. `scope` is the token's role and selector. */
   | {
       readonly kind: "token-created" | "token-revoked";

@@ -28,13 +28,27 @@ export function syncFiles(records: readonly ClusterRecord[], sync: FileSync): re
   const { site, files, now } = sync;
   const known = new Set(records.map(({ file }) => file.id));
   const added = [...files.values()].filter(({ id }) => !known.has(id));
+  const rejected = records.filter(({ rejection }) => now < (rejection?.untilAt ?? 0));
   return [
-    ...added.map((file) => markConflict(recordFile(undefined, { file, site, now }), sync)),
+    ...added.map((file) =>
+      inheritRejection(markConflict(recordFile(undefined, { file, site, now }), sync), rejected),
+    ),
     ...records.flatMap((record) => {
       const next = markConflict(syncRecord(record, sync), sync);
-      return next === record ? [] : [next];
+      if (next === record) return [];
+      return record.isRemoved || record.file.target !== next.file.target
+        ? inheritRejection(next, rejected)
+        : next;
     }),
   ];
+}
+
+/** Applies a rejection to another file for the same cluster, so that renaming a file does not cancel it. */
+function inheritRejection(record: ClusterRecord, rejected: readonly ClusterRecord[]): ClusterRecord {
+  const source = rejected.find(
+    ({ file, site }) => isParsed(file) && file.target === record.file.target && site === record.site,
+  );
+  return source === undefined ? record : { ...record, rejection: source.rejection };
 }
 
 function syncRecord(record: ClusterRecord, sync: FileSync): ClusterRecord {

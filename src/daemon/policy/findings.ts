@@ -1,4 +1,5 @@
 // Selects the findings and certificates of a scan that the status, the metrics and the notifications are derived from.
+import { createHash } from "node:crypto";
 import { fileAddress } from "../../core/model/address.ts";
 import type { AnyFinding, FindingCode } from "../../core/model/checks/finding.ts";
 import type { ScannedCertificate, ScanResult } from "../model/scan-result.ts";
@@ -146,4 +147,15 @@ export function listUnrotated(scan: ScanResult): readonly ScannedCertificate[] {
   return listReported(scan, "certificate-expiring", ["warning"]).filter(
     ({ management }) => management === "kubelet",
   );
+}
+
+/** Returns a hash of the parts of a scan that a plan depends on. */
+export function hashScan({ cluster, certificates, served, findings }: ScanResult): string {
+  const parts = [
+    cluster,
+    certificates.map(({ slot, sha256, state }) => [slot, sha256, state]),
+    served.filter(({ isStored }) => isStored === false).map(({ node, subject }) => [node, subject]),
+    findings.filter(({ severity }) => severity !== "info").map(({ code, node, slot }) => [code, node, slot]),
+  ];
+  return createHash("sha256").update(JSON.stringify(parts)).digest("base64");
 }

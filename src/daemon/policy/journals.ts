@@ -67,15 +67,18 @@ export function recordJournals(
   const progress = {
     ...run.progress,
     journalId: journal.run,
+    ...(journal.state === "succeeded" && journal.reaches === "pause" && { isPaused: true as const }),
     ...(completedJournalId !== undefined && { completedJournalId }),
   };
   const result = open === undefined ? toResult(run, journal) : ({ state: "stopped" } as const);
   return closePlanOfRun(updateLatestRun(record, { ...result, progress }));
 }
 
-function toResult({ order, isLost }: RunRecord, { state }: Journal): Partial<RunRecord> {
-  // The end of one stage does not show whether the operation has reached its own.
-  if (findTraits(order)?.isStaged) return { state: "stopped", inferredState: "unknown" };
+function toResult({ order, isLost }: RunRecord, { state, reaches }: Journal): Partial<RunRecord> {
+  const traits = findTraits(order);
+  const hasReachedGoal = state === "succeeded" && order.what !== "rollback" && reaches === traits?.goal;
+  // An operation that ended between two stages has no open run, and is continued with a new plan.
+  if (traits?.isStaged && !hasReachedGoal) return { state: "stopped", inferredState: "unknown" };
   if (!isLost) return { inferredState: state === "succeeded" || state === "rolled-back" ? state : "unknown" };
   if (state === "rolled-back" || (state === "succeeded" && order.what !== "rollback")) return { state };
   return { state: "failed" };

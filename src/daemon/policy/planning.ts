@@ -1,12 +1,10 @@
 // Decides when a cluster needs a new plan, and records the result of planning.
-import { createHash } from "node:crypto";
 import { AppError, codedError } from "../../core/model/errors.ts";
 import type { PlanOutcome } from "../commands/commands.ts";
 import { localizePlanFailure } from "../model/localized-text.ts";
 import { type ClusterRecord, findActiveRun, findInterruptedRun, findOpenPlan } from "../model/records.ts";
-import type { ScanResult } from "../model/scan-result.ts";
 import { retryMs } from "./failures.ts";
-import { findUnfinishedRun, listUnreachableNodes } from "./findings.ts";
+import { findUnfinishedRun, listUnreachableNodes, hashScan } from "./findings.ts";
 import { listAutomaticallyDue } from "./renewal.ts";
 import type { Assessment } from "./status.ts";
 
@@ -27,17 +25,6 @@ export function planningDueAt(record: ClusterRecord, assessment: Assessment, now
   if (!isScanUsable || assessment.status === "running" || !needsPlan(record, assessment, now)) return null;
   const { lastAttempt } = planning;
   return lastAttempt?.basis === hashScan(scan) ? lastAttempt.at + retryMs : immediately;
-}
-
-/** Returns a hash of the parts of a scan that a plan depends on. */
-export function hashScan({ cluster, certificates, served, findings }: ScanResult): string {
-  const parts = [
-    cluster,
-    certificates.map(({ slot, sha256, state }) => [slot, sha256, state]),
-    served.filter(({ isStored }) => isStored === false).map(({ node, subject }) => [node, subject]),
-    findings.filter(({ severity }) => severity !== "info").map(({ code, node, slot }) => [code, node, slot]),
-  ];
-  return createHash("sha256").update(JSON.stringify(parts)).digest("base64");
 }
 
 interface PlanAttempt {

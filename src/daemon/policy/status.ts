@@ -25,6 +25,7 @@ import {
   listFindings,
   listUnreachableNodes,
   sortByExpiry,
+  hashScan,
 } from "./findings.ts";
 import { countInClusterProblems, findFirstInClusterExpiry, hasUnlistedWebhooks } from "./in-cluster.ts";
 import { findExpired, findExpiring, findOtherProblem, findOutage, type Problem } from "./problems.ts";
@@ -211,7 +212,7 @@ function isAutomaticRenewalStuck(record: ClusterRecord, scan: ScanResult, now: n
 function describePlanning(record: ClusterRecord, now: number): ClusterStatusDetail | null {
   const plan = findOpenPlan(record);
   if (plan?.hold) return { code: "held", hold: plan.hold };
-  const { startAt = null, untilAt = null, by = "" } = plan?.decision ?? {};
+  const { startAt = null, untilAt = null, by = "" } = plan?.decision ?? record.rejection ?? {};
   if (startAt !== null) return { code: "starts", at: startAt };
   if (untilAt !== null) return { code: "rejected", by, until: untilAt };
   const failure = record.planning.lastAttempt?.failure;
@@ -239,7 +240,8 @@ function chooseNextStep(
   if (findUnfinishedRun(scan) !== null) return scanAgain;
   // Without a command, the row shows the command of the manual step.
   const hasManualStep = findManualStep(scan) !== null;
-  if (isManual) return hasManualStep ? { ...scanAgain, command: null } : scanAgain;
+  if (isManual || (hasManualStep && hasNothingToPlan(record)))
+    return hasManualStep ? { ...scanAgain, command: null } : scanAgain;
   const plan = findOpenPlan(record);
   const action = { kind: "plan", plan: plan && getPlanId(plan) } as const;
   // `renew` would bypass the maintenance window of an approved plan.
@@ -248,6 +250,20 @@ function chooseNextStep(
   if (hasManualStep || (isScheduled && findOutage(scan) === null)) return { command: null, action };
   const args = ["renew", ...toPlanArguments(buildPlanRequest(scan, record.file.policy, now))];
   return { command: args.map(shellQuote).join(" "), action };
+}
+
+/** Checks whether the plan for the current scan was empty. */
+function hasNothingToPlan(record: ClusterRecord): boolean {
+  const {
+    scan,
+    planning: { lastAttempt },
+  } = record;
+  return (
+    scan !== null &&
+    findOpenPlan(record) === null &&
+    lastAttempt?.failure === null &&
+    lastAttempt.basis === hashScan(scan)
+  );
 }
 
 function describeIncompleteScan(
@@ -280,7 +296,10 @@ function describeInCluster(record: ClusterRecord, scan: ScanResult): Verdict | n
 function describeWarnings(scan: ScanResult): ClusterStatusDetail | null {
   if (listFindings(scan, "rotation-open").length > 0) return { code: "rotation-open" };
   const count = scan.findings.filter(({ severity }) => severity === "warning").length;
-  return count > 0 ? { code: "warnings", count } : null;
+  if (count > 0) return { code: "warnings", count };
+  return scan.inCluster?.findings.some(({ code }) => code === "in-cluster-not-checked")
+    ? { code: "partly-checked" }
+    : null;
 }
 
 function describeHealthy(record: ClusterRecord, scan: ScanResult, now: number): Verdict {

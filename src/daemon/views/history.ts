@@ -46,7 +46,10 @@ function describeEvent(body: HistoryBody, at: number, lang: Language): string {
     case "run":
       return messages.run(body.title[lang], body.by);
     case "asked":
-      return messages.asked[body.what](body.by);
+      return messages.asked[body.what](
+        body.by,
+        body.operation && serveMessages(lang).operation.title(body.operation),
+      );
     case "token-created":
     case "token-revoked":
       return messages[body.kind](body.by, body.name, body.scope);

@@ -24,7 +24,7 @@ export function toRunRow(record: Pick<ClusterRecord, "runs">, run: RunRecord, la
 
 function runTitle({ order, scope }: RunRecord, lang: Language): string {
   const messages = serveMessages(lang).run;
-  if (order.what === "rollback") return messages.undo;
+  if (order.what === "rollback") return messages.undo(order.run ?? "");
   if (order.what === "resume") return messages.resume;
   if (order.request) return serveMessages(lang).operation.title(order.request);
   if (scope?.isApiOnly) return messages.update;

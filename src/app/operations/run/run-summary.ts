@@ -3,6 +3,8 @@ import { allSteps, removeSteps } from "../../../core/plan/common/steps.ts";
 import type { JournalEntry, RunStepSummary, RunSummary } from "../../../core/model/run/run.ts";
 import { stepsOf } from "../../../engine/run/phases.ts";
 import type { RunDetails } from "../../../engine/journal/runs.ts";
+import { reachesPause } from "../../../core/plan/rotation/sequence.ts";
+import type { Plan } from "../../../core/model/plan/plan.ts";
 
 export function summarizeRun({ view, plan, entries }: RunDetails): RunSummary {
   const { run, startedAt, endedAt, state, actor, planDigest, ticket, reason } = view;
@@ -19,6 +21,7 @@ export function summarizeRun({ view, plan, entries }: RunDetails): RunSummary {
     ticket,
     reason,
     steps: steps.map(({ id, kind }) => ({ id, kind, ...stepTimestamps(entries, id) })),
+    ...describeMilestone(plan),
     ...failureOf(entries, state),
     issued: [...view.issued.values()],
     objects: [
@@ -33,6 +36,12 @@ export function summarizeRun({ view, plan, entries }: RunDetails): RunSummary {
         .map(({ object, expect, sha256 }) => ({ object, before: expect, after: sha256 })),
     ],
   };
+}
+
+function describeMilestone({ rotation }: Plan): Pick<RunSummary, "reaches"> {
+  if (rotation?.record === undefined || rotation.follows === "rollback") return {};
+  if (rotation.stage === "close") return { reaches: "end" };
+  return reachesPause(rotation.record, rotation.stage) ? { reaches: "pause" } : {};
 }
 
 function failureOf(

@@ -32,6 +32,8 @@ export interface OperationTraits {
   readonly role: "approver" | "admin";
   /** True if it consists of several runs, between which no lock is held. */
   readonly isStaged: boolean;
+  /** What the last stage of a staged operation reaches. */
+  readonly goal?: "pause" | "end";
   readonly rollback: "possible" | "impossible" | "trusts-old-keys";
 }
 
@@ -57,10 +59,11 @@ export const operationTraits: Readonly<Record<OperationName, OperationTraits>> =
     options: [],
     rollback: "impossible",
   },
-  rotate: { ...rotation, command: ["rotate"], names: "required", rollback: "possible" },
+  rotate: { ...rotation, command: ["rotate"], goal: "pause", names: "required", rollback: "possible" },
   "finish-rotation": {
     ...rotation,
     command: ["rotate", "finish"],
+    goal: "end",
     names: "none",
     rollback: "trusts-old-keys",
   },

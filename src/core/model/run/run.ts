@@ -175,6 +175,8 @@ export interface RunSummary {
   readonly ticket: string | null;
   readonly reason: string | null;
   readonly steps: readonly RunStepSummary[];
+  /** Set if the run is the last stage of a rotation before its pause or its end. */
+  readonly reaches?: "pause" | "end";
   /** The last failure, unless the run has since succeeded or been resumed. */
   readonly failure?: RunFailure;
   readonly issued: readonly IssuedCertificateInfo[];

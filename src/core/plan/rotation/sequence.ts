@@ -30,6 +30,21 @@ export function listStages(
 
 type Rotation = Pick<RotationRecord, "keys" | "revokesNow">;
 
+/** `sa` signs no certificates, and `front-proxy-ca` none for servers. */
+const lastRenewingStage = {
+  sa: "signer",
+  "front-proxy-ca": "clients",
+  "etcd-ca": "servers",
+  ca: "servers",
+} as const;
+
+/** Checks whether the rotation pauses after a stage, because the stages in between have nothing to do. */
+export function reachesPause(record: Rotation, stage: RotationStage): boolean {
+  if (record.revokesNow || stage === "distrust") return listStages(record, stage, false).length === 1;
+  const later = listStages(record, stage, false).slice(1);
+  return stage !== "close" && record.keys.every(({ name }) => !later.includes(lastRenewingStage[name]));
+}
+
 /** Checks whether the servers present a cross-signed certificate for a CA until the `close` stage. */
 export function hasChain({ keys }: Pick<RotationRecord, "keys">, key: RotatedKeyName): boolean {
   return keys.some(({ name, crossPem }) => name === key && crossPem !== undefined);

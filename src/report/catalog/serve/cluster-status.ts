@@ -45,6 +45,7 @@ export type ClusterStatusReason =
 
 export type ClusterStatusDetail =
   | { readonly code: "pods-go-on" }
+  | { readonly code: "partly-checked" }
   /** Certificates have expired, but the control plane works without them. */
   | { readonly code: "not-in-use" }
   | { readonly code: "restart-only" }

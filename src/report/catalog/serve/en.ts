@@ -61,7 +61,8 @@ const reasons = (now: number): MessagesOf<ClusterStatusReason> => {
 };
 
 const details = (now: number): MessagesOf<ClusterStatusDetail> => ({
-  "pods-go-on": () => "Existing pods keep running. kubectl and new pods fail.",
+  "pods-go-on": () => "Existing pods keep running. kubectl and new pods may fail.",
+  "partly-checked": () => "Some objects or pods could not be checked. The findings list them.",
   "not-in-use": () => "The control plane is not affected. Clients that use an expired certificate fail.",
   "restart-only": () => "The certificates are valid; the processes only need a restart.",
   "not-selected": () =>
@@ -166,7 +167,7 @@ export const serveEn = {
     restart: (names: readonly string[]) => `Restart of ${names.length === 0 ? "components" : joined(names)}`,
     update: "Update of certificate copies in the Kubernetes API",
     resume: "Resumption of an interrupted run",
-    undo: "Rollback of a run",
+    undo: (run: string) => `Rollback of run ${run}`,
     columns: {
       save: "back up",
       issue: "issue",
@@ -240,7 +241,8 @@ export const serveEn = {
       continue: (by: string) =>
         `${by} acknowledged a failed run, so automatic renewals of other clusters continue.`,
       look: (by: string) => `${by} requested a scan.`,
-      plan: (by: string) => `${by} requested a plan.`,
+      plan: (by: string, title?: string) =>
+        `${by} requested a plan${title === undefined ? "" : `: ${title}`}.`,
       stop: (by: string) => `${by} stopped a run.`,
       undo: (by: string) => `${by} requested a rollback.`,
       resume: (by: string) => `${by} resumed a run.`,

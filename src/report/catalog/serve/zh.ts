@@ -49,7 +49,8 @@ export const serveZh: typeof serveEn = {
     };
   },
   details: (now) => ({
-    "pods-go-on": () => "运行中的 Pod 不受影响；kubectl 和新建 Pod 会失败。",
+    "pods-go-on": () => "运行中的 Pod 不受影响；kubectl 和新建 Pod 可能失败。",
+    "partly-checked": () => "部分对象或 Pod 无法检查，详见检查结果。",
     "not-in-use": () => "控制平面不受影响；使用过期证书的客户端会失败。",
     "restart-only": () => "证书有效，只需重启进程。",
     "not-selected": () => "守护进程不会更新这些证书副本。处理方法见检查结果。",
@@ -132,7 +133,7 @@ export const serveZh: typeof serveEn = {
     restart: (names) => (names.length === 0 ? "重启组件" : `重启 ${names.join("、")}`),
     update: "更新 Kubernetes API 中的证书副本",
     resume: "继续中断的运行",
-    undo: "回滚一次运行",
+    undo: (run) => `回滚运行 ${run}`,
     columns: {
       save: "备份",
       issue: "签发",
@@ -195,7 +196,7 @@ export const serveZh: typeof serveEn = {
       reopen: (by) => `${by} 撤回了对计划的拒绝。`,
       continue: (by) => `${by} 确认了失败的运行，其他集群的自动续期将继续。`,
       look: (by) => `${by} 请求了扫描。`,
-      plan: (by) => `${by} 请求生成计划。`,
+      plan: (by, title) => `${by} 请求生成计划${title === undefined ? "" : `：${title}`}。`,
       stop: (by) => `${by} 停止了一次运行。`,
       undo: (by) => `${by} 请求了回滚。`,
       resume: (by) => `${by} 继续了中断的运行。`,

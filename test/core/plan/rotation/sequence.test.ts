@@ -4,7 +4,7 @@ import {
   type RotationRecord,
   rotationStages,
 } from "../../../../src/core/model/plan/key-rotation.ts";
-import { listStages, selectBlocking } from "../../../../src/core/plan/rotation/sequence.ts";
+import { listStages, selectBlocking, reachesPause } from "../../../../src/core/plan/rotation/sequence.ts";
 
 const ca = { name: "ca", oldPem: "", newPem: "" } as const;
 const planned: Pick<RotationRecord, "keys" | "revokesNow"> = {
@@ -63,4 +63,16 @@ describe("a dependant", () => {
       stages,
     );
   });
+});
+
+it.each([
+  [["sa"], false, ["signer", "clients", "servers"]],
+  [["sa", "front-proxy-ca"], false, ["clients", "servers"]],
+  [["ca"], false, ["servers"]],
+  [["ca"], true, ["distrust"]],
+] as const)("pauses the rotation of %j (revoking: %s) after %j", (names, revokesNow, stages) => {
+  const keys = names.map((name) => ({ name, oldPem: "", newPem: "" }));
+  expect(
+    rotationStages.filter((stage) => reachesPause({ keys, ...(revokesNow && { revokesNow }) }, stage)),
+  ).toEqual(stages);
 });
