@@ -41,8 +41,8 @@ const lastRenewingStage = {
 /** Checks whether the rotation pauses after a stage, because the stages in between have nothing to do. */
 export function reachesPause(record: Rotation, stage: RotationStage): boolean {
   if (record.revokesNow || stage === "distrust") return listStages(record, stage, false).length === 1;
-  const later = listStages(record, stage, false).slice(1);
-  return stage !== "close" && record.keys.every(({ name }) => !later.includes(lastRenewingStage[name]));
+  const later = new Set(listStages(record, stage, false).slice(1));
+  return stage !== "close" && record.keys.every(({ name }) => !later.has(lastRenewingStage[name]));
 }
 
 /** Checks whether the servers present a cross-signed certificate for a CA until the `close` stage. */
