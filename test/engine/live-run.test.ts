@@ -328,6 +328,19 @@ describe("the etcd backup", () => {
     expect(scene.world.tree()).toEqual(scene.before);
   });
 
+  it("copies the data files of a member that exits shortly after its snapshot has failed", async () => {
+    const scene = liveScene();
+    let observations: number | null = null;
+    scene.world.fail = (operation) => {
+      if (operation === "observe" && observations !== null && ++observations === 3) scene.live.end("etcd");
+      if (operation !== "snapshot") return;
+      observations = 0;
+      throw new AppError("snapshot-failed", { step: "x", reason: foreignText("x") });
+    };
+    expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
+    expect(scene.live.log[0]).toBe("cold-copy");
+  });
+
   it("copies the data files of a stopped member, then starts the member", async () => {
     const scene = liveScene();
     scene.live.end("etcd");

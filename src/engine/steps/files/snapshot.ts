@@ -25,6 +25,8 @@ import type { RenewReason } from "../../../core/model/plan/decision.ts";
 
 const copyAttempts = 5;
 const copyPauseMs = 300;
+/** A member that is shutting down, for example because its manifest was just moved, fails requests before it exits. */
+const shutdownSeconds = 10;
 
 export const snapshot: StepHandler<SnapshotStep> = {
   changesLive: false,
@@ -98,9 +100,13 @@ async function save(context: RunContext, { live, step, isSilent }: Source): Prom
       const reason = makeReason("etcd-snapshot-needs-root");
       throw new AppError("snapshot-failed", { step: step.id, reason }, { cause: error });
     }
-    const { instances } = await live.processes.observe("etcd", signal ? { signal } : {});
-    const isRunning = instances.some(({ state }) => state === "running");
-    if ((isRunning && !rejectsClients(context, step)) || step.dataDirectory === null)
+    const isRejected = rejectsClients(context, step);
+    const isRunning = await keepsRunning(
+      context,
+      live,
+      isRejected || step.dataDirectory === null ? 0 : shutdownSeconds,
+    );
+    if ((isRunning && !isRejected) || step.dataDirectory === null)
       throw new AppError(
         "snapshot-failed",
         {
@@ -112,6 +118,15 @@ async function save(context: RunContext, { live, step, isSilent }: Source): Prom
       );
   }
   return described("cold-copy", "etcd-data", await copyFiles(context, live, step.dataDirectory));
+}
+
+async function keepsRunning({ signal }: RunContext, live: LiveNodePorts, seconds: number): Promise<boolean> {
+  for (let waited = 0; ; waited++) {
+    const { instances } = await live.processes.observe("etcd", signal ? { signal } : {});
+    const isRunning = instances.some(({ state }) => state === "running");
+    if (!isRunning || waited === seconds) return isRunning;
+    await live.timer.sleep(1000, signal);
+  }
 }
 
 const pairDamage: ReadonlySet<string> = new Set<RenewReason["code"]>([
