@@ -330,11 +330,12 @@ describe("the etcd backup", () => {
 
   it("copies the data files of a member that exits shortly after its snapshot has failed", async () => {
     const scene = liveScene();
-    let observations: number | null = null;
     scene.world.fail = (operation) => {
-      if (operation === "observe" && observations !== null && ++observations === 3) scene.live.end("etcd");
       if (operation !== "snapshot") return;
-      observations = 0;
+      scene.live.onSleep = () => {
+        scene.live.onSleep = () => {};
+        scene.live.end("etcd");
+      };
       throw new AppError("snapshot-failed", { step: "x", reason: foreignText("x") });
     };
     expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
