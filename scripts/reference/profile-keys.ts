@@ -238,8 +238,8 @@ export const consumerKeys: Descriptions<ItemKey<Profile["consumers"]>> = {
     zh: "在节点内重启顺序中的位置，默认为 100",
   },
   needs: {
-    en: "Another process that this process needs in order to be healthy. The other process is restarted first.",
-    zh: "所依赖且先于它重启的进程",
+    en: "Another process that this process needs in order to be healthy. Its `order` must be lower.",
+    zh: "所依赖的进程，其 `order` 必须更小",
   },
   serves: {
     en: "The process's TLS listeners. `address` is the address to connect to from the node itself.",
