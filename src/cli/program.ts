@@ -38,6 +38,7 @@ import {
 } from "./options/options.ts";
 import { readAsMonths } from "../core/model/duration.ts";
 import { kubeadmCommands } from "./options/kubeadm-syntax.ts";
+import { addKubeconfig } from "./commands/kubeconfig/add-kubeconfig.ts";
 
 type Finish = (exitCode: number) => void;
 
@@ -51,6 +52,7 @@ const groups = [
   { commands: ["repair"], add: addRepair },
   { commands: ["csr"], add: addCsr },
   { commands: ["rotate"], add: addRotate },
+  { commands: ["kubeconfig"], add: addKubeconfig },
   { commands: ["resume", "rollback", "runs"], add: addRuns },
   { commands: ["job"], add: addJob },
   { commands: ["serve"], add: addServe },

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isAppError } from "../../src/core/model/errors.ts";
 import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
-import { certificatePem, keyPem, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
+import { certificatePem, keyPem, makeAuthority, makeLeaf, type LabPair } from "../../src/lab/lab-issuer.ts";
 import { freePorts, startEtcd } from "./etcd-server.ts";
 import { freshFolder } from "./fixtures.ts";
 import { kubeconfigText } from "./kubeconfig-text.ts";
@@ -26,7 +26,7 @@ export interface RealApiServer {
 }
 
 /** Starts the server, with `flags` in addition to the default ones. */
-export async function startApiServer(flags: readonly string[] = []): Promise<RealApiServer> {
+export async function startApiServer(flags: readonly string[] = [], ca?: LabPair): Promise<RealApiServer> {
   const program = join(programPath("kubernetes"), "kube-apiserver");
   const etcd = await startEtcd();
   const [port = 0] = await freePorts(1);
@@ -35,7 +35,7 @@ export async function startApiServer(flags: readonly string[] = []): Promise<Rea
     writeFileSync(join(directory, name), bytes, { mode: 0o600 });
     return join(directory, name);
   };
-  const authority = await makeAuthority("kubernetes", "ECDSA-P256", years);
+  const authority = ca ?? (await makeAuthority("kubernetes", "ECDSA-P256", years));
   const server = await servingPair(authority, valid);
   const accounts = await makeAuthority("accounts", "RSA-2048", years);
   const accountKey = write("sa.key", keyPem(accounts));

@@ -18,6 +18,7 @@ import {
   mergeNodes,
   type LiveState,
 } from "./snapshot.ts";
+import { readIssuedUsers } from "./issued-users.ts";
 
 /** Returns the state of a target. Unless `afterRead` is `keep`, no file contents stay in memory. @throws the errors of {@link withSnapshot} */
 export function readSnapshot(target: Target, needs: Needs): Promise<Snapshot> {
@@ -85,14 +86,15 @@ async function readNode(target: Target, needs: Needs, place: Place, files: FileC
     needs.onFiles?.(found);
     return needs.clockGaps === true ? withClockGaps(target, place, found) : found;
   };
-  const [facts, runs] = await allInOrder([
+  const [facts, runs, issuedUsers] = await allInOrder([
     readFacts(),
     needs.runs === true ? readRunRecords(place, target.cluster?.name ?? null) : null,
+    needs.issuedUsers === true ? readIssuedUsers(place) : [],
   ]);
   const temporaries =
     needs.runs === true && place.isLocal ? await listTemporaries(discovery.view, facts) : [];
   const name = facts.inventory.nodes[0]?.node ?? "";
-  const node = { place, name, facts, runs, temporaries, files, discovery, live: null };
+  const node = { place, name, facts, runs, issuedUsers, temporaries, files, discovery, live: null };
   return needs.live ? (await import("./live.ts")).withProcesses(node, needs.live) : node;
 }
 

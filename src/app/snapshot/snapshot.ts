@@ -17,6 +17,7 @@ import type { ConfiguredValidity } from "../../core/model/plan/lifetime.ts";
 import type { MemberReading, OutsideMember } from "../../core/model/cluster/quorum.ts";
 import type { SignedInput } from "../../core/plan/external-ca/match-signed-certificates.ts";
 import type { RecentReads } from "../target/engine-ports.ts";
+import type { IssuedUser } from "../../core/checks/certificates/issued-users.ts";
 
 /** What to read in addition to the certificate files. */
 export interface Needs extends GatherOptions {
@@ -37,6 +38,8 @@ export interface Needs extends GatherOptions {
   readonly afterRead?: "close" | "disconnect" | "keep";
   /** Journals, locks and the temporary files of runs. */
   readonly runs?: boolean;
+  /** The user certificates that `kubeconfig issue` and `refresh` have signed. */
+  readonly issuedUsers?: boolean;
   /** Adds to the facts of a single node with an expired certificate any evidence that its clock jumped forward. */
   readonly clockGaps?: boolean;
   readonly live?: LiveNeeds;
@@ -49,6 +52,7 @@ export interface NodeSnapshot extends NodeRunRecords {
   readonly facts: Facts;
   /** The processes, and the interfaces that query them. Null if not needed, in files-only mode and for a read-only distribution. */
   readonly live: { readonly facts: LiveFacts; readonly port: LiveNodePorts } | null;
+  readonly issuedUsers: readonly IssuedUser[];
   readonly temporaries: readonly TemporaryOfRun[];
   readonly files: FileReader;
   readonly discovery: NodeDiscovery;

@@ -30,6 +30,7 @@ import { remainingManualSteps } from "../../core/plan/common/manual.ts";
 import { approveCopies, reportStages } from "./stage-output.ts";
 import { reportFailure } from "./run-failure.ts";
 import { localizeActions } from "../../report/text/action-text.ts";
+import { planCapabilities } from "../../core/model/cluster/profile-ref.ts";
 
 export interface RunCommandOptions {
   /** The unparsed value of `--window`. */
@@ -214,6 +215,16 @@ export function reportRun(result: RunResult, { plan, options, io, printNext }: R
   }
   if (result.outcome === "succeeded") {
     const counts = { issued: result.issued.length, files: result.changed.length };
+    if (
+      isVerifiedLive(plan) &&
+      !planCapabilities(plan).storesObjects &&
+      result.issued.some(({ slot }) => /\/(?:admin\.conf|ca)$/.test(slot))
+    )
+      printLine(
+        messages.access.afterRenewal(
+          commandLine(["kubeconfig", "refresh"], ["-f", options.file ?? "cluster.yaml"]),
+        ),
+      );
     // Print this first, because operators take the last lines as the next thing to do.
     printLine(messages.undoWith(commandLine(["rollback", result.run], targetArgs), replacesExpired(plan)));
     printLine(

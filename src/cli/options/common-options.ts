@@ -29,6 +29,8 @@ const commonOptions: Readonly<Record<string, readonly string[]>> = {
   ],
   "rotate status": ["file", "kubeconfig-out", "output"],
   "rotate finish": ["file", "restart-workloads", "restart", "ignore", "dry-run", "yes"],
+  "kubeconfig refresh": ["file", "kubeconfig", "context", "dry-run", "yes"],
+  "kubeconfig issue": ["out", "group", "validity", "server", "file", "kubeconfig", "yes"],
   resume: ["file", "kubeconfig", "break-lock", "window", "verbose"],
   rollback: ["file", "kubeconfig", "break-lock", "trust-old-keys", "yes"],
   "runs list": ["file", "kubeconfig", "output"],

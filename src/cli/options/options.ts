@@ -133,6 +133,8 @@ export const clusterCommands: ReadonlySet<string> = new Set([
   "rotate",
   "rotate status",
   "rotate finish",
+  "kubeconfig refresh",
+  "kubeconfig issue",
   "resume",
   "rollback",
   "runs list",

@@ -142,18 +142,26 @@ function holdsKey(pem: Uint8Array, wanted: Uint8Array): boolean {
 }
 
 /** Creates a kubeconfig. `authorityPem` is embedded in full, so that a CA bundle is preserved. */
-function newKubeconfig(
-  { cluster, server, user }: ContentOf<"kubeconfig-new">,
+export function newKubeconfig(
+  {
+    cluster,
+    server,
+    user,
+    serverName,
+  }: Pick<ContentOf<"kubeconfig-new">, "cluster" | "server" | "user"> & {
+    readonly serverName?: string | undefined;
+  },
   material: IssuedMaterial,
-  authorityPem: Uint8Array,
+  authorityPem: Uint8Array | undefined,
 ): Uint8Array {
   const context = scalar(`${user}@${cluster}`);
   const lines = [
     "apiVersion: v1",
     "clusters:",
     "- cluster:",
-    `    certificate-authority-data: ${encodeBase64(authorityPem)}`,
+    ...(authorityPem ? [`    certificate-authority-data: ${encodeBase64(authorityPem)}`] : []),
     `    server: ${scalar(server)}`,
+    ...(serverName === undefined ? [] : [`    tls-server-name: ${scalar(serverName)}`]),
     `  name: ${scalar(cluster)}`,
     "contexts:",
     "- context:",

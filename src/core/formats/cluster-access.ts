@@ -191,7 +191,7 @@ function emptyEntry(place: EntryLocation): FoundKubeconfigEntry {
 }
 
 /** Calls `read`, and adds the file and the entry to any parse error. */
-function withEntryContext<T>(place: EntryLocation, read: () => T): T {
+export function withEntryContext<T>(place: EntryLocation, read: () => T): T {
   const result = attempt(read);
   if (!isAppError(result)) return result;
   throw isAppError(result, "kubeconfig-unusable")

@@ -16,6 +16,7 @@ import type {
   StateFault,
   SudoFault,
   NodeFailureOutcome,
+  AccessRefusal,
 } from "./faults.ts";
 import type { SupervisorRef } from "./cluster/live.ts";
 import type { Owner } from "./cluster/owner.ts";
@@ -71,6 +72,9 @@ export interface ErrorParams {
   /** The command works on nodes, but only a kubeconfig is available. `isUnreadable` is set on a node that needs root. */
   "needs-nodes": { readonly isUnreadable: boolean };
   /** None of these nodes has both an API server and a valid admin kubeconfig. */
+  /** `name` is the file, context, user or CSR. */
+  "access-refused": { readonly why: AccessRefusal; readonly name: string };
+  "kubeconfig-test-failed": { readonly context: string; readonly server: string; readonly reason: Reason };
   "no-admin-kubeconfig": { readonly nodes: readonly string[] };
   "splice-unsafe": { readonly reason: Reason };
   "manifest-malformed": { readonly reason: Reason };

@@ -183,3 +183,21 @@ export type SudoFault =
   | "needs-terminal"
   | "not-installed"
   | "failed";
+
+/** Why a kubeconfig is not refreshed or issued. */
+export type AccessRefusal =
+  | "no-context"
+  | "foreign-user"
+  | "shared-user"
+  | "not-editable"
+  | "changed"
+  | "locked"
+  | "no-ca"
+  | "no-ca-key"
+  | "name-invalid"
+  | "name-reserved"
+  | "too-short"
+  | "too-long"
+  | "no-server"
+  | "not-signed"
+  | "exists";

@@ -31,15 +31,19 @@ export function withRotationSnapshot<T>(
     validity: true,
   },
 ): Promise<T> {
-  return withSnapshot(target, { ...planFileNeeds, at: systemPorts().clock.now(), live }, async (read) => {
-    const snapshot = withPlanFacts(read);
-    const files = await readRotationFiles(snapshot.facts, snapshot.store);
-    try {
-      return await action({ ...snapshot, files });
-    } finally {
-      for (const { bytes } of files.values()) bytes.fill(0);
-    }
-  });
+  return withSnapshot(
+    target,
+    { ...planFileNeeds, issuedUsers: true, at: systemPorts().clock.now(), live },
+    async (read) => {
+      const snapshot = withPlanFacts(read);
+      const files = await readRotationFiles(snapshot.facts, snapshot.store);
+      try {
+        return await action({ ...snapshot, files });
+      } finally {
+        for (const { bytes } of files.values()) bytes.fill(0);
+      }
+    },
+  );
 }
 
 async function readRotationFiles(facts: Facts, store: RotationSnapshot["store"]): Promise<RotationFiles> {

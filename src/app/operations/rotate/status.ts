@@ -22,6 +22,7 @@ import { surveyApi, findApi } from "./api.ts";
 import { readKeyPolicy } from "./rotated-keys.ts";
 import { readRotationProgress } from "./rotation-runs.ts";
 import { type RotationSnapshot, withRotationSnapshot } from "./snapshot.ts";
+import { listUserDependants } from "../../../core/checks/certificates/issued-users.ts";
 
 /** Returns null if no rotation is open. Changes nothing. */
 export function readRotationStatus(target: Target): Promise<RotationStatus | null> {
@@ -73,6 +74,11 @@ export async function surveyRotation(
     dependants: [
       ...listAbsentNodes(snapshot, record, nodes),
       ...listOldCertificates(snapshot, record),
+      ...listUserDependants(
+        record,
+        snapshot.nodes.flatMap(({ issuedUsers }) => issuedUsers),
+        snapshot.facts.at,
+      ),
       ...listVerifierDependants(snapshot.facts, snapshot.files, record),
       ...(isCatchingUp ? [] : markDisconnected(record, next, dependants)),
     ],

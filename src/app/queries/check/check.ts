@@ -16,6 +16,7 @@ import { type Target, singlePlace } from "../../target/target.ts";
 import { formatReach } from "../../target/format-reach.ts";
 import { evaluateRuns } from "./run-findings.ts";
 import type { NodeRole, NodeConnection } from "../../../core/model/cluster/cluster.ts";
+import { issuedUserFindings } from "../../../core/checks/certificates/issued-users.ts";
 
 declare module "../../../core/model/checks/finding.ts" {
   interface FindingParams {
@@ -40,10 +41,14 @@ export const checkNeeds = { runs: true, clockGaps: true, recreationSources: "if-
 export async function checkTarget(target: Target, request: CheckRequest): Promise<CheckResult> {
   const { named } = target;
   const result = await withSelectedCluster(target, request, () =>
-    withSnapshot(target, { ...checkNeeds, at: request.at, afterRead: "disconnect" }, async (snapshot) => {
-      const ofNodes = await checkSnapshot(snapshot, request);
-      return named ? withStepForNamedCluster(ofNodes, named) : ofNodes;
-    }),
+    withSnapshot(
+      target,
+      { ...checkNeeds, issuedUsers: true, at: request.at, afterRead: "disconnect" },
+      async (snapshot) => {
+        const ofNodes = await checkSnapshot(snapshot, request);
+        return named ? withStepForNamedCluster(ofNodes, named) : ofNodes;
+      },
+    ),
   );
   // Put this finding first, because it states which cluster the other findings are about.
   return named ? { ...result, findings: [namedClusterFinding(named), ...result.findings] } : result;
@@ -107,6 +112,12 @@ export function evaluateSnapshot(snapshot: Snapshot, withinMs: number): CheckRes
     ...runs.findings,
     ...nodes.flatMap((node) => leftOverTemporaries(node, runs.open)),
     ...stored.findings,
+    ...(facts === null
+      ? []
+      : issuedUserFindings(
+          facts,
+          nodes.flatMap(({ issuedUsers }) => issuedUsers),
+        )),
   ]);
   const described = cluster && { cluster: cluster.name, nodes: cluster.nodes.map(({ name }) => name) };
   return { ...stored, ...described, findings, worst: findWorstSeverity(findings) };

@@ -112,7 +112,7 @@ export interface KeyState {
 
 /** Something that stops working when the old key is no longer trusted. */
 export interface Dependant {
-  readonly kind: "node" | "certificate" | "workload" | "token-secret" | "copy" | "verifier";
+  readonly kind: "node" | "certificate" | "workload" | "token-secret" | "copy" | "verifier" | "user";
   /** The name for `--ignore`, such as `node/w1`, `deployment/shop/web` or `secret/ci/token`. */
   readonly name: string;
   readonly key: RotatedKeyName;

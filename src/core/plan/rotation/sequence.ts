@@ -64,6 +64,8 @@ export function selectBlocking(
 ): readonly Dependant[] {
   return dependants.filter(({ kind, key, why }) => {
     if (kind === "node") return true;
+    // Revoking their certificates may be the purpose of the rotation.
+    if (kind === "user") return false;
     if (why === "trusts-only-old-ca") return needsNewTrust(record, key, stage);
     return stage === (kind === "verifier" ? "signer" : "distrust");
   });

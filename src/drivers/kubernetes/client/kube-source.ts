@@ -86,7 +86,7 @@ export async function openKubeSource(
   }
 }
 
-async function readInput(
+export async function readInput(
   path: string,
   session?: KubeSession,
 ): Promise<{ readonly path: string; readonly bytes: Uint8Array }> {

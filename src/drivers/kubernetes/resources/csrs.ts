@@ -13,7 +13,7 @@ export const parseCsr = s.parser<ICertificateSigningRequest>()(
       usages: s.texts,
       request: s.text,
     }),
-    status: s.object({ conditions: s.conditions }),
+    status: s.object({ conditions: s.conditions, certificate: s.text }),
   }),
 );
 

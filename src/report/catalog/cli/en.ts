@@ -3,6 +3,7 @@ import { formatDate } from "../../time.ts";
 import { cliHelpEn } from "../help/en.ts";
 import { cliLabEn } from "../lab/en.ts";
 import type { Texts } from "../types.ts";
+import { accessEn } from "../access/en.ts";
 
 /** The values in the comments of a Job manifest. Commands are complete and ready to type. */
 interface JobWords {
@@ -135,6 +136,7 @@ export const cliEn = {
     `${signal}: stopping at the next safe point. A second signal exits immediately; use resume or rollback afterwards`,
   planRoot: (root: string) =>
     `applying the plan to ${root}, the root directory for which the plan was created`,
+  access: accessEn,
   undoWith: (command: string, wasExpired: boolean) =>
     `To roll back${wasExpired ? " (restores the expired certificates)" : ""}: ${command}`,
   restart: (names: string) => `These processes use the old certificates until they are restarted: ${names}`,

@@ -3,6 +3,7 @@ import { formatDateIso } from "../../time.ts";
 import { cliHelpZh } from "../help/zh.ts";
 import { cliLabZh } from "../lab/zh.ts";
 import type { cliEn } from "./en.ts";
+import { accessZh } from "../access/zh.ts";
 
 export const cliZh: typeof cliEn = {
   ...cliHelpZh,
@@ -101,6 +102,7 @@ export const cliZh: typeof cliEn = {
   stopping: (signal) =>
     `收到 ${signal}：将在下一个安全点停止。再次收到信号则立即退出，之后请执行 resume 或 rollback`,
   planRoot: (root) => `该计划是为根目录 ${root} 生成的，将在该目录下执行`,
+  access: accessZh,
   undoWith: (command, wasExpired) => `回滚${wasExpired ? "（将恢复已过期的证书）" : ""}：${command}`,
   restart: (names) => `以下进程需要重启，在此之前内存中仍是旧证书：${names}`,
   skipped: (nodes, renew) => `无法连接，未续期：${nodes}。可以连接后执行：${renew}`,

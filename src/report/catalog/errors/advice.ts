@@ -18,9 +18,11 @@ import { serversAdvice } from "../servers/advice.ts";
 import { storesAdvice } from "../stores/advice.ts";
 import { usageAdvice } from "../usage/advice.ts";
 import { mergeTables } from "../topic.ts";
+import { accessAdvice } from "../access/advice.ts";
 
 export const errorAdvisers: ErrorAdvisers = mergeTables(
   [
+    accessAdvice,
     archiveAdvice,
     clusterAccessAdvice,
     configurationAdvice,

@@ -14,8 +14,10 @@ import { storesWords } from "../stores/en.ts";
 import { usageWords } from "../usage/en.ts";
 import { collectField } from "../topic.ts";
 import type { ErrorMessages } from "../types.ts";
+import { accessWords } from "../access/en.ts";
 
 export const errorTopics = [
+  accessWords,
   archiveWords,
   clusterAccessWords,
   configurationWords,

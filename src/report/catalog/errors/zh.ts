@@ -14,8 +14,10 @@ import { storesWords } from "../stores/zh.ts";
 import { usageWords } from "../usage/zh.ts";
 import { collectField } from "../topic.ts";
 import type { ErrorMessages } from "../types.ts";
+import { accessWords } from "../access/zh.ts";
 
 export const errorTopics = [
+  accessWords,
   archiveWords,
   clusterAccessWords,
   configurationWords,

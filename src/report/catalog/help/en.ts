@@ -59,6 +59,7 @@ export const cliHelpEn = {
     rotate: "Replace leaked or lost keys, or revoke a leaked kubeconfig",
     repair: "Repair the certificate of a webhook or an aggregated API",
     csr: "Renew with an external CA, or approve the CSRs of kubelets",
+    kubeconfig: "Refresh your kubeconfig, or issue one for a user",
   },
   sub: {
     "runs list": "List runs, newest first",
@@ -79,6 +80,8 @@ export const cliHelpEn = {
     "csr generate": "Write CSRs for an external CA; the keys stay on their nodes",
     "csr install": "Install the certificates that an external CA has signed",
     "csr approve": "Review and approve kubelet serving CSRs; cannot be rolled back",
+    "kubeconfig refresh": "Update the cluster's CA and credentials in your kubeconfig",
+    "kubeconfig issue": "Write a short-lived kubeconfig for a user",
   },
   args: {
     names:
@@ -101,6 +104,7 @@ export const cliHelpEn = {
     repaired: "webhook/NAME, crd/NAME or apiservice/NAME, as check prints them",
     csrs: "Names of CSRs (default: the newest CSR of each kubelet)",
     signed: "Directory of the signed certificates",
+    user: "Kubernetes user name",
   },
   options: {
     root: "Use DIR as the node's root file system (default: /)",
@@ -247,6 +251,12 @@ export const cliHelpEn = {
     noSnapshotOfRotation: "Skip the etcd snapshots in the remaining stages of a key rotation",
     trustOldKeys:
       "Roll back a key rotation even if revoked keys become trusted again; --yes does not imply this",
+    dryRunRefresh: "Show and test the changes without writing them",
+    userKubeconfig: "Write the kubeconfig to this new file (mode 0600)",
+    group: "Add the user to this group (repeatable)",
+    userValidity: "Set the certificate's lifetime",
+    server: "Use this API server URL in the kubeconfig",
+    allowReserved: "Allow names that begin with system: or kubeadm:",
   },
   /** The captions of the command lines in src/cli/terminal/help-examples.ts. */
   examples: {
@@ -321,6 +331,10 @@ export const cliHelpEn = {
     versionJson: "Include the platform and the version of Node.js",
     completionBash: "Print the script for bash; load it with source <(...)",
     completionZsh: "Print the script for zsh",
+    refresh: "Refresh your kubeconfig over SSH",
+    issueOnNode: "Sign with the nodes' CA key",
+    refreshOne: "Test the refresh of one context",
+    issueByCsr: "Sign through the CSR API",
   },
   stateFiles: "Lock, journals and backups of runs",
   exits: {

@@ -59,6 +59,7 @@ export const cliHelpZh: typeof cliHelpEn = {
     rotate: "更换泄露或丢失的密钥，或吊销泄露的 kubeconfig",
     repair: "修复 Webhook 或聚合 API 的证书",
     csr: "通过外部 CA 续期，或批准 kubelet 的 CSR",
+    kubeconfig: "刷新你的 kubeconfig，或为用户签发一份",
   },
   sub: {
     "runs list": "列出运行记录，最新的在前",
@@ -78,6 +79,8 @@ export const cliHelpZh: typeof cliHelpEn = {
     "csr generate": "生成供外部 CA 签发的 CSR；私钥留在各自的节点上",
     "csr install": "安装外部 CA 签发的证书",
     "csr approve": "审核并批准 kubelet 服务端证书的 CSR；无法回滚",
+    "kubeconfig refresh": "更新 kubeconfig 中该集群的 CA 和凭据",
+    "kubeconfig issue": "为用户生成短期 kubeconfig",
   },
   args: {
     names: "证书的名称（apiserver）、NODE/NAME、路径或 all（默认：需要续期的证书）",
@@ -96,6 +99,7 @@ export const cliHelpZh: typeof cliHelpEn = {
     repaired: "check 输出的 webhook/NAME、crd/NAME 或 apiservice/NAME",
     csrs: "CSR 的名称（默认：每个 kubelet 最新的 CSR）",
     signed: "已签发证书所在的目录",
+    user: "Kubernetes 用户名",
   },
   options: {
     root: "将 DIR 用作节点的根文件系统（默认：/）",
@@ -226,6 +230,12 @@ export const cliHelpZh: typeof cliHelpEn = {
     acceptOutageOfRotation: "即使需要中断服务也继续密钥轮换",
     noSnapshotOfRotation: "在密钥轮换的剩余阶段跳过 etcd 快照",
     trustOldKeys: "即使已吊销的密钥会重新受信任也回滚密钥轮换；--yes 不包含此选项",
+    dryRunRefresh: "显示并测试更改，但不写入",
+    userKubeconfig: "将 kubeconfig 写入此新文件（权限 0600）",
+    group: "将用户加入该组（可重复）",
+    userValidity: "设置证书的有效期",
+    server: "在 kubeconfig 中使用此 API 服务器地址",
+    allowReserved: "允许以 system: 或 kubeadm: 开头的名称",
   },
   examples: {
     overview: "查看本节点的问题和下一步的命令（只读）",
@@ -299,6 +309,10 @@ export const cliHelpZh: typeof cliHelpEn = {
     versionJson: "同时显示平台和 Node.js 的版本",
     completionBash: "输出 bash 脚本；用 source <(...) 加载",
     completionZsh: "输出 zsh 脚本",
+    refresh: "通过 SSH 刷新你的 kubeconfig",
+    issueOnNode: "用节点上的 CA 私钥签发",
+    refreshOne: "测试单个上下文的刷新",
+    issueByCsr: "通过 CSR API 签发",
   },
   stateFiles: "运行的锁、操作日志和备份",
   exits: {

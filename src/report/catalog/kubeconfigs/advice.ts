@@ -20,6 +20,7 @@ export const kubeconfigsAdvice = {
       (params.endedAt ?? params.startsAt) === undefined
         ? renewIfCaIsRight(params.authority, tool(`renew ${target}`))
         : [renewDue(tool(`renew ${target}`))],
+    "user-certificate-issued": () => [note("refresh-after-rotation")],
     "context-missing": ({ params: { path, context } }) => [
       context === ""
         ? shell("list-contexts", `kubectl config get-contexts --kubeconfig ${shellQuote(path)}`)

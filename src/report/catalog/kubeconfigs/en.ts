@@ -21,6 +21,12 @@ export const kubeconfigsWords = {
             ? `${params.path} trusts a different CA than this node's CA ${params.authority}; clients that use this kubeconfig reject the API server`
             : `${params.path} contains the previous certificate of CA ${params.authority}, which expired on ${formatDate(params.endedAt)}; clients that use this kubeconfig reject the API server`,
     },
+    "user-certificate-issued": {
+      meaning: "A user has a valid client certificate that Perennial signed with the cluster CA.",
+      message: ({ params: p }) =>
+        `${p.by} issued a certificate for ${p.subject}, which depends on CA ca and is valid until ${formatDate(p.notAfter)}`,
+      actions: { "refresh-after-rotation": "refresh this user's kubeconfig if you rotate the CA" },
+    },
     "context-missing": {
       meaning: "The kubeconfig's `current-context` does not match any of its contexts.",
       message: ({ params }) =>

@@ -15,6 +15,12 @@ export const kubeconfigsWords: Translation<typeof englishWords> = {
             ? `${params.path} 信任的 CA 不是本节点的 CA ${params.authority}，使用它的客户端会拒绝 API 服务器`
             : `${params.path} 中仍是 CA ${params.authority} 的旧证书，已于 ${date(params.endedAt)} 过期，使用它的客户端会拒绝 API 服务器`,
     },
+    "user-certificate-issued": {
+      meaning: "某用户持有 Perennial 用集群 CA 签发的有效客户端证书。",
+      message: ({ params: p }) =>
+        `${p.by} 为 ${p.subject} 签发了证书，它依赖 CA ca，有效期至 ${date(p.notAfter)}`,
+      actions: { "refresh-after-rotation": "轮换 CA 时请刷新该用户的 kubeconfig" },
+    },
     "context-missing": {
       meaning: "kubeconfig 的 `current-context` 与其中任何上下文都不匹配。",
       message: ({ params }) =>

@@ -108,7 +108,7 @@ export const rotationEn = {
   kubeconfigSaved: (path: string) => `Saved the current admin kubeconfig to ${path}.`,
   next: {
     distribute:
-      "Replace the kubeconfigs outside the nodes. rotate status --kubeconfig-out FILE saves a new admin kubeconfig.",
+      "Update the kubeconfigs outside the nodes with kubeconfig refresh. rotate status --kubeconfig-out FILE saves a new admin kubeconfig.",
     outage: "etcd has fewer than three members, so the API is unavailable while rotate finish restarts it.",
     copyTokens: "Replace the service account tokens that are used outside the cluster.",
     finish: (command: string) => `When all clients have new credentials, finish the rotation: ${command}`,

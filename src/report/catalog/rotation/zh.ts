@@ -119,7 +119,7 @@ export const rotationZh: typeof rotationEn = {
   kubeconfigSaved: (path) => `已将当前的管理员 kubeconfig 保存到 ${path}。`,
   next: {
     distribute:
-      "请替换节点之外的 kubeconfig。rotate status --kubeconfig-out FILE 可保存新的管理员 kubeconfig。",
+      "请用 kubeconfig refresh 更新节点之外的 kubeconfig。rotate status --kubeconfig-out FILE 可保存新的管理员 kubeconfig。",
     outage: "etcd 成员少于三个，因此 rotate finish 重启 etcd 期间 API 不可用。",
     copyTokens: "请替换在集群之外使用的服务账号令牌。",
     finish: (command) => `所有客户端都换用新凭据后，完成轮换：${command}`,

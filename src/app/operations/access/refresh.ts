@@ -1,0 +1,74 @@
+// Implements `kubeconfig refresh`.
+import type { KubeconfigSelection } from "../../../core/model/cluster/cluster.ts";
+import type { Certificate } from "../../../core/pki/certificate.ts";
+import { renewCertificate } from "../../../core/pki/issue.ts";
+import { readKeySpec } from "../../../core/pki/keys.ts";
+import {
+  type ContextRefresh,
+  type Credentials,
+  planRefresh,
+} from "../../../core/plan/access/plan-refresh.ts";
+import { type RefreshedContext, refreshFile } from "../../../core/plan/access/refreshed-files.ts";
+import {
+  readOperatorKubeconfigs,
+  replaceKubeconfig,
+  testContext,
+} from "../../target/operator-kubeconfigs.ts";
+import type { Target } from "../../target/target.ts";
+import { backdateMs, type NodeSigner, withNodeSigner } from "./node-signer.ts";
+
+export interface RefreshRequest extends KubeconfigSelection {
+  readonly at: number;
+  readonly signal: AbortSignal;
+  /** Called with the tested result. Returns whether to write it. */
+  readonly approve: (contexts: readonly RefreshedContext[], hasChanges: boolean) => Promise<boolean>;
+  readonly onReplaced: (path: string, backup: string) => void;
+}
+
+const minValidityMs = 10 * 60_000;
+
+/** Updates the cluster's entries in the operator's kubeconfigs. Nothing is written unless each of its contexts works afterwards. */
+export async function refreshKubeconfigs(target: Target, request: RefreshRequest): Promise<void> {
+  const { at, signal } = request;
+  const before = await readOperatorKubeconfigs(target, request.kubeconfig);
+  await withNodeSigner(target, at, async (signer) => {
+    const { contexts, signed } = await obtainCredentials(
+      planRefresh(before, signer.trust, request.context),
+      signer,
+    );
+    const files = before.map((old) => ({ old, next: refreshFile(old, contexts) }));
+    for (const { context } of contexts) {
+      const merged = files.flatMap(({ next }) =>
+        context.isHidden && next.path !== context.path ? [] : next,
+      );
+      await testContext(target, merged, { context: context.name, signal });
+    }
+    const changed = files.filter(({ old, next }) => next !== old);
+    if (!(await request.approve(contexts, changed.length > 0))) return;
+    for (const { certificate } of signed.values()) await signer.record(certificate);
+    for (const { old, next } of changed)
+      request.onReplaced(old.path, await replaceKubeconfig(old, next.bytes, at));
+  });
+}
+
+/** Contexts that share a certificate share its successor. */
+async function obtainCredentials(planned: readonly ContextRefresh[], { sign }: NodeSigner) {
+  const signed = new Map<Certificate, Credentials>();
+  for (const old of new Set(planned.flatMap(({ change }) => (change.action === "sign" ? change.old : [])))) {
+    const validityMs = Math.max(old.notAfter - old.notBefore - backdateMs, minValidityMs);
+    signed.set(
+      old,
+      await sign({
+        keySpec: readKeySpec(old.spkiDer),
+        validityMs,
+        issue: (request) => renewCertificate({ ...request, old }),
+      }),
+    );
+  }
+  const withCredentials = (one: ContextRefresh): RefreshedContext => {
+    const { change } = one;
+    if (change.action === "sign") return { ...one, credentials: signed.get(change.old) ?? null };
+    return { ...one, credentials: change.action === "copy" ? change.credentials : null };
+  };
+  return { contexts: planned.map(withCredentials), signed };
+}

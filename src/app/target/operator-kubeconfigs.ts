@@ -1,0 +1,112 @@
+// Reads, tests and replaces the operator's own kubeconfig files.
+import { writeFile } from "node:fs/promises";
+import { certificatesIn } from "../../core/checks/observe.ts";
+import { readClusterAccess, withEntryContext } from "../../core/formats/cluster-access.ts";
+import { type KubeconfigFile, parseKubeconfigInput } from "../../core/formats/kubeconfig-input.ts";
+import {
+  emptyMap,
+  type KubeconfigSource,
+  readKubeconfig,
+  readNamedEntries,
+} from "../../core/formats/kubeconfig.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import type { OperatorKubeconfig } from "../../core/plan/access/contexts.ts";
+import { kubeSource, readInput } from "../../drivers/kubernetes/client/kube-source.ts";
+import { readBoundedFile, readPem } from "../../drivers/kubernetes/client/kubeconfig-files.ts";
+import { connectKubeClient } from "../../drivers/kubernetes/client/open-kube-client.ts";
+import { withKubeconfigLock, withReplacement } from "../../drivers/kubernetes/client/replace-kubeconfig.ts";
+import { errnoOf } from "../../drivers/system/errno.ts";
+import type { Target } from "./target.ts";
+
+/** Reads the files that kubectl would merge. @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable` */
+export function readOperatorKubeconfigs(
+  { environment }: Target,
+  kubeconfig: string | null,
+): Promise<readonly OperatorKubeconfig[]> {
+  const source = kubeSource({ environment, kubeconfig });
+  if (source.kind !== "files")
+    throw new AppError("kubeconfig-missing", { tried: source.kind === "none" ? source.tried : [] });
+  return Promise.all(source.paths.map(readEntries));
+}
+
+async function readEntries(path: string): Promise<OperatorKubeconfig> {
+  const file = await readInput(path);
+  const place = { path, entry: "" };
+  const root = withEntryContext(place, () => parseKubeconfigInput(file).root ?? emptyMap);
+  const { contexts, clusters, users } = withEntryContext(place, () => readKubeconfig(root));
+  const fields = readNamedEntries(root, "users", "user").map(({ body }) => [...body.entries.keys()]);
+  const read = async (source: KubeconfigSource | { readonly form: "none" } | undefined) => {
+    // The missing file of another cluster's entry is no obstacle. The connection test reports one of this cluster.
+    const pem = source?.form === "none" ? undefined : await readPem(source, place).catch(() => undefined);
+    return pem === undefined ? [] : certificatesIn(pem);
+  };
+  return {
+    ...file,
+    contexts,
+    clusters: await Promise.all(
+      clusters.map(async ({ name, authority }, index) => ({
+        path,
+        index,
+        name,
+        certificates: await read(authority),
+      })),
+    ),
+    users: await Promise.all(
+      users.map(async ({ name, certificate }, index) => ({
+        path,
+        index,
+        name,
+        certificates: await read(certificate),
+        hasOtherFields: (fields[index] ?? []).some((field) => !field.startsWith("client-")),
+      })),
+    ),
+  };
+}
+
+/** Sends a request that every authenticated user may send, and no anonymous one. @throws AppError `kubeconfig-test-failed` */
+export async function testContext(
+  { environment, session }: Target,
+  files: readonly KubeconfigFile[],
+  { context, signal }: { readonly context: string; readonly signal: AbortSignal },
+): Promise<void> {
+  const client = connectKubeClient({ access: readClusterAccess(files, context), environment, session }, []);
+  try {
+    await client.text("/api", { signal });
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!isAppError(error)) throw error;
+    throw new AppError("kubeconfig-test-failed", {
+      context,
+      server: client.server,
+      reason: toFailureReason(error),
+    });
+  } finally {
+    client.close();
+  }
+}
+
+/** Backs up a file and replaces it, unless it has changed. Returns the backup's path. @throws AppError `access-refused`, `out-failed` */
+export async function replaceKubeconfig(
+  { path, bytes: old }: KubeconfigFile,
+  bytes: Uint8Array,
+  at: number,
+): Promise<string> {
+  const backup = `${path}.${new Date(at).toISOString().replaceAll(/[-:.]/g, "")}.bak`;
+  try {
+    await withKubeconfigLock(path, async (resolved) => {
+      if (!(await readBoundedFile(resolved)).equals(old))
+        throw new AppError("access-refused", { why: "changed", name: path });
+      await withReplacement(resolved, async (replace) => {
+        await writeFile(backup, old, { flag: "wx", mode: 0o600, flush: true });
+        await replace(bytes);
+      });
+    });
+    return backup;
+  } catch (error) {
+    if (isAppError(error)) throw error;
+    const cause = errnoOf(error) ?? "unknown";
+    if (cause === "EEXIST") throw new AppError("access-refused", { why: "locked", name: `${path}.lock` });
+    throw new AppError("out-failed", { path, cause }, { cause: error });
+  }
+}

@@ -1,0 +1,57 @@
+// Resolves every context in the operator's kubeconfig files to its cluster and user entries. Pure.
+import type { KubeconfigFile } from "../../formats/kubeconfig-input.ts";
+import type { Kubeconfig, KubeconfigContext } from "../../formats/kubeconfig.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+
+/** An entry of a kubeconfig: its file, and its position in its list. */
+export interface Entry {
+  readonly path: string;
+  readonly index: number;
+  readonly name: string;
+}
+
+/** A cluster with its CAs, or a user with its client certificate. */
+export interface CertificateEntry extends Entry {
+  readonly certificates: readonly Certificate[];
+}
+
+export interface UserEntry extends CertificateEntry {
+  /** True if it has fields besides its certificate and key, such as impersonation. */
+  readonly hasOtherFields: boolean;
+}
+
+export interface OperatorKubeconfig extends KubeconfigFile, Pick<Kubeconfig, "contexts"> {
+  readonly clusters: readonly CertificateEntry[];
+  readonly users: readonly UserEntry[];
+}
+
+export interface ResolvedContext extends Entry {
+  /** True if an earlier file has a context of this name. It then works only with its own file, and is resolved in that. */
+  readonly isHidden: boolean;
+  readonly cluster: CertificateEntry | undefined;
+  readonly user: UserEntry | undefined;
+  /** The user of that name in the context's own file. It differs from `user` if an earlier file hides it. */
+  readonly ownUser: UserEntry | undefined;
+}
+
+/** As in client-go, the first file that defines a name wins. */
+export function resolveContexts(files: readonly OperatorKubeconfig[]): readonly ResolvedContext[] {
+  const resolve = (
+    file: OperatorKubeconfig,
+    { name, cluster, user }: KubeconfigContext,
+    index: number,
+  ): ResolvedContext => {
+    const isHidden = files.find(({ contexts }) => contexts.some((one) => one.name === name)) !== file;
+    const scope = isHidden ? [file] : files;
+    return {
+      path: file.path,
+      index,
+      name,
+      isHidden,
+      cluster: scope.flatMap(({ clusters }) => clusters).find((one) => one.name === cluster),
+      user: scope.flatMap(({ users }) => users).find((one) => one.name === user),
+      ownUser: file.users.find((one) => one.name === user),
+    };
+  };
+  return files.flatMap((file) => file.contexts.map((context, index) => resolve(file, context, index)));
+}

@@ -1,0 +1,138 @@
+// Decides what a refresh changes in the operator's kubeconfigs. Entries are matched by keys, never by names (ADR 0038). Pure.
+import { type IssuedUser, formatSubject } from "../../checks/certificates/issued-users.ts";
+import { distinctBy } from "../../model/distinct.ts";
+import { AppError } from "../../model/errors.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+import { equalBytes } from "../../pki/der.ts";
+import { sha256Hex } from "../../pki/fingerprints.ts";
+import { commonName, parseName } from "../../pki/names.ts";
+import { isSignedBy, keyMatches } from "../../pki/verify.ts";
+import {
+  type OperatorKubeconfig,
+  type ResolvedContext,
+  resolveContexts,
+  type UserEntry,
+} from "./contexts.ts";
+
+export interface Credentials {
+  readonly certificate: Certificate;
+  /** The certificate and its intermediates. */
+  readonly certificatePem: Uint8Array;
+  readonly keyPem: Uint8Array;
+}
+
+/** What the control-plane nodes know about the cluster CA and its users. */
+export interface ClusterTrust {
+  readonly at: number;
+  /** The CAs that a client has to trust now. */
+  readonly bundle: readonly Certificate[];
+  /** `bundle`, and the CAs of earlier rotations. */
+  readonly known: readonly Certificate[];
+  readonly signing: Certificate;
+  /** The valid credentials in the nodes' admin.conf and super-admin.conf. */
+  readonly admins: readonly Credentials[];
+  readonly issued: readonly IssuedUser[];
+}
+
+export type CredentialChange =
+  | { readonly action: "keep"; readonly reason: "current" | "no-certificate" | "component" }
+  | { readonly action: "copy"; readonly credentials: Credentials }
+  | { readonly action: "sign"; readonly old: Certificate };
+
+export interface ContextRefresh {
+  readonly context: ResolvedContext;
+  /** The new CAs of its cluster entry, or null if they are current. */
+  readonly bundle: readonly Certificate[] | null;
+  readonly change: CredentialChange;
+  /** The name of the user entry to add, because the present one is another cluster's too. */
+  readonly newUser: string | null;
+}
+
+/**
+ * Returns the changes for each context of the cluster. A context that the operator names is taken to belong to it even if its CA
+ * is unknown, which the connection test then verifies.
+ * @throws AppError `access-refused`
+ */
+export function planRefresh(
+  files: readonly OperatorKubeconfig[],
+  trust: ClusterTrust,
+  named: string | null,
+): readonly ContextRefresh[] {
+  const all = resolveContexts(files);
+  const candidates = all.filter(({ name, cluster }) => cluster !== undefined && (named ?? name) === name);
+  const matching = candidates.filter((context) => belongsToCluster(context, trust));
+  const selected = matching.length > 0 || named === null ? matching : candidates.slice(0, 1);
+  if (selected.length === 0)
+    throw new AppError("access-refused", {
+      why: "no-context",
+      name: files.map(({ path }) => path).join(", "),
+    });
+  const clusters = new Set(selected.map(({ cluster }) => cluster));
+  const othersUsers = new Set(all.filter(({ cluster }) => !clusters.has(cluster)).map(({ user }) => user));
+  const taken = new Set(files.flatMap(({ users }) => users.map(({ name }) => name)));
+  return selected.map((context) => {
+    const { user, name } = context;
+    const change = chooseCredentials(context, trust);
+    const bundle = chooseBundle(context, trust);
+    if (user === undefined || change.action === "keep" || (isOwnUser(user, trust) && !othersUsers.has(user)))
+      return { context, bundle, change, newUser: null };
+    if (user.hasOtherFields || context.ownUser?.hasOtherFields)
+      throw new AppError("access-refused", { why: "shared-user", name });
+    const base = name.startsWith(`${user.name}@`) ? name : `${user.name}@${name}`;
+    let newUser = base;
+    for (let number = 2; taken.has(newUser); number++) newUser = `${base}-${number}`;
+    taken.add(newUser);
+    return { context, bundle, change, newUser };
+  });
+}
+
+function isKnownCa({ spkiDer }: Certificate, { known }: ClusterTrust): boolean {
+  return known.some((ca) => keyMatches(ca, spkiDer));
+}
+
+function belongsToCluster({ cluster }: ResolvedContext, trust: ClusterTrust): boolean {
+  return cluster?.certificates.some((ca) => isKnownCa(ca, trust)) === true;
+}
+
+function isOwnUser(user: UserEntry | undefined, { known }: ClusterTrust): boolean {
+  const leaf = user?.certificates[0];
+  return leaf !== undefined && known.some((ca) => isSignedBy(leaf, ca));
+}
+
+/** Other CAs next to the cluster's, such as a gateway's, are kept. An entry without a CA uses the system's roots, and gets none. */
+function chooseBundle(context: ResolvedContext, trust: ClusterTrust): readonly Certificate[] | null {
+  const old = context.cluster?.certificates ?? [];
+  const others = belongsToCluster(context, trust) ? old.filter((ca) => !isKnownCa(ca, trust)) : [];
+  const wanted = distinctBy([...trust.bundle, ...others], ({ der }) => sha256Hex(der));
+  const isCurrent =
+    wanted.length === old.length && wanted.every(({ der }) => old.some((ca) => equalBytes(ca.der, der)));
+  return isCurrent || old.length === 0 ? null : wanted;
+}
+
+function chooseCredentials({ user, ownUser, name }: ResolvedContext, trust: ClusterTrust): CredentialChange {
+  const [used] = user?.certificates ?? [];
+  if (used === undefined) return { action: "keep", reason: "no-certificate" };
+  const old = [user, ownUser].find((one) => isOwnUser(one, trust))?.certificates[0];
+  const userName = readUserName(old ?? used);
+  if (userName.startsWith("system:")) return { action: "keep", reason: "component" };
+  // Anyone can create a certificate with any subject, so the subject of another CA's certificate is never signed.
+  if (old === undefined) {
+    const credentials = trust.admins.find(({ certificate }) => readUserName(certificate) === userName);
+    if (credentials === undefined) throw new AppError("access-refused", { why: "foreign-user", name });
+    return { action: "copy", credentials };
+  }
+  const isAccepted = old === used && isSignedBy(old, trust.signing) && old.notBefore <= trust.at;
+  const wasIssued = trust.issued.some(({ certificate }) => equalBytes(certificate.der, old.der));
+  const admin = trust.admins.find(({ certificate }) => formatSubject(certificate) === formatSubject(old));
+  if (admin !== undefined && !wasIssued)
+    return isAccepted && old.notAfter >= admin.certificate.notAfter
+      ? { action: "keep", reason: "current" }
+      : { action: "copy", credentials: admin };
+  return isAccepted && trust.at < (old.notBefore + old.notAfter) / 2
+    ? { action: "keep", reason: "current" }
+    : { action: "sign", old };
+}
+
+function readUserName({ subjectDer }: Certificate): string {
+  return commonName(parseName(subjectDer)) ?? "";
+}

@@ -1,0 +1,56 @@
+// Replaces an operator's kubeconfig atomically, under the lock file that kubectl uses.
+import { randomUUID } from "node:crypto";
+import { constants } from "node:fs";
+import { access, open, realpath, rename, rm, stat, writeFile } from "node:fs/promises";
+import { setTimeout as sleep } from "node:timers/promises";
+import { errnoOf } from "../../system/errno.ts";
+
+const lockWaitMs = 5000;
+const lockPollMs = 50;
+
+/** Calls `use` with the resolved path. Rejects with `EEXIST` if another program keeps the lock. */
+export async function withKubeconfigLock<T>(path: string, use: (resolved: string) => Promise<T>): Promise<T> {
+  const lock = `${path}.lock`;
+  await takeLock(lock);
+  try {
+    return await use(await realpath(path));
+  } finally {
+    await rm(lock, { force: true });
+  }
+}
+
+async function takeLock(path: string): Promise<void> {
+  const endsAt = performance.now() + lockWaitMs;
+  for (;;) {
+    try {
+      return await (await open(path, "wx", 0)).close();
+    } catch (error) {
+      if (errnoOf(error) !== "EEXIST" || performance.now() > endsAt) throw error;
+    }
+    await sleep(lockPollMs);
+  }
+}
+
+/** Prepares a temporary file with the owner and mode of `path`, and passes `use` a function that replaces `path` atomically. */
+export async function withReplacement<T>(
+  path: string,
+  use: (replace: (bytes: Uint8Array) => Promise<void>) => Promise<T>,
+): Promise<T> {
+  await access(path, constants.W_OK);
+  const { uid, gid, mode } = await stat(path);
+  const temporary = `${path}.${randomUUID()}.tmp`;
+  const file = await open(temporary, "wx", 0o600);
+  try {
+    await file.chown(uid, gid);
+    await file.chmod(mode & 0o777);
+    return await use(async (bytes) => {
+      await file.writeFile(bytes);
+      await file.sync();
+      // A file that is mounted into a container cannot be replaced. Like kubectl, write it in place.
+      await rename(temporary, path).catch(() => writeFile(path, bytes));
+    });
+  } finally {
+    await file.close();
+    await rm(temporary, { force: true });
+  }
+}

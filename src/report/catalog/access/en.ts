@@ -1,0 +1,88 @@
+// English: the output and the errors of `kubeconfig refresh` and `kubeconfig issue`.
+import { formatDate } from "../../time.ts";
+import type { TopicWords } from "../topic.ts";
+import type { Texts } from "../types.ts";
+
+export const accessEn = {
+  context: (name: string, path: string) => `Context ${name} in ${path}:`,
+  caKept: "CA: unchanged",
+  caUpdated: "CA: update",
+  kept: {
+    current: "Certificate: up to date",
+    "no-certificate": "Credentials: unchanged, because the user has no client certificate",
+    component: "Certificate: unchanged, because it belongs to a Kubernetes component",
+  },
+  credentials: (subject: string, notAfter: number) =>
+    `Certificate: replace with ${subject}, valid until ${formatDate(notAfter)}`,
+  newUser: (name: string) => `User: add ${name}, because the present entry may belong to another cluster`,
+  tested: "The API server accepts these settings.",
+  unchanged: "Nothing was changed.",
+  confirm: "Write the kubeconfig? Only 'yes' will be accepted to continue: ",
+  replaced: (path: string, backup: string) => `Updated ${path}. The previous file is ${backup}.`,
+  issuing: (p: Texts<"user" | "groups" | "validity" | "server">) =>
+    `User: ${p.user}; groups: ${p.groups}; valid for: ${p.validity}; server: ${p.server}`,
+  irrevocable: "A client certificate cannot be revoked, except by rotating the CA.",
+  signed: {
+    node: "The certificate is recorded on the control plane.",
+    csr: "The certificate was signed through the CSR API, and is not recorded on the nodes.",
+  },
+  issued: (path: string, notAfter: number) =>
+    `Wrote ${path}, valid until ${formatDate(notAfter)}. Grant its permissions with role bindings.`,
+  afterRenewal: (command: string) => `To update a kubeconfig outside the nodes, run there: ${command}`,
+};
+
+export const accessWords = {
+  errors: {
+    "access-refused": {
+      meaning: "A kubeconfig was not refreshed or issued.",
+      message: ({ why, name }) =>
+        ({
+          "no-context": `no matching context in ${name} trusts a known CA of this cluster`,
+          "foreign-user": `the client certificate of context ${name} is not signed by a known CA of this cluster`,
+          "shared-user": `context ${name} shares its user with another cluster, and that entry has further settings`,
+          "not-editable": `${name} cannot be edited without changing other values`,
+          changed: `${name} was changed by another program, and was not replaced`,
+          locked: `the kubeconfig is locked by ${name}`,
+          "no-ca": `no control-plane node has a valid certificate of CA ${name}`,
+          "no-ca-key": `no node that was read has the CA key ${name}`,
+          "name-invalid": `"${name}" is not a valid user or group name`,
+          "name-reserved": `${name} is reserved for Kubernetes, and may grant access that you cannot withdraw`,
+          "too-short": `the certificate for ${name} must be valid for at least 10 minutes`,
+          "too-long": `the cluster signed a longer lifetime than requested for ${name}, so the key was discarded`,
+          "no-server": `the kubeconfig for ${name} needs the API server's HTTPS URL`,
+          "not-signed": `the cluster returned no usable certificate for ${name}`,
+          exists: `${name} already exists`,
+        })[why],
+      actions: {
+        "access-no-context":
+          "if the CA was replaced and its runs were pruned, name the context with --context",
+        "access-foreign-user":
+          "issue a new kubeconfig for this user, or select another context with --context",
+        "access-shared-user": "give this context its own user entry, then repeat the command",
+        "access-not-editable":
+          "save it as one UTF-8 document without aliases or repeated keys, then repeat the command",
+        "access-changed": "repeat the command",
+        "access-locked": "if no kubectl is running, remove the lock file and repeat the command",
+        "access-no-ca": "use a control-plane node or a cluster file, and renew the CA if it has expired",
+        "access-no-ca-key": "use a control-plane node, or have your external CA sign the certificate",
+        "access-name-invalid": "use 1 to 64 printable characters, without surrounding spaces",
+        "access-name-reserved": "choose another name and bind a role to it, or add --allow-reserved",
+        "access-too-short": "specify a longer --validity; m means minutes",
+        "access-too-long": "before Kubernetes 1.22, sign with a cluster file instead of a kubeconfig",
+        "access-no-server": "specify --server https://HOST:PORT",
+        "access-not-signed":
+          "check that the controller-manager is running; some managed clusters sign no client certificates",
+        "access-exists": "specify a new file with --out",
+      },
+    },
+    "kubeconfig-test-failed": {
+      meaning: "The refreshed kubeconfig does not work, so it was not written.",
+      message: (p) =>
+        `failed to connect to ${p.server} with the refreshed context ${p.context}: ${p.reason}; nothing was changed`,
+      actions: {
+        "access-check-server":
+          "make sure that this server is running, belongs to the cluster and can be reached from here, or select another context with --context",
+      },
+    },
+  },
+} satisfies TopicWords;

@@ -1,0 +1,77 @@
+// Chinese: the output and the errors of `kubeconfig refresh` and `kubeconfig issue`.
+import { formatDateIso } from "../../time.ts";
+import type { Translation } from "../topic.ts";
+import type { accessEn, accessWords as englishWords } from "./en.ts";
+
+export const accessZh: typeof accessEn = {
+  context: (name, path) => `${path} 中的上下文 ${name}：`,
+  caKept: "CA：不变",
+  caUpdated: "CA：更新",
+  kept: {
+    current: "证书：已是最新",
+    "no-certificate": "凭据：不变，该用户没有客户端证书",
+    component: "证书：不变，它属于 Kubernetes 组件",
+  },
+  credentials: (subject, notAfter) => `证书：替换为 ${subject}，有效期至 ${formatDateIso(notAfter)}`,
+  newUser: (name) => `用户：添加 ${name}，因为现有条目可能属于其他集群`,
+  tested: "API 服务器接受这些设置。",
+  unchanged: "未做任何改动。",
+  confirm: "写入 kubeconfig？只有输入 'yes' 才会继续：",
+  replaced: (path, backup) => `已更新 ${path}。原文件保存在 ${backup}。`,
+  issuing: (p) => `用户：${p.user}；组：${p.groups}；有效期：${p.validity}；服务器：${p.server}`,
+  irrevocable: "除非轮换 CA，否则无法吊销客户端证书。",
+  signed: { node: "证书已记录在控制平面上。", csr: "证书通过 CSR API 签发，未记录在节点上。" },
+  issued: (path, notAfter) => `已写入 ${path}，有效期至 ${formatDateIso(notAfter)}。请通过角色绑定授予权限。`,
+  afterRenewal: (command) => `如需更新节点之外的 kubeconfig，请在其所在机器上执行：${command}`,
+};
+
+export const accessWords: Translation<typeof englishWords> = {
+  errors: {
+    "access-refused": {
+      meaning: "未刷新或签发 kubeconfig。",
+      message: ({ why, name }) =>
+        ({
+          "no-context": `${name} 中没有匹配的上下文信任此集群的已知 CA`,
+          "foreign-user": `上下文 ${name} 的客户端证书不是由此集群的已知 CA 签发的`,
+          "shared-user": `上下文 ${name} 与其他集群共用用户条目，且该条目还有其他设置`,
+          "not-editable": `编辑 ${name} 会改变其他值`,
+          changed: `${name} 已被其他程序修改，因此未被替换`,
+          locked: `kubeconfig 已被 ${name} 锁定`,
+          "no-ca": `没有控制平面节点持有 CA ${name} 的有效证书`,
+          "no-ca-key": `已读取的节点上都没有 CA 私钥 ${name}`,
+          "name-invalid": `“${name}”不是有效的用户名或组名`,
+          "name-reserved": `${name} 是 Kubernetes 的保留名称，可能授予无法收回的权限`,
+          "too-short": `${name} 的证书有效期至少为 10 分钟`,
+          "too-long": `集群为 ${name} 签发的有效期超过请求值，因此已丢弃私钥`,
+          "no-server": `${name} 的 kubeconfig 需要 API 服务器的 HTTPS 地址`,
+          "not-signed": `集群没有为 ${name} 返回可用的证书`,
+          exists: `${name} 已存在`,
+        })[why],
+      actions: {
+        "access-no-context": "如果 CA 已更换且相关运行已被清理，请用 --context 指定上下文",
+        "access-foreign-user": "请为该用户签发新的 kubeconfig，或用 --context 选择其他上下文",
+        "access-shared-user": "请为该上下文单独创建用户条目，然后重试",
+        "access-not-editable": "请将其保存为不含别名和重复键的单个 UTF-8 文档，然后重试",
+        "access-changed": "请重新执行该命令",
+        "access-locked": "如果没有 kubectl 正在运行，请删除锁文件后重试",
+        "access-no-ca": "请使用控制平面节点或集群文件；如果 CA 已过期，请先续期",
+        "access-no-ca-key": "请使用控制平面节点，或由外部 CA 签发证书",
+        "access-name-invalid": "请使用 1 至 64 个可打印字符，首尾不含空格",
+        "access-name-reserved": "请换用其他名称并为其绑定角色，或添加 --allow-reserved",
+        "access-too-short": "请指定更长的 --validity；m 表示分钟",
+        "access-too-long": "Kubernetes 1.22 之前，请使用集群文件而不是 kubeconfig 来签发",
+        "access-no-server": "请指定 --server https://HOST:PORT",
+        "access-not-signed": "请确认 controller-manager 正在运行；部分托管集群不签发客户端证书",
+        "access-exists": "请用 --out 指定新文件",
+      },
+    },
+    "kubeconfig-test-failed": {
+      meaning: "刷新后的 kubeconfig 无法使用，因此未写入。",
+      message: (p) => `无法用刷新后的上下文 ${p.context} 连接 ${p.server}：${p.reason}；未做任何改动`,
+      actions: {
+        "access-check-server":
+          "请确认该服务器正在运行、属于此集群且可从本机访问，或用 --context 选择其他上下文",
+      },
+    },
+  },
+};

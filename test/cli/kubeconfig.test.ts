@@ -1,0 +1,254 @@
+// `kubeconfig refresh` and `kubeconfig issue`, judged by kubectl and a real API server that uses the node's files.
+import { execFileSync } from "node:child_process";
+import {
+  appendFileSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { dirname, join } from "node:path";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { parse, stringify } from "yaml";
+import { certificatePem, keyPem, type LabPair, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
+import { type RealApiServer, startApiServer } from "../support/api-server.ts";
+import { type CliOptions, runCli } from "../support/cli.ts";
+import { authorityIn, controlPlane, day, pki } from "../support/control-plane.ts";
+import { freshFolder } from "../support/fixtures.ts";
+import { needs, programPath } from "../support/prerequisites.ts";
+
+const now = Math.floor(Date.now() / 1000) * 1000;
+const createNode = () => controlPlane({ issuedAt: now - 10 * day });
+const base64 = (pem: Uint8Array | string): string => Buffer.from(pem).toString("base64");
+const read = (path: string): string => readFileSync(path, "utf8");
+const run = (root: string, words: readonly string[], options: CliOptions = {}) =>
+  runCli([...words, "--root", root], { now: Date.now(), ...options });
+
+function write(content: string | object): string {
+  const path = join(freshFolder(), "config");
+  writeFileSync(path, typeof content === "string" ? content : toYaml(content), { mode: 0o640 });
+  return path;
+}
+
+const toYaml = (data: object): string =>
+  stringify(data, { lineWidth: 0, indentSeq: false, aliasDuplicateObjects: false });
+
+async function expiredUser(ca: LabPair, commonName = "kubernetes-admin", group = "kubeadm:cluster-admins") {
+  const dates = { notBefore: now - 3 * day, notAfter: now - day };
+  const pair = await makeLeaf(ca, "ECDSA-P256", {
+    ...dates,
+    commonName,
+    organizations: [group],
+    usages: ["clientAuth"],
+  });
+  return { "client-certificate-data": base64(certificatePem(pair)), "client-key-data": base64(keyPem(pair)) };
+}
+
+/** Returns the user and the groups that the API server sees. */
+function whoAmI(KUBECONFIG: string, ...flags: string[]): string {
+  const args = [
+    "auth",
+    "whoami",
+    "-o",
+    "jsonpath={.status.userInfo.username} {.status.userInfo.groups[0]}",
+    ...flags,
+  ];
+  return execFileSync(programPath("kubectl"), args, {
+    env: { KUBECONFIG, HOME: freshFolder() },
+    encoding: "utf8",
+  });
+}
+
+describe("with an API server", needs("api-server", "kubectl"), () => {
+  const admin = "kubernetes-admin kubeadm:cluster-admins";
+  let root: string;
+  let ca: LabPair;
+  let otherCa: LabPair;
+  let api: RealApiServer;
+  beforeAll(async () => {
+    root = await createNode();
+    ca = authorityIn(root, "ca");
+    otherCa = await makeAuthority("kubernetes", "ECDSA-P256", {
+      notBefore: now - 9 * day,
+      notAfter: now + day,
+    });
+    api = await startApiServer([], ca);
+  });
+  afterAll(() => api.stop());
+
+  const config = (name: string, authority: LabPair, user: object) => ({
+    apiVersion: "v1",
+    kind: "Config",
+    "current-context": name,
+    clusters: [
+      {
+        name,
+        cluster: {
+          server: `https://127.0.0.1:${api.port}`,
+          "certificate-authority-data": base64(certificatePem(authority)),
+          "disable-compression": true,
+        },
+      },
+    ],
+    contexts: [{ name, context: { cluster: name, user: "kubernetes-admin", namespace: "007" } }],
+    users: [{ name: "kubernetes-admin", user }],
+  });
+  const refresh = (KUBECONFIG: string, ...flags: string[]) =>
+    run(root, ["kubeconfig", "refresh", "--yes", ...flags], { environment: { KUBECONFIG } });
+  const succeeds = { code: 0, err: "" };
+
+  it("replaces only the expired credentials, keeps a backup, and then has nothing to do", async () => {
+    const text = `# mine\n${toYaml(config("prod", ca, await expiredUser(ca)))}`;
+    const path = write(text);
+    const link = join(freshFolder(), "link");
+    symlinkSync(path, link);
+    expect(await refresh(link, "--dry-run")).toMatchObject(succeeds);
+    expect(read(path)).toBe(text);
+
+    const { out } = await refresh(link);
+
+    expect(whoAmI(link)).toBe(admin);
+    expect(read(path).replaceAll(/client-.*/g, "")).toBe(text.replaceAll(/client-.*/g, ""));
+    const backup = /\S+\.bak/.exec(out)![0];
+    expect([read(backup), statSync(backup).mode & 0o777]).toEqual([text, 0o600]);
+    expect([lstatSync(link).isSymbolicLink(), statSync(path).mode & 0o777]).toEqual([true, 0o640]);
+    expect((await refresh(link)).out).toContain("Nothing was changed");
+  });
+
+  it("keeps the identity of another user, in JSON with files, and records the certificate", async () => {
+    const user = await expiredUser(ca, "oncall", "ops");
+    const path = write(
+      JSON.stringify(config("prod", ca, { "client-certificate": "crt", "client-key": "key" })),
+    );
+    writeFileSync(join(dirname(path), "crt"), user["client-certificate-data"], "base64");
+
+    expect(await refresh(path)).toMatchObject(succeeds);
+
+    expect(whoAmI(path)).toBe("oncall ops");
+    expect((await run(root, ["check"])).out).toContain("user/oncall");
+  });
+
+  it.each(["prod", "staging"])(
+    "leaves an earlier file alone whose user has the same name, and whose context is %s",
+    async (name) => {
+      const other = write(config(name, otherCa, await expiredUser(otherCa)));
+      const own = write(config("prod", ca, await expiredUser(ca, "deployer", "ci")));
+      const before = read(other);
+
+      expect(await refresh(`${other}:${own}`)).toMatchObject(succeeds);
+
+      expect(read(other)).toBe(before);
+      expect(whoAmI(name === "prod" ? own : `${other}:${own}`, "--context=prod")).toBe("deployer ci");
+    },
+  );
+
+  it.each(["own", "other"])("adds a user if a flattened file has only the %s cluster's", async (owner) => {
+    const user = await expiredUser(owner === "own" ? ca : otherCa);
+    const [own, other] = [config("prod", ca, user), config("staging", otherCa, user)];
+    const path = write({
+      ...own,
+      clusters: [...other.clusters, ...own.clusters],
+      contexts: [...other.contexts, ...own.contexts],
+    });
+
+    expect(await refresh(path)).toMatchObject(succeeds);
+
+    expect(whoAmI(path)).toBe(admin);
+    expect(parse(read(path))).toMatchObject({
+      clusters: [other.clusters[0], {}],
+      contexts: [other.contexts[0], {}],
+      users: [other.users[0], { name: "kubernetes-admin@prod" }],
+    });
+  });
+
+  it("replaces an unknown CA only in a context that is named", async () => {
+    const path = write(config("prod", otherCa, await expiredUser(otherCa)));
+    expect(await refresh(path)).toMatchObject({ code: 4, err: expect.stringContaining("--context") });
+    expect(await refresh(path, "--context", "prod")).toMatchObject(succeeds);
+    expect(whoAmI(path)).toBe(admin);
+  });
+
+  it.each([
+    [
+      "is not signed by a known CA",
+      async () => toYaml(config("prod", ca, await expiredUser(otherCa, "forged", "system:masters"))),
+    ],
+    [
+      "failed to connect",
+      async () =>
+        toYaml(config("prod", ca, await expiredUser(ca))).replace(`:${api.port}`, `:${api.etcdPort}`),
+    ],
+    [
+      "cannot be edited",
+      async () =>
+        `${toYaml(config("prod", ca, await expiredUser(ca))).replace("user:\n", "user: &u\n")}- { name: twin, user: *u }\n`,
+    ],
+  ])("writes nothing after the error: %s", async (message, build) => {
+    const text = await build();
+    const path = write(text);
+    expect((await refresh(path)).err).toContain(message);
+    expect([read(path), readdirSync(dirname(path))]).toEqual([text, ["config"]]);
+  });
+
+  it("does not overwrite an edit that is made while it waits for confirmation", async () => {
+    const path = write(config("prod", ca, await expiredUser(ca)));
+    const onOut = () => appendFileSync(path, "# edited\n");
+    const { code } = await run(root, ["kubeconfig", "refresh", "--kubeconfig", path], {
+      answer: "yes",
+      onOut,
+    });
+    expect(code).toBe(4);
+    expect(read(path)).toContain("# edited");
+  });
+
+  it("issues a kubeconfig that kubectl can use", async () => {
+    const out = join(freshFolder(), "out");
+    const flags = ["--group", "运维", "--out", out, "--server", `https://127.0.0.1:${api.port}`, "--yes"];
+    expect(await run(root, ["kubeconfig", "issue", "night: #1", ...flags])).toMatchObject(succeeds);
+    expect(whoAmI(out)).toBe("night: #1 运维");
+    expect(statSync(out).mode & 0o777).toBe(0o600);
+  });
+});
+
+describe("kubeconfig issue", () => {
+  const record = "var/lib/perennial/issued-users.jsonl";
+  const issue = (root: string, words: string) =>
+    run(root, ["kubeconfig", "issue", ...words.split(" "), "--out", join(root, "out"), "--yes"]);
+
+  it.each([
+    "system:node:m1",
+    "ci --group system:masters",
+    "ci --group kubeadm:cluster-admins",
+    "a\nb",
+    "ci --validity 6m",
+    "ci --server lb",
+  ])("refuses %j", async (words) => {
+    const root = await createNode();
+    expect((await issue(root, words)).code).toBe(4);
+    expect([existsSync(join(root, "out")), existsSync(join(root, record))]).toEqual([false, false]);
+  });
+
+  it("allows a reserved name on request, lists it until it expires, and never overwrites a file", async () => {
+    const root = await createNode();
+    expect((await issue(root, "ci --group system:masters --allow-reserved")).code).toBe(0);
+    expect(await run(root, ["check"])).toMatchObject({ code: 0, out: expect.stringContaining("user/ci") });
+    expect((await run(root, ["check"], { now: now + 2 * day })).out).not.toContain("user/ci");
+    expect(read(join(root, record))).not.toContain("PRIVATE");
+    expect((await issue(root, "ci")).err).toContain("already exists");
+  });
+
+  it.each([
+    ["the CA key", (root: string) => rmSync(pki(root, "ca.key"))],
+    ["a record", (root: string) => mkdirSync(join(root, record), { recursive: true, mode: 0o700 })],
+  ])("writes no kubeconfig without %s", async (_, damage) => {
+    const root = await createNode();
+    damage(root);
+    expect((await issue(root, "ci")).code).not.toBe(0);
+    expect(existsSync(join(root, "out"))).toBe(false);
+  });
+});
