@@ -14,7 +14,7 @@ export function addKubeconfig(program: Command, { io, messages, done }: CommandC
       messages,
     ).option("-y, --yes", options.yes);
   subcommand("refresh")
-    .option("--dry-run", options.dryRunRefresh)
+    .option("--dry-run [client|server]", options.dryRunRefresh)
     .action(async (_: unknown, command: Command) =>
       done((await load()).runRefresh(command.optsWithGlobals<RefreshOptions>(), io)),
     );

@@ -11,14 +11,14 @@ import { safeText } from "../../../report/escape.ts";
 import { exitCodes } from "../../exit-codes.ts";
 import { confirm } from "../../operation/confirm.ts";
 import { parseDuration } from "../../options/durations.ts";
-import type { NodeOptions } from "../../options/options.ts";
+import { isDryRun, type NodeOptions } from "../../options/options.ts";
 import { withTarget } from "../../options/targets.ts";
 import type { Io } from "../../terminal/io.ts";
 import { outFailed, writeNewFile } from "../../terminal/write-out.ts";
 
 export interface RefreshOptions extends NodeOptions {
   readonly yes?: boolean;
-  readonly dryRun?: boolean;
+  readonly dryRun?: string | true;
 }
 
 export interface IssueOptions extends NodeOptions {
@@ -45,7 +45,7 @@ export async function runRefresh(
       signal: io.signal,
       async approve(contexts, hasChanges) {
         contexts.flatMap((one) => describeContext(one, words)).forEach(print);
-        const isWritten = hasChanges && options.dryRun !== true;
+        const isWritten = hasChanges && !isDryRun(options);
         print(words.tested);
         if (isWritten)
           await confirm(words.confirm, { isYes: options.yes === true, command: "kubeconfig refresh", io });
