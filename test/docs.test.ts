@@ -141,6 +141,8 @@ const commands = [
   "repair",
   "csr generate",
   "csr install",
+  "kubeconfig issue",
+  "kubeconfig refresh",
   "csr approve",
   "resume",
   "rollback",

@@ -60,6 +60,8 @@ const changing: Readonly<Record<string, "run" | "other">> = {
   "csr install": "run",
   "csr approve": "run",
   "csr generate": "other",
+  "kubeconfig issue": "other",
+  "kubeconfig refresh": "other",
   rotate: "run",
   "rotate finish": "run",
   resume: "run",
