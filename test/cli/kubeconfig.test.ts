@@ -130,6 +130,7 @@ describe("with an API server", needs("api-server", "kubectl"), () => {
     expect(await refresh(path)).toMatchObject(succeeds);
 
     expect(whoAmI(path)).toBe("oncall ops");
+    expect(statSync(path).mode & 0o777).toBe(0o600);
     expect((await run(root, ["check"])).out).toContain("user/oncall");
   });
 
@@ -166,6 +167,36 @@ describe("with an API server", needs("api-server", "kubectl"), () => {
     });
   });
 
+  it("leaves a later file alone whose cluster entry is hidden, and does not test an unchanged context", async () => {
+    const own = config("prod", ca, await expiredUser(ca));
+    const path = write({
+      ...own,
+      contexts: [...own.contexts, { name: "sso", context: { cluster: "prod", user: "sso" } }],
+      users: [...own.users, { name: "sso", user: { token: "expired" } }],
+    });
+    const text = toYaml({
+      ...config("prod", otherCa, {}),
+      contexts: [{ name: "b", context: { cluster: "prod", user: "b" } }],
+      users: [{ name: "b", user: await expiredUser(otherCa) }],
+    });
+    const other = write(text);
+
+    expect(await refresh(`${path}:${other}`)).toMatchObject(succeeds);
+
+    expect([whoAmI(path), read(other)]).toEqual([admin, text]);
+  });
+
+  it("drops an unknown CA with the name of the cluster's only from a context that is named", async () => {
+    const both = base64(Buffer.concat([certificatePem(ca), certificatePem(otherCa)]));
+    const path = write(
+      toYaml(config("prod", ca, await expiredUser(ca))).replace(base64(certificatePem(ca)), both),
+    );
+    expect(await refresh(path)).toMatchObject(succeeds);
+    expect(read(path)).toContain(both);
+    expect(await refresh(path, "--context", "prod")).toMatchObject(succeeds);
+    expect(read(path)).not.toContain(both);
+  });
+
   it("replaces an unknown CA only in a context that is named", async () => {
     const path = write(config("prod", otherCa, await expiredUser(otherCa)));
     expect(await refresh(path)).toMatchObject({ code: 4, err: expect.stringContaining("--context") });
@@ -176,7 +207,7 @@ describe("with an API server", needs("api-server", "kubectl"), () => {
   it.each([
     [
       "is not signed by a known CA",
-      async () => toYaml(config("prod", ca, await expiredUser(otherCa, "forged", "system:masters"))),
+      async () => toYaml(config("prod", ca, await expiredUser(otherCa, "kubernetes-admin", "viewers"))),
     ],
     [
       "failed to connect",
@@ -231,6 +262,30 @@ describe("kubeconfig issue", () => {
     const root = await createNode();
     expect((await issue(root, words)).code).toBe(4);
     expect([existsSync(join(root, "out")), existsSync(join(root, record))]).toEqual([false, false]);
+  });
+
+  it("refuses to sign if the nodes have different CAs", async () => {
+    const nodes = [
+      { name: "m1", root: await createNode() },
+      { name: "m2", root: await controlPlane({ node: "m2" }) },
+    ];
+    const file = write({ apiVersion: "perennial/v1", kind: "Cluster", name: "prod", nodes });
+    const { err } = await runCli(
+      [
+        "kubeconfig",
+        "issue",
+        "ci",
+        "--yes",
+        "--out",
+        `${file}.out`,
+        "-f",
+        file,
+        "--state-dir",
+        `${file}.state`,
+      ],
+      { now: Date.now() },
+    );
+    expect(err).toContain("different keys");
   });
 
   it("allows a reserved name on request, lists it until it expires, and never overwrites a file", async () => {

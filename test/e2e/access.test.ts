@@ -55,5 +55,10 @@ describe("the kubeconfigs on a workstation", needs("cluster"), () => {
       "refused",
     ]);
     expect(await shell(status)).not.toContain("user/oncall");
+
+    // The nodes have no record of this certificate, and its CA is revoked.
+    await expect(shell(`KUBECONFIG=ci.conf; ${refresh}`)).rejects.toThrow("--context");
+    await shell(`KUBECONFIG=ci.conf; ${refresh.trim()} --context ci@kubernetes`);
+    expect(await whoAmI("ci.conf")).toBe("ci");
   });
 });

@@ -93,14 +93,20 @@ export async function replaceKubeconfig(
   at: number,
 ): Promise<string> {
   const backup = `${path}.${new Date(at).toISOString().replaceAll(/[-:.]/g, "")}.bak`;
+  // The file's readers may not have had access to a key that it only referred to.
+  const maxMode = countKeys(bytes) > countKeys(old) ? 0o600 : 0o777;
   try {
     await withKubeconfigLock(path, async (resolved) => {
       if (!(await readBoundedFile(resolved)).equals(old))
         throw new AppError("access-refused", { why: "changed", name: path });
-      await withReplacement(resolved, async (replace) => {
-        await writeFile(backup, old, { flag: "wx", mode: 0o600, flush: true });
-        await replace(bytes);
-      });
+      await withReplacement(
+        resolved,
+        async (replace) => {
+          await writeFile(backup, old, { flag: "wx", mode: 0o600, flush: true });
+          await replace(bytes);
+        },
+        maxMode,
+      );
     });
     return backup;
   } catch (error) {
@@ -109,4 +115,8 @@ export async function replaceKubeconfig(
     if (cause === "EEXIST") throw new AppError("access-refused", { why: "locked", name: `${path}.lock` });
     throw new AppError("out-failed", { path, cause }, { cause: error });
   }
+}
+
+function countKeys(bytes: Uint8Array): number {
+  return Buffer.from(bytes).toString().split("client-key-data").length - 1;
 }

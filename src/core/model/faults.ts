@@ -194,6 +194,8 @@ export type AccessRefusal =
   | "locked"
   | "no-ca"
   | "no-ca-key"
+  | "ca-differs"
+  | "retired-user"
   | "name-invalid"
   | "name-reserved"
   | "too-short"

@@ -10,7 +10,7 @@ import { type Certificate, parseCertificate } from "../../../core/pki/certificat
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import type { SigningRequest } from "../../../core/pki/issue.ts";
 import { encodePrivateKey, type KeySpec, readPrivateKey } from "../../../core/pki/keys.ts";
-import { isSignedBy } from "../../../core/pki/verify.ts";
+import { isSignedBy, keyMatches } from "../../../core/pki/verify.ts";
 import type { ClusterTrust, Credentials } from "../../../core/plan/access/plan-refresh.ts";
 import { encodeBundle } from "../../../core/plan/access/refreshed-files.ts";
 import { newSerial } from "../../../engine/steps/files/issuing.ts";
@@ -59,6 +59,10 @@ export function withNodeSigner<T>(
     const snapshot = { ...read, facts };
     const admins = [...facts.slots.values()].filter(({ slot }) => /^(?:super-)?admin\.conf$/.test(slot.name));
     const { signing } = ca;
+    const isOther = (one: AuthorityFacts): boolean =>
+      one.key.state === "present" && one.signing !== null && !keyMatches(signing, one.signing.spkiDer);
+    if (facts.openRotations === undefined && cas.some(isOther))
+      throw new AppError("access-refused", { why: "ca-differs", name: "ca" });
     const { rotations } = await readTrustHistory(snapshot);
     // Another node may have missed a rotation, and still trust a revoked CA.
     const bundle = ca.certificate.state === "present" ? ca.certificate.value.certificates : [signing];

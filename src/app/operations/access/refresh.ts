@@ -27,7 +27,7 @@ export interface RefreshRequest extends KubeconfigSelection {
 
 const minValidityMs = 10 * 60_000;
 
-/** Updates the cluster's entries in the operator's kubeconfigs. Nothing is written unless each of its contexts works afterwards. */
+/** Updates the cluster's entries in the operator's kubeconfigs. Nothing is written unless each changed context works afterwards. */
 export async function refreshKubeconfigs(target: Target, request: RefreshRequest): Promise<void> {
   const { at, signal } = request;
   const before = await readOperatorKubeconfigs(target, request.kubeconfig);
@@ -37,10 +37,11 @@ export async function refreshKubeconfigs(target: Target, request: RefreshRequest
       signer,
     );
     const files = before.map((old) => ({ old, next: refreshFile(old, contexts) }));
-    for (const { context } of contexts) {
-      const merged = files.flatMap(({ next }) =>
-        context.isHidden && next.path !== context.path ? [] : next,
-      );
+    const after = files.map(({ next }) => next);
+    for (const { context } of contexts.filter(
+      ({ bundle, credentials }) => (bundle ?? credentials) !== null,
+    )) {
+      const merged = [...after.filter(({ path }) => context.isHidden && path === context.path), ...after];
       await testContext(target, merged, { context: context.name, signal });
     }
     const changed = files.filter(({ old, next }) => next !== old);

@@ -46,7 +46,7 @@ export async function runRefresh(
       async approve(contexts, hasChanges) {
         contexts.flatMap((one) => describeContext(one, words)).forEach(print);
         const isWritten = hasChanges && !isDryRun(options);
-        print(words.tested);
+        if (hasChanges) print(words.tested);
         if (isWritten)
           await confirm(words.confirm, { isYes: options.yes === true, command: "kubeconfig refresh", io });
         else print(words.unchanged);
@@ -68,6 +68,7 @@ function describeContext(
     ...(credentials
       ? [words.credentials(formatSubject(credentials.certificate), credentials.certificate.notAfter)]
       : []),
+    ...(change.action === "keep" ? [] : [words.source[change.action]]),
     ...(newUser === null ? [] : [words.newUser(newUser)]),
   ];
   return [words.context(context.name, context.path), ...details.map((line) => `  ${line}`)];

@@ -26,7 +26,7 @@ export interface OperatorKubeconfig extends KubeconfigFile, Pick<Kubeconfig, "co
 }
 
 export interface ResolvedContext extends Entry {
-  /** True if an earlier file has a context of this name. It then works only with its own file, and is resolved in that. */
+  /** True if an earlier file hides this context or its cluster. It is then resolved as if its own file came first. */
   readonly isHidden: boolean;
   readonly cluster: CertificateEntry | undefined;
   readonly user: UserEntry | undefined;
@@ -41,8 +41,12 @@ export function resolveContexts(files: readonly OperatorKubeconfig[]): readonly 
     { name, cluster, user }: KubeconfigContext,
     index: number,
   ): ResolvedContext => {
-    const isHidden = files.find(({ contexts }) => contexts.some((one) => one.name === name)) !== file;
-    const scope = isHidden ? [file] : files;
+    const definesCluster = ({ clusters }: OperatorKubeconfig): boolean =>
+      clusters.some((one) => one.name === cluster);
+    const isHidden =
+      files.find(({ contexts }) => contexts.some((one) => one.name === name)) !== file ||
+      (definesCluster(file) && files.find(definesCluster) !== file);
+    const scope = isHidden ? [file, ...files] : files;
     return {
       path: file.path,
       index,

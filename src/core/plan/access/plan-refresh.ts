@@ -73,7 +73,9 @@ export function planRefresh(
   return selected.map((context) => {
     const { user, name } = context;
     const change = chooseCredentials(context, trust);
-    const bundle = chooseBundle(context, trust);
+    if (named === null && change.action === "sign" && mayBeForged(change.old, trust))
+      throw new AppError("access-refused", { why: "retired-user", name });
+    const bundle = chooseBundle(context, trust, named !== null);
     if (user === undefined || change.action === "keep" || (isOwnUser(user, trust) && !othersUsers.has(user)))
       return { context, bundle, change, newUser: null };
     if (user.hasOtherFields || context.ownUser?.hasOtherFields)
@@ -84,6 +86,15 @@ export function planRefresh(
     taken.add(newUser);
     return { context, bundle, change, newUser };
   });
+}
+
+function wasIssued({ der }: Certificate, { issued }: ClusterTrust): boolean {
+  return issued.some(({ certificate }) => equalBytes(certificate.der, der));
+}
+
+/** A CA may have been retired because its key leaked. */
+function mayBeForged(old: Certificate, trust: ClusterTrust): boolean {
+  return !wasIssued(old, trust) && !trust.bundle.some((ca) => isSignedBy(old, ca));
 }
 
 function isKnownCa({ spkiDer }: Certificate, { known }: ClusterTrust): boolean {
@@ -100,9 +111,16 @@ function isOwnUser(user: UserEntry | undefined, { known }: ClusterTrust): boolea
 }
 
 /** Other CAs next to the cluster's, such as a gateway's, are kept. An entry without a CA uses the system's roots, and gets none. */
-function chooseBundle(context: ResolvedContext, trust: ClusterTrust): readonly Certificate[] | null {
+function chooseBundle(
+  context: ResolvedContext,
+  trust: ClusterTrust,
+  isNamed: boolean,
+): readonly Certificate[] | null {
   const old = context.cluster?.certificates ?? [];
-  const others = belongsToCluster(context, trust) ? old.filter((ca) => !isKnownCa(ca, trust)) : [];
+  // After a rotation's runs are pruned, only its name identifies the retired CA.
+  const isOwn = (ca: Certificate): boolean =>
+    isKnownCa(ca, trust) || (isNamed && equalBytes(ca.subjectDer, trust.signing.subjectDer));
+  const others = belongsToCluster(context, trust) ? old.filter((ca) => !isOwn(ca)) : [];
   const wanted = distinctBy([...trust.bundle, ...others], ({ der }) => sha256Hex(der));
   const isCurrent =
     wanted.length === old.length && wanted.every(({ der }) => old.some((ca) => equalBytes(ca.der, der)));
@@ -117,14 +135,15 @@ function chooseCredentials({ user, ownUser, name }: ResolvedContext, trust: Clus
   if (userName.startsWith("system:")) return { action: "keep", reason: "component" };
   // Anyone can create a certificate with any subject, so the subject of another CA's certificate is never signed.
   if (old === undefined) {
-    const credentials = trust.admins.find(({ certificate }) => readUserName(certificate) === userName);
+    const credentials = trust.admins.find(
+      ({ certificate }) => formatSubject(certificate) === formatSubject(used),
+    );
     if (credentials === undefined) throw new AppError("access-refused", { why: "foreign-user", name });
     return { action: "copy", credentials };
   }
   const isAccepted = old === used && isSignedBy(old, trust.signing) && old.notBefore <= trust.at;
-  const wasIssued = trust.issued.some(({ certificate }) => equalBytes(certificate.der, old.der));
   const admin = trust.admins.find(({ certificate }) => formatSubject(certificate) === formatSubject(old));
-  if (admin !== undefined && !wasIssued)
+  if (admin !== undefined && !wasIssued(old, trust))
     return isAccepted && old.notAfter >= admin.certificate.notAfter
       ? { action: "keep", reason: "current" }
       : { action: "copy", credentials: admin };

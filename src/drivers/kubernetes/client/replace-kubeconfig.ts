@@ -35,6 +35,7 @@ async function takeLock(path: string): Promise<void> {
 export async function withReplacement<T>(
   path: string,
   use: (replace: (bytes: Uint8Array) => Promise<void>) => Promise<T>,
+  maxMode = 0o777,
 ): Promise<T> {
   await access(path, constants.W_OK);
   const { uid, gid, mode } = await stat(path);
@@ -42,7 +43,7 @@ export async function withReplacement<T>(
   const file = await open(temporary, "wx", 0o600);
   try {
     await file.chown(uid, gid);
-    await file.chmod(mode & 0o777);
+    await file.chmod(mode & maxMode);
     return await use(async (bytes) => {
       await file.writeFile(bytes);
       await file.sync();

@@ -14,8 +14,12 @@ export const accessEn = {
   },
   credentials: (subject: string, notAfter: number) =>
     `Certificate: replace with ${subject}, valid until ${formatDate(notAfter)}`,
+  source: {
+    copy: "Source: a copy of the administrator's credentials on the node",
+    sign: "Source: newly signed; only a rotation of the CA can revoke it",
+  },
   newUser: (name: string) => `User: add ${name}, because the present entry may belong to another cluster`,
-  tested: "The API server accepts these settings.",
+  tested: "The API server accepts the new settings.",
   unchanged: "Nothing was changed.",
   confirm: "Write the kubeconfig? Only 'yes' will be accepted to continue: ",
   replaced: (path: string, backup: string) => `Updated ${path}. The previous file is ${backup}.`,
@@ -44,6 +48,8 @@ export const accessWords = {
           changed: `${name} was changed by another program, and was not replaced`,
           locked: `the kubeconfig is locked by ${name}`,
           "no-ca": `no control-plane node has a valid certificate of CA ${name}`,
+          "ca-differs": `the control-plane nodes have different keys for CA ${name}`,
+          "retired-user": `the certificate of context ${name} is from a CA that the cluster no longer trusts, and may have been revoked or forged`,
           "no-ca-key": `no node that was read has the CA key ${name}`,
           "name-invalid": `"${name}" is not a valid user or group name`,
           "name-reserved": `${name} is reserved for Kubernetes, and may grant access that you cannot withdraw`,
@@ -64,6 +70,9 @@ export const accessWords = {
         "access-changed": "repeat the command",
         "access-locked": "if no kubectl is running, remove the lock file and repeat the command",
         "access-no-ca": "use a control-plane node or a cluster file, and renew the CA if it has expired",
+        "access-ca-differs": "check the cluster, and repair the node that has the wrong CA",
+        "access-retired-user":
+          "if this user should still have access, name the context with --context and review its groups",
         "access-no-ca-key": "use a control-plane node, or have your external CA sign the certificate",
         "access-name-invalid": "use 1 to 64 printable characters, without surrounding spaces",
         "access-name-reserved": "choose another name and bind a role to it, or add --allow-reserved",
