@@ -14,7 +14,11 @@ const quick = [
 ];
 
 /** Tests that start clusters and container runtimes, and mostly wait. `npm test` runs them in parallel with "parts". */
-const labs = ["test/lab/**/*.test.ts", "test/drivers/{ssh,runtime}/**/*.test.ts"];
+const labs = [
+  "test/lab/**/*.test.ts",
+  "test/compatibility/operations.test.ts",
+  "test/drivers/{ssh,runtime}/**/*.test.ts",
+];
 
 /** `npm run test:release`. The files outside test/release run again, with more cases (test/support/release-tier.ts). */
 const release = [
