@@ -426,8 +426,8 @@ describe("plan -f", () => {
     ];
     const path = clusterFile(freshFolder(), "prod.yaml", lines);
     const state = ["--state-dir", join(freshFolder(), "state")];
-    const args = ["renew", "apiserver", "--yes", "-f", path, "--skip-unreachable", ...state];
-    const { code, out, err } = await runCli(args, { now });
+    const args = ["renew", "--yes", "-f", path, "--skip-unreachable", ...state];
+    const { code, out, err } = await runCli(args, { now: Date.now() });
     expect([code, err]).toEqual([0, ""]);
     expect(out).toContain(`\n${en.plan.head.together({ away: ["m3"] })}\n`);
     // The last line is the operator's next step.

@@ -8,7 +8,7 @@ import { checkNeeds, checkSnapshot } from "./check.ts";
 import { defaultWithinMs } from "../../../core/model/duration.ts";
 
 /**
- * Returns the result that `check` would print now. Returns null if the nodes cannot be read, which must not fail a finished run.
+ * Returns the result that `check` would print now. Returns null if no other problem remains, or if the nodes cannot be read, which must not fail a finished run.
  */
 export async function checkAfterRun(target: Target, plan: Plan, at: number): Promise<CheckResult | null> {
   if (target.kind !== "node" && target.kind !== "cluster") return null;
@@ -19,9 +19,16 @@ export async function checkAfterRun(target: Target, plan: Plan, at: number): Pro
     skipsProbe: true,
   };
   try {
-    return await withSnapshot(uncached, { ...checkNeeds, at, afterRead: "disconnect" }, (snapshot) =>
+    const result = await withSnapshot(uncached, { ...checkNeeds, at, afterRead: "disconnect" }, (snapshot) =>
       checkSnapshot(snapshot, request),
     );
+    // The run has already named the nodes that it skipped, and the command for them.
+    const skipped = new Set(
+      plan.notices.flatMap((notice) => (notice.code === "nodes-skipped" ? notice.nodes : [])),
+    );
+    return result.findings.some(({ severity, node }) => severity !== "info" && !skipped.has(node))
+      ? result
+      : null;
   } catch (error) {
     if (isAppError(error)) return null;
     throw error;
