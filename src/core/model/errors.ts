@@ -71,10 +71,10 @@ export interface ErrorParams {
   "cluster-mismatch": NamedCluster;
   /** The command works on nodes, but only a kubeconfig is available. `isUnreadable` is set on a node that needs root. */
   "needs-nodes": { readonly isUnreadable: boolean };
-  /** None of these nodes has both an API server and a valid admin kubeconfig. */
   /** `name` is the file, context, user or CSR. */
   "access-refused": { readonly why: AccessRefusal; readonly name: string };
   "kubeconfig-test-failed": { readonly context: string; readonly server: string; readonly reason: Reason };
+  /** None of these nodes has both an API server and a valid admin kubeconfig. */
   "no-admin-kubeconfig": { readonly nodes: readonly string[] };
   "splice-unsafe": { readonly reason: Reason };
   "manifest-malformed": { readonly reason: Reason };
