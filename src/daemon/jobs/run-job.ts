@@ -125,7 +125,8 @@ async function watchRun(
     if (missed < maxMissedHeartbeats || current === undefined) continue;
     const { isWorking, journals } = await inspectSilentRun(context, current, signal);
     if (isWorking || missed === maxMissedHeartbeats) workingAt = clock.now();
-    const mayContinue = isWorking || (findTraits(order)?.isStaged && clock.now() < workingAt + maxStageGapMs);
+    const mayContinue =
+      isWorking || (findTraits(order)?.goal !== undefined && clock.now() < workingAt + maxStageGapMs);
     if (mayContinue && !findRun()?.isStopRequested) continue;
     await store.write(async ({ get, put, now }) => {
       const record = get(order.cluster);

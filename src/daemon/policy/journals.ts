@@ -78,7 +78,7 @@ function toResult({ order, isLost }: RunRecord, { state, reaches }: Journal): Pa
   const traits = findTraits(order);
   const hasReachedGoal = state === "succeeded" && order.what !== "rollback" && reaches === traits?.goal;
   // An operation that ended between two stages has no open run, and is continued with a new plan.
-  if (traits?.isStaged && !hasReachedGoal) return { state: "stopped", inferredState: "unknown" };
+  if (traits?.goal !== undefined && !hasReachedGoal) return { state: "stopped", inferredState: "unknown" };
   if (!isLost) return { inferredState: state === "succeeded" || state === "rolled-back" ? state : "unknown" };
   if (state === "rolled-back" || (state === "succeeded" && order.what !== "rollback")) return { state };
   return { state: "failed" };

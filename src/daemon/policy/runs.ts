@@ -297,7 +297,7 @@ export function findJournalToUndo({ order, state, inferredState, progress }: Run
   if (traits?.rollback === "impossible") return null;
   if (state === "succeeded") return progress.journalId;
   // The stages before a failure stay in place.
-  if (!traits?.isStaged || state === "running" || state === "rolled-back") return null;
+  if (traits?.goal === undefined || state === "running" || state === "rolled-back") return null;
   return progress.completedJournalId ?? order.run;
 }
 

@@ -30,18 +30,15 @@ export interface OperationTraits {
   readonly options: readonly OperationOption[];
   /** The role that may plan, approve and resume it. */
   readonly role: "approver" | "admin";
-  /** True if it consists of several runs, between which no lock is held. */
-  readonly isStaged: boolean;
-  /** What the last stage of a staged operation reaches. */
+  /** What the last stage reaches. Set only for a staged operation: several runs, between which no lock is held. */
   readonly goal?: "pause" | "end";
   readonly rollback: "possible" | "impossible" | "trusts-old-keys";
 }
 
-const singlePlan = { role: "approver", isStaged: false } as const;
+const singlePlan = { role: "approver" } as const;
 const rotation = {
   options: ["restartWorkloads", "acceptOutage", "restart", "ignore"],
   role: "admin",
-  isStaged: true,
 } as const;
 
 export const operationTraits: Readonly<Record<OperationName, OperationTraits>> = {
