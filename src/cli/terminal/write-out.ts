@@ -1,6 +1,6 @@
 // Writes the file that `--out` names, readable only by its owner.
-import { chmodSync, writeFileSync } from "node:fs";
-import { resolve } from "node:path";
+import { accessSync, chmodSync, constants, lstatSync, writeFileSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 
 /**
@@ -22,6 +22,17 @@ export function writeNewFile(path: string, content: Uint8Array): void {
   } catch (cause) {
     throw outFailed(path, cause);
   }
+}
+
+/** Checks in advance that `writeNewFile` can create a file. @throws `existsError` if it exists; AppError `out-failed` */
+export function checkNewFile(path: string, existsError: AppError): void {
+  try {
+    accessSync(dirname(path), constants.W_OK);
+    if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return;
+  } catch (cause) {
+    throw outFailed(path, cause);
+  }
+  throw existsError;
 }
 
 /** Converts a system error about an output file into `out-failed`. */

@@ -1,6 +1,4 @@
 // `perennial kubeconfig refresh` and `perennial kubeconfig issue`.
-import { accessSync, constants, lstatSync } from "node:fs";
-import { dirname } from "node:path";
 import { issueKubeconfig } from "../../../app/operations/access/issue.ts";
 import { refreshKubeconfigs } from "../../../app/operations/access/refresh.ts";
 import { formatSubject } from "../../../core/checks/certificates/issued-users.ts";
@@ -14,7 +12,7 @@ import { parseDuration } from "../../options/durations.ts";
 import { isDryRun, type NodeOptions } from "../../options/options.ts";
 import { withTarget } from "../../options/targets.ts";
 import type { Io } from "../../terminal/io.ts";
-import { outFailed, writeNewFile } from "../../terminal/write-out.ts";
+import { checkNewFile, writeNewFile } from "../../terminal/write-out.ts";
 
 export interface RefreshOptions extends NodeOptions {
   readonly yes?: boolean;
@@ -78,7 +76,7 @@ export async function runIssue(user: string, options: IssueOptions, io: Io): Pro
   const { access: words } = cliMessages(io.lang);
   const { out, group: groups, validity } = options;
   const validitySeconds = parseDuration(validity);
-  checkNewFile(out);
+  checkNewFile(out, new AppError("access-refused", { why: "exists", name: out }));
   const { bytes, notAfter, signer } = await withTarget(options, io, (target) =>
     issueKubeconfig(target, {
       user,
@@ -99,15 +97,4 @@ export async function runIssue(user: string, options: IssueOptions, io: Io): Pro
   writeNewFile(out, bytes);
   io.out(`${words.signed[signer]}\n${safeText(words.issued(out, notAfter))}\n`);
   return exitCodes.ok;
-}
-
-/** Fails before anything is signed if the file cannot be created. */
-function checkNewFile(path: string): void {
-  try {
-    accessSync(dirname(path), constants.W_OK);
-    if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return;
-  } catch (cause) {
-    throw outFailed(path, cause);
-  }
-  throw new AppError("access-refused", { why: "exists", name: path });
 }

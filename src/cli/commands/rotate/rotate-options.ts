@@ -1,6 +1,4 @@
 // Validates the options of a key rotation and converts them into requests.
-import { accessSync, constants, lstatSync } from "node:fs";
-import { dirname, resolve } from "node:path";
 import type { RotateOptions, StartRequest } from "../../../app/operations/rotate/request.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import { rotatedKeyNames } from "../../../core/model/plan/key-rotation.ts";
@@ -12,7 +10,7 @@ import { parseWorkload } from "../../options/copies-request.ts";
 import type { Io } from "../../terminal/io.ts";
 import type { NodeOptions, PlanningOptions } from "../../options/options.ts";
 import type { RunCommandOptions } from "../../operation/run-output.ts";
-import { outFailed } from "../../terminal/write-out.ts";
+import { checkNewFile } from "../../terminal/write-out.ts";
 import type { RotationPreview } from "../../../core/plan/rotation/preview.ts";
 
 export interface RotateCommandOptions extends NodeOptions, RunCommandOptions, PlanningOptions {
@@ -87,13 +85,6 @@ export function formatStageOptions(options: RotateCommandOptions): readonly stri
 /** Checks that `--kubeconfig-out` can be created, so that a rotation does not end without it. @throws AppError `usage`, `out-failed` */
 export function checkKubeconfigOut({ kubeconfigOut: path }: RotateCommandOptions, { lang }: Io): void {
   if (path === undefined) return;
-  try {
-    accessSync(dirname(resolve(path)), constants.W_OK);
-    if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return;
-  } catch (cause) {
-    throw outFailed(path, cause);
-  }
-  throw new AppError("usage", {
-    reason: foreignText(rotationMessages(lang).usage.kubeconfigExists(safeText(path))),
-  });
+  const reason = foreignText(rotationMessages(lang).usage.kubeconfigExists(safeText(path)));
+  checkNewFile(path, new AppError("usage", { reason }));
 }
