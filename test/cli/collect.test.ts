@@ -234,6 +234,7 @@ describe("perennial collect --bundle", needs("openssl"), () => {
       ["check.txt", "last-run.md", "nodes", "plan.txt", "runs.txt", "verify.txt", "version.txt"].toSorted(),
     );
     expect(read("check.txt")).toMatch(/^\$ perennial check -f .*\n[^]*\n\(exit 3\)\n$/);
+    expect(read("verify.txt")).toMatch(/^\$ perennial verify --read-only -f /);
     expect(read("plan.txt")).toMatch(catalogPattern(en.plan.title, "prod"));
     const facts = saved(read("nodes/m2.txt"));
     expect(await check(["--facts", facts])).toEqual(await check(["--root", tree("kubeadm-ha-expired/m2")]));

@@ -69,7 +69,7 @@ interface BundleContext {
 const bundledCommands: readonly (readonly [file: string, ...words: readonly string[]])[] = [
   ["version.txt", "version"],
   ["check.txt", "check"],
-  ["verify.txt", "verify"],
+  ["verify.txt", "verify", "--read-only"],
   ["plan.txt", "plan"],
   ["runs.txt", "runs", "list"],
   ["last-run.md", "runs", "report", "last"],
