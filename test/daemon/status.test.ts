@@ -9,6 +9,7 @@ import { syncFiles } from "../../src/daemon/policy/file-sync.ts";
 import { assess } from "../../src/daemon/policy/status.ts";
 import { defaultSettings } from "../../src/daemon/model/settings.ts";
 import type { ScanResult } from "../../src/daemon/model/scan-result.ts";
+import { reconcile } from "../../src/daemon/policy/reconcile.ts";
 
 const wei = { user: "wei", role: "approver" } as const;
 /** Five days after the clock starts. */
@@ -131,7 +132,7 @@ it("keeps a rejection if the cluster file is renamed, and shows it before there 
   expect(other?.rejection).toBeNull();
 });
 
-it("offers no plan for a problem that needs a manual step, once its plan has turned out empty", async () => {
+it("offers no plan for a problem that needs a manual step, once its plan has turned out empty, but replans hourly", async () => {
   const { service, clock } = await startFleet([{ id: "prod", days: 20 }]);
   const record = service.store.get("prod")!;
   const scan = { ...record.scan!, nextStep: { code: "repair-files", actions: [] } } as unknown as ScanResult;
@@ -141,6 +142,11 @@ it("offers no plan for a problem that needs a manual step, once its plan has tur
 
   expect(findAction({ ...record.planning, lastAttempt: null })).toBe("plan");
   expect(findAction(record.planning)).toBe("look");
+  const { planning } = reconcile(
+    { ...record, scan, plan: null },
+    { now: clock.now(), settings: defaultSettings },
+  ).record;
+  expect(planning.dueAt).toBe(record.planning.lastAttempt!.at + 3_600_000);
 });
 
 it("says that the scan of a healthy cluster has skipped optional objects", async () => {

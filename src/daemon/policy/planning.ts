@@ -9,10 +9,14 @@ import { listAutomaticallyDue } from "./renewal.ts";
 import type { Assessment } from "./status.ts";
 
 /** Checks whether the cluster has a problem that a plan resolves, or certificates that are due for automatic renewal. */
-export function needsPlan(record: ClusterRecord, { action }: Assessment, now: number): boolean {
+export function needsPlan(record: ClusterRecord, { action, wasPlanEmpty }: Assessment, now: number): boolean {
   const { scan, file } = record;
   if (scan === null || findUnfinishedRun(scan) !== null || findInterruptedRun(record) !== null) return false;
-  return action?.kind === "plan" || listAutomaticallyDue(scan, file.policy, now).length > 0;
+  return (
+    action?.kind === "plan" ||
+    wasPlanEmpty === true ||
+    listAutomaticallyDue(scan, file.policy, now).length > 0
+  );
 }
 
 /** Returns when to create the next plan: immediately if the scan has changed, and otherwise an hour after the last attempt. */

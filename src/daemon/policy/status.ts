@@ -49,6 +49,8 @@ export interface Assessment {
   /** The arguments of the command that does the same as `action`, without `-f`. */
   readonly command: string | null;
   readonly action: ClusterAction | null;
+  /** Set if no plan is offered because the last one was empty. Planning is still repeated, as certificates become due over time. */
+  readonly wasPlanEmpty?: true;
   /** The last scan, with the findings as of the time of this assessment. */
   readonly scan: ScanResult | null;
   /** The first time at which the assessment may change without an event; null if there is none. */
@@ -56,7 +58,7 @@ export interface Assessment {
 }
 
 type Verdict = Omit<Assessment, "scan" | "changesAt">;
-type NextStep = Pick<Verdict, "command" | "action">;
+type NextStep = Pick<Verdict, "command" | "action" | "wasPlanEmpty">;
 
 const scanAgain: NextStep = { command: "verify", action: { kind: "look" } };
 /** How long a cluster counts as running after its run, while the scan that verifies the result is pending. */
@@ -240,8 +242,8 @@ function chooseNextStep(
   if (findUnfinishedRun(scan) !== null) return scanAgain;
   // Without a command, the row shows the command of the manual step.
   const hasManualStep = findManualStep(scan) !== null;
-  if (isManual || (hasManualStep && hasNothingToPlan(record)))
-    return hasManualStep ? { ...scanAgain, command: null } : scanAgain;
+  if (isManual) return hasManualStep ? { ...scanAgain, command: null } : scanAgain;
+  if (hasManualStep && hasNothingToPlan(record)) return { ...scanAgain, command: null, wasPlanEmpty: true };
   const plan = findOpenPlan(record);
   const action = { kind: "plan", plan: plan && getPlanId(plan) } as const;
   // `renew` would bypass the maintenance window of an approved plan.
