@@ -120,6 +120,15 @@ describe("with an API server", needs("api-server", "kubectl"), () => {
     expect((await refresh(link)).out).toContain("Nothing was changed");
   });
 
+  it("reports a missing certificate file, unless it belongs to another cluster", async () => {
+    const user = { "client-certificate": "gone.crt", "client-key": "gone.key" };
+    const { code, err } = await refresh(write(config("prod", ca, user)));
+    expect(err).toContain("gone.crt: no such file or directory");
+    expect(code).not.toBe(0);
+    const files = [config("prod", ca, await expiredUser(ca)), config("other", otherCa, user)];
+    expect(await refresh(files.map(write).join(":"))).toMatchObject(succeeds);
+  });
+
   it("keeps the identity of another user, in JSON with files, and records the certificate", async () => {
     const user = await expiredUser(ca, "oncall", "ops");
     const path = write(

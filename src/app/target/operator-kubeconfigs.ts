@@ -36,10 +36,15 @@ async function readEntries(path: string): Promise<OperatorKubeconfig> {
   const root = withEntryContext(place, () => parseKubeconfigInput(file).root ?? emptyMap);
   const { contexts, clusters, users } = withEntryContext(place, () => readKubeconfig(root));
   const fields = readNamedEntries(root, "users", "user").map(({ body }) => [...body.entries.keys()]);
-  const read = async (source: KubeconfigSource | { readonly form: "none" } | undefined) => {
-    // The missing file of another cluster's entry is no obstacle. The connection test reports one of this cluster.
-    const pem = source?.form === "none" ? undefined : await readPem(source, place).catch(() => undefined);
-    return pem === undefined ? [] : certificatesIn(pem);
+  const read = async (source: KubeconfigSource | { readonly form: "none" } | undefined, entry: string) => {
+    try {
+      const pem = source?.form === "none" ? undefined : await readPem(source, { path, entry });
+      return { certificates: pem === undefined ? [] : certificatesIn(pem) };
+    } catch (error) {
+      if (!isAppError(error, "kubeconfig-unusable")) throw error;
+      // The missing file of another cluster's entry is no obstacle.
+      return { certificates: [], readError: error };
+    }
   };
   return {
     ...file,
@@ -49,7 +54,7 @@ async function readEntries(path: string): Promise<OperatorKubeconfig> {
         path,
         index,
         name,
-        certificates: await read(authority),
+        ...(await read(authority, `clusters/${name}`)),
       })),
     ),
     users: await Promise.all(
@@ -57,7 +62,7 @@ async function readEntries(path: string): Promise<OperatorKubeconfig> {
         path,
         index,
         name,
-        certificates: await read(certificate),
+        ...(await read(certificate, `users/${name}`)),
         hasOtherFields: (fields[index] ?? []).some((field) => !field.startsWith("client-")),
       })),
     ),

@@ -2,6 +2,7 @@
 import type { KubeconfigFile } from "../../formats/kubeconfig-input.ts";
 import type { Kubeconfig, KubeconfigContext } from "../../formats/kubeconfig.ts";
 import type { Certificate } from "../../pki/certificate.ts";
+import type { AppError } from "../../model/errors.ts";
 
 /** An entry of a kubeconfig: its file, and its position in its list. */
 export interface Entry {
@@ -13,6 +14,8 @@ export interface Entry {
 /** A cluster with its CAs, or a user with its client certificate. */
 export interface CertificateEntry extends Entry {
   readonly certificates: readonly Certificate[];
+  /** Set if the entry refers to a certificate file that cannot be read. */
+  readonly readError?: AppError;
 }
 
 export interface UserEntry extends CertificateEntry {

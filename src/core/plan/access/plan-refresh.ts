@@ -51,7 +51,7 @@ export interface ContextRefresh {
 /**
  * Returns the changes for each context of the cluster. A context that the operator names is taken to belong to it even if its CA
  * is unknown, which the connection test then verifies.
- * @throws AppError `access-refused`
+ * @throws AppError `access-refused`, `kubeconfig-unusable`
  */
 export function planRefresh(
   files: readonly OperatorKubeconfig[],
@@ -72,6 +72,8 @@ export function planRefresh(
   const taken = new Set(files.flatMap(({ users }) => users.map(({ name }) => name)));
   return selected.map((context) => {
     const { user, name } = context;
+    const readError = user?.readError ?? context.cluster?.readError;
+    if (readError !== undefined) throw readError;
     const change = chooseCredentials(context, trust);
     if (named === null && change.action === "sign" && mayBeForged(change.old, trust))
       throw new AppError("access-refused", { why: "retired-user", name });
