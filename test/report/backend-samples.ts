@@ -49,6 +49,7 @@ export function backendFindingSamples(text: string) {
     "backend-secret-missing": { ...affected, missing: [text], isLatent: true },
     "webhook-suspended": { object, run: text, webhooks: [{ name: text, index: 0 }] },
     "kubelet-csr-pending": { nodes: [text], since: at },
+    "kubelet-csr-unconfirmed": { csr: text, node: text, names: [text] },
     "kubelet-csr-rejected": {
       csr: text,
       username: text,

@@ -10,6 +10,7 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
     "finding backend-deadlocked: perennial repair",
     "finding backend-pod-stale: perennial repair",
     "finding kubelet-csr-pending: perennial csr",
+    "finding kubelet-csr-unconfirmed: perennial csr",
     "finding webhook-suspended: perennial resume",
   ],
   "It needs a real kubelet; test/e2e/rotate.test.ts runs it on a worker that missed a rotation": [

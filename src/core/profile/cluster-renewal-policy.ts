@@ -71,6 +71,7 @@ export const renewalPolicy: ConfigSchema<RenewalPolicy> = v.pipe(
     before: v.optional(either((input) => isText(input) && input.endsWith("%"), shareBefore, durationBefore)),
     windows: v.optional(list(weeklyWindow)),
     afterCrash: v.optional(oneOf(["wait", "resume"])),
+    kubeletCsrs: v.optional(oneOf(["manual", "auto"])),
   }),
   v.transform((fields): RenewalPolicy => ({
     // Stored state and JSON output keep the values of earlier releases.
@@ -79,6 +80,7 @@ export const renewalPolicy: ConfigSchema<RenewalPolicy> = v.pipe(
     before: fields.before ?? defaultRenewalPolicy.before,
     windows: fields.windows ?? [],
     afterCrash: fields.afterCrash ?? "wait",
+    ...(fields.kubeletCsrs === "auto" && { approvesKubeletCsrs: true }),
   })),
 );
 

@@ -174,6 +174,7 @@ export function toInClusterScan(document: InClusterJson, findings: readonly AnyF
   });
   return {
     ...summary,
+    ...(document.confirmedCsrs !== undefined && { confirmedCsrs: document.confirmedCsrs }),
     omitted: {
       ...summary.omitted,
       certificates: summary.omitted.certificates + document.omitted.certificates,

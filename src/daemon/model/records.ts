@@ -26,7 +26,7 @@ export interface ClusterRecord {
   readonly plan: PlanRecord | null;
   /** The rejection of a renewal. It applies to every renewal plan until it expires or a user withdraws it. */
   readonly rejection: Decision | null;
-  /** The latest plan of each operation that users have requested, in any state. */
+  /** The latest plan of each operation that users have requested, and of the daemon's own CSR approval, in any state. */
   readonly operationPlans: readonly PlanRecord[];
   readonly operationPlanning?: OperationPlanning;
   /** The latest runs, newest first. */
@@ -210,6 +210,11 @@ export function updatePlan(
 /** Checks whether a plan can still be approved, started or reopened. */
 export function isOpenPlan({ state }: PlanRecord): boolean {
   return state === "waiting" || state === "approved" || state === "rejected";
+}
+
+/** Checks for a CSR approval that the daemon has requested itself. */
+export function isUnattendedPlan({ summary }: PlanRecord): boolean {
+  return summary.operation?.request.isUnattended === true;
 }
 
 /** Returns the rejection in a plan. Earlier releases stored it only there. */

@@ -60,6 +60,8 @@ export interface LoadedCertificates {
 
 /** The webhooks, aggregated APIs and other certificates inside a cluster. Its size does not grow with the cluster. */
 export interface InClusterScan extends InClusterSummary {
+  /** The number of pending CSRs that may be approved automatically. Set only if the cluster file enables that. */
+  readonly confirmedCsrs?: number;
   /** The most urgent findings, ranked by effect. */
   readonly findings: readonly AnyFinding[];
   /** Counts all findings, including those that `findings` omits. */

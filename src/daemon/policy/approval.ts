@@ -6,6 +6,7 @@ import {
   type PlanRecord,
   type Approval,
   isOpenPlan,
+  isUnattendedPlan,
   mapPlans,
 } from "../model/records.ts";
 import { countFailures, maxFailures, retryAt } from "./failures.ts";
@@ -15,6 +16,7 @@ import { findNextWindow, isAllowedByPolicy } from "./renewal.ts";
 import type { Assessment } from "./status.ts";
 import { listWindows, type TimeWindow } from "./windows.ts";
 import type { ClusterFile } from "../model/cluster-file.ts";
+import { kubeletWaitMs } from "../../core/model/pki/kubelet-csr.ts";
 
 /** The user name under which the daemon acts. */
 export const daemonUser = "perennial";
@@ -100,10 +102,23 @@ function reviewPlan(
     if (hasApprovers && isStillValid(decision, file.policy, now)) return plan;
     return reviewPlan({ ...plan, ...undecided }, record, { assessment, now });
   }
+  if (isUnattendedPlan(plan)) return reviewUnattendedPlan(plan, file.policy, now);
   const next = isRenewal ? approveByPolicy(record, assessment, now) : null;
   if (next === null) return decision === null ? plan : { ...plan, ...undecided };
   if (decision !== null && hasSameSchedule(decision, next, now)) return plan;
   return { ...plan, state: "approved", decision: next };
+}
+
+/** Approves the daemon's own CSR plan regardless of windows: it restarts nothing, and is useless once the kubelets stop waiting. */
+function reviewUnattendedPlan(plan: PlanRecord, policy: RenewalPolicy, now: number): PlanRecord {
+  if (!policy.approvesKubeletCsrs || now >= plan.summary.madeAt + kubeletWaitMs)
+    return { ...plan, state: "stale" };
+  if (plan.decision !== null) return plan;
+  return { ...plan, state: "approved", decision: approveNow(now) };
+}
+
+function approveNow(now: number): Decision {
+  return { by: daemonUser, at: now, isAutomatic: true, ticket: "", reason: "", startAt: now, untilAt: null };
 }
 
 /** Returns the approval that the renewal policy gives the cluster's plan now, or null. */
@@ -112,9 +127,8 @@ export function approveByPolicy(record: ClusterRecord, assessment: Assessment, n
   if (plan === null || assessment.status === "running" || !needsPlan(record, assessment, now)) return null;
   if (!isAllowedByPolicy(file.policy, plan.summary)) return null;
   if (isAutomaticRenewalPaused(record, now)) return null;
-  const approval = { by: daemonUser, at: now, isAutomatic: true, ticket: "", reason: "" };
-  if (file.policy.windows.length === 0 || isInVerifiedOutage(record))
-    return { ...approval, startAt: now, untilAt: null };
+  const approval = approveNow(now);
+  if (file.policy.windows.length === 0 || isInVerifiedOutage(record)) return approval;
   const window = findNextWindow(file.policy, now);
   return window && { ...approval, startAt: Math.max(window.fromAt, now), untilAt: window.toAt };
 }

@@ -21,9 +21,12 @@ export function listFailedRuns({ runs }: Pick<ClusterRecord, "runs">): readonly 
     ({ order, state }) => order.request === undefined && order.what !== "rollback" && state !== "running",
   );
   const success = renewals.findIndex(({ state, inferredState }) => (inferredState ?? state) === "succeeded");
-  return (success < 0 ? renewals : renewals.slice(0, success)).filter(
-    ({ progress }) => !progress.errorCodes.some((code) => codesBeforeStart.has(code)),
-  );
+  return (success < 0 ? renewals : renewals.slice(0, success)).filter(hasStarted);
+}
+
+/** Returns false for a run that was refused before it attempted anything. */
+export function hasStarted({ progress }: RunRecord): boolean {
+  return !progress.errorCodes.some((code) => codesBeforeStart.has(code));
 }
 
 /** Counts the failures since the last successful run. A run that a safety check stopped is never retried, so it counts fully. */

@@ -1,4 +1,4 @@
-// Records the plans of the operations that users request.
+// Records the plans of the operations that users or the daemon request.
 import { AppError } from "../../core/model/errors.ts";
 import type { ProposalOutcome } from "../commands/commands.ts";
 import { getPlanId } from "../model/plan-id.ts";
@@ -7,6 +7,7 @@ import {
   type ClusterRecord,
   findActiveRun,
   isOpenPlan,
+  isUnattendedPlan,
   type OperationPlanning,
   type PlanRecord,
 } from "../model/records.ts";
@@ -49,15 +50,25 @@ export function recordProposal(
   const [{ digest, preview }, { request, by }] = [outcome.proposal, planning];
   const operation = { ...preview, request, by };
   const summary = summarizeOperation({ operation, digest, madeAt: now, cluster: scan?.cluster ?? file.id });
-  const old = operationPlans.find((one) => one.summary.operation?.request.operation === request.operation);
+  const isUnattended = request.isUnattended === true;
+  // The daemon's plan is kept next to a user's. The digest is a plan's id, so two plans cannot share one.
+  const replaced = operationPlans.filter(
+    (one) =>
+      one.summary.digest === digest ||
+      (one.summary.operation?.request.operation === request.operation &&
+        isUnattendedPlan(one) === isUnattended),
+  );
+  const old = replaced.find((one) => one.summary.digest === digest && isOpenPlan(one));
+  if (isUnattended && old !== undefined)
+    return refuse(new AppError("not-now", { why: "nothing-to-do", ...subject }));
   // Repeating a request cancels neither a rejection nor an approval.
   const plan: PlanRecord =
-    old?.summary.digest === digest && isOpenPlan(old)
+    old !== undefined
       ? { ...old, summary }
       : { ...undecided, summary, cluster: file.id, path: file.path, target: file.target, run: null };
   return {
     ...record,
-    operationPlans: [...operationPlans.filter((one) => one !== old), plan],
+    operationPlans: [...operationPlans.filter((one) => !replaced.includes(one)), plan],
     operationPlanning: { ...planning, result: { plan: getPlanId(plan) } },
   };
 }

@@ -70,7 +70,9 @@ export function requestOperation(
   const { by, now } = context;
   assertRole(request.operation, context);
   assertIdle(record);
-  if (findPendingOperation(record, now) !== null) throw conflict("plan-pending", record.file.id);
+  const pending = findPendingOperation(record, now);
+  // The daemon repeats its own request after a later scan.
+  if (pending !== null && !pending.request.isUnattended) throw conflict("plan-pending", record.file.id);
   return { ...record, operationPlanning: { request, by, at: now, result: null } };
 }
 

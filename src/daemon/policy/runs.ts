@@ -83,9 +83,14 @@ function createOrder({ file }: ClusterRecord, by: string, { id, now }: NewRun) {
 /** Adds a run, and marks the plan that it executes as running. */
 function addRun(record: ClusterRecord, run: RunRecord): ClusterRecord {
   const { runs, planning } = record;
+  // Routine CSR approvals must not push out the renewals that count as failures or can be rolled back.
+  const dropped =
+    runs.length < maxRuns
+      ? undefined
+      : runs.findLast(({ order, state }) => order.request?.isUnattended && state !== "stopped");
   const added = {
     ...record,
-    runs: [run, ...runs].slice(0, maxRuns),
+    runs: [run, ...runs.filter((one) => one !== dropped)].slice(0, maxRuns),
     planning: { ...planning, isRequested: false },
   };
   return mapPlans(added, (plan) =>

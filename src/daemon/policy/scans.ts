@@ -18,6 +18,7 @@ import { findOutage } from "./problems.ts";
 import { assess } from "./status.ts";
 import { isParsed } from "../model/cluster-file.ts";
 import { recordJournals } from "./journals.ts";
+import { csrScanIntervalMs, requestCsrApproval } from "./kubelet-csrs.ts";
 
 const minuteMs = 60_000;
 /** The interval for a cluster that is down or locked, if the configured one is longer. */
@@ -91,7 +92,10 @@ export function recordScan(
           plan: discardObsoletePlan(record, outcome.scan),
         };
   const isPlanChecked = "scan" in outcome && findOpenPlan(scanned) !== null;
-  const next = isPlanChecked ? withdrawUnneededPlan(scanned, assess(scanned, context), context.now) : scanned;
+  const checked = isPlanChecked
+    ? withdrawUnneededPlan(scanned, assess(scanned, context), context.now)
+    : scanned;
+  const next = "scan" in outcome ? requestCsrApproval(checked, context) : checked;
   if (!isLatest) return next;
   const dueAt = Math.round(scheduleNextScan(next, report.random, context));
   return { ...next, scanning: { ...next.scanning, dueAt, isRequested: false } };
@@ -108,7 +112,8 @@ function scheduleNextScan(record: ClusterRecord, random: number, context: Transi
     status === "down" ||
     status === "running" ||
     (record.scan !== null && listFindings(record.scan, "run-locked").length > 0);
-  const periodic = now + Math.min(settings.scanIntervalMs, isUrgent ? urgentMs : Infinity) * jitter;
+  const maxMs = record.file.policy.approvesKubeletCsrs ? csrScanIntervalMs : Infinity;
+  const periodic = now + Math.min(settings.scanIntervalMs, isUrgent ? urgentMs : maxMs) * jitter;
   // Scan soon after an expiry, to verify its effect.
   const expiries = record.scan?.certificates.map(({ notAfter }) => notAfter) ?? [];
   const inCluster = record.scan && findFirstInClusterExpiry(record.scan, now);

@@ -9,7 +9,7 @@ import {
 } from "../model/records.ts";
 import type { DaemonSettings, TransitionContext } from "../model/settings.ts";
 import { isInVerifiedOutage } from "./approval.ts";
-import { listFailedRuns, retryAt } from "./failures.ts";
+import { findLatestRenewal, listFailedRuns, retryAt } from "./failures.ts";
 import { listAutomaticallyDue, hasAutomaticRenewal } from "./renewal.ts";
 import { listDuePlans } from "./runs.ts";
 import { staleAt } from "./status.ts";
@@ -31,8 +31,12 @@ export function listBlockingRuns(record: ClusterRecord): readonly RunRecord[] {
       ({ state, isVerified }) => state === "succeeded" && !isVerified && record.status.value !== "running",
     );
   return [...unverified, ...listFailedRuns(record)].filter(
-    ({ isAutomatic, isAcknowledged }) => isAutomatic && !isAcknowledged,
+    (run) => isAutomaticRenewal(run) && !run.isAcknowledged,
   );
+}
+
+function isAutomaticRenewal(run: RunRecord | undefined): boolean {
+  return run?.isAutomatic === true && run.order.request === undefined;
 }
 
 /** Returns, for each cluster whose plan is approved automatically, why it has to wait, or null if it may start. */
@@ -87,7 +91,7 @@ function sortByWave(records: readonly ClusterRecord[], settings: DaemonSettings)
 
 /** Checks for an automatic run that is in progress, or whose result no scan has verified yet. */
 function isRenewingAutomatically(record: ClusterRecord): boolean {
-  if (record.runs[0]?.isAutomatic !== true) return false;
+  if (!isAutomaticRenewal(record.runs[0])) return false;
   const isVerifying = record.status.value === "running" && record.scanning.outdatedBy === "run";
   return findActiveRun(record) !== null || isVerifying;
 }
@@ -108,7 +112,8 @@ function isPending(record: ClusterRecord, context: TransitionContext): boolean {
   if (scan === null) return scanning.failure === null;
   const isUnsuccessful = scanning.failure !== null || listFailedRuns(record).length > 0;
   const isGivenUp =
-    (isUnsuccessful && record.runs[0]?.isAcknowledged === true) || findOpenPlan(record)?.state === "rejected";
+    (isUnsuccessful && findLatestRenewal(record)?.isAcknowledged === true) ||
+    findOpenPlan(record)?.state === "rejected";
   if (isGivenUp || listAutomaticallyDue(scan, file.policy, context.now).length === 0) return false;
   const isPlanning = scanning.outdatedBy !== null || (planning.dueAt ?? Infinity) <= context.now;
   return isPlanning || context.now < (retryAt(record) ?? 0);

@@ -12,7 +12,7 @@ export type InClusterJson = ReturnType<typeof inClusterToJson>;
 
 /** Omits the findings, which are in the top-level `findings` with `inCluster: true`. */
 export function inClusterToJson(result: InClusterResult) {
-  const { connection, scope, pendingCsrs } = result;
+  const { connection, scope, pendingCsrs, confirmedCsrs } = result;
   const certificates = limitCertificates(result.certificates, maxJsonCertificates);
   return {
     connection: connection && {
@@ -32,6 +32,7 @@ export function inClusterToJson(result: InClusterResult) {
     })),
     omitted: { certificates: result.certificates.length - certificates.length },
     pendingCsrs,
+    ...(confirmedCsrs !== undefined && { confirmedCsrs }),
     unchecked: result.unchecked.map(({ what, reason }) => ({ what, reason: reasonText(reason, "en") })),
   };
 }

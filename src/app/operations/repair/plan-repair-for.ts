@@ -12,12 +12,15 @@ import { type InClusterReading, readInClusterFacts } from "../../snapshot/api/in
 import { type Target, discardFiles, selectedKubeconfig } from "../../target/target.ts";
 import { toolVersion } from "../../version.ts";
 import { refuseShortRequest } from "../../../core/plan/renew/short-lifetime.ts";
+import { listConfirmedCsrs } from "../../../core/checks/in-cluster/confirm-csrs.ts";
 
 export interface RepairRequest {
   readonly targets: readonly RepairTarget[];
   /** The options as the plan records them. Only the validity period, its renewal threshold and `--restart` apply to a repair. */
   readonly request: RenewRequest;
   readonly suspendsWebhooks: boolean;
+  /** Replaces `targets` with the CSRs that may be approved without a person. */
+  readonly isUnattended?: boolean;
   /** The quoted arguments of the command, which the advice for a refusal repeats. */
   readonly typed: string;
   /** ms since the epoch. */
@@ -33,8 +36,11 @@ const noProfile = { id: "in-cluster", digest: "" };
  * @throws AppError `repair-refused`, `repair-needs-api`, `lifetime-too-short`, and the errors of `readInClusterFacts`
  */
 export async function planRepairFor(target: Target, repairRequest: RepairRequest): Promise<RepairPlan> {
-  const { targets, request, suspendsWebhooks, typed, at } = repairRequest;
+  const { isUnattended, request, suspendsWebhooks, typed, at } = repairRequest;
   const { facts, place, server } = await readCluster(target, repairRequest);
+  const targets = isUnattended
+    ? listConfirmedCsrs(facts.csrs, at).map(({ name }) => ({ kind: "csr", name }) as const)
+    : repairRequest.targets;
   const reason = facts.connection?.failure ?? null;
   if (reason !== null) {
     const refusals = targets.map((one) => ({ code: "not-read", target: one, what: server, reason }) as const);

@@ -13,6 +13,7 @@ import type { ShareLists } from "../../../drivers/kubernetes/shared-lists.ts";
 import { selectedKubeconfig, type Target } from "../../target/target.ts";
 import type { SnapshotWithFacts } from "../snapshot.ts";
 import { withSnapshot } from "../read-snapshot.ts";
+import { collectConfirmedNames } from "../../../core/checks/in-cluster/confirm-csrs.ts";
 
 export interface InClusterRequest {
   /** ms since the epoch. */
@@ -90,12 +91,19 @@ async function readThroughNodes(
       try {
         const facts = await tryReadInCluster(share?.(client) ?? client, request);
         if (isAppError(facts)) throw facts;
-        return { facts, place, server: client.server };
+        return { facts: withConfirmedNames(facts, nodes), place, server: client.server };
       } finally {
         client.close();
       }
     },
   );
+}
+
+function withConfirmedNames(facts: InClusterFacts, nodes: SnapshotWithFacts): InClusterFacts {
+  const { cluster } = nodes.target;
+  if (cluster?.upkeep.approvesKubeletCsrs !== true) return facts;
+  const confirmedNames = collectConfirmedNames(cluster.nodes, nodes.facts);
+  return { ...facts, csrs: { ...facts.csrs, confirmedNames } };
 }
 
 /**

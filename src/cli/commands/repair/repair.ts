@@ -87,11 +87,13 @@ function runOnTargets(
 export async function makePlan(
   { targets }: SortedNames,
   { options, io, target }: RepairCall<PlanOptions>,
+  { isUnattended = false }: { readonly isUnattended?: boolean } = {},
 ): Promise<RepairPlan> {
   const plan = await whileReading(io, () =>
     planRepairFor(target, {
       targets,
       request: buildRenewRequest([], options),
+      isUnattended,
       suspendsWebhooks: options.suspendWebhooks === true,
       typed: io.args.map(shellQuote).join(" "),
       at: io.now(),

@@ -75,11 +75,14 @@ export async function runServeOperation(json: string, given: ServeOperationOptio
   return exitCodes.ok;
 }
 
-function proposeRepair(targets: readonly RepairTarget[], { options, io }: Call): Promise<Proposal | null> {
+function proposeRepair(
+  targets: readonly RepairTarget[],
+  { request, options, io }: Call,
+): Promise<Proposal | null> {
   return withTarget({ ...options, isForRuns: true }, io, async (target) => {
     refuseHostedProfile(targets, target, io);
     await refuseUnfinishedRun(target);
-    const plan = await makePlan({ targets, certificates: [] }, { options, io, target });
+    const plan = await makePlan({ targets, certificates: [] }, { options, io, target }, request);
     if (!hasChanges(plan)) return null;
     const { digest, repair } = plan;
     return {

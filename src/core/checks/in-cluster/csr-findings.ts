@@ -5,6 +5,8 @@ import type { CsrReview } from "./diagnosis.ts";
 import type { CsrFacts } from "./facts.ts";
 import { objectFindingFactory } from "./object-finding.ts";
 import { kubeletServingSigner, reviewKubeletCsrs } from "./review-csrs.ts";
+import { isConfirmed } from "./confirm-csrs.ts";
+import { listUnconfirmedNames } from "./csr-names.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {
@@ -16,6 +18,12 @@ declare module "../../model/checks/finding.ts" {
       readonly username: string;
       readonly objection: CsrObjection;
       readonly others: number;
+    };
+    /** The CSR passes the review, but is not approved automatically, because no independent source confirms `names`. */
+    "kubelet-csr-unconfirmed": {
+      readonly csr: string;
+      readonly node: string;
+      readonly names: readonly string[];
     };
     /** The controller manager has not approved these client CSRs. `csr` is the oldest. */
     "kubelet-client-csr-pending": { readonly csr: string; readonly count: number; readonly since: number };
@@ -30,9 +38,15 @@ export const maxRejectedFindings = 20;
 
 export function csrFindings(csrs: CsrFacts, at: number): readonly AnyFinding[] {
   const reviews = reviewKubeletCsrs(csrs).toSorted((a, b) => a.createdAt - b.createdAt);
-  const waiting = reviews.filter(({ createdAt }) => at - createdAt >= graceMs);
+  const isAutomatic = csrs.confirmedNames !== undefined;
+  const waiting = reviews.filter(
+    (review) =>
+      (isAutomatic && isImpersonation(review)) ||
+      (at - review.createdAt >= graceMs && !isConfirmed(review, csrs, at)),
+  );
   return [
     ...rejectedFindings(waiting, reviews, csrs),
+    ...(isAutomatic ? unconfirmedFindings(reviews, csrs) : []),
     ...pendingFindings(waiting),
     ...clientFindings(waiting),
   ];
@@ -45,6 +59,22 @@ export function countServingCsrs({ pending }: CsrFacts): number {
 /** A kubelet repeats its request, so a superseded CSR shows how long the node has been waiting. */
 function isApprovable({ objection }: CsrReview): boolean {
   return objection === null || objection.code === "superseded";
+}
+
+function isImpersonation({ objection }: CsrReview): boolean {
+  return ["name-of-api", "name-of-service", "name-of-other-node"].includes(objection?.code ?? "");
+}
+
+/** The nodes beyond the limit are still listed in `kubelet-csr-pending`. */
+function unconfirmedFindings(reviews: readonly CsrReview[], csrs: CsrFacts): readonly AnyFinding[] {
+  return reviews
+    .flatMap(({ name: csr, node, names: requested, objection }) => {
+      if (objection !== null || node === null) return [];
+      const names = listUnconfirmedNames(csrs, node, requested);
+      const report = objectFindingFactory(`csr/${csr}`, null);
+      return names.length === 0 ? [] : [report("kubelet-csr-unconfirmed", "warning", { csr, node, names })];
+    })
+    .slice(0, maxRejectedFindings);
 }
 
 function pendingFindings(waiting: readonly CsrReview[]): readonly AnyFinding[] {

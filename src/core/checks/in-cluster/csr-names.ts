@@ -36,6 +36,16 @@ export function createNameCheck(
   };
 }
 
+/** Returns those of a node's requested names that no independent source confirms. */
+export function listUnconfirmedNames(
+  { confirmedNames }: CsrFacts,
+  node: string,
+  names: readonly string[],
+): readonly string[] {
+  const confirmed = new Set(confirmedNames?.get(node)?.map(normalize));
+  return names.filter((name) => !confirmed.has(normalize(name)));
+}
+
 /** Returns one spelling for all forms that TLS clients treat as equal. Go matches an IPv4-mapped address as IPv4. */
 function normalize(host: string): string {
   const bare = host

@@ -12,6 +12,7 @@ import { rankEffect } from "./effects.ts";
 import type { InClusterFacts } from "./facts.ts";
 import { storedFindings, storedRows } from "./stored-findings.ts";
 import { suspendedFindings } from "./suspended-findings.ts";
+import { listConfirmedCsrs } from "./confirm-csrs.ts";
 
 const worstFirst: readonly Severity[] = ["critical", "warning", "info"];
 
@@ -50,6 +51,7 @@ export function evaluateInCluster(
     certificates: [...accessRows(facts), ...backendCertificateRows(diagnoses, facts), ...storedRows(stored)],
     callers: diagnoses.flatMap((diagnosis) => callerRows(diagnosis, facts)),
     pendingCsrs: countServingCsrs(csrs),
+    ...(csrs.confirmedNames && { confirmedCsrs: listConfirmedCsrs(csrs, at).length }),
     unchecked,
   };
 }

@@ -219,6 +219,8 @@ export interface CsrFacts {
    * with the label `apiserver.kubernetes.io/identity=kube-apiserver`. Absent or empty if they could not be read.
    */
   readonly apiServerHostnames?: readonly string[];
+  /** The names of each node according to sources that it cannot forge. Set only if the cluster file enables automatic approval. */
+  readonly confirmedNames?: ReadonlyMap<string, readonly string[]>;
 }
 
 export interface InClusterFacts {

@@ -93,5 +93,7 @@ export interface InClusterResult {
   readonly callers: readonly CallerRow[];
   /** The number of pending CSRs for kubelet serving certificates. */
   readonly pendingCsrs: number;
+  /** The number of pending CSRs that may be approved automatically. Set only if the cluster file enables that. */
+  readonly confirmedCsrs?: number;
   readonly unchecked: readonly UncheckedItem[];
 }

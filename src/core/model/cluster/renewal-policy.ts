@@ -24,6 +24,8 @@ export interface RenewalPolicy {
   readonly windows: readonly WeeklyWindow[];
   /** What the daemon does with an interrupted run. */
   readonly afterCrash: "resume" | "wait";
+  /** Set if the daemon approves the kubelet serving CSRs whose names an independent source confirms. */
+  readonly approvesKubeletCsrs?: true;
 }
 
 /** A lifetime must exceed this, whatever the renewal threshold. It is the shortest `before`, and the daemon's pause after a failure. */

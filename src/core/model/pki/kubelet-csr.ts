@@ -16,3 +16,6 @@ export type CsrObjection =
   /** The names cannot be compared, because this resource could not be listed. */
   | { readonly code: "not-compared"; readonly resource: "nodes" | "services" }
   | { readonly code: "superseded"; readonly by: string };
+
+/** How long a kubelet waits for a certificate before it sends a new request with a new key. */
+export const kubeletWaitMs = 15 * 60_000;

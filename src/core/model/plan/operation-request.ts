@@ -22,6 +22,8 @@ export interface OperationRequest {
   readonly acceptOutage?: boolean;
   readonly restart?: readonly string[];
   readonly ignore?: readonly string[];
+  /** Marks the daemon's own `approve-csrs`, which covers only CSRs with confirmed names. Neither a flag nor the API can set it. */
+  readonly isUnattended?: true;
 }
 
 export interface OperationTraits {

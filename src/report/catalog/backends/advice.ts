@@ -145,6 +145,7 @@ export const backendsAdvice = {
       run("suspended-resume", tool("resume")),
     ],
     "kubelet-csr-pending": ({ tool }) => [run("csrs-approve", tool("csr approve"))],
+    "kubelet-csr-unconfirmed": ({ tool }) => [run("csrs-confirm", tool("csr approve"))],
     "kubelet-csr-rejected": ({ params: { csr, objection }, tool }) =>
       adviseRepairRefusal({ code: "csr-rejected", target: { kind: "csr", name: csr }, objection }, tool),
     "kubelet-client-csr-pending": ({ params, tool }) => [

@@ -178,6 +178,15 @@ export const backendsWords = {
         "csrs-approve": "review and approve the requests",
       },
     },
+    "kubelet-csr-unconfirmed": {
+      meaning:
+        "Despite `kubeletCsrs: auto`, a CSR needs manual approval, because no independent source confirms its names.",
+      message: ({ params: { node, names } }) =>
+        `the CSR of node ${node} is not approved automatically: neither the node's entry in the cluster file nor a valid, CA-signed serving certificate of the node has ${terms.list(names)}`,
+      actions: {
+        "csrs-confirm": "if these names belong to the node, approve the request",
+      },
+    },
     "kubelet-csr-rejected": {
       meaning:
         "A pending CSR for a kubelet serving certificate does not pass the review, so Perennial does not approve it.",

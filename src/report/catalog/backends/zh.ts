@@ -160,6 +160,14 @@ export const backendsWords: Translation<typeof englishWords> = {
         "csrs-approve": "审查并批准这些请求",
       },
     },
+    "kubelet-csr-unconfirmed": {
+      meaning: "虽然设置了 `kubeletCsrs: auto`，但没有独立来源能确认 CSR 中的名称，需要人工批准。",
+      message: ({ params: { node, names } }) =>
+        `节点 ${node} 的 CSR 不会被自动批准：${terms.list(names)} 既不在集群文件的该节点条目中，也不在该节点由 CA 签发的有效服务端证书中`,
+      actions: {
+        "csrs-confirm": "如果这些名称确实属于该节点，请批准该请求",
+      },
+    },
     "kubelet-csr-rejected": {
       meaning: "待批准的 kubelet 服务端证书 CSR 未通过审查，Perennial 不会批准它。",
       message: ({ params: { username, objection, others } }) =>
