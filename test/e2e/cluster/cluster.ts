@@ -10,8 +10,10 @@ export interface ClusterOptions {
   readonly workers?: number;
   /** The paths and names of the nodes' files; the default is kubeadm's. */
   readonly layout?: "kubeadm" | "kubespray";
-  /** Adds CoreDNS, `serverTLSBootstrap` and the production workloads. Requires two workers. */
+  /** Adds CoreDNS, `serverTLSBootstrap` and the production workloads. Requires two workers, or `isStandalone`. */
   readonly isProduction?: boolean;
+  /** Creates a single node without `controlPlaneEndpoint`, and the spare host w1. */
+  readonly isStandalone?: boolean;
   /** Names what the caller adds to the cluster, so that it is shared only with callers that add the same. */
   readonly addOn?: string;
   /** The directory of the Kubernetes binaries. The default is KUBEBUILDER_ASSETS, or else the fetched version. */
@@ -59,6 +61,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     HA_CONTAINERD: process.env["HA_CONTAINERD"] ?? "1",
     HA_LAYOUT: layout,
     ...(isProduction && { HA_PRODUCTION: "1", HA_COREDNS: locateProgram("coredns") ?? "" }),
+    ...(options.isStandalone === true && { HA_STANDALONE: "1" }),
     MASTERS: String(masters),
     WORKERS: String(workers),
     KUBEBUILDER_ASSETS: binaries,

@@ -21,6 +21,7 @@ KUBE=etc/kubernetes
 . "$HERE/kubeadm/clients.sh"
 . "$HERE/kubeadm/nodes.sh"
 . "$HERE/kubeadm/up.sh"
+. "$HERE/kubeadm/addresses.sh"
 . "$HERE/kubeadm/expire.sh"
 . "$HERE/kubeadm/rotate.sh"
 . "$HERE/kubeadm/check-files.sh"
@@ -43,6 +44,8 @@ Usage: ha.sh COMMAND
   prove [-rolled [KEY...]]        Verify the cluster; KEY is ca, etcd-ca, front-proxy-ca or sa
   mark                            Record the state that prove compares with
   reboot HOST...                  Cut the power of hosts
+  address ACTION HOST=NUMBER...   Give hosts new addresses; ACTION is add, switch or reboot
+  join HOST                       Run kubeadm join on the spare host, or again on a node
   image NAME:TAG FILE...          Build an image and import it on every node
   ssh HOST COMMAND...             Run a command on a host
   net COMMAND...                  Run a program of this machine in the cluster's network
@@ -56,7 +59,8 @@ TEXT
 case ${1:-} in
   up) up ;;
   down) destroy_hosts ;;
-  expire | rotate | status | prove | mark | reboot | net) require_running && "$@" ;;
+  expire | rotate | status | prove | mark | reboot | address | net) require_running && "$@" ;;
+  join) require_running && join_again "${2:?}" ;;
   image) require_running && add_image "${@:2}" ;;
   ssh) require_running && on "${@:2}" ;;
   load) require_running && exec_tool load "$WORK/kubeconfig" "${2:-60}" ;;

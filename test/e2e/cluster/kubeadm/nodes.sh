@@ -3,6 +3,7 @@
 
 host_number() {
   case $1 in
+    lb) echo "${GATEWAY##*.}" ;;
     m*) echo $((20 + ${1#m})) ;;
     w*) echo $((100 + ${1#w})) ;;
   esac
@@ -15,6 +16,7 @@ write_haproxy_config() {
   cat <<TEXT
 global
   maxconn 1000
+  stats socket abns@haproxy level admin
 defaults
   mode tcp
   retries 1
@@ -24,7 +26,7 @@ defaults
   timeout client 1h
   timeout server 1h
 listen api
-  bind $GATEWAY:6443
+  bind :6443
   balance roundrobin
   option httpchk GET /readyz
 TEXT

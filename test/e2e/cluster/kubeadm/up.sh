@@ -11,11 +11,14 @@ up() {
   NODES=$({ echo "$CONTROL" && seq -f w%g "${WORKERS:-1}"; } | xargs)
   SHARE=${HA_SHARE:+$(readlink -f "$HA_SHARE")}
   PRODUCTION=${HA_PRODUCTION:-}
+  SPARE=${HA_STANDALONE:+w1}
+  [[ -z $SPARE || $NODES = m1 ]] || die "HA_STANDALONE requires MASTERS=1 and WORKERS=0"
   select_layout "${HA_LAYOUT:-kubeadm}"
   [[ ${HA_CONTAINERD:-1} =~ ^[12]$ ]] || die "HA_CONTAINERD must be 1 or 2"
-  [[ -z $PRODUCTION || ($NODES = *w2* && $MINOR -ge 29) ]] || die "HA_PRODUCTION requires WORKERS=2 and Kubernetes 1.29 or later"
+  [[ -z $PRODUCTION || (($NODES = *w2* || $SPARE) && $MINOR -ge 29) ]] ||
+    die "HA_PRODUCTION requires WORKERS=2 or HA_STANDALONE, and Kubernetes 1.29 or later"
 
-  saved=$(saved_directory "$VERSION $NODES $SHARE $LAYOUT $PRODUCTION ${HA_CONTAINERD:-1}")
+  saved=$(saved_directory "$VERSION $NODES $SHARE $LAYOUT $PRODUCTION $SPARE ${HA_CONTAINERD:-1}")
   if [ -d "$saved" ]; then restore_cluster "$saved"; else create_cluster; fi
   wait_for "the cluster is healthy" 240 cluster_is_healthy
   [ -z "$saved" ] || [ -d "$saved" ] || save_hosts "$saved"
@@ -42,11 +45,11 @@ create_cluster() {
   write_haproxy_config >haproxy.cfg
   write_cluster_file ha
   ln -s "m1/$KUBE/admin.conf" kubeconfig
-  for host in $NODES; do create_node "$host"; done
+  for host in $NODES $SPARE; do create_node "$host"; done
   ! is_kubespray || create_etcd_certificates
   start_hosts
-  wait_for "the hosts have booted" 60 each "$NODES" on ctr version
-  in_parallel "$NODES" import_images
+  wait_for "the hosts have booted" 60 each "$NODES $SPARE" on ctr version
+  in_parallel "$NODES $SPARE" import_images
   rm -r local/images
 
   init_first_node "$certificate_key"
@@ -74,9 +77,10 @@ init_first_node() {
 
 # join_node HOST [CERTIFICATE_KEY]
 join_node() {
-  local role=()
+  local role=() endpoint=lb
+  [ -z "$SPARE" ] || endpoint=m1
   ! is_control_plane "$1" || role=(--control-plane --certificate-key "$2")
-  run_kubeadm "$1" join "$GATEWAY:6443" --token "$TOKEN" --skip-phases=preflight --cri-socket "$CRI_SOCKET" \
+  run_kubeadm "$1" join "$(host_address $endpoint):6443" --token "$TOKEN" --skip-phases=preflight --cri-socket "$CRI_SOCKET" \
     --discovery-token-ca-cert-hash "sha256:$(certificate_key_hash <"$PKI/ca.crt")" "${role[@]}"
   # kubeadm has rewritten etcd's CA file with the same content, which `prove` would take for a change.
   ! is_control_plane "$1" || ! is_kubespray || on "$1" systemctl restart etcd
@@ -102,7 +106,7 @@ apiVersion: $api
 kind: ClusterConfiguration
 kubernetesVersion: $VERSION
 imageRepository: $REGISTRY
-controlPlaneEndpoint: $GATEWAY:6443
+$([ "$SPARE" ] || echo "controlPlaneEndpoint: $GATEWAY:6443")
 networking: {podSubnet: 10.244.0.0/16}
 $(if is_kubespray; then kubespray_cluster_settings; else echo "etcd: {local: {imageTag: $ETCD_TAG}}"; fi)
 ${PRODUCTION:+$(verify_kubelets_setting)}

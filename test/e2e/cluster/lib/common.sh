@@ -5,12 +5,13 @@ DAY=86400
 # OpenSSL 3 otherwise spends most of its time reading the system's CAs.
 export SSL_CERT_FILE=/dev/null
 
-# `up` saves these in $WORK/settings. NODES lists all hosts and CONTROL the control-plane nodes, separated by spaces.
-NODES='' CONTROL='' VERSION='' MINOR='' TOKEN='' SHARE='' ETCD_TAG='' LAYOUT='' PRODUCTION=''
+# `up` saves these in $WORK/settings. NODES lists all nodes and CONTROL the control-plane nodes, separated by spaces.
+# SPARE is a host that has not joined the cluster.
+NODES='' CONTROL='' VERSION='' MINOR='' TOKEN='' SHARE='' ETCD_TAG='' LAYOUT='' PRODUCTION='' SPARE=''
 # shellcheck source=/dev/null
 [ ! -f "$WORK/settings" ] || . "$WORK/settings"
 
-save_settings() { declare -p NODES CONTROL VERSION MINOR TOKEN SHARE ETCD_TAG LAYOUT PRODUCTION >"$WORK/settings"; }
+save_settings() { declare -p NODES CONTROL VERSION MINOR TOKEN SHARE ETCD_TAG LAYOUT PRODUCTION SPARE >"$WORK/settings"; }
 
 die() {
   echo "error: $*" >&2

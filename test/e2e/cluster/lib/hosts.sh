@@ -9,7 +9,7 @@
 
 CONTROLLERS="cpu cpuacct cpuset memory devices freezer blkio pids systemd"
 
-host_address() { echo "$SUBNET.$(host_number "$1")"; }
+host_address() { if [ -f "$WORK/$1.address" ]; then cat "$WORK/$1.address"; else echo "$SUBNET.$(host_number "$1")"; fi; }
 
 # The environment is compared as well, because a process id can be reused.
 is_running() { [ -f "$WORK/pid" ] && grep -qszFx "HA_DIR=$WORK" "/proc/$(cat "$WORK/pid")/environ"; }
@@ -31,7 +31,7 @@ create_work_directory() {
   write_base_units
   ssh-keygen -qt ed25519 -N '' -f key
   ssh-keygen -qt ed25519 -N '' -f hostkey
-  for host in $NODES; do echo "$host,$(host_address "$host") $(cut -d' ' -f1,2 hostkey.pub)"; done >known_hosts
+  for host in $NODES $SPARE; do echo "$host,$(host_address "$host") $(cut -d' ' -f1,2 hostkey.pub)"; done >known_hosts
 }
 
 # Writes only the files that depend on the directory's path or on the caller.
@@ -67,7 +67,7 @@ write_base_units() {
 
 write_ssh_config() {
   local host
-  for host in $NODES; do printf 'Host %s\n  HostName %s\n' "$host" "$(host_address "$host")"; done >ssh_config
+  for host in $NODES $SPARE; do printf 'Host %s\n  HostName %s\n' "$host" "$(host_address "$host")"; done >ssh_config
   cat >>ssh_config <<TEXT
 Host *
   User root
@@ -115,7 +115,7 @@ create_root() {
   echo "$1" >"$root/etc/hostname"
   : >"$root/etc/resolv.conf"
   echo 127.0.0.1 localhost >"$root/etc/hosts"
-  for name in $NODES; do echo "$(host_address "$name") $name"; done >>"$root/etc/hosts"
+  for name in $NODES $SPARE; do echo "$(host_address "$name") $name"; done >>"$root/etc/hosts"
 
   printf '%s\n' 'HostKey /etc/ssh/hostkey' 'PasswordAuthentication no' 'Subsystem sftp internal-sftp' >"$root/etc/ssh/sshd_config"
   cp "$WORK/hostkey" "$root/etc/ssh/"
@@ -177,7 +177,7 @@ run_network() {
   ip addr add "$GATEWAY/24" dev br0
   ip link set br0 up
   start_network_services
-  for host in $NODES; do
+  for host in $NODES $SPARE; do
     while :; do
       run_host "$host" || true
       sleep 1
@@ -197,7 +197,7 @@ run_host() {
   ip -n "$host" link set lo up
   ip -n "$host" addr add "$(host_address "$host")/24" dev eth0
   ip -n "$host" route add default via "$GATEWAY"
-  for other in $NODES; do
+  for other in $NODES $SPARE; do
     [ "$other" = "$host" ] || ip -n "$host" route add "$(pod_subnet "$other")" via "$(host_address "$other")"
   done
   (

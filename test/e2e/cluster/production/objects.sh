@@ -49,9 +49,10 @@ volume_definition() {
 }
 
 production_workloads() {
-  local number
-  workload Deployment prod/web "$(member_pod web ''), affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution:
-    [{labelSelector: {matchLabels: {app: web}}, topologyKey: kubernetes.io/hostname}]}}" "replicas: 2"
+  local number spread=", affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution:
+    [{labelSelector: {matchLabels: {app: web}}, topologyKey: kubernetes.io/hostname}]}}"
+  [ "$NODES" != m1 ] || spread=
+  workload Deployment prod/web "$(member_pod web '')$spread" "replicas: 2"
   object v1 Service prod/web "spec: {clusterIP: $WEB_ADDRESS, selector: {app: web}, ports: [{port: 80, targetPort: 8080}]}"
 
   workload StatefulSet prod/db "$(member_pod db '' -api -startup 8s)" "replicas: 3, serviceName: db, podManagementPolicy: Parallel"
