@@ -183,6 +183,7 @@ const lateNames = {
   restarts: "live",
   plan: "plan",
   reasons: "reasons",
+  reconfiguration: "reconfiguration",
   repair: "repair",
   runbook: "runbook",
   runs: "runs",

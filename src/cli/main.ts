@@ -59,6 +59,8 @@ const changing: Readonly<Record<string, "run" | "other">> = {
   repair: "run",
   "csr install": "run",
   "csr approve": "run",
+  "csr migrate-kubelets": "run",
+  "change-address": "run",
   "csr generate": "other",
   "kubeconfig issue": "other",
   "kubeconfig refresh": "other",

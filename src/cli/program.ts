@@ -39,6 +39,7 @@ import {
 import { readAsMonths } from "../core/model/duration.ts";
 import { kubeadmCommands } from "./options/kubeadm-syntax.ts";
 import { addKubeconfig } from "./commands/kubeconfig/add-kubeconfig.ts";
+import { addChangeAddress } from "./commands/reconfigure/add-reconfigure.ts";
 
 type Finish = (exitCode: number) => void;
 
@@ -53,6 +54,7 @@ const groups = [
   { commands: ["csr"], add: addCsr },
   { commands: ["rotate"], add: addRotate },
   { commands: ["kubeconfig"], add: addKubeconfig },
+  { commands: ["change-address"], add: addChangeAddress },
   { commands: ["resume", "rollback", "runs"], add: addRuns },
   { commands: ["job"], add: addJob },
   { commands: ["serve"], add: addServe },

@@ -135,6 +135,8 @@ export const handoverFailpoints = [
 /** The failpoints of the step that deletes a file. */
 const removalFailpoints = ["run.after-remove-intent", "run.after-remove"] as const;
 
+const reconfigurationFailpoints = ["member.after-update", "kubelet.after-approval"] as const;
+
 export const failpoints = [
   ...fileFailpoints,
   ...removalFailpoints,
@@ -146,6 +148,7 @@ export const failpoints = [
   ...objectFailpoints,
   ...repairFailpoints,
   ...handoverFailpoints,
+  ...reconfigurationFailpoints,
 ] as const;
 
 export type Failpoint = (typeof failpoints)[number];

@@ -62,8 +62,8 @@ interface Row<S extends Step> {
 
 const notInScript = (): null => null;
 
-/** A repair is described by its own plan text, and has neither a runbook nor a script. */
-const repairRow: Row<Step> = {
+/** Repairs and reconfigurations are described by their own plan text, and have neither a runbook nor a script. */
+const undescribedRow: Row<Step> = {
   line: ({ id }) => id,
   byHand: () => ({ run: [], undo: [] }),
   script: notInScript,
@@ -149,11 +149,16 @@ const rows: { readonly [K in Step["kind"]]: Row<Extract<Step, { readonly kind: K
     byHand: verifyLiveCommands,
     script: (_, { number }) => [`prove_live ${number}`],
   },
-  "issue-serving": repairRow,
-  "edit-object": repairRow,
-  "reload-backend": repairRow,
-  "verify-backend": repairRow,
-  "approve-csr": repairRow,
+  "issue-serving": undescribedRow,
+  "edit-object": undescribedRow,
+  "reload-backend": undescribedRow,
+  "verify-backend": undescribedRow,
+  "approve-csr": undescribedRow,
+  drain: undescribedRow,
+  "update-members": undescribedRow,
+  "edit-config": undescribedRow,
+  "restart-proxy": undescribedRow,
+  "await-kubelet": undescribedRow,
 };
 
 /**

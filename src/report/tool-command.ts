@@ -96,10 +96,9 @@ const withValue: ReadonlySet<string> = new Set([
 /** The options that each command accepts (see test/cli/hints.test.ts). Other commands accept `clusterWords` and `fileWords`. */
 const optionsByCommand: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(
-    ["plan", "renew", "apply", "repair", "csr", "rotate", "resume", "rollback"].map((command) => [
-      command,
-      [...clusterWords, ...fileWords, ...liveWords],
-    ]),
+    ["plan", "renew", "apply", "repair", "csr", "rotate", "change-address", "resume", "rollback"].map(
+      (command) => [command, [...clusterWords, ...fileWords, ...liveWords]],
+    ),
   ),
   verify: [...clusterWords, ...fileWords, ...liveWords, ...scopeWords],
   // Only a few commands accept collected facts. All others are run on the node.

@@ -68,7 +68,15 @@ function toyPlace(toy: Toy): Place {
         restore: async () => [],
       },
       probes: { served: async () => toy.loaded, checkHealth: async () => null },
-      etcd: { checkHealth: none, snapshot: none, readStatus: none, moveLeader: none, coldCopy: none },
+      etcd: {
+        checkHealth: none,
+        snapshot: none,
+        readStatus: none,
+        moveLeader: none,
+        listPeers: none,
+        updatePeer: none,
+        coldCopy: none,
+      },
       api: {
         writeFailure: async () => null,
         nodeReports: async () => ({ nodes: [] }),

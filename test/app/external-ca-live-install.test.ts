@@ -127,6 +127,8 @@ function liveOver(root: string, apiserver: () => ServedFacts): LiveNodePorts {
       snapshot: async () => saved,
       coldCopy: async () => saved,
       readStatus: async () => ({ unreachable: foreignText("not asked") }),
+      listPeers: () => Promise.reject(new Error("not simulated")),
+      updatePeer: () => Promise.reject(new Error("not simulated")),
       moveLeader: async () => {},
     },
     api: {

@@ -284,6 +284,7 @@ export function errorSamples(text: string) {
       nodesServer: text,
     },
     "needs-nodes": { isUnreadable: false },
+    "reconfiguration-refused": { why: "also-moved", node: text, name: text },
     "access-refused": { why: "no-context", name: text },
     "kubeconfig-test-failed": { context: text, server: text, reason },
     "no-admin-kubeconfig": { nodes: [text] },

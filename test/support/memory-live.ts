@@ -243,6 +243,8 @@ export class MemoryLive {
           guard();
           return this.reading(target);
         },
+        listPeers: () => Promise.reject(new Error("not simulated")),
+        updatePeer: () => Promise.reject(new Error("not simulated")),
         moveLeader: async (_target, memberId) => {
           requested("move-leader", memberId);
           this.note(`move-leader ${memberId}`);

@@ -107,7 +107,7 @@ function ofWorker(plan: Plan): Plan {
   const isIts = (step: Step): boolean =>
     "slot" in step
       ? step.slot.endsWith("/node")
-      : "object" in step && step.kind !== "edit-object"
+      : "object" in step && typeof step.object === "string"
         ? step.object.endsWith(paths.node)
         : true;
   const phases = plan.phases.map(({ id, nodes }) => ({

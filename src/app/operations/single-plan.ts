@@ -1,4 +1,4 @@
-// The operation that consists of one plan: a renewal or a repair.
+// The operation that consists of one plan: a renewal, a repair or a reconfiguration.
 import type { Plan } from "../../core/model/plan/plan.ts";
 import type { RunView } from "../../engine/journal/derive-run.ts";
 import type { RunOptions } from "../../engine/run/run-context.ts";

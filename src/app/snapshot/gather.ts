@@ -19,7 +19,7 @@ import type { Facts } from "../../core/checks/facts.ts";
 import { objectsOfSlot, observe } from "../../core/checks/observe.ts";
 import { type Profile, resolveParams, substitute } from "../../core/profile/profile.ts";
 import { listDetectionFiles } from "../../core/profile/recognition.ts";
-import type { ClusterHints, discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
+import type { discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
 import type { discoverLive } from "../../drivers/discovery/processes/live.ts";
 import { cronDirectories } from "../../drivers/discovery/processes/cron-jobs.ts";
 import { expectedByPatterns, expectedReads } from "../../drivers/discovery/expected-reads.ts";
@@ -60,7 +60,7 @@ export interface NodeDiscovery {
   /** Returns the processes that the configuration describes, without contacting them. */
   readProcesses(discover: typeof discoverLive, facts?: Facts): Promise<LiveInventory>;
   /** Returns what the files reveal about the node's cluster, such as the addresses of other nodes. */
-  readHints(discover: typeof discoverClusterHints): Promise<ClusterHints>;
+  readHints<T>(discover: (...args: Parameters<typeof discoverClusterHints>) => Promise<T>): Promise<T>;
 }
 
 /** Selects the profile of a node. @throws AppError `not-a-node` if none matches */

@@ -4,9 +4,9 @@ import {
   type IssuedUser,
   issuedUsersFile,
 } from "../../core/checks/certificates/issued-users.ts";
-import { isAppError } from "../../core/model/errors.ts";
+import { isAppError, orError } from "../../core/model/errors.ts";
 import type { Place } from "../target/place.ts";
-import { openOrDeferError, orError } from "./run-records.ts";
+import { openOrDeferError } from "./run-records.ts";
 
 export function keepsIssuedUsers({ storesObjects, node }: Place): boolean {
   return !storesObjects && node?.roles.includes("control-plane") !== false;

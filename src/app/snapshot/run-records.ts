@@ -1,6 +1,6 @@
 // Reads and caches a node's run records while its connection is open, so that they can be evaluated after it is closed.
 // Reads, below the node's var/lib/perennial: runs/*/journal.jsonl, clusters/NAME/runs/*/journal.jsonl, lock/*
-import { AppError, isAppError } from "../../core/model/errors.ts";
+import { AppError, isAppError, orError } from "../../core/model/errors.ts";
 import { getOrCompute } from "../../core/model/memoize.ts";
 import { type LivenessCheck, checkHolderLocally } from "../../drivers/system/processes.ts";
 import type { ProcessLiveness } from "../../engine/ports/state.ts";
@@ -110,13 +110,4 @@ export function remembered(state: ReadableState): ReadableState {
     list: (directory) => getOrCompute(lists, directory, (key) => state.list(key)),
     read: (file) => getOrCompute(files, file, (key) => state.read(key)),
   };
-}
-
-export async function orError<T>(result: Promise<T>): Promise<T | AppError> {
-  try {
-    return await result;
-  } catch (error) {
-    if (isAppError(error)) return error;
-    throw error;
-  }
 }

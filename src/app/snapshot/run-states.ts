@@ -1,5 +1,5 @@
 // Derives the state of runs from their journals and locks. This module is loaded only if runs exist.
-import { type AppError, isAppError } from "../../core/model/errors.ts";
+import { type AppError, isAppError, orError } from "../../core/model/errors.ts";
 import type { NodeTarget } from "../../core/model/cluster/cluster.ts";
 import { hasTouchedNothing, isOpen } from "../../engine/journal/derive-run.ts";
 import type { RunInterval } from "../../core/checks/diagnose/knowledge.ts";
@@ -12,7 +12,6 @@ import {
   type HeldLock,
   type NodeRunRecords,
   type CachedRunRecords,
-  orError,
   readRunRecords,
 } from "./run-records.ts";
 import { checkHolderLocally } from "../../drivers/system/processes.ts";

@@ -97,10 +97,11 @@ export async function withPlan<T>(
 
 async function apiPorts(
   target: Target,
-  { stages }: Plan,
+  { stages, phases }: Plan,
   { store }: EnginePorts,
 ): Promise<Pick<EnginePorts, "apis">> {
-  if (stages === undefined || !target.places.some(({ canConnect }) => canConnect)) return {};
+  const isNeeded = stages !== undefined || phases.some(({ id }) => id === "configure");
+  if (!isNeeded || !target.places.some(({ canConnect }) => canConnect)) return {};
   return { apis: (await import("./cluster-apis.ts")).openClusterApis(target, store) };
 }
 

@@ -22,6 +22,7 @@ import { type ProcessConsumer, openProcesses } from "../../drivers/runtime/open-
 import type { LiveNodePorts, Probes, Timer } from "../../engine/ports/live.ts";
 import type { NodeProcesses } from "../../engine/ports/node-processes.ts";
 import type { LiveChoice } from "./place.ts";
+import { openNodeNetwork } from "../../drivers/network/node-network.ts";
 
 export const systemTimer: Timer = {
   elapsedMs: () => performance.now(),
@@ -58,10 +59,11 @@ export function openLive(
   { root, stateDirectory, runtime, commands, clients }: OpenLiveOptions,
   { processes, runtimeEndpoint }: LiveInventory,
 ): LiveNodePorts {
+  // The host needs no closing, because its shells exit with this process.
+  const host = openLocalHost({ name: hostname() });
   return {
     processes: openProcesses({
-      // The host needs no closing, because its shells exit with this process.
-      host: openLocalHost({ name: hostname() }),
+      host,
       root,
       consumers: processes.map(toDriverConsumer),
       commands,
@@ -75,6 +77,7 @@ export function openLive(
     shortTimeoutProbes: openProbes({ clients, deadlineMs: shortProbeTimeoutMs }),
     etcd: openEtcdMember(root),
     api: openApiServer(),
+    network: openNodeNetwork(host),
     timer: systemTimer,
   };
 }

@@ -11,6 +11,7 @@ import type { Host } from "../../drivers/system/host.ts";
 import type { LiveNodePorts } from "../../engine/ports/live.ts";
 import { toDriverConsumer, isMoveUnsafe, systemTimer } from "./live.ts";
 import type { LiveChoice } from "./place.ts";
+import { openNodeNetwork } from "../../drivers/network/node-network.ts";
 
 /** The shorter probe timeout for expired processes. It allows for the network round trip. */
 const shortProbeTimeoutMs = 1500;
@@ -57,6 +58,7 @@ export function openRemoteLive(
       size: remoteSize(host),
     }),
     api: openApiServer(dial),
+    network: openNodeNetwork(host),
     timer: systemTimer,
   };
 }

@@ -63,7 +63,7 @@ export function alwaysVerbose(): Option {
 /** Defines a command that can connect to a running node, with the node and probe options. */
 export function liveCommand(
   program: Command,
-  name: "verify" | "apply" | "repair" | "rotate" | "resume" | "rollback",
+  name: "verify" | "apply" | "repair" | "rotate" | "change-address" | "resume" | "rollback",
   messages: CommandMessages,
 ): Command {
   const restarts = name === "verify" ? "only-looks" : "restarts";

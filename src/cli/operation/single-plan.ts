@@ -1,4 +1,4 @@
-// The prompts and reports of `resume` and `rollback` for an operation that has one plan: a renewal or a repair.
+// The prompts and reports of `resume` and `rollback` for an operation that has one plan.
 import { resumeSinglePlan, rollBackSinglePlan } from "../../app/operations/single-plan.ts";
 import { readRunRecord, type Resumed, rollbackOutlook } from "../../app/operations/run/runs.ts";
 import { findOperationKind, type Plan } from "../../core/model/plan/plan.ts";
@@ -130,7 +130,7 @@ function undoneLine(
   { plan, authorities, options, io }: RollbackOutputContext,
 ): string {
   const targetArgs = nodeArguments(options);
-  const own = operationText(plan, io.lang, targetArgs).rolledBack?.(run);
+  const own = operationText(plan, io.lang, targetArgs).rolledBack?.(run, down ?? []);
   if (own) return own.join("\n");
   const verify = commandLine(["verify"], targetArgs);
   const renew = renewCasCommand(authorities, toolCommand(targetArgs));

@@ -17,6 +17,8 @@ const commonOptions: Readonly<Record<string, readonly string[]>> = {
   "csr generate": ["out", "file", "all", "within", "add-san", "keep-key"],
   "csr install": ["file", "keep-key", "dry-run", "yes"],
   "csr approve": ["kubeconfig", "context", "file", "dry-run"],
+  "csr migrate-kubelets": ["file", "skip-unreachable", "dry-run", "yes"],
+  "change-address": ["endpoint", "file", "dry-run", "yes"],
   rotate: [
     "file",
     "restart-workloads",

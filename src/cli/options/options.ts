@@ -130,6 +130,8 @@ export const clusterCommands: ReadonlySet<string> = new Set([
   "csr generate",
   "csr install",
   "csr approve",
+  "csr migrate-kubelets",
+  "change-address",
   "rotate",
   "rotate status",
   "rotate finish",

@@ -18,7 +18,8 @@ function shortHelp(command: Command, helper: Help, messages: CommandMessages): r
     introduction(command, helper, {
       commandDescription: () => command.summary() || command.description(),
       subcommandTerm: (child) => child.name(),
-      visibleCommands: () => helper.visibleCommands(command).filter((child) => child.name() !== "help"),
+      visibleCommands: () =>
+        helper.visibleCommands(command).filter((child) => !["help", "version"].includes(child.name())),
     }),
     ...exampleLines(helpExamples(command, messages).slice(0, 2), helper, messages),
     ...optionLines(messages.headings.options, common, helper),

@@ -8,7 +8,7 @@ type Groups<Key extends "commandGroups" | "optionGroups"> = Readonly<
 
 const commandGroups: Groups<"commandGroups"> = {
   check: ["check", "inspect", "verify", "copies", "diagnose", "collect"],
-  renew: ["plan", "renew", "apply", "repair", "csr", "rotate", "kubeconfig"],
+  renew: ["plan", "renew", "apply", "repair", "csr", "rotate", "kubeconfig", "change-address"],
   runs: ["resume", "rollback", "runs"],
   automation: ["job", "serve"],
   setup: ["init", "profile", "lab"],

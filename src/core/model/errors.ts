@@ -32,6 +32,7 @@ import type { NamedCluster } from "./cluster/named-cluster.ts";
 import type { LifetimeSource } from "./plan/lifetime.ts";
 import type { ReissueRefusal } from "./plan/reissue.ts";
 import type { RefusalWithError } from "./plan/refusal-fields.ts";
+import type { ReconfigurationRefusal } from "./reconfiguration-refusal.ts";
 
 export interface ManualSshArgs {
   /** The `ssh` arguments with which the operator can connect to the host in the same way. */
@@ -73,6 +74,7 @@ export interface ErrorParams {
   "needs-nodes": { readonly isUnreadable: boolean };
   /** `name` is the file, context, user or CSR. */
   "access-refused": { readonly why: AccessRefusal; readonly name: string };
+  "reconfiguration-refused": ReconfigurationRefusal;
   "kubeconfig-test-failed": { readonly context: string; readonly server: string; readonly reason: Reason };
   /** None of these nodes has both an API server and a valid admin kubeconfig. */
   "no-admin-kubeconfig": { readonly nodes: readonly string[] };
@@ -595,6 +597,16 @@ export function assertNever(value: never): never {
 export function attempt<T>(parse: () => T): T | AppError {
   try {
     return parse();
+  } catch (error) {
+    if (isAppError(error)) return error;
+    throw error;
+  }
+}
+
+/** Awaits a result, and returns an `AppError` instead of throwing it. */
+export async function orError<T>(result: Promise<T>): Promise<T | AppError> {
+  try {
+    return await result;
   } catch (error) {
     if (isAppError(error)) return error;
     throw error;

@@ -255,6 +255,9 @@ export type FixedReasonCode =
   | "expect-ascii"
   | "value-ip-address"
   | "expect-ip-address"
+  | "expect-address-change"
+  | "expect-endpoint-change"
+  | "address-change-missing"
   | "value-path"
   | "expect-absolute-path"
   | "value-failpoint"
@@ -572,6 +575,10 @@ export interface ReasonParamsByCode<Nested> {
   "unverified-pod-not-probed": { readonly pod: string; readonly cause: Nested };
   "unverified-not-reached": { readonly backend: string };
   "csr-review-failed": { readonly name: string };
+  "address-gone": { readonly name: string };
+  "address-still-reported": { readonly node: string; readonly name: string };
+  "serving-certificate-awaited": { readonly node: string };
+  "csr-names-refused": { readonly name: string; readonly names: string };
   "csr-not-signed": { readonly name: string };
   "csr-denied": { readonly name: string };
   // Profiles, settings and local files

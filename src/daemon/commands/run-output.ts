@@ -42,6 +42,7 @@ const eventTypes: Readonly<Record<RunEvent["type"], true>> = {
   "stage-entered": true,
   "object-updated": true,
   "object-restored": true,
+  reconfigured: true,
   workload: true,
   repair: true,
   "run-started": true,

@@ -100,13 +100,18 @@ export function toRunColumn({ kind }: Pick<Step, "kind">): RunColumn {
     case "remove":
     case "edit-object":
     case "approve-csr":
+    case "edit-config":
+    case "update-members":
       return "swap";
     case "bounce":
     case "reload-backend":
+    case "drain":
+    case "restart-proxy":
       return "restart";
     case "prove":
     case "prove-live":
     case "verify-backend":
+    case "await-kubelet":
     case "forget":
       return "prove";
   }

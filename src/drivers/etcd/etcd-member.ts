@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { constants } from "node:fs";
 import { copyFile, mkdir, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { AppError, isAppError } from "../../core/model/errors.ts";
+import { AppError, isAppError, orError } from "../../core/model/errors.ts";
 import type { DataSize, EtcdMember, SavedEtcdData } from "../../engine/ports/live.ts";
 import type { Dial } from "../network/dial.ts";
 import { writeFailed } from "../files/directory-handles.ts";
@@ -48,6 +48,22 @@ export function openEtcdMember(dataRoot: string, remote?: RemoteEtcdAccess): Etc
     moveLeader: (target, memberId, signal) =>
       requestSequentially(target, within(readDeadlineMs), (etcd) =>
         etcd.moveLeader(BigInt(memberId), withSignal(signal)),
+      ),
+    async listPeers(target, signal) {
+      const listed = await orError(
+        requestHedged(target, within(readDeadlineMs), async (etcd) => {
+          await etcd.linearizableRead(withSignal(signal));
+          return etcd.memberList(withSignal(signal));
+        }),
+      );
+      if (isAppError(listed)) return { failure: toFailureReason(listed) };
+      return { peers: listed.members.map(({ id, peerUrls }) => ({ id: String(id), peerUrls })) };
+    },
+    updatePeer: (target, { id, peerUrls }, signal) =>
+      captureFailure(() =>
+        requestSequentially(target, within(readDeadlineMs), (etcd) =>
+          etcd.memberUpdate(BigInt(id), peerUrls, withSignal(signal)),
+        ),
       ),
     size: remote?.size ?? ((dataDirectory) => sizeOf(join(dataRoot, dataDirectory))),
     coldCopy:

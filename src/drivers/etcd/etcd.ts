@@ -72,6 +72,8 @@ export interface Etcd {
    * @throws AppError etcd-not-supported before 3.3
    */
   moveLeader(targetId: bigint, options?: EtcdRequestOptions): Promise<void>;
+  /** Sets the peer URLs of a member (Cluster/MemberUpdate). Needs quorum. */
+  memberUpdate(id: bigint, peerUrls: readonly string[], options?: EtcdRequestOptions): Promise<void>;
   /** Fetches all keys of the v2 API. */
   v2Keys(options?: EtcdRequestOptions): Promise<V2KeysResult>;
   /** Requests /health. */
@@ -104,6 +106,7 @@ export function openEtcd(target: GrpcTarget, { deadlineMs, dial }: EtcdOptions):
     linearizableRead: (options) => readOneKey(() => send(etcdRequests.range, options)),
     snapshot: (options) => verifiedSnapshot(blobsOf(grpc, options), grpc.endpoint),
     moveLeader: (targetId, options) => moveLeader(grpc, targetId, options),
+    memberUpdate: async (id, peerUrls, options) => void (await send(toMemberUpdate(id, peerUrls), options)),
     v2Keys: (options = {}) => fetchV2Keys(target, { deadlineMs, dial, ...options }),
     health: (options = {}) => fetchEtcdHealth(target, { deadlineMs, dial, ...options }),
     close() {
@@ -149,6 +152,16 @@ const etcdRequests = {
     body: { key: Buffer.from(key).toString("base64"), count_only: true },
   },
 } as const satisfies Readonly<Record<string, EtcdRequest>>;
+
+/** MemberUpdateRequest: ID 1, peerURLs 2. */
+function toMemberUpdate(id: bigint, peerUrls: readonly string[]): EtcdRequest {
+  return {
+    method: "/etcdserverpb.Cluster/MemberUpdate",
+    fields: [[1, "varint", id], ...peerUrls.map((url) => [2, "bytes", url] as const)],
+    path: "/cluster/member/update",
+    body: { ID: String(id), peerURLs: peerUrls },
+  };
+}
 
 interface EtcdConnections {
   readonly grpc: GrpcConnection;

@@ -111,8 +111,11 @@ export function createSystemdDriver(options: SystemdOptions): ConsumerDriver {
       const reason = result.code === 0 ? makeReason("process-still-running") : reasonOf(result);
       throw new AppError("process-not-stopped", { consumer, through, ids, reason });
     },
-    async revive({ timeoutSeconds, signal }) {
+    async revive({ timeoutSeconds, signal, reloadsUnit }) {
       signal?.throwIfAborted();
+      const reload = reloadsUnit && (await act(["daemon-reload"], timeoutSeconds));
+      if (reload && reload.code !== 0)
+        throw new AppError("process-not-revived", { consumer, through, reason: reasonOf(reload) });
       // A unit that hit its start limit stays down until it is reset. The exit code is ignored, because the unit may not have
       // failed.
       await act(["reset-failed", unit], 15);

@@ -117,6 +117,8 @@ interface BackendApi {
 }
 
 interface CsrApi {
+  /** Returns null if the API server reaches the node's kubelet, as `kubectl logs` requires, and otherwise the reason. */
+  checkKubelet(node: string): Promise<Reason | null>;
   readCsrs(): Promise<CsrFacts>;
   /** Approves a CSR as `readJson` returned it. Returns false, with nothing written, if it has changed since. */
   approveCsr(csr: Json): Promise<boolean>;

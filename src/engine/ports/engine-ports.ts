@@ -30,7 +30,7 @@ export interface EnginePorts {
   readonly audience: RunEventSink;
   /** Access to the running nodes; absent in a files-only run. */
   readonly live?: LiveNodes;
-  /** The Kubernetes APIs that later stages use; absent in a files-only run. */
+  /** The Kubernetes APIs that stages and steps connect to when they start; absent in a files-only run. */
   readonly apis?: ClusterApis;
   /**
    * The API that the plan's own steps change; absent if they change none, and in a files-only run. The run's signal does not abort

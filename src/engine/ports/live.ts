@@ -8,6 +8,7 @@ import type { NodeReport } from "../../core/model/cluster/readiness.ts";
 import type { Snapshot } from "../../core/model/run/run.ts";
 import type { Reason } from "../../core/model/reason.ts";
 import type { NodeProcesses } from "./node-processes.ts";
+import type { Redirect } from "../../core/model/plan/reconfiguration.ts";
 
 /**
  * Returns the interfaces for accessing the processes and services of a running node.
@@ -25,7 +26,19 @@ export interface LiveNodePorts {
   readonly shortTimeoutProbes?: Probes;
   readonly etcd: EtcdMember;
   readonly api: ApiServer;
+  /** Absent for a hosted control plane. */
+  readonly network?: NodeNetwork;
   readonly timer: Timer;
+}
+
+export interface NodeNetwork {
+  /** Returns the addresses of the node's interfaces, in their canonical form. */
+  listAddresses(): Promise<readonly string[]>;
+  /** Checks, without changing anything, that the node has the means and the routes for these redirects. */
+  canRedirect(redirects: readonly Redirect[]): Promise<boolean>;
+  /** Both methods are idempotent. A reboot also removes redirects. @throws AppError `step-failed` */
+  addRedirects(redirects: readonly Redirect[]): Promise<void>;
+  removeRedirects(redirects: readonly Redirect[]): Promise<void>;
 }
 
 /** A monotonic timer, unaffected by changes of the wall clock. */
@@ -64,7 +77,19 @@ export interface EtcdTarget {
   readonly authorityPem?: Uint8Array | null;
 }
 
+export interface EtcdPeer {
+  readonly id: string;
+  readonly peerUrls: readonly string[];
+}
+
 export interface EtcdMember {
+  /** Lists the members after a linearizable read, so that the list includes every earlier update. */
+  listPeers(
+    target: EtcdTarget,
+    signal?: AbortSignal,
+  ): Promise<{ readonly peers: readonly EtcdPeer[] } | { readonly failure: Reason }>;
+  /** Sets a member's peer URLs. Returns null on success, otherwise the reason. */
+  updatePeer(target: EtcdTarget, peer: EtcdPeer, signal?: AbortSignal): Promise<Reason | null>;
   /** Checks health with a linearizable read. Returns null on success, otherwise the reason. */
   checkHealth(target: EtcdTarget, signal?: AbortSignal): Promise<Reason | null>;
   /**

@@ -44,6 +44,8 @@ export interface StopOptions {
 export interface ReviveOptions {
   /** Timeout for the whole operation. Afterwards nothing is left moved away or half stopped. */
   readonly timeoutSeconds: number;
+  /** For a systemd unit: runs `systemctl daemon-reload` first. */
+  readonly reloadsUnit?: true;
   /** For a workload: the IDs of the instances that hold an expired certificate. */
   readonly expiredInstances?: readonly string[];
   readonly signal?: AbortSignal;

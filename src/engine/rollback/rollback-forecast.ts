@@ -10,7 +10,13 @@ import type {
 } from "../../core/model/run/rollback-impact.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
 import { findFailingProcesses } from "../../core/plan/common/failing-processes.ts";
-import { allSteps, listRestartSteps, nodesOfSteps, stageSteps } from "../../core/plan/common/steps.ts";
+import {
+  allSteps,
+  listRestartSteps,
+  nodesOfSteps,
+  stageSteps,
+  listNodeSteps,
+} from "../../core/plan/common/steps.ts";
 import { quorumSize } from "../../core/checks/nodes/quorum.ts";
 import { type Profile, resolveParams, substitute } from "../../core/profile/profile.ts";
 import { formatObjectName, isSameObject } from "../../core/model/cluster/api-object.ts";
@@ -32,7 +38,7 @@ export interface RollbackForecastInput extends StoredRun {
  * @throws AppError `store-mismatch` for a damaged backup, and the state directory's errors
  */
 export async function forecastRollback(input: RollbackForecastInput, view: RunView): Promise<RollbackImpact> {
-  const impact = await forecastNodeImpact(input, view);
+  const impact = withPlannedFailures(await forecastNodeImpact(input, view), input.plan);
   const copies = canBeUndone(view) ? expiredCopies(view, input.ports.clock.now()) : [];
   if (copies.length === 0) return impact;
   const workloads = stageOutcomes(view)
@@ -40,6 +46,17 @@ export async function forecastRollback(input: RollbackForecastInput, view: RunVi
     .filter(({ loads }) => copies.some(({ name }) => loads.includes(name)))
     .map(({ workload }) => formatWorkload(workload));
   return { ...impact, ended: [...impact.ended, ...copies], workloads };
+}
+
+function withPlannedFailures(impact: RollbackImpact, plan: Plan): RollbackImpact {
+  const planned = listNodeSteps(plan)
+    .flatMap(({ node, step }) =>
+      step.kind === "bounce" && step.failsAfterRollback ? [{ node, consumer: step.consumer }] : [],
+    )
+    .filter(
+      ({ node, consumer }) => !impact.dead.some((one) => one.node === node && one.consumer === consumer),
+    );
+  return { ...impact, dead: [...impact.dead, ...planned] };
 }
 
 /** Returns the API objects that the run updated, and whose previous certificates have expired. */

@@ -38,7 +38,7 @@ export function isByNode({ id }: Pick<Phase, "id">): boolean {
 
 /** Returns true for a phase whose steps depend on each other across kinds, and are therefore executed in plan order. */
 export function isSequence({ id }: Pick<Phase, "id">): boolean {
-  return id === "repair";
+  return id === "repair" || id === "configure";
 }
 
 /** Groups consecutive steps of the same kind. */

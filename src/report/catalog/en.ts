@@ -18,6 +18,7 @@ import { stages } from "./stages/en.ts";
 import { phases, steps } from "./steps/en.ts";
 import { outageEn } from "./phrases/en.ts";
 import { outlookEn } from "./rollback/en.ts";
+import { reconfiguration } from "./reconfiguration/en.ts";
 
 /** All English messages. Those behind getters load on first use, because the `check` bundle omits them (scripts/bundle.mjs). */
 export const en = {
@@ -49,6 +50,9 @@ export const en = {
   },
   get plan() {
     return plan;
+  },
+  get reconfiguration() {
+    return reconfiguration;
   },
   get repair() {
     return repair;

@@ -19,6 +19,7 @@ import { stages } from "./stages/zh.ts";
 import { phases, steps } from "./steps/zh.ts";
 import { outageZh } from "./phrases/zh.ts";
 import { outlookZh } from "./rollback/zh.ts";
+import { reconfiguration } from "./reconfiguration/zh.ts";
 
 export const zh: typeof en = {
   check,
@@ -38,6 +39,7 @@ export const zh: typeof en = {
   live,
   plan,
   refusals,
+  reconfiguration,
   repair,
   runbook,
   runs,

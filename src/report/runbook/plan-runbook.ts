@@ -1,5 +1,4 @@
 // Renders a plan as a Markdown runbook: every step with its commands, its expected result, when to stop, and how to undo it.
-import { isRepairStep, type RepairStep } from "../../core/model/plan/repair.ts";
 import type { Phase, Plan, Step } from "../../core/model/plan/plan.ts";
 import { allSteps, installSteps } from "../../core/plan/common/steps.ts";
 import { codeBlock, codeSpan, safeData, safeMarkdown, safeText } from "../escape.ts";
@@ -145,8 +144,14 @@ function apiSections({ plan, lang, targetArgs }: Context): readonly string[] {
   ];
 }
 
+type RunbookStep = Extract<Step, { kind: keyof Context["messages"]["steps"] }>;
+
+function isInRunbook(step: Step, { messages }: Context): step is RunbookStep {
+  return step.kind in messages.steps;
+}
+
 function stepSections(step: Step, context: Context): readonly string[] {
-  if (isRepairStep(step)) return [];
+  if (!isInRunbook(step, context)) return [];
   const { runbook, plan: text } = context.messages;
   const row = stepRenderers(step);
   const { run, undo } = row.byHand(step, context.plan);
@@ -171,7 +176,7 @@ function idText(id: string): string {
   return safeText(id).replaceAll("`", String.raw`\x60`);
 }
 
-function whyText(step: Exclude<Step, RepairStep>, { plan, messages, lang }: Context): string {
+function whyText(step: RunbookStep, { plan, messages, lang }: Context): string {
   if (step.kind !== "issue" || step.template.form === "authority") return messages.steps[step.kind].why;
   const decision = plan.decisions.find(({ slot }) => slot === step.slot);
   return decision === undefined ? "-" : safeMarkdown(renderReasons(decision, lang));

@@ -5,7 +5,7 @@ import type { AuthorityFacts, SlotFacts } from "../../../core/checks/facts.ts";
 import { listRotatedPems, listTrusted, readPem } from "../../../core/checks/key-rotation/ca-history.ts";
 import { embeddedKey } from "../../../core/codec/kubeconfig.ts";
 import { distinctBy } from "../../../core/model/distinct.ts";
-import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import { type Certificate, parseCertificate } from "../../../core/pki/certificate.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import type { SigningRequest } from "../../../core/pki/issue.ts";
@@ -15,7 +15,6 @@ import type { ClusterTrust, Credentials } from "../../../core/plan/access/plan-r
 import { encodeBundle } from "../../../core/plan/access/refreshed-files.ts";
 import { newSerial } from "../../../engine/steps/files/issuing.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
-import { orError } from "../../snapshot/run-records.ts";
 import type { SnapshotWithFacts } from "../../snapshot/snapshot.ts";
 import { readTrustHistory } from "../../snapshot/trust-history.ts";
 import { statePorts, systemPorts } from "../../target/engine-ports.ts";

@@ -113,7 +113,7 @@ export async function planFrom(snapshot: SnapshotWithFacts, choices: PlanChoices
 }
 
 /** Unlike `--validity`, a configured lifetime that exceeds the CA's expiry date is shortened instead of being refused. */
-function withConfiguredValidity(request: RenewRequest, { validity }: Snapshot): RenewRequest {
+export function withConfiguredValidity(request: RenewRequest, { validity }: Snapshot): RenewRequest {
   if (request.validityIsExplicit || !validity) return request;
   return { ...request, validitySeconds: validity.seconds, validitySource: validity.source };
 }

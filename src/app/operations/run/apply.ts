@@ -1,5 +1,5 @@
 // Implements `apply`: runs a plan exactly as written. It changes no node if the preflight checks fail on any of them.
-import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { Refusal } from "../../../core/model/plan/refusal.ts";
 import { makeReason } from "../../../core/model/reason.ts";
@@ -16,7 +16,6 @@ import { startKeys } from "../../../engine/steps/files/issue.ts";
 import type { RunResult } from "../../../engine/run/run-result.ts";
 import { checkNoForeignOpenRun } from "../../../engine/journal/foreign-runs.ts";
 import { allInOrder, inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
-import { orError } from "../../snapshot/run-records.ts";
 import { preflightArchives } from "../../target/archive-of-plan.ts";
 import { findClockRefusals } from "../../snapshot/clock-evidence.ts";
 import { preflightFiles } from "./file-preflight.ts";

@@ -1,6 +1,6 @@
 // Implements the commands for existing runs: resume, rollback, close, list, show, report and prune.
 import { join } from "node:path";
-import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import type { RollbackImpact } from "../../../core/model/run/rollback-impact.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { RunSummary } from "../../../core/model/run/run.ts";
@@ -25,7 +25,6 @@ import {
   unfinishedRun,
 } from "../../../engine/journal/runs.ts";
 import { checkNoForeignOpenRun, endStaleCopies } from "../../../engine/journal/foreign-runs.ts";
-import { orError } from "../../snapshot/run-records.ts";
 import { readSnapshot } from "../../snapshot/read-snapshot.ts";
 import type { OperationRun } from "../../snapshot/stored-runs.ts";
 import { checkClockForRun, refuseOtherTarget } from "./apply.ts";

@@ -1,4 +1,4 @@
-// Defines the commands `csr generate`, `csr install` and `csr approve`.
+// Defines the subcommands of `csr`.
 import { type Command, Option } from "commander";
 import { addChangeOptions, type CommandContext, output, withGivenFlags } from "../command-parts.ts";
 import type { RequestCommandOptions } from "./csr.ts";
@@ -12,10 +12,12 @@ import {
   addPlanningOptions,
   addSelectionOptions,
 } from "../../options/options.ts";
+import { addMigrateKubelets } from "../reconfigure/add-reconfigure.ts";
 
-export function addCsr(program: Command, { io, messages, done }: CommandContext): void {
+export function addCsr(program: Command, context: CommandContext): void {
+  const { io, messages, done } = context;
   const csr = program.command("csr").description(messages.commands.csr);
-  const subcommand = (name: "generate" | "install" | "approve"): Command =>
+  const subcommand = (name: "generate" | "install" | "approve" | "migrate-kubelets"): Command =>
     addLiveOptions(
       addNodeOptions(csr.command(name).description(messages.sub[`csr ${name}`]), messages),
       messages,
@@ -62,4 +64,5 @@ export function addCsr(program: Command, { io, messages, done }: CommandContext)
     });
   // `--yes` is accepted only to explain why an approval needs the prompt.
   approve.options.find(({ long }) => long === "--yes")?.hideHelp();
+  addMigrateKubelets(subcommand("migrate-kubelets"), context);
 }

@@ -95,7 +95,7 @@ interface CommandCall<T> {
 }
 
 /** Parses the request for a renewal, or with `--signed` for the installation of certificates that an external CA has signed. */
-async function parseRenewal(
+export async function parseRenewal(
   names: readonly string[],
   { options, io }: CommandCall<(PlanOptions | RenewCommandOptions) & PlanningOptions>,
 ): Promise<RenewalRequest> {

@@ -96,6 +96,7 @@ export function runRollback(run: string, options: StoredRunOptions, io: Io): Pro
 
 const commandsByOperation: Readonly<Record<OperationKind, () => Promise<OperationCommands>>> = {
   renewal: async () => singlePlanCommands,
+  reconfiguration: async () => singlePlanCommands,
   repair: async () => singlePlanCommands,
   rotation: async () => (await import("../rotate/rotate-runs.ts")).rotationCommands,
 };

@@ -129,6 +129,7 @@ function subjectOfReason(reason: RestartReason): string {
     case "mounts-secret":
     case "etcd-restarts":
     case "key-rotation":
+    case "settings-change":
     case "stale-tokens":
     case "in-place":
     case "loopback-certificate":

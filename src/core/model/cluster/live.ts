@@ -247,6 +247,7 @@ export type RestartReason =
   | { readonly code: "serves-other"; readonly endpoint: string; readonly serialHex: string }
   /** A key rotation changes the keys that the process trusts or signs with. */
   | { readonly code: "key-rotation" }
+  | { readonly code: "settings-change" }
   /** The kubelet's pods may have tokens that a replaced service account key signed. */
   | { readonly code: "stale-tokens" }
   /** The only etcd member that this API server knows is restarted. */

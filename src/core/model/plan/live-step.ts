@@ -29,6 +29,8 @@ export interface SnapshotStep {
   readonly access: EtcdAccess;
   /** Path of the data directory on the node; null if unknown. */
   readonly dataDirectory: string | null;
+  /** Set if this member's files are copied, whatever its state. */
+  readonly isCopy?: true;
 }
 
 /**
@@ -48,6 +50,12 @@ export interface RestartStep {
   readonly id: string;
   /** The formatted address of the pod's manifest, if the plan replaces it. */
   readonly changedManifest?: string;
+  /** Set if that manifest is replaced after the pod's other files, so that the pod which the kubelet then starts is the new one. */
+  readonly isRestartedByKubelet?: true;
+  /** Set if the plan edits the files of the systemd unit, which systemd must then read again. */
+  readonly reloadsUnit?: true;
+  /** Set if the process cannot work with the settings that a rollback restores. */
+  readonly failsAfterRollback?: true;
   readonly consumer: string;
   /** The systemd unit that runs the process. Absent for static pods and for the kubelet. */
   readonly unit?: string;

@@ -34,6 +34,7 @@ import type { Repair, RepairStep } from "./repair.ts";
 import type { RotationMark } from "./key-rotation.ts";
 import type { GuardedRecord, PlannedRecord } from "../run/file-record.ts";
 import type { ValiditySource } from "./lifetime.ts";
+import type { Reconfiguration, ReconfigurationStep, SettingsEdit } from "./reconfiguration.ts";
 
 /** The lifetime of a new leaf certificate, as in kubeadm. */
 export const defaultValiditySeconds = 365 * 86_400;
@@ -172,6 +173,8 @@ export interface StageStep extends PlannedRecord {
   readonly id: string;
   readonly object: string;
   readonly content: Content;
+  /** Applied to the bytes that `content` yields. */
+  readonly edit?: SettingsEdit;
 }
 
 export interface SwapStep {
@@ -234,7 +237,8 @@ export type Step =
   | RestartStep
   | ReadyStep
   | VerifyLiveStep
-  | RepairStep;
+  | RepairStep
+  | ReconfigurationStep;
 
 /**
  * A step in any stage of a run. Steps that update Kubernetes API objects or restart workloads are planned only when a later stage
@@ -257,7 +261,8 @@ export type PhaseId =
   | "ready"
   | "prove-live"
   | "remove"
-  | "repair";
+  | "repair"
+  | "configure";
 
 /**
  * One phase of a plan. Phases run in sequence, and so do a phase's nodes and each node's steps, with two exceptions:
@@ -302,6 +307,8 @@ export interface Plan {
   readonly repair?: Repair;
   /** Set if the plan is one stage of a key rotation. Such a plan cannot be applied from a file. */
   readonly rotation?: RotationMark;
+  /** Set if the plan changes addresses, or makes the kubelets request their serving certificates. */
+  readonly reconfiguration?: Reconfiguration;
   /** Set when the plan is for the nodes of a `cluster.yaml`. */
   readonly nodes?: PlanCluster;
   /** Manual steps to follow a successful run, in order; part of what is approved. Absent if there are none. */
@@ -309,16 +316,17 @@ export interface Plan {
   /** Whether each process of a live node is restarted. For display only. */
   readonly restarts?: readonly RestartDecision[];
   /**
-   * `sha256:` of the guards, phases, stages, repair, rotation, manual steps, profile id and root. Times, versions, decisions and
-   * notices are excluded.
+   * `sha256:` of the guards, phases, stages, repair, rotation, reconfiguration, manual steps, profile id and root. Times, versions,
+   * decisions and notices are excluded.
    */
   readonly digest: string;
 }
 
-export type OperationKind = "renewal" | "repair" | "rotation";
+export type OperationKind = "renewal" | "repair" | "rotation" | "reconfiguration";
 
 /** Returns the operation to which a plan belongs. */
-export function findOperationKind({ repair, rotation }: Plan): OperationKind {
+export function findOperationKind({ repair, rotation, reconfiguration }: Plan): OperationKind {
+  if (reconfiguration !== undefined) return "reconfiguration";
   if (repair !== undefined) return "repair";
   return rotation === undefined ? "renewal" : "rotation";
 }

@@ -96,6 +96,12 @@ export type RunEvent =
       readonly reason?: Reason;
     }
   | RepairEvent
+  /** `name` is the new peer URL, the ConfigMap, the workload, the CSR or the node. */
+  | {
+      readonly type: "reconfigured";
+      readonly what: "member" | "object" | "proxy" | "csr" | "kubelet";
+      readonly name: string;
+    }
   | { readonly type: "swept"; readonly paths: readonly string[] }
   /** `staysDown` names a process that the rollback could not start. The rollback continues. */
   | {

@@ -27,6 +27,7 @@ export function digestOfPlan(plan: Omit<Covered, "digest">): string {
     manual,
     repair,
     rotation,
+    reconfiguration: plan.reconfiguration,
   });
 }
 
@@ -38,7 +39,9 @@ export function digestOfPlan(plan: Omit<Covered, "digest">): string {
 export function isIntact(plan: Covered): boolean {
   if (plan.digest === digestOfPlan(plan)) return true;
   const { format, toolVersion, root, profile, guards, phases, nodes, manual } = plan;
-  const hasLaterFields = [plan.stages, plan.repair, plan.rotation].some((field) => field !== undefined);
+  const hasLaterFields = [plan.stages, plan.repair, plan.rotation, plan.reconfiguration].some(
+    (field) => field !== undefined,
+  );
   if (typeof toolVersion !== "string" || hasLaterFields) return false;
   return plan.digest === digestOf({ format, toolVersion, root, profile, guards, phases, nodes, manual });
 }

@@ -79,6 +79,7 @@ export function filePhases(facts: Facts, parts: FileParts): readonly Phase[] {
       id: stepId("stage", object.facts.address),
       object: object.address,
       content: object.content,
+      ...(object.edit && { edit: object.edit }),
       ...plannedRecord(object.facts.permissions, {
         isKey: object.isKey,
         isNew: object.facts.sha256 === "absent",
@@ -98,6 +99,7 @@ export function filePhases(facts: Facts, parts: FileParts): readonly Phase[] {
         .filter(isAuthorityStep)
         .map(({ id, slot, name }) => buildVerifyStep(nodeOfStep(id), slot, name)),
       ...[...renewed, ...parts.following].map(({ slot }) => buildVerifyStep(slot.node, slot.id, slot.name)),
+      ...written.filter(isVerifiedAsFile).map(buildVerifyFileStep),
     ],
   };
   const ids = ["back-up", "archive", "issue", "stage", "swap", "prove"] as const;
@@ -105,6 +107,21 @@ export function filePhases(facts: Facts, parts: FileParts): readonly Phase[] {
   return ids
     .filter((id) => id !== "archive" || archived.length > 0)
     .map((id) => ({ id, nodes: byNode(steps[id], nodes) }));
+}
+
+/** Checks whether a write holds no issued certificate by which it could be verified. */
+function isVerifiedAsFile({ content, edit }: PlannedWrite): boolean {
+  return content.form === "supplied" || (content.form === "copy" && edit !== undefined);
+}
+
+function buildVerifyFileStep({ address, facts }: PlannedWrite): VerifyStoredStep {
+  return {
+    kind: "prove",
+    id: stepId("prove", facts.address),
+    slot: address,
+    name: facts.address.path,
+    isFile: true,
+  };
 }
 
 function buildVerifyStep(node: NodeName, slot: SlotId, name: string): VerifyStoredStep {

@@ -52,7 +52,7 @@ export function hasChanges(plan: Plan): boolean {
 /** Checks whether the plan has steps that probe or restart running processes. */
 export function hasLiveSteps(plan: Plan): boolean {
   return allSteps(plan).some(({ kind }) =>
-    ["snapshot", "gate", "bounce", "ready", "prove-live"].includes(kind),
+    ["snapshot", "gate", "bounce", "ready", "prove-live", "update-members", "await-kubelet"].includes(kind),
   );
 }
 
@@ -205,7 +205,7 @@ export function objectsOfTemplate(template: IssueTemplate): readonly string[] {
  * would change the identity with which the step authenticates.
  */
 export function liveSources(step: Step): readonly string[] {
-  if (step.kind === "ready") return step.apis.map(({ kubeconfig }) => kubeconfig);
+  if ("apis" in step) return step.apis.map(({ kubeconfig }) => kubeconfig);
   if (step.kind !== "snapshot" && step.kind !== "bounce" && step.kind !== "prove-live") return [];
   const api = step.kind === "prove-live" && step.api !== null ? [step.api.kubeconfig] : [];
   return [...(step.access === null ? [] : identityOf(step.access)), ...api];
@@ -267,7 +267,7 @@ export function isUnverified({ health, demands }: RestartStep): boolean {
   return health.form === "none" && demands.length === 0;
 }
 
-/** Returns false for a plan that only replaces keys, CA bundles and settings. */
-export function isRenewing({ rotation }: Plan): boolean {
-  return rotation === undefined || isRenewingStage(rotation.stage);
+/** Returns false for a plan that is meant to replace keys, CA bundles or settings. */
+export function isRenewing({ rotation, reconfiguration }: Plan): boolean {
+  return rotation === undefined ? reconfiguration === undefined : isRenewingStage(rotation.stage);
 }

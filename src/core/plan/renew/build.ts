@@ -39,7 +39,7 @@ import { unsharedRefusals } from "./shared-leaves.ts";
 import { substituteRenewedSlots, mapSharedFileSlots } from "./shared-files.ts";
 import { selectSigned, signedRefusals, sourceObjects } from "../external-ca/signed-plan.ts";
 import { unprovenIdentities, type WorkerScope } from "./worker-identities.ts";
-import type { PlannedWrite } from "../common/planned-write.ts";
+import { type PlannedWrite, type FileEdit, withEdits } from "../common/planned-write.ts";
 import { wrongSharedFiles } from "./wrong-shared-files.ts";
 import { planObjectWrites } from "./written-objects.ts";
 
@@ -51,6 +51,8 @@ export interface PlanFrame {
   /** The state of all nodes in a `cluster.yaml`. If set, `live` is absent. */
   readonly clusterInput?: ClusterPlanInput;
   readonly forced?: NodesPlanInput["forced"];
+  /** The settings to change together with the certificates. */
+  readonly edits?: readonly FileEdit[];
 }
 
 /**
@@ -142,12 +144,13 @@ function draftPlan(
     ? planRecreations(facts, authorities, { renewed, request })
     : nothingRecreated;
   const manifestRestores = planManifestRestores(isPossible && clusterInput.live.length > 0 ? facts : {});
-  const written = withAnchors(isPossible ? facts : storedFacts, [
+  const certificateWrites = withAnchors(isPossible ? facts : storedFacts, [
     ...manifestRestores.written,
     ...recreatedFiles.written,
     ...planObjectWrites(facts, renewed, following, { ...request, installs }),
     ...(isPossible ? planSettingWrites(facts) : []),
   ]);
+  const written = withEdits(certificateWrites, (isPossible && frame.edits) || []);
   const { issues } = recreatedFiles;
   const isCluster = part.isSingleNode !== true;
   const files = filePhases(facts, { renewed, following, written, request, issues, installs, isCluster });

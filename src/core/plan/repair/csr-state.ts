@@ -7,7 +7,7 @@ import type { CsrFacts } from "../../checks/in-cluster/facts.ts";
 import { reviewKubeletCsrs } from "../../checks/in-cluster/review-csrs.ts";
 import { isPlannedObject } from "./object-values.ts";
 
-export function csrRef({ name }: ApproveCsrStep): ObjectRef {
+export function csrRef({ name }: Pick<ApproveCsrStep, "name">): ObjectRef {
   return {
     group: "certificates.k8s.io",
     version: "v1",
@@ -19,7 +19,7 @@ export function csrRef({ name }: ApproveCsrStep): ObjectRef {
 
 /** `closed` means that the CSR was deleted, replaced or denied, or that its signer rejected it. */
 export function readCsrState(
-  step: ApproveCsrStep,
+  step: Pick<ApproveCsrStep, "uid">,
   csr: Json | null,
 ): "pending" | "approved" | "issued" | "closed" {
   if (!isPlannedObject(csr, step)) return "closed";

@@ -41,7 +41,7 @@ export function planSuppliedStage(
   const files = filePhases(facts, { ...noCertificates, written, removed, request, isCluster });
   const whole = planNodePhases(facts, {
     part,
-    files: [...files.filter(({ id }) => id !== "prove"), ...buildVerifyPhase(facts, written)],
+    files,
     changed: new Set(),
     installs: [],
     isPossible: true,
@@ -72,17 +72,6 @@ export function planSuppliedStage(
 function toPlannedWrite({ object, bytes, isKey }: SuppliedWrite): PlannedWrite {
   const content = { form: "supplied", sha256: sha256Hex(bytes), hasKey: isKey } as const;
   return { address: formatAddress(object.address), facts: object, content, isKey };
-}
-
-/** Returns the phase that rereads the written files. They hold no issued certificate, so each step names its file. */
-function buildVerifyPhase(facts: Facts, written: readonly PlannedWrite[]): readonly Phase[] {
-  return buildPhase("prove", orderNodes(facts), (node) =>
-    written.flatMap(({ address, facts: { address: own } }): readonly Step[] =>
-      own.node === node
-        ? [{ kind: "prove", id: `${node}/prove${own.path}`, slot: address, name: own.path, isFile: true }]
-        : [],
-    ),
-  );
 }
 
 function buildRemovePhase(facts: Facts, removed: readonly ObjectFacts[]): readonly Phase[] {

@@ -51,6 +51,8 @@ export async function unitPath(view: NodeView, unit: string): Promise<string | n
 export interface ResolvedUnit {
   /** The file with the effective `ExecStart`. */
   readonly manifest: string;
+  /** The unit file and its drop-ins. */
+  readonly files: readonly string[];
   /** The program and its arguments, with variables expanded. */
   readonly command: readonly string[];
   readonly environment: Environment;
@@ -76,6 +78,7 @@ export async function readUnit(
   const command = expandUnitCommand(service, environment);
   return {
     manifest,
+    files,
     command,
     environment,
     sources,

@@ -56,7 +56,15 @@ export async function readCsrs(reader: ApiReader): Promise<CsrFacts> {
 }
 
 async function addAddresses(reader: ApiReader, pending: readonly PendingCsr[]): Promise<CsrFacts> {
-  if (pending.length === 0) return noCsrs;
+  return pending.length === 0 ? noCsrs : readAddresses(reader, pending);
+}
+
+/** Reads the names and addresses that future CSRs will be compared with. */
+export function readClusterNames(client: KubeClient): Promise<CsrFacts> {
+  return withApiReader(client, undefined, (reader) => readAddresses(reader, []));
+}
+
+async function readAddresses(reader: ApiReader, pending: readonly PendingCsr[]): Promise<CsrFacts> {
   const [nodes, services, endpoints, clusterInfo, kubeadm, hostnames] = await Promise.all([
     reader.list({ ...core, resource: "nodes" }, parseNodeAddresses),
     reader.list({ ...core, resource: "services" }, parseServiceAddresses),

@@ -1,5 +1,5 @@
 // Checks permissions, probes the pods of backends, and approves CSRs.
-import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import { formatBackend } from "../../../core/model/cluster/in-cluster.ts";
 import { foreignText, makeReason, noReason } from "../../../core/model/reason.ts";
 import { retiringLabel } from "../../../core/model/plan/repair.ts";
@@ -14,6 +14,7 @@ import { withApiReader } from "./api-reader.ts";
 import { readBackends } from "./read-backends.ts";
 import { readCsrFacts } from "./read-csrs.ts";
 import { parseCsr, withCondition } from "../resources/csrs.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
 
 export interface RepairObjectsOptions {
   readonly client: KubeClient;
@@ -24,7 +25,10 @@ export interface RepairObjectsOptions {
 
 export function openRepairObjects(
   options: RepairObjectsOptions,
-): Pick<ClusterApi, "requireAccess" | "probePods" | "refreshVolumes" | "readCsrs" | "approveCsr"> {
+): Pick<
+  ClusterApi,
+  "requireAccess" | "probePods" | "refreshVolumes" | "checkKubelet" | "readCsrs" | "approveCsr"
+> {
   const { client, clock } = options;
   return {
     async requireAccess(actions) {
@@ -45,6 +49,12 @@ export function openRepairObjects(
           .catch((error: unknown) => {
             if (!isAppError(error, "api-refused")) throw error;
           });
+    },
+    async checkKubelet(node) {
+      const result = await orError(
+        client.text(`/api/v1/nodes/${encodeURIComponent(node)}/proxy/healthz`, { deadlineMs: 10_000 }),
+      );
+      return isAppError(result) ? toFailureReason(result) : null;
     },
     readCsrs: () => readCsrFacts(client),
     async approveCsr(csr) {

@@ -61,6 +61,7 @@ interface Source {
  * cluster's data, and the planned one may be the very node that needs repair.
  */
 async function sourceOf(context: RunContext, step: SnapshotStep): Promise<Source> {
+  if (step.isCopy) return { live: livePortsForStep(context, step), step, isSilent: true };
   const readings = await readMembers(context);
   const own = readings.find(({ node }) => node === nodeOf(context, step.id))?.answer;
   const isHealthy = (response: MemberReading["answer"]): boolean =>

@@ -26,6 +26,7 @@ import type { PreparedUndo, StepHandler } from "../step-handler.ts";
 import { composeObject } from "../../../core/codec/content.ts";
 import { plannedAttributes } from "../../../core/model/run/file-record.ts";
 import { makeReason } from "../../../core/model/reason.ts";
+import { editSettingsFile } from "../../../core/formats/settings-edit.ts";
 
 export const stage: StepHandler<StageStep> = {
   changesLive: false,
@@ -89,13 +90,15 @@ function compose(context: RunContext, step: StageStep): Omit<Composed, "step"> {
   const old = found.get(step.object);
   if (!old) throw new AppError("step-failed", { step: step.id, reason: makeReason("object-not-read") });
   const oldBytes = old.state === "present" ? old.bytes : new Uint8Array();
-  const bytes = composeObject({
+  const composed = composeObject({
     old: oldBytes,
     content: step.content,
     supplied: context.supplied.get(step.object),
     issued: memory.material,
     read: (address) => bytesAt(context, step, address),
   });
+  const bytes = step.edit ? editSettingsFile(composed, step.edit) : composed;
+  if (composed !== bytes && composed !== oldBytes) composed.fill(0);
   memory.composed.set(step.object, bytes);
   const attributes = plannedAttributes(step, equalBytes(bytes, oldBytes) ? null : ports.clock.now());
   return { bytes, attributes, expect: revisionOf(old) };

@@ -83,3 +83,11 @@ async function awaitOtherPod(
     await timer.sleep(pollMs, context.signal);
   }
 }
+
+/** Returns the running container of the current manifest, if that needs no further restart. Call {@link awaitChangedManifest} first. */
+export function findStartedByKubelet(
+  { isRestartedByKubelet }: RestartStep,
+  [newest]: readonly ProcessInstance[],
+): ProcessInstance | undefined {
+  return isRestartedByKubelet && newest?.state === "running" ? newest : undefined;
+}

@@ -34,6 +34,12 @@ export async function guardQuorum(
   if (leaderNode(readings) === node) await transferLeadership(context, readings, node);
 }
 
+/** Transfers leadership to another member if the one on `node` is the leader. */
+export async function handOverLeadership(context: RunContext, node: NodeName): Promise<void> {
+  const readings = await readMembers(context);
+  if (leaderNode(readings) === node) await transferLeadership(context, readings, node);
+}
+
 /**
  * Before a node is rolled back, waits until the etcd members on all other nodes are healthy. Does not wait if the member on `node`
  * is not running or the cluster has no quorum to protect.

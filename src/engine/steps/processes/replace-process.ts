@@ -47,6 +47,7 @@ interface ProcessReplacement {
     | "timeoutSeconds"
     | "demands"
     | "isOutOfService"
+    | "reloadsUnit"
   >;
   /** The instances from the latest poll. `before` may also have ids from an earlier one. */
   readonly instances: readonly ProcessInstance[];
@@ -148,7 +149,11 @@ async function stopOrRevive(
   // The lock may have been taken over during the waits and probes since the caller checked it.
   await context.lock.fence();
   if (graceSeconds === null)
-    await live.processes.revive(consumer, { timeoutSeconds, ...(expiredInstances && { expiredInstances }) });
+    await live.processes.revive(consumer, {
+      timeoutSeconds,
+      ...(expiredInstances && { expiredInstances }),
+      ...(step.reloadsUnit && { reloadsUnit: true }),
+    });
   else await stopIfThere(live, consumer, graceSeconds);
   await context.ports.failpoints.hit("run.after-stop");
 }

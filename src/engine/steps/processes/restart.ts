@@ -38,7 +38,7 @@ import {
   checkServedCertificate,
   pollUntilPassing,
 } from "./live-checks.ts";
-import { awaitChangedManifest } from "./changed-manifest.ts";
+import { awaitChangedManifest, findStartedByKubelet } from "./changed-manifest.ts";
 import { whileDrained } from "./drain.ts";
 import { withStaticPodsRecorded } from "./kubelet-restart.ts";
 import { releasePredecessorLease } from "./leader-election.ts";
@@ -202,12 +202,15 @@ async function replace(
   const { consumer } = step;
   // First restore the manifest if an interrupted run moved it away. Without it, the process cannot start.
   await live.processes.restore(consumer);
-  if (!isBegun(context, step)) await awaitChangedManifest(context, live, step);
+  // A drained API server has begun its restart before its manifest is replaced.
+  if (!isBegun(context, step) || step.isRestartedByKubelet) await awaitChangedManifest(context, live, step);
   const found = await live.processes.observe(consumer);
   const record = currentRunView(context).steps.get(step.id);
   const known = record?.failed === null ? record.instances : null;
-  const before =
-    known ?? context.memory.beforeKubelet.get(step.id)?.instances ?? found.instances.map(({ id }) => id);
+  const started = findStartedByKubelet(step, found.instances);
+  const before = step.isRestartedByKubelet
+    ? found.instances.filter((one) => one !== started).map(({ id }) => id)
+    : (known ?? context.memory.beforeKubelet.get(step.id)?.instances ?? found.instances.map(({ id }) => id));
   if (known === null) await journal.append({ type: "bounce-begun", step: step.id, instances: before });
   await ports.failpoints.hit("run.after-bounce-intent");
   const successor = findRunningSuccessor(found.instances, before);

@@ -20,7 +20,7 @@ import {
 } from "../../run/run-context.ts";
 import { touchedNodes } from "../../journal/touched-nodes.ts";
 import { createBackOffClearer } from "./back-off.ts";
-import { awaitChangedManifest, isManifestChanged } from "./changed-manifest.ts";
+import { awaitChangedManifest, isManifestChanged, findStartedByKubelet } from "./changed-manifest.ts";
 import { duringShutdown } from "./drain.ts";
 import {
   type AroundStop,
@@ -222,7 +222,7 @@ async function restartProcess(
   await live.processes.restore();
   await journal.append({ type: "undo-intent", step: step.id });
   await ports.failpoints.hit("rollback.before-rebounce");
-  if (await isPodGone(live, step)) {
+  if ((step.isRestartedByKubelet && step.failsAfterRollback) || (await isPodGone(live, step))) {
     await journal.append({ type: "undone", step: step.id, sha256: noSuccessor });
     return;
   }
@@ -235,6 +235,8 @@ async function restartProcess(
     await journal.append({ type: "undone", step: step.id, sha256: survivor.id });
     return;
   }
+  const started = findStartedByKubelet(step, instances);
+  if (started) return journal.append({ type: "undone", step: step.id, sha256: started.id });
   const isUp = instances.some(({ state }) => state === "running");
   if (step.consumer === "etcd" && isUp) await guardQuorum(context, step, node);
   await lock.fence(node);

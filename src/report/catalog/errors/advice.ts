@@ -19,6 +19,7 @@ import { storesAdvice } from "../stores/advice.ts";
 import { usageAdvice } from "../usage/advice.ts";
 import { mergeTables } from "../topic.ts";
 import { accessAdvice } from "../access/advice.ts";
+import { reconfigurationErrorsAdvice } from "../reconfiguration-errors/advice.ts";
 
 export const errorAdvisers: ErrorAdvisers = mergeTables(
   [
@@ -29,6 +30,7 @@ export const errorAdvisers: ErrorAdvisers = mergeTables(
     contentAdvice,
     daemonAdvice,
     hostsAdvice,
+    reconfigurationErrorsAdvice,
     repairErrorsAdvice,
     rotationErrorsAdvice,
     runFailuresAdvice,

@@ -15,6 +15,7 @@ import { usageWords } from "../usage/en.ts";
 import { collectField } from "../topic.ts";
 import type { ErrorMessages } from "../types.ts";
 import { accessWords } from "../access/en.ts";
+import { reconfigurationErrorsWords } from "../reconfiguration-errors/en.ts";
 
 export const errorTopics = [
   accessWords,
@@ -24,6 +25,7 @@ export const errorTopics = [
   contentWords,
   daemonWords,
   hostsWords,
+  reconfigurationErrorsWords,
   repairErrorsWords,
   rotationErrorsWords,
   runFailuresWords,

@@ -514,6 +514,14 @@ export const reasons: ReasonWording = {
     `nothing could be verified: pod ${p.pod} cannot be probed (${p.cause}), and no test request reaches it`,
   "unverified-not-reached": (p) => `nothing could be verified: no test request reaches ${p.backend}`,
   "csr-review-failed": (p) => `CSR ${p.name} was not approved, because it no longer passes the review`,
+  "address-gone": (p) => `its node no longer has the address ${p.name}`,
+  "address-still-reported": (p) => `node ${p.node} still reports the address ${p.name}`,
+  "serving-certificate-awaited": (p) =>
+    `the kubelet on ${p.node} serves no certificate from the cluster CA for its address`,
+  "csr-names-refused": (p) => `CSR ${p.name} for ${p.names} differs from the plan or fails the review`,
+  "expect-address-change": "OLD=NEW with two IP addresses of the same family",
+  "expect-endpoint-change": "[OLD=]NEW, each as HOST or HOST:PORT",
+  "address-change-missing": "specify OLD=NEW for each node that moves, or --endpoint",
   "csr-not-signed": (p) => `CSR ${p.name} is approved, but kube-controller-manager has not signed it`,
   "csr-denied": (p) => `CSR ${p.name} was denied or deleted, or its signer rejected it`,
   // The Kubernetes API during a key rotation

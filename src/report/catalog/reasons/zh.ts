@@ -502,6 +502,13 @@ export const reasons: ReasonWording = {
     `无法进行任何验证：不能探测 Pod ${p.pod}（${p.cause}），也没有测试请求能到达它`,
   "unverified-not-reached": (p) => `无法进行任何验证：没有测试请求能到达 ${p.backend}`,
   "csr-review-failed": (p) => `CSR ${p.name} 已不能通过审核，因此未批准`,
+  "address-gone": (p) => `所在节点已不再拥有地址 ${p.name}`,
+  "address-still-reported": (p) => `节点 ${p.node} 仍在上报地址 ${p.name}`,
+  "serving-certificate-awaited": (p) => `${p.node} 上的 kubelet 未提供集群 CA 为其地址签发的证书`,
+  "csr-names-refused": (p) => `CSR ${p.name}（${p.names}）与计划不符或未通过审核`,
+  "expect-address-change": "OLD=NEW，两者为同一协议族的 IP 地址",
+  "expect-endpoint-change": "[OLD=]NEW，格式为 HOST 或 HOST:PORT",
+  "address-change-missing": "请为每个迁移的节点指定 OLD=NEW，或指定 --endpoint",
   "csr-not-signed": (p) => `CSR ${p.name} 已批准，但 kube-controller-manager 尚未签发证书`,
   "csr-denied": (p) => `CSR ${p.name} 已被拒绝或删除，或其签名者拒绝签发`,
   // The Kubernetes API during a key rotation

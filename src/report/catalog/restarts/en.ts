@@ -32,6 +32,7 @@ const restartReasons: MessagesOf<RestartReason> = {
     `it started on ${formatDate(r.startedAt)}, before ${r.slot} was renewed, and still uses the old certificate`,
   "serves-other": (r) =>
     `${r.endpoint} serves serial ${r.serialHex}, which differs from the certificate on disk`,
+  "settings-change": () => "its settings change",
   "key-rotation": () => "the key rotation changes the keys that it trusts or signs with",
   "stale-tokens": () =>
     "its pods may have tokens from the previous service account key, which it replaces when it starts",

@@ -36,6 +36,7 @@ export const live: typeof englishLive = {
     "holds-expired": (r) => `${r.slot} 证书已过期，进程已经或即将不可用`,
     "started-before": (r) => `于 ${date(r.startedAt)} 启动，早于 ${r.slot} 的续期时间，内存中仍是旧证书`,
     "serves-other": (r) => `${r.endpoint} 使用的序列号是 ${r.serialHex}，与磁盘上的不同`,
+    "settings-change": () => "其配置将变更",
     "key-rotation": () => "密钥轮换会更改它信任的密钥或用于签名的密钥",
     "stale-tokens": () => "它的 Pod 可能持有旧服务账号密钥签发的令牌，重启后会换发新令牌",
     "etcd-restarts": () => "它只连接本节点的 etcd，因此在 etcd 重启期间先将其停止",

@@ -6,6 +6,7 @@ import type { RepairStep } from "../../../core/model/plan/repair.ts";
 import { flags } from "../../flags.ts";
 import { counted } from "../phrases/en.ts";
 import type { ArchiveWords, PhaseWords, StepWords } from "../types.ts";
+import type { ReconfigurationStep } from "../../../core/model/plan/reconfiguration.ts";
 
 /** Formats the required number of Ready nodes as `5` or `75 %`. */
 function needed(need: MinReady): string {
@@ -94,6 +95,11 @@ export const phases = {
     title: "compare the served certificates with the plan, read from etcd, write to the API",
     line: ({ readsEtcd, writesApi }) =>
       `check the certificate on every listening port${readsEtcd ? ", a read from etcd" : ""}${writesApi ? ", a write to the API" : ""}`,
+  },
+  configure: {
+    name: "configure",
+    title: "update the settings in etcd and in the API",
+    line: ({ count }) => `run ${counted(count, "step")} on the running cluster`,
   },
   repair: {
     name: "repair",
@@ -207,4 +213,4 @@ export const steps = {
     expected: "one line ending in `ok` per listener, and `ok` from /readyz",
     stop: "an output line begins with STOP, which means that the process on that line still holds the old certificate",
   },
-} satisfies Readonly<Record<Exclude<Step, RepairStep>["kind"], StepWords>>;
+} satisfies Readonly<Record<Exclude<Step, RepairStep | ReconfigurationStep>["kind"], StepWords>>;

@@ -86,6 +86,11 @@ export const phases: typeof englishPhases = {
     line: ({ readsEtcd, writesApi }) =>
       `检查各监听端口使用的证书${readsEtcd ? "、一次 etcd 读" : ""}${writesApi ? "、一次 API 写" : ""}`,
   },
+  configure: {
+    name: "配置",
+    title: "更新 etcd 和 API 中的配置",
+    line: ({ count }) => `在运行中的集群上执行 ${count} 个步骤`,
+  },
   repair: {
     name: "修复",
     title: "修复集群内的证书",

@@ -1,7 +1,7 @@
 // The wording that depends on the operation to which a plan belongs. The commands that all operations share take it from here.
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { Repair } from "../../../core/model/plan/repair.ts";
-import type { RollbackImpact } from "../../../core/model/run/rollback-impact.ts";
+import type { RollbackImpact, DownProcess } from "../../../core/model/run/rollback-impact.ts";
 import type { RunRecord } from "../../../core/model/run/run-record.ts";
 import type { RunId } from "../../../core/model/run/run-state.ts";
 import { repairVerb } from "../../commands/repair-targets.ts";
@@ -19,6 +19,13 @@ import {
 } from "../runs/repair-run-text.ts";
 import { renderShortPlan } from "./short-plan.ts";
 import { type Tool, toolCommand } from "../../tool-command.ts";
+import type { Reconfiguration } from "../../../core/model/plan/reconfiguration.ts";
+import {
+  describeReconfigurationResult,
+  previewReconfigurationRollback,
+  renderReconfigurationPlan,
+} from "./reconfiguration-text.ts";
+import { renderDownProcesses } from "../runs/rollback-preview-text.ts";
 
 export interface OperationText {
   /** The command that plans and applies the operation. */
@@ -32,7 +39,7 @@ export interface OperationText {
   /** These replace the default reports, which describe certificates on nodes. */
   succeeded?(run: RunId): readonly string[];
   rollbackPreview?(record: RunRecord, impact: RollbackImpact): readonly string[];
-  rolledBack?(run: RunId): readonly string[];
+  rolledBack?(run: RunId, down: readonly DownProcess[]): readonly string[];
 }
 
 interface Wording {
@@ -42,6 +49,7 @@ interface Wording {
 
 export function operationText(plan: Plan, lang: Language, targetArgs: readonly string[] = []): OperationText {
   const wording = { lang, tool: toolCommand(targetArgs) };
+  if (plan.reconfiguration) return reconfigurationText(plan, plan.reconfiguration, wording);
   return plan.repair ? repairText(plan, plan.repair, wording) : renewalText(plan, wording);
 }
 
@@ -70,5 +78,28 @@ function repairText(plan: Plan, repair: Repair, wording: Wording): OperationText
     succeeded: (run) => repairResultLines(plan, { ...wording, run }),
     rollbackPreview: (record, impact) => previewRepairRollback(record, impact, wording.lang),
     rolledBack: (run) => repairRolledBackLines(plan, { ...wording, run }),
+  };
+}
+
+function reconfigurationText(plan: Plan, change: Reconfiguration, wording: Wording): OperationText {
+  const { lang, tool } = wording;
+  const words = messagesFor(lang).reconfiguration;
+  const verify = tool("verify");
+  return {
+    ...renewalText(plan, wording),
+    verb: change.kind === "address" ? "change-address" : "csr migrate-kubelets",
+    plan: (options) => renderReconfigurationPlan(plan, change, options),
+    closed: (run) => [words.closed(run)],
+    succeeded: (run) => describeReconfigurationResult(change, run, tool, lang),
+    rollbackPreview: (_, impact) => previewReconfigurationRollback(change, impact, lang),
+    rolledBack: (run, down) => [
+      words.rolledBack(run),
+      ...(down.length === 0
+        ? [words.verify(verify)]
+        : renderDownProcesses(
+            down.map((one) => ({ ...one, isExpected: false })),
+            { lang, verify, renew: "" },
+          )),
+    ],
   };
 }

@@ -110,6 +110,8 @@ function linesOf(
     case "issued":
     case "undone":
       return [];
+    case "reconfigured":
+      return labelled("configure", messagesFor(lang).reconfiguration.progress[event.what](event.name));
     case "repair":
       return labelled(repairLabel(event, state), repairEventLine(event, lang));
     case "snapshot-taken": {
@@ -221,6 +223,7 @@ function after(state: State, event: RunEvent): State {
       return { ...state, phase: counted(state.phase, event) };
     case "stage-entered":
     case "object-updated":
+    case "reconfigured":
     case "object-restored":
     case "workload":
     case "node-started":
@@ -312,6 +315,7 @@ function phaseLine({ phase, run }: State, text: EventMessages, directory: string
     case "ready":
     case "prove-live":
     case "repair":
+    case "configure":
       return [];
     default:
       return assertNever(phase.phase);

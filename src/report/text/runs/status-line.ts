@@ -60,6 +60,7 @@ export function reduceStatusLine(state: StatusLineState, event: RunEvent): Statu
     case "run-adopted":
     case "object-restored":
     case "repair":
+    case "reconfigured":
     case "swept":
     case "undone":
     case "untouched-ended":

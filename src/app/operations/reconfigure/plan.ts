@@ -1,0 +1,72 @@
+// Plans `change-address` and `csr migrate-kubelets`. Each is one plan, which is applied, resumed and rolled back like a renewal.
+import { type AddressRequest, resolveChange } from "../../../core/plan/reconfigure/resolve-change.ts";
+import { AppError } from "../../../core/model/errors.ts";
+import type { Plan } from "../../../core/model/plan/plan.ts";
+import {
+  type PlanRequest,
+  buildFrame,
+  listPlanNeeds,
+  unreachableNodes,
+  withConfiguredValidity,
+  withPlanFacts,
+} from "../renew/plan.ts";
+import { type ReconfigurationInput, refuseReconfiguration } from "../../../core/plan/reconfigure/input.ts";
+import type { Redirect } from "../../../core/model/plan/reconfiguration.ts";
+import type { Target } from "../../target/target.ts";
+import { listNodesWithoutAccess, readSettings } from "../../snapshot/settings.ts";
+import { planAddressChange } from "../../../core/plan/reconfigure/plan-address-change.ts";
+import { planKubeletServing } from "../../../core/plan/reconfigure/plan-kubelet-serving.ts";
+import { refuseUnfinishedRun } from "../run/apply.ts";
+import { withSnapshot } from "../../snapshot/read-snapshot.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
+
+/** Changes nothing. @throws AppError `refused`, `reconfiguration-refused`, `run-unfinished` */
+export function planAddressChangeFor(
+  target: Target,
+  asked: PlanRequest,
+  request: AddressRequest,
+): Promise<Plan> {
+  return withInput(target, asked, async (input, snapshot) => {
+    const change = resolveChange(input, request);
+    await checkRedirects(snapshot, change.redirects);
+    // While the API is down, neither endpoint can be tested.
+    if (change.endpoint === null || input.names === null) return planAddressChange(input, change, false);
+    const { from, to } = change.endpoint;
+    const [withoutNew, withoutOld] = await Promise.all([
+      listNodesWithoutAccess(snapshot, to),
+      listNodesWithoutAccess(snapshot, from),
+    ]);
+    if (withoutNew.length > 0) throw refuseReconfiguration("endpoint-unreachable", withoutNew.join(", "), to);
+    return planAddressChange(input, change, withoutOld.length === snapshot.nodes.length);
+  });
+}
+
+/** Changes nothing. @throws AppError as {@link planAddressChangeFor} does */
+export function planKubeletServingFor(target: Target, asked: PlanRequest): Promise<Plan> {
+  return withInput(target, asked, async (input) => planKubeletServing(input));
+}
+
+async function withInput(
+  target: Target,
+  asked: PlanRequest,
+  plan: (input: ReconfigurationInput, snapshot: Snapshot) => Promise<Plan>,
+): Promise<Plan> {
+  // The settings of a half-finished run would lead to a misleading refusal.
+  await refuseUnfinishedRun(target);
+  return withSnapshot(target, listPlanNeeds(target, asked), async (read) => {
+    if (read.unread.length > 0 && asked.skipsUnreachable !== true)
+      throw new AppError("refused", { refusals: unreachableNodes(read) });
+    const snapshot = withPlanFacts(read);
+    // A certificate is renewed along the way only if the run could not succeed with it.
+    const request = { ...withConfiguredValidity(asked.request, snapshot), withinSeconds: 0 };
+    const frame = buildFrame({ ...snapshot, outsideMembers: [] }, asked);
+    return plan({ ...(await readSettings(snapshot)), facts: snapshot.facts, frame, request }, snapshot);
+  });
+}
+
+async function checkRedirects({ nodes }: Snapshot, redirects: readonly Redirect[]): Promise<void> {
+  if (redirects.length === 0) return;
+  for (const { name, live } of nodes)
+    if (live?.facts.inventory.etcd != null && (await live.port.network?.canRedirect(redirects)) !== true)
+      throw refuseReconfiguration("no-redirect", name, redirects.map(({ from }) => from).join(", "));
+}

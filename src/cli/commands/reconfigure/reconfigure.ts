@@ -1,0 +1,88 @@
+// `perennial change-address` and `csr migrate-kubelets`.
+import type { AddressRequest } from "../../../core/plan/reconfigure/resolve-change.ts";
+import { AppError } from "../../../core/model/errors.ts";
+import type { Io } from "../../terminal/io.ts";
+import type { Plan } from "../../../core/model/plan/plan.ts";
+import type { PlanRequest } from "../../../app/operations/renew/plan.ts";
+import { type PlanningOptions, isDryRun } from "../../options/options.ts";
+import { type RenewCommandOptions, parseRenewal } from "../renew/renew.ts";
+import type { Replacement } from "../../../core/model/plan/reconfiguration.ts";
+import type { Target } from "../../../app/target/target.ts";
+import { exitCodes } from "../../exit-codes.ts";
+import { foreignText, makeReason } from "../../../core/model/reason.ts";
+import { hostPort } from "../../../core/model/cluster/live.ts";
+import { operationText } from "../../../report/text/plans/operation-text.ts";
+import { planAddressChangeFor, planKubeletServingFor } from "../../../app/operations/reconfigure/plan.ts";
+import { printPlan, showAndApply } from "../../operation/plan-output.ts";
+import { refuseOutsideWindow, withJsonErrors } from "../../operation/run-output.ts";
+import { resumeFirst } from "../runs/runs.ts";
+import { toCanonicalIp, tryParseEndpoint } from "../../../core/formats/hosts.ts";
+import { whileReading } from "../../terminal/status-line.ts";
+import { withTarget } from "../../options/targets.ts";
+
+export type ReconfigureOptions = RenewCommandOptions & PlanningOptions & { readonly endpoint?: string };
+
+export function runChangeAddress(
+  moves: readonly string[],
+  options: ReconfigureOptions,
+  io: Io,
+): Promise<number> {
+  return withJsonErrors({ options, io }, async () => {
+    const { endpoint } = options;
+    if (moves.length === 0 && endpoint === undefined)
+      throw new AppError("usage", { reason: makeReason("address-change-missing") });
+    const request = {
+      moves: moves.map(parseMove),
+      endpoint: endpoint === undefined ? null : parseEndpointChange(endpoint),
+    };
+    return planAndApply((target, asked) => planAddressChangeFor(target, asked, request), options, io);
+  });
+}
+
+export function runMigrateKubelets(options: ReconfigureOptions, io: Io): Promise<number> {
+  return withJsonErrors({ options, io }, () => planAndApply(planKubeletServingFor, options, io));
+}
+
+function parseMove(value: string): Replacement {
+  const [from, to, ...rest] = value.split("=").map(toCanonicalIp);
+  if (from && to && rest.length === 0 && from.includes(":") === to.includes(":")) return { from, to };
+  throw new AppError("value-invalid", {
+    what: foreignText("change-address"),
+    value,
+    expected: makeReason("expect-address-change"),
+  });
+}
+
+function parseEndpointChange(value: string): AddressRequest["endpoint"] {
+  const [to, from, ...rest] = value.split("=").map(tryParseEndpoint).toReversed();
+  if (to && from !== null && rest.length === 0)
+    return { from: from ? hostPort(from) : null, to: hostPort(to) };
+  throw new AppError("value-invalid", {
+    what: foreignText("--endpoint"),
+    value,
+    expected: makeReason("expect-endpoint-change"),
+  });
+}
+
+async function planAndApply(
+  planFor: (target: Target, asked: PlanRequest) => Promise<Plan>,
+  options: ReconfigureOptions,
+  io: Io,
+): Promise<number> {
+  if (!isDryRun(options)) refuseOutsideWindow(options, io);
+  return withTarget(options, io, async (target) => {
+    const resumed =
+      options.resume === true && !isDryRun(options) ? await resumeFirst(target, options, io) : exitCodes.ok;
+    if (resumed !== exitCodes.ok) return resumed;
+    const asked = await parseRenewal([], { options, io });
+    const plan = await whileReading(io, (onWait) => planFor(target, { ...asked, onWait }));
+    if (isDryRun(options)) return printPlan(plan, { options, io, target });
+    return showAndApply(plan, {
+      options,
+      io,
+      target,
+      command: operationText(plan, io.lang).verb,
+      printNext: (text) => io.out(text),
+    });
+  });
+}

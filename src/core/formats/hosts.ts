@@ -1,0 +1,51 @@
+// Parses and replaces the hosts in addresses and URLs.
+import type { Endpoint } from "../model/cluster/live.ts";
+import type { Replacement } from "../model/plan/reconfiguration.ts";
+import { formatIpAddress, tryParseIpAddress } from "../pki/ip-address.ts";
+
+/** Returns the canonical form of an IP address, or null for any other text. */
+export function toCanonicalIp(text: string): string | null {
+  const bytes = tryParseIpAddress(text);
+  return bytes === undefined ? null : formatIpAddress(bytes);
+}
+
+/** Parses `[https://]HOST[:PORT]`. A URL defaults to port 443, and anything else to 6443, as in kubeadm. */
+export function tryParseEndpoint(text: string): Endpoint | null {
+  const [, scheme, bracketed, name = "", digits] =
+    /^(https:\/\/)?(?:\[([^\]]+)\]|([a-z\d](?:[a-z\d.-]*[a-z\d])?))(?::(\d+))?\/?$/.exec(
+      text.toLowerCase(),
+    ) ?? [];
+  const isName = /[a-z]/.test(name) && !name.includes("..");
+  const host = isName ? name : (toCanonicalIp(bracketed ?? name) ?? toCanonicalIp(text));
+  const port = Number(digits ?? (scheme === undefined ? 6443 : 443));
+  return host === null || port < 1 || port > 65_535
+    ? null
+    : { scheme: "https", host, port, serverName: null };
+}
+
+export function toEndpointHost(endpoint: string): string {
+  return tryParseEndpoint(endpoint)?.host ?? "";
+}
+
+export function replaceHost(host: string, replacements: readonly Replacement[]): string {
+  const canonical = toCanonicalIp(host) ?? host.toLowerCase();
+  return replacements.find(({ from }) => from === canonical)?.to ?? host;
+}
+
+/** Replaces whole hosts in a comma-separated list of `[NAME=][SCHEME://]HOST[:PORT][/]`. */
+export function replaceHosts(list: string, replacements: readonly Replacement[]): string {
+  const replaceItem = (item: string): string => {
+    const match = /^((?:[^=]*=)?(?:https?:\/\/)?)(?:\[([^\]]+)\]|([^:/]+))((?::\d+)?\/?)$/.exec(item);
+    if (match === null) return replaceHost(item, replacements);
+    const [, before = "", bracketed, name = "", after = ""] = match;
+    const host = replaceHost(bracketed ?? name, replacements);
+    return before + (bracketed === undefined ? host : `[${host}]`) + after;
+  };
+  return list.split(",").map(replaceItem).join(",");
+}
+
+/** Checks whether a text of unknown format contains one of these canonical hosts as a whole word. */
+export function mentionsHost(text: string, hosts: readonly string[]): boolean {
+  const words = [...text.toLowerCase().split(/[^\w.-]+/), ...text.split(/[^\w:]+/)];
+  return words.some((word) => hosts.includes(toCanonicalIp(word) ?? word));
+}

@@ -1,0 +1,93 @@
+// Applies a `SettingsEdit` to the text of a manifest, a kubeconfig, or a configuration of the kubelet, kube-proxy or kubeadm.
+import type { AddressChange, Replacement, SettingsEdit } from "../model/plan/reconfiguration.ts";
+import { decodeYaml } from "./yaml/yaml-source.ts";
+import { editScalars, setTopLevelField } from "./yaml/edit-scalars.ts";
+import { hostPort } from "../model/cluster/live.ts";
+import { parseKubeletFlags } from "./kubelet-config.ts";
+import { replaceHost, replaceHosts, toEndpointHost, tryParseEndpoint } from "./hosts.ts";
+
+/**
+ * The flags and fields that say where a component listens or connects. An address in any other value, such as an image or the issuer
+ * of tokens, is part of a name that must not change.
+ */
+const addressSettings: ReadonlySet<string> = new Set([
+  // The API server and the controllers
+  "advertise-address",
+  "bind-address",
+  "etcd-servers",
+  "host",
+  "kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint",
+  // etcd
+  "advertise-client-urls",
+  "initial-advertise-peer-urls",
+  "initial-cluster",
+  "listen-client-urls",
+  "listen-client-http-urls",
+  "listen-metrics-urls",
+  "listen-peer-urls",
+  "kubeadm.kubernetes.io/etcd.advertise-client-urls",
+  // The kubelet and kube-proxy
+  "address",
+  "bindAddress",
+  "healthz-bind-address",
+  "healthzBindAddress",
+  "metricsBindAddress",
+  "node-ip",
+  // kubeadm and kubeconfigs
+  "advertiseAddress",
+  "certSANs",
+  "controlPlaneEndpoint",
+  "peerCertSANs",
+  "serverCertSANs",
+  "tls-server-name",
+  "NO_PROXY",
+  "no_proxy",
+]);
+
+/** @throws AppError `yaml-malformed`, `splice-unsafe` */
+export function editSettings(text: string, edit: SettingsEdit): string {
+  if (edit.form === "server-tls-bootstrap")
+    return setTopLevelField(text, "KubeletConfiguration", "serverTLSBootstrap", true);
+  if (edit.form === "kubelet-flags") return editKubeletFlags(text, edit.moves, edit.nodeIp);
+  const edited = editScalars(text, (value, setting) => editValue(value, setting, edit));
+  return edit.endpoint
+    ? setTopLevelField(edited, "ClusterConfiguration", "controlPlaneEndpoint", edit.endpoint.to)
+    : edited;
+}
+
+export function editSettingsFile(bytes: Uint8Array, edit: SettingsEdit): Uint8Array {
+  return new TextEncoder().encode(editSettings(decodeYaml(bytes), edit));
+}
+
+/** Returns the `server` of a kubeconfig after the change. */
+export function editServer(server: string, { moves, endpoint }: AddressChange): string {
+  const parsed = tryParseEndpoint(server);
+  return parsed && hostPort(parsed) === endpoint?.from
+    ? `https://${endpoint.to}`
+    : replaceHosts(server, moves);
+}
+
+function editValue(value: string, setting: string, change: AddressChange): string {
+  const { moves, endpoint } = change;
+  if (setting === "server") return editServer(value, change);
+  if (setting === "certSANs" && endpoint !== null)
+    return replaceHost(value, [
+      ...moves,
+      { from: toEndpointHost(endpoint.from), to: toEndpointHost(endpoint.to) },
+    ]);
+  const [prefix = "", flag = setting] = /^--([\w-]+)=/.exec(value) ?? [];
+  return addressSettings.has(flag) ? prefix + replaceHosts(value.slice(prefix.length), moves) : value;
+}
+
+function editKubeletFlags(text: string, moves: readonly Replacement[], nodeIp: string | undefined): string {
+  const edited = text.replaceAll(
+    /(--([\w-]+)(?:=|[ \t]+)\\?["']?)([\w:][\w.:,]*)/g,
+    (whole, prefix: string, flag: string, value: string) =>
+      addressSettings.has(flag) ? prefix + replaceHosts(value, moves) : whole,
+  );
+  if (nodeIp === undefined || parseKubeletFlags(edited).has("node-ip")) return edited;
+  return edited.replace(
+    /^KUBELET_KUBEADM_ARGS="(?=(.))/m,
+    (start, next: string) => `${start}--node-ip=${nodeIp}${next === '"' ? "" : " "}`,
+  );
+}

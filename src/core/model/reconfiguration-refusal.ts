@@ -1,0 +1,29 @@
+// The reasons why `change-address` and `csr migrate-kubelets` refuse to plan.
+
+export interface ReconfigurationRefusal {
+  readonly why:
+    | "files-only"
+    | "not-kubeadm"
+    | "no-control-plane"
+    | "nodes-missing"
+    | "not-editable"
+    | "not-restartable"
+    | "address-not-held"
+    | "address-not-configured"
+    | "address-reused"
+    | "also-moved"
+    | "named-after-address"
+    | "etcd-unit"
+    | "not-signable"
+    | "no-redirect"
+    | "endpoint-unreachable"
+    | "api-down"
+    | "serving-configured"
+    | "name-refused"
+    | "no-signer"
+    | "not-registered";
+  /** Empty if the reason concerns no particular node. */
+  readonly node: string;
+  /** The address, name or file. */
+  readonly name: string;
+}

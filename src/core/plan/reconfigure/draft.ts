@@ -1,0 +1,123 @@
+// Builds a reconfiguration on top of a renewal, which provides the backups, the certificates and the order of restarts. Pure.
+import type { ApiAccess } from "../../model/plan/live-step.ts";
+import { AppError } from "../../model/errors.ts";
+import type { ClusterPlanInput } from "../common/arrange.ts";
+import type { EditConfigStep, Reconfiguration, SettingsEdit } from "../../model/plan/reconfiguration.ts";
+import type { FileEdit } from "../common/planned-write.ts";
+import type { LiveFacts, RestartDecision } from "../../model/cluster/live.ts";
+import type { NodeName } from "../../model/address.ts";
+import type { Phase, PhaseId, Plan, Step } from "../../model/plan/plan.ts";
+import { type ReconfigurationInput, refuseReconfiguration } from "./input.ts";
+import { buildGuards } from "../common/guards.ts";
+import { buildPhase } from "../common/build-phase.ts";
+import { buildPlan, toClusterInput } from "../renew/build.ts";
+import { digestOfPlan } from "../common/digest.ts";
+import { findConsumerKind } from "../../checks/nodes/consumers.ts";
+import { findReadinessApis } from "../common/readiness.ts";
+import { groupBy } from "../../model/group-by.ts";
+import { listNodeSteps } from "../common/steps.ts";
+import { replacedSlots } from "../copies/stages.ts";
+
+export interface SettingsChange extends FileEdit {
+  /** The processes on the file's node that must be restarted. */
+  readonly consumers: readonly string[];
+}
+
+export interface ReconfigurationDraft {
+  readonly plan: Plan;
+  readonly apis: readonly ApiAccess[];
+}
+
+/**
+ * Plans the changed files and the restarts. `live` describes the processes as the run must find them afterwards.
+ * @throws AppError `refused`, `reconfiguration-refused`
+ */
+export function draftReconfiguration(
+  { facts, frame, request }: ReconfigurationInput,
+  edits: readonly SettingsChange[],
+  live: readonly LiveFacts[],
+): ReconfigurationDraft {
+  const forced = edits.flatMap(({ object, consumers }) =>
+    consumers.map((consumer) => ({ node: object.address.node, consumer })),
+  );
+  const clusterInput: ClusterPlanInput = { ...toClusterInput(frame), live };
+  const plan = buildPlan(facts, request, {
+    toolVersion: frame.toolVersion,
+    root: frame.root,
+    clusterInput,
+    edits,
+    forced,
+  });
+  if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
+  const restarted = new Set(
+    listNodeSteps(plan).flatMap(({ node, step }) =>
+      step.kind === "bounce" ? `${node}/${step.consumer}` : [],
+    ),
+  );
+  const missed = forced.find(
+    ({ node, consumer }) => findConsumerKind(consumer) && !restarted.has(`${node}/${consumer}`),
+  );
+  if (missed) throw refuseReconfiguration("not-restartable", missed.node, missed.consumer);
+  const { apis, reads } = findReadinessApis(facts, live, replacedSlots(plan));
+  if (apis.length === 0) throw refuseReconfiguration("no-control-plane");
+  const guarded = new Set(plan.guards.map(({ address }) => address));
+  const logins = buildGuards(facts, { changed: [], written: [], read: reads }).filter(
+    ({ address }) => !guarded.has(address),
+  );
+  return {
+    apis,
+    plan: {
+      ...plan,
+      guards: [...plan.guards, ...logins],
+      restarts: (plan.restarts ?? []).map(withSettingsReason),
+    },
+  };
+}
+
+function withSettingsReason(decision: RestartDecision): RestartDecision {
+  const isForced =
+    decision.action === "bounce" && decision.reasons.some(({ code }) => code === "key-rotation");
+  return isForced ? { ...decision, reasons: [{ code: "settings-change" }] } : decision;
+}
+
+export function completeReconfiguration(
+  draft: Plan,
+  phases: readonly Phase[],
+  reconfiguration: Reconfiguration,
+): Plan {
+  const plan = { ...draft, phases, reconfiguration };
+  return { ...plan, digest: digestOfPlan(plan) };
+}
+
+/** Replaces the steps of each node in each phase, and omits what becomes empty. */
+export function mapNodeSteps(
+  phases: readonly Phase[],
+  change: (steps: readonly Step[], node: NodeName, phase: PhaseId) => readonly Step[],
+): readonly Phase[] {
+  return phases.flatMap(({ id, nodes }) => {
+    const changed = new Map(nodes.map(({ node, steps }) => [node, change(steps, node, id)]));
+    return buildPhase(id, [...changed.keys()], (node) => changed.get(node) ?? []);
+  });
+}
+
+/** Returns a phase that executes the steps, whose IDs begin with the name of their node. */
+export function buildConfigurePhase(steps: readonly Step[]): readonly Phase[] {
+  const byNode = groupBy(steps, ({ id }) => id.slice(0, id.indexOf("/")));
+  return buildPhase("configure", [...byNode.keys()], (node) => byNode.get(node) ?? []);
+}
+
+export function isRestartOf(consumer: string): (step: Step) => boolean {
+  return (step) => step.kind === "bounce" && step.consumer === consumer;
+}
+
+/** `path` is the ConfigMap as `NAMESPACE/NAME`. */
+export function buildEditConfigStep(
+  apis: readonly ApiAccess[],
+  path: string,
+  keys: readonly string[],
+  edit: SettingsEdit,
+): EditConfigStep {
+  const [namespace = "", name = ""] = path.split("/");
+  const object = { group: "", version: "v1", resource: "configmaps", namespace, name };
+  return { kind: "edit-config", id: `${apis[0]?.node}/edit-config/${path}`, apis, object, keys, edit };
+}

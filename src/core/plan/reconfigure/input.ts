@@ -1,0 +1,77 @@
+// What the planners of `change-address` and `csr migrate-kubelets` know about a cluster, in addition to the facts of a renewal.
+import { AppError, attempt, isAppError } from "../../model/errors.ts";
+import type { CsrFacts } from "../../checks/in-cluster/facts.ts";
+import type { Facts, ObjectFacts } from "../../checks/facts.ts";
+import type { KubeletSetup } from "../../model/cluster/installation.ts";
+import type { LiveFacts, ProcessSlot } from "../../model/cluster/live.ts";
+import type { NodeName } from "../../model/address.ts";
+import type { PlanFrame } from "../renew/build.ts";
+import type { ReconfigurationRefusal } from "../../model/reconfiguration-refusal.ts";
+import type { RenewRequest } from "../../model/plan/plan.ts";
+import type { SettingsEdit } from "../../model/plan/reconfiguration.ts";
+import { editSettings } from "../../formats/settings-edit.ts";
+
+export interface SettingsFile {
+  /** `other` is a file that is only searched for old addresses. */
+  readonly role: "manifest" | "kubelet-config" | "kubelet-flags" | "other";
+  readonly object: ObjectFacts;
+  readonly text: string;
+}
+
+export interface NodeSettings {
+  readonly node: NodeName;
+  readonly files: readonly SettingsFile[];
+  /** The addresses in the kubelet's `--node-ip`. */
+  readonly nodeIps: readonly string[];
+  /** The addresses with which the node's API server and etcd member are configured. */
+  readonly serverAddresses: readonly string[];
+  /** Where the kubelet stores a serving certificate that it has requested. */
+  readonly rotatedServing: string;
+  /** The file that gives the kubelet a serving certificate, or that has the flag for requesting one; otherwise null. */
+  readonly servingOverride: string | null;
+}
+
+export interface ConfiguredNode extends NodeSettings {
+  /** The addresses of the node's network interfaces. */
+  readonly heldAddresses: readonly string[];
+  readonly live: LiveFacts;
+}
+
+export interface ReconfigurationInput {
+  readonly facts: Facts;
+  readonly frame: PlanFrame;
+  readonly request: RenewRequest;
+  readonly nodes: readonly ConfiguredNode[];
+  /** The names and addresses in the API; null if it is down. */
+  readonly names: CsrFacts | null;
+  /** The registered nodes that a command without a cluster file cannot reach. */
+  readonly otherNodes: readonly string[];
+}
+
+export function refuseReconfiguration(
+  why: ReconfigurationRefusal["why"],
+  node = "",
+  name = "",
+): AppError<"reconfiguration-refused"> {
+  return new AppError("reconfiguration-refused", { why, node, name });
+}
+
+export function findProcess({ live }: ConfiguredNode, consumer: string): ProcessSlot | undefined {
+  return live.inventory.processes.find((process) => process.consumer === consumer);
+}
+
+export function findKubeletSetup({ inventory }: Facts, node: NodeName): KubeletSetup | undefined {
+  return inventory.nodes.find((one) => one.node === node)?.installation?.kubelet;
+}
+
+/** Returns the names and addresses in a Node object, or none if the API is down. */
+export function listReportedNames({ names }: ReconfigurationInput, node: NodeName): readonly string[] {
+  return names?.nodes?.find(({ name }) => name === node)?.addresses.map(({ address }) => address) ?? [];
+}
+
+/** Returns the text of a file after an edit. @throws AppError `reconfiguration-refused` */
+export function previewEdit({ object: { address }, text }: SettingsFile, edit: SettingsEdit): string {
+  const edited = attempt(() => editSettings(text, edit));
+  if (isAppError(edited)) throw refuseReconfiguration("not-editable", address.node, address.path);
+  return edited;
+}

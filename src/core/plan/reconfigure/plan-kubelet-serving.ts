@@ -1,0 +1,111 @@
+// Plans `csr migrate-kubelets`: one node after the other gets `serverTLSBootstrap` and a certificate from the cluster CA. Pure.
+import type { AwaitKubeletStep } from "../../model/plan/reconfiguration.ts";
+import {
+  type ConfiguredNode,
+  type ReconfigurationInput,
+  findKubeletSetup,
+  findProcess,
+  listReportedNames,
+  previewEdit,
+  refuseReconfiguration,
+} from "./input.ts";
+import type { Facts } from "../../checks/facts.ts";
+import type { NodeName } from "../../model/address.ts";
+import type { Plan } from "../../model/plan/plan.ts";
+import {
+  type SettingsChange,
+  buildConfigurePhase,
+  buildEditConfigStep,
+  completeReconfiguration,
+  draftReconfiguration,
+} from "./draft.ts";
+import { controllerManagerConsumer } from "../../checks/nodes/consumers.ts";
+import { createNameCheck } from "../../checks/in-cluster/csr-names.ts";
+import { isAtLeast } from "../../checks/restart/reloads.ts";
+import { planRequestedServing, withKubeletSteps, withoutKubeletListener } from "./kubelet-steps.ts";
+import { toClusterInput } from "../renew/build.ts";
+
+const edit = { form: "server-tls-bootstrap" } as const;
+
+/** @throws AppError `refused`, `reconfiguration-refused` */
+export function planKubeletServing(input: ReconfigurationInput): Plan {
+  const { facts, frame, otherNodes } = input;
+  if (otherNodes.length > 0) throw refuseReconfiguration("nodes-missing", otherNodes.join(", "));
+  const nodes = input.nodes.filter((node) => findProcess(node, "kubelet") !== undefined);
+  checkSigners(input);
+  checkNames(input, nodes);
+  const clusterInput = {
+    ...toClusterInput(frame),
+    takesSnapshot: false,
+    batch: { form: "nodes", count: 1 },
+  } as const;
+  const { plan, apis } = draftReconfiguration(
+    { ...input, frame: { ...frame, clusterInput } },
+    nodes.flatMap((node) => planConfigChange(facts, node)),
+    input.nodes.map(({ live }) => withoutKubeletListener(live)),
+  );
+  const steps = new Map(
+    nodes.map((one): [NodeName, AwaitKubeletStep] => {
+      const { node } = one;
+      const serving = planRequestedServing(facts, one, listReportedNames(input, node));
+      if (serving === null) throw refuseReconfiguration("not-kubeadm", node);
+      return [
+        node,
+        { kind: "await-kubelet", id: `${node}/await-kubelet`, apis, formerAddresses: [], serving },
+      ];
+    }),
+  );
+  // Before 1.24, the ConfigMap's name includes the version.
+  const version = nodes.flatMap((node) => findProcess(node, "kube-apiserver")?.version ?? [])[0] ?? null;
+  const suffixes =
+    version === null || isAtLeast(version, 1, 24)
+      ? [""]
+      : ["", `-${version.split(".").slice(0, 2).join(".")}`];
+  const configMaps = suffixes.map((suffix) =>
+    buildEditConfigStep(apis, `kube-system/kubelet-config${suffix}`, ["kubelet"], edit),
+  );
+  const phases = [...withKubeletSteps(plan, steps), ...buildConfigurePhase(configMaps)];
+  return completeReconfiguration(plan, phases, { kind: "kubelet-serving" });
+}
+
+function planConfigChange(
+  facts: Facts,
+  { node, files, servingOverride }: ConfiguredNode,
+): readonly SettingsChange[] {
+  const { requestsServing, servingSource = "" } = findKubeletSetup(facts, node) ?? {};
+  if (requestsServing === true) return [];
+  if (servingOverride !== null) throw refuseReconfiguration("serving-configured", node, servingOverride);
+  const file = files.find(({ object }) => object.address.path === servingSource);
+  if (file === undefined || previewEdit(file, edit) === file.text)
+    throw refuseReconfiguration("not-editable", node, servingSource);
+  return [{ object: file.object, edit, consumers: ["kubelet"] }];
+}
+
+/** With an external CA, kubeadm turns off the signer of the controller-manager. */
+function checkSigners({ facts }: ReconfigurationInput): void {
+  const managers = facts.inventory.nodes.flatMap(({ consumers }) =>
+    consumers.filter(({ name }) => name === controllerManagerConsumer),
+  );
+  if (managers.length === 0) throw refuseReconfiguration("no-control-plane");
+  const unable = managers.find(({ signing }) => signing === undefined);
+  if (unable) throw refuseReconfiguration("no-signer", unable.node);
+}
+
+/** A kubelet requests the names in its Node object, so they can be reviewed before it gives up its present certificate. */
+function checkNames({ names }: ReconfigurationInput, nodes: readonly ConfiguredNode[]): void {
+  if (names?.nodes == null || names.services === null) throw refuseReconfiguration("api-down");
+  const servers = nodes.filter((node) => findProcess(node, "kube-apiserver")).map(({ node }) => node);
+  const apiServerHostnames = [...(names.apiServerHostnames ?? []), ...servers];
+  const checkName = createNameCheck({
+    ...names,
+    nodes: names.nodes,
+    services: names.services,
+    apiServerHostnames,
+  });
+  for (const { node } of nodes) {
+    const registered = names.nodes.find(({ name }) => name === node);
+    if (registered === undefined) throw refuseReconfiguration("not-registered", node);
+    const refused = registered.addresses.find(({ address }) => checkName(registered, address) !== null);
+    if (refused) throw refuseReconfiguration("name-refused", node, refused.address);
+  }
+}

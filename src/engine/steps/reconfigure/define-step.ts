@@ -1,0 +1,55 @@
+// The parts that the handlers of all steps of a reconfiguration share.
+import { AppError } from "../../../core/model/errors.ts";
+import type { Reason } from "../../../core/model/reason.ts";
+import type { ReconfigurationStep } from "../../../core/model/plan/reconfiguration.ts";
+import { type RunContext, checkSignal, currentRunView, livePortsForStep } from "../../run/run-context.ts";
+import type { StepHandler, StepHooks } from "../step-handler.ts";
+import { isBegun } from "../api/object-backups.ts";
+import { pollUntilPassing } from "../processes/live-checks.ts";
+
+/** Defines a kind whose `perform` reads the cluster first, and can therefore be repeated until the journal records its end. */
+export function defineReconfigurationStep<S extends ReconfigurationStep>(
+  perform: (context: RunContext, step: S) => Promise<void>,
+  rest: StepHooks & Pick<StepHandler<S>, "prepareUndo">,
+): StepHandler<S> {
+  const apply = async (context: RunContext, steps: readonly S[]): Promise<void> => {
+    for (const step of steps) {
+      if (currentRunView(context).steps.get(step.id)?.proof != null) continue;
+      checkSignal(context);
+      if (!("isForRollback" in step)) await perform(context, step);
+      await context.journal.append({ type: "proof", step: step.id, sha256: "done" });
+      context.emit({ type: "step-done", phase: "configure", step, changed: isBegun(context, step) });
+    }
+  };
+  return { changesLive: true, apply, recover: apply, ...rest };
+}
+
+/** Returns a function that calls `action` for one step after the other. */
+export function forEachStep<S>(
+  context: RunContext,
+  steps: readonly S[],
+  action: (context: RunContext, step: S) => Promise<unknown>,
+): () => Promise<void> {
+  return async () => {
+    for (const step of steps) await action(context, step);
+  };
+}
+
+/** Calls `check` until it returns null. @throws AppError `step-failed` with its last result, `interrupted` */
+export async function awaitCondition(
+  context: RunContext,
+  step: ReconfigurationStep,
+  check: () => Promise<Reason | null>,
+): Promise<void> {
+  const failure = await pollUntilPassing(
+    livePortsForStep(context, step),
+    120_000,
+    async () => {
+      const reason = await check();
+      return reason && { what: "health", where: step.id, reason };
+    },
+    context.signal,
+  );
+  checkSignal(context);
+  if (failure) throw new AppError("step-failed", { step: step.id, reason: failure.reason });
+}

@@ -1,0 +1,103 @@
+// Step kind `drain`. The kubelet restarts etcd as soon as its manifest is replaced, so the quorum must be checked and the API server
+// taken out of service before that, instead of in etcd's restart step.
+import { swap } from "../files/swap.ts";
+import type { DrainStep } from "../../../core/model/plan/reconfiguration.ts";
+import { type FailedLiveCheck, checkProcessHealth, pollUntilPassing } from "../processes/live-checks.ts";
+import type { RestartStep } from "../../../core/model/plan/live-step.ts";
+import { type RunContext, currentRunView, livePortsForStep, nodeOf } from "../../run/run-context.ts";
+import type { SwapStep } from "../../../core/model/plan/plan.ts";
+import { defineReconfigurationStep, forEachStep } from "./define-step.ts";
+import { guardQuorum, handOverLeadership } from "../processes/quorum-guard.ts";
+import { isBegun } from "../api/object-backups.ts";
+import { isManifestChanged } from "../processes/changed-manifest.ts";
+import { nothingToUndo } from "../step-handler.ts";
+import { reportProcessState, stopIfThere } from "../processes/replace-process.ts";
+import { restartHandler } from "../processes/restart.ts";
+import { whileDrained } from "../processes/drain.ts";
+
+export const drainHandler = defineReconfigurationStep<DrainStep>(replaceWhileDrained, {
+  async prepareUndo(context, steps) {
+    const due = steps.filter(
+      (step) =>
+        step.isForRollback &&
+        context.ports.live &&
+        isManifestChanged(context, findNodeSteps(context, step).etcd),
+    );
+    return {
+      ...(await nothingToUndo()),
+      run: forEachStep(context, due, stopBeforeRestore),
+      afterRestore: forEachStep(context, due, awaitApiServer),
+    };
+  },
+});
+
+interface NodeSteps {
+  readonly swaps: readonly SwapStep[];
+  readonly etcd: RestartStep;
+  /** Undefined if the API server has other etcd endpoints and keeps running. */
+  readonly apiServer: RestartStep | undefined;
+}
+
+/** Returns the other steps of the node in the same phase. */
+function findNodeSteps({ plan }: RunContext, { id }: DrainStep): NodeSteps {
+  const own =
+    plan.phases.flatMap(({ nodes }) => nodes).find(({ steps }) => steps.some((step) => step.id === id))
+      ?.steps ?? [];
+  const restarts = own.filter((step) => step.kind === "bounce").filter(({ when }) => when === "always");
+  const etcd = restarts.find(({ consumer }) => consumer === "etcd");
+  if (etcd === undefined) throw new TypeError(`${id} belongs to no restart of etcd`);
+  return {
+    etcd,
+    swaps: own.filter((step) => step.kind === "swap"),
+    apiServer: restarts.find(({ consumer }) => consumer === "kube-apiserver"),
+  };
+}
+
+function checkApiServer(context: RunContext, step: RestartStep): Promise<FailedLiveCheck | null> {
+  return checkProcessHealth(context, livePortsForStep(context, step), { ...step, check: step.health });
+}
+
+/** Replaces the node's files and restarts etcd. The steps that follow find this work in the journal. */
+async function replaceWhileDrained(context: RunContext, step: DrainStep): Promise<void> {
+  const { swaps, etcd, apiServer } = findNodeSteps(context, step);
+  const [live, node] = [livePortsForStep(context, step), nodeOf(context, step.id)];
+  const { instances } = await live.processes.observe("etcd");
+  if (
+    currentRunView(context).steps.get(etcd.id)?.effect != null ||
+    !instances.some(({ state }) => state === "running")
+  )
+    return;
+  await guardQuorum(context, step, node);
+  if (apiServer === undefined || etcd.failsAfterRollback) return;
+  await context.lock.fence(node);
+  await whileDrained(context, { live, etcd: { ...etcd, drains: apiServer.id } }, async () => {
+    // Another member may have failed while the API server was finishing its requests.
+    await guardQuorum(context, step, node);
+    await swap.apply(context, swaps);
+    await restartHandler.apply(context, [etcd]);
+  });
+}
+
+async function stopBeforeRestore(context: RunContext, step: DrainStep): Promise<void> {
+  const { swaps, etcd, apiServer } = findNodeSteps(context, step);
+  const node = nodeOf(context, step.id);
+  if (!swaps.some((one) => one.object === etcd.changedManifest && isBegun(context, one))) return;
+  await handOverLeadership(context, node);
+  if (apiServer === undefined || (await checkApiServer(context, apiServer)) !== null) return;
+  await context.lock.fence(node);
+  reportProcessState(context, apiServer, "stopping");
+  await stopIfThere(livePortsForStep(context, step), apiServer.consumer, apiServer.graceSeconds);
+  await guardQuorum(context, step, node);
+}
+
+/** Delays the next node of a rollback. If the API server stays unhealthy, the final health check reports that. */
+async function awaitApiServer(context: RunContext, step: DrainStep): Promise<void> {
+  const { apiServer } = findNodeSteps(context, step);
+  if (apiServer === undefined || apiServer.failsAfterRollback) return;
+  await pollUntilPassing(
+    livePortsForStep(context, step),
+    apiServer.timeoutSeconds * 1000,
+    () => checkApiServer(context, apiServer),
+    context.signal,
+  );
+}

@@ -1,0 +1,121 @@
+// Step kind `update-members`: replaces addresses in the peer URLs that etcd stores.
+//
+// The update needs a quorum. Members that have all moved dial each other's old addresses, so those connections are redirected until
+// every member knows the new ones. No data is restored or discarded (ADR 0039).
+import type { GateMember } from "../../../core/model/plan/live-step.ts";
+import type { NodeNetwork } from "../../ports/live.ts";
+import type { Reason } from "../../../core/model/reason.ts";
+import type { Replacement, UpdateMembersStep } from "../../../core/model/plan/reconfiguration.ts";
+import { type RunContext, livePortsForNode, nodeOf } from "../../run/run-context.ts";
+import { allSteps } from "../../../core/plan/common/steps.ts";
+import { awaitCondition, defineReconfigurationStep, forEachStep } from "./define-step.ts";
+import { distinct } from "../../../core/model/distinct.ts";
+import { handOverLeadership } from "../processes/quorum-guard.ts";
+import { isBegun } from "../api/object-backups.ts";
+import { mapInParallel } from "../../run/batches.ts";
+import { nothingToUndo } from "../step-handler.ts";
+import { replaceHosts } from "../../../core/formats/hosts.ts";
+import { updateCopies } from "../../journal/update-copies.ts";
+import { withEtcd } from "../processes/etcd-target.ts";
+
+export const updateMembersHandler = defineReconfigurationStep<UpdateMembersStep>(
+  async (context, step) => {
+    // The followers lose their streams from a member whose URL changes, so it should not be the leader.
+    if (step.members.length > 2 && context.plan.nodes?.order === "rolling")
+      await handOverLeadership(context, nodeOf(context, step.id));
+    await updateMembers(context, step, step.moves);
+  },
+  {
+    prepareUndo: async (context, steps) => ({
+      ...(await nothingToUndo()),
+      run: forEachStep(
+        context,
+        steps.filter((step) => isBegun(context, step)),
+        restoreMembers,
+      ),
+    }),
+    // A killed process leaves its redirects behind.
+    cleanUp: (context) =>
+      forEachStep(
+        context,
+        allSteps(context.plan).filter((step) => step.kind === "update-members"),
+        removeRedirects,
+      )(),
+  },
+);
+
+async function restoreMembers(context: RunContext, step: UpdateMembersStep): Promise<void> {
+  await context.journal.append({ type: "undo-intent", step: step.id });
+  await updateMembers(
+    context,
+    step,
+    step.moves.map(({ from, to }) => ({ from: to, to: from })),
+  );
+  await context.journal.append({ type: "undone", step: step.id, sha256: "restored" });
+}
+
+async function updateMembers(
+  context: RunContext,
+  step: UpdateMembersStep,
+  moves: readonly Replacement[],
+): Promise<void> {
+  await onEachNetwork(context, step, (network) => network.addRedirects(step.redirects));
+  await awaitCondition(context, step, async () => {
+    const failures: Reason[] = [];
+    for (const member of step.members) {
+      const reason = await updateThrough(context, step, member, moves);
+      if (reason !== null) failures.push(reason);
+      // With a quorum of their own, the others pass the update on to a member that is down.
+      else if (step.redirects.length === 0) return null;
+    }
+    return failures[0] ?? null;
+  });
+  await removeRedirects(context, step);
+}
+
+/** Updates the URLs that one member lists. Returns null if it has a quorum and lists no old URL. */
+function updateThrough(
+  context: RunContext,
+  step: UpdateMembersStep,
+  { node, access }: GateMember,
+  moves: readonly Replacement[],
+): Promise<Reason | null> {
+  const { etcd } = livePortsForNode(context, node);
+  return withEtcd(context, access, async (target) => {
+    const listed = await etcd.listPeers(target, context.signal);
+    if ("failure" in listed) return listed.failure;
+    for (const { id, peerUrls } of listed.peers) {
+      const wanted = distinct(peerUrls.map((url) => replaceHosts(url, moves)));
+      if (wanted.join() === peerUrls.join()) continue;
+      if (!isBegun(context, step)) {
+        await context.journal.append({ type: "intent", step: step.id });
+        await updateCopies(context);
+      }
+      await context.lock.fence(node);
+      context.memory.liveTouched = true;
+      const failure = await etcd.updatePeer(target, { id, peerUrls: wanted }, context.signal);
+      if (failure !== null) return failure;
+      context.emit({ type: "reconfigured", what: "member", name: wanted.join(", ") });
+      await context.ports.failpoints.hit("member.after-update");
+    }
+    return null;
+  });
+}
+
+function removeRedirects(context: RunContext, step: UpdateMembersStep): Promise<void> {
+  return onEachNetwork(context, step, (network) => network.removeRedirects(step.redirects));
+}
+
+async function onEachNetwork(
+  context: RunContext,
+  { members, redirects }: UpdateMembersStep,
+  action: (network: NodeNetwork) => Promise<void>,
+): Promise<void> {
+  if (redirects.length === 0 || context.ports.live === undefined) return;
+  await mapInParallel(members, async ({ node }) => {
+    const { network } = livePortsForNode(context, node);
+    if (network === undefined) throw new TypeError(`${node} is not a machine`);
+    await context.lock.fence(node);
+    await action(network);
+  });
+}

@@ -1,0 +1,69 @@
+// English: the refusals of `change-address` and `csr migrate-kubelets`.
+import type { TopicWords } from "../topic.ts";
+
+export const reconfigurationErrorsWords = {
+  errors: {
+    "reconfiguration-refused": {
+      meaning: "An address change or a kubelet migration was refused before its first write.",
+      message: ({ why, node, name }) =>
+        ({
+          "files-only": "this change needs the running nodes, but only their files are accessible",
+          "not-kubeadm": `${node} does not have kubeadm's own layout`,
+          "no-control-plane": "no node that was read has both an API server and a usable admin.conf",
+          "nodes-missing": `the cluster has more nodes than were read${node && `: ${node}`}`,
+          "not-editable": `${name} on ${node} cannot be edited safely`,
+          "not-restartable": `${name} on ${node} needs a restart, but was not found or could not start again`,
+          "address-not-held": `no node that was read has the address ${name}`,
+          "address-not-configured": `${node} has the new address, but is not configured with ${name}`,
+          "address-reused": `${name} is specified twice, or belongs to two nodes`,
+          "also-moved": `${node} no longer has its configured address ${name}`,
+          "named-after-address": `node ${node} is named after its old address, and a node cannot be renamed`,
+          "etcd-unit": `etcd on ${node} is not a static pod`,
+          "not-signable": `the certificate ${name} on ${node} needs the new address, but cannot be signed here`,
+          "no-redirect": `etcd has no quorum, and ${node} cannot redirect its connections to ${name}`,
+          "endpoint-unreachable": `${name} does not lead from ${node} to this cluster's API servers`,
+          "api-down": "the nodes and Services could not be read from the API",
+          "serving-configured": `${name} on ${node} already decides the kubelet's serving certificate`,
+          "name-refused": `${node} would request a certificate for ${name}, which belongs to another node, a Service or the API server`,
+          "no-signer": `the controller-manager on ${node} signs no CSRs`,
+          "not-registered": `the cluster has no node named ${node}`,
+        })[why],
+      actions: {
+        "reconfigure-files-only":
+          "run it on a control-plane node or with a cluster file, without --root and --no-probe",
+        "reconfigure-not-kubeadm": "make the change with the tool that installed the cluster",
+        "reconfigure-no-control-plane":
+          "repeat the command with -f and a cluster file that includes the control-plane nodes",
+        "reconfigure-nodes-missing":
+          "repeat the command with -f and a cluster file that lists every node at its present address; init writes such a file",
+        "reconfigure-not-editable":
+          "make this edit yourself, restart the process that reads it, and repeat the command",
+        "reconfigure-not-restartable":
+          "repair the problems that verify reports for this node, then repeat the command",
+        "reconfigure-address-not-held":
+          "add the address to the node's network interface first; for a load balancer, use --endpoint",
+        "reconfigure-address-not-configured": "specify each node's own addresses as OLD=NEW",
+        "reconfigure-address-reused":
+          "give each node an address that no other node has or is configured with",
+        "reconfigure-also-moved": "add OLD=NEW for this node to the command",
+        "reconfigure-named-after-address":
+          "restore its address, or remove the node and join it under a new name",
+        "reconfigure-etcd-unit": "move this member with the tool that installed etcd",
+        "reconfigure-not-signable":
+          "have your CA add the address with csr generate --add-san and csr install, then repeat the command",
+        "reconfigure-no-redirect":
+          "install iptables and iproute2 there, and add a route to these addresses; nothing has to respond at them",
+        "reconfigure-endpoint-unreachable":
+          "set up the load balancer and its DNS name first, with TLS passed through, and keep the old endpoint until the change is done",
+        "reconfigure-api-down": "repair the problems that verify reports, then repeat the command",
+        "reconfigure-serving-configured":
+          "remove its certificate and key settings, or --rotate-server-certificates, then repeat the command",
+        "reconfigure-name-refused":
+          "find out why the node reports this name; correct its host name or --node-ip",
+        "reconfigure-no-signer": "with an external CA, have that CA sign the certificates of the kubelets",
+        "reconfigure-not-registered":
+          "list the node under its Kubernetes name, or remove it from the cluster file",
+      },
+    },
+  },
+} satisfies TopicWords;

@@ -1,0 +1,61 @@
+// Chinese: the refusals of `change-address` and `csr migrate-kubelets`.
+import type { Translation } from "../topic.ts";
+import type { reconfigurationErrorsWords as englishWords } from "./en.ts";
+
+export const reconfigurationErrorsWords: Translation<typeof englishWords> = {
+  errors: {
+    "reconfiguration-refused": {
+      meaning: "地址变更或 kubelet 迁移在首次写入前被拒绝。",
+      message: ({ why, node, name }) =>
+        ({
+          "files-only": "此变更需要访问运行中的节点，但目前只能访问文件",
+          "not-kubeadm": `${node} 不是 kubeadm 的标准布局`,
+          "no-control-plane": "读取的节点中没有同时具备 API 服务器和可用 admin.conf 的节点",
+          "nodes-missing": `集群中还有未读取的节点${node && `：${node}`}`,
+          "not-editable": `无法安全地编辑 ${node} 上的 ${name}`,
+          "not-restartable": `${node} 上的 ${name} 需要重启，但未找到该进程，或它无法再次启动`,
+          "address-not-held": `读取的节点都没有地址 ${name}`,
+          "address-not-configured": `${node} 拥有新地址，但其配置中的地址不是 ${name}`,
+          "address-reused": `${name} 被指定了两次，或同时属于两个节点`,
+          "also-moved": `${node} 已不再拥有其配置的地址 ${name}`,
+          "named-after-address": `节点 ${node} 以旧地址命名，而节点无法改名`,
+          "etcd-unit": `${node} 上的 etcd 不是静态 Pod`,
+          "not-signable": `${node} 上的证书 ${name} 需要包含新地址，但无法在此签发`,
+          "no-redirect": `etcd 没有法定人数，且 ${node} 无法重定向发往 ${name} 的连接`,
+          "endpoint-unreachable": `从 ${node} 无法通过 ${name} 访问本集群的 API 服务器`,
+          "api-down": "无法从 API 读取节点和 Service",
+          "serving-configured": `${node} 上的 ${name} 已指定 kubelet 的服务端证书`,
+          "name-refused": `${node} 将为 ${name} 申请证书，但该名称属于其他节点、Service 或 API 服务器`,
+          "no-signer": `${node} 上的 controller-manager 不签发 CSR`,
+          "not-registered": `集群中没有名为 ${node} 的节点`,
+        })[why],
+      actions: {
+        "reconfigure-files-only": "请在控制平面节点上或使用集群文件执行，不要加 --root 和 --no-probe",
+        "reconfigure-not-kubeadm": "请使用安装该集群的工具进行变更",
+        "reconfigure-no-control-plane": "请用 -f 指定包含控制平面节点的集群文件，再次执行",
+        "reconfigure-nodes-missing":
+          "请用 -f 指定集群文件再次执行，文件须列出所有节点的当前地址；init 可生成该文件",
+        "reconfigure-not-editable": "请手动修改，重启读取它的进程，然后再次执行",
+        "reconfigure-not-restartable": "请先修复 verify 报告的该节点的问题，然后再次执行",
+        "reconfigure-address-not-held": "请先把该地址添加到节点的网卡上；负载均衡器的地址请使用 --endpoint",
+        "reconfigure-address-not-configured": "请以 OLD=NEW 的形式指定每个节点自己的地址",
+        "reconfigure-address-reused": "请为每个节点分配一个其他节点既未持有、也未配置的地址",
+        "reconfigure-also-moved": "请在命令中加上该节点的 OLD=NEW",
+        "reconfigure-named-after-address": "请恢复其地址，或移除该节点后以新名称重新加入",
+        "reconfigure-etcd-unit": "请使用安装 etcd 的工具迁移该成员",
+        "reconfigure-not-signable":
+          "请通过 csr generate --add-san 和 csr install 由你的 CA 添加该地址，然后再次执行",
+        "reconfigure-no-redirect":
+          "请在该节点安装 iptables 和 iproute2，并添加到这些地址的路由；这些地址无需可达",
+        "reconfigure-endpoint-unreachable":
+          "请先配置负载均衡器（TLS 透传）及其域名，并保留旧端点直到变更完成",
+        "reconfigure-api-down": "请先修复 verify 报告的问题，然后再次执行",
+        "reconfigure-serving-configured":
+          "请删除其中的证书和私钥设置或 --rotate-server-certificates，然后再次执行",
+        "reconfigure-name-refused": "请查明节点为何上报该名称，并更正其主机名或 --node-ip",
+        "reconfigure-no-signer": "使用外部 CA 时，请由该 CA 签发 kubelet 的证书",
+        "reconfigure-not-registered": "请使用节点在 Kubernetes 中的名称，或将其从集群文件中删除",
+      },
+    },
+  },
+};

@@ -1,0 +1,11 @@
+// Builds the command line of `change-address`.
+import type { AddressChange, Replacement } from "../../core/model/plan/reconfiguration.ts";
+import type { Tool } from "../tool-command.ts";
+import { shellQuote } from "../shell.ts";
+
+export function changeAddressCommand({ moves, endpoint }: AddressChange, tool: Tool): string {
+  const format = ({ from, to }: Replacement): string => shellQuote(`${from}=${to}`);
+  return tool(
+    ["change-address", ...moves.map(format), ...(endpoint ? ["--endpoint", format(endpoint)] : [])].join(" "),
+  );
+}

@@ -1,0 +1,182 @@
+// Renders the plan and the result of an address change or a kubelet migration.
+import type { Language } from "../../language.ts";
+import { type Messages, messagesFor } from "../../messages.ts";
+import type { Plan, Step } from "../../../core/model/plan/plan.ts";
+import { type PlanTextOptions, joinBlocks, noticePart, planTextContext } from "./plan-text.ts";
+import type { Reconfiguration } from "../../../core/model/plan/reconfiguration.ts";
+import type { RollbackImpact } from "../../../core/model/run/rollback-impact.ts";
+import type { RunId } from "../../../core/model/run/run-state.ts";
+import type { Tool } from "../../tool-command.ts";
+import { allSteps, listNodeSteps, listRestartSteps } from "../../../core/plan/common/steps.ts";
+import { changeAddressCommand } from "../../commands/change-address.ts";
+import { distinct } from "../../../core/model/distinct.ts";
+import { filterRestartSteps, restartedProcessNames } from "./plan-summary.ts";
+import { groupBy } from "../../../core/model/group-by.ts";
+import { parseAddress } from "../../../core/model/parse-address.ts";
+import { safeData, safeText } from "../../escape.ts";
+
+type AddressReconfiguration = Extract<Reconfiguration, { kind: "address" }>;
+
+/** Renders the plan, with a trailing newline. Nodes with the same changes share an entry. */
+export function renderReconfigurationPlan(
+  original: Plan,
+  change: Reconfiguration,
+  options: PlanTextOptions,
+): string {
+  const context = planTextContext(original, options);
+  const { plan, text, messages, paint, wrapped } = context;
+  const words = messages.reconfiguration;
+  const address = change.kind === "address" ? safeData(change) : null;
+  const byNode = [...groupBy(listNodeSteps(plan), ({ node }) => node)]
+    .map(([node, own]) => ({
+      node,
+      lines: describeNode(
+        own.map(({ step }) => step),
+        messages,
+      ),
+    }))
+    .filter(({ lines }) => lines.length > 0);
+  const notices = plan.notices.filter(
+    ({ code }) => !["swap-window", "outage-order", "bootstrap-not-needed"].includes(code),
+  );
+  return joinBlocks([
+    [
+      paint("bold", words.title[change.kind](plan.cluster)),
+      ...(address ? describeAddresses(address, messages) : [words.oneByOne]),
+    ],
+    wrapped(
+      [...groupBy(byNode, ({ lines }) => lines.join()).values()].flatMap((same) => [
+        same.map(({ node }) => node).join(text.comma),
+        ...(same[0]?.lines ?? []),
+      ]),
+    ),
+    wrapped([...describeCluster(plan, messages), ...noticePart({ ...context, plan: { ...plan, notices } })]),
+    wrapped(address ? describeLeftovers(address, messages) : []),
+    [text.digest(plan.digest), ...(options.next === undefined ? [] : [words.apply(options.next)])],
+  ]);
+}
+
+function describeAddresses(
+  { moves, endpoint }: AddressReconfiguration,
+  { reconfiguration: words, plan: { colon } }: Messages,
+): readonly string[] {
+  return [
+    ...moves.map(
+      ({ node, from, to, hasLeft }) => `  ${node}${colon}${from} -> ${to}${hasLeft ? words.hasLeft : ""}`,
+    ),
+    ...(endpoint ? [`  ${words.endpoint}${colon}${endpoint.from} -> ${endpoint.to}`] : []),
+  ];
+}
+
+function listLine(
+  label: string,
+  values: readonly string[],
+  { colon, comma }: Messages["plan"],
+): readonly string[] {
+  return values.length === 0 ? [] : [`${label}${colon}${distinct(values).join(comma)}`];
+}
+
+function describeNode(
+  steps: readonly Step[],
+  { reconfiguration: { labels }, plan: text }: Messages,
+): readonly string[] {
+  const certificates = steps
+    .filter((step) => step.kind === "issue")
+    .map(({ name, addSans, correction }) => {
+      const changes = [
+        ...addSans.map(({ value }) => `+${value}`),
+        ...(correction?.withoutSans ?? []).map(({ value }) => `-${value}`),
+      ];
+      return changes.length === 0 ? name : `${name} (${changes.join(" ")})`;
+    });
+  const files = steps.flatMap((step) =>
+    step.kind === "stage" && step.edit ? parseAddress(step.object).path : [],
+  );
+  const names = steps.flatMap(
+    (step) => (step.kind === "await-kubelet" && !step.isForRollback && step.serving?.names) || [],
+  );
+  return [
+    ...listLine(labels.certificates, certificates, text),
+    ...listLine(labels.files, files, text),
+    ...listLine(labels.restarts, restartedProcessNames(filterRestartSteps(steps), text), text),
+    ...listLine(labels.names, names, text),
+  ].map((line) => `  - ${line}`);
+}
+
+function describeCluster(plan: Plan, { reconfiguration: words, plan: text }: Messages): readonly string[] {
+  const steps = allSteps(plan);
+  const updates = steps.filter((step) => step.kind === "update-members");
+  const configMaps = steps.filter((step) => step.kind === "edit-config");
+  const pausesApi =
+    configMaps[0]?.apis.length === 1 &&
+    listRestartSteps(plan).some(
+      ({ changedManifest, failsAfterRollback }) => changedManifest && !failsAfterRollback,
+    );
+  return [
+    ...(updates.length > 0 ? [words.members] : []),
+    ...(updates.some(({ redirects }) => redirects.length > 0) ? [words.redirects] : []),
+    ...listLine(
+      words.labels.objects,
+      configMaps.map(({ object }) => `${object.namespace}/${object.name}`),
+      text,
+    ),
+    ...(steps.some(({ kind }) => kind === "restart-proxy") ? [words.proxy] : []),
+    ...(pausesApi ? [words.pause] : []),
+  ];
+}
+
+function describeLeftovers(
+  { moves, leftovers }: AddressReconfiguration,
+  { reconfiguration: words, plan: text }: Messages,
+): readonly string[] {
+  const items = [
+    ...[...groupBy(leftovers, ({ path }) => path)].map(
+      ([path, own]) => path + text.onNodes(own.map(({ node }) => node).join(text.comma)),
+    ),
+    ...(moves.length > 0 ? [words.outside.nodes, words.outside.plugin] : []),
+    words.outside.clients,
+  ];
+  return [words.notChanged, ...items.map((item) => `  - ${item}`)];
+}
+
+export function describeReconfigurationResult(
+  change: Reconfiguration,
+  run: RunId,
+  tool: Tool,
+  lang: Language,
+): readonly string[] {
+  const messages = messagesFor(lang);
+  const { reconfiguration: words, plan: text } = messages;
+  const [first, verify] = [
+    [words.undo(tool(`rollback ${run}`)), words.done[change.kind](run)],
+    words.verify(tool("verify")),
+  ];
+  if (change.kind !== "address") return [...first, words.approveRenewals(tool("csr approve")), verify];
+  const address = safeData(change);
+  const { keptNames } = address;
+  return [
+    ...first,
+    ...describeLeftovers(address, messages),
+    keptNames.length === 0
+      ? verify
+      : words.keptNames(keptNames.join(text.comma), changeAddressCommand(address, tool)),
+  ];
+}
+
+export function previewReconfigurationRollback(
+  change: Reconfiguration,
+  { run, ended }: RollbackImpact,
+  lang: Language,
+): readonly string[] {
+  const {
+    reconfiguration: words,
+    plan: { comma },
+  } = messagesFor(lang);
+  const old =
+    change.kind === "address" ? [...change.moves, change.endpoint ?? []].flat().map(({ from }) => from) : [];
+  return [
+    words.restores(run),
+    ...(old.length > 0 ? [words.needsOld(old.join(comma))] : []),
+    ...(ended.length > 0 ? [words.restoresExpired(distinct(ended.map(({ name }) => name)).join(comma))] : []),
+  ].map(safeText);
+}
