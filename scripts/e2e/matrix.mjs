@@ -35,6 +35,8 @@ export const freshMachine = "fresh-machine";
 export const scenarios = /** @type {const} */ ({
   production: ["1.34", "1.34-containerd2"],
   dashboard: ["1.34"],
+  "kubelet-serving": ["1.34"],
+  addresses: ["1.34"],
   kubespray: ["1.34"],
   "readme-recovery": ["1.34", "1.29", "1.20"],
   recovery: ["1.34", "1.29", "1.20"],

@@ -213,7 +213,8 @@ export async function discardStaged(context: RunContext): Promise<void> {
 
 /** Removes the temporary files of staged objects. */
 export async function discardEach({ ports }: RunContext, all: readonly StagedFile[]): Promise<void> {
-  const written = all.filter(({ unchanged }) => !unchanged);
+  // An edit of an API object is journalled without a temporary file.
+  const written = all.filter(({ unchanged, temporary }) => !unchanged && temporary !== "");
   for (const batch of splitIntoBatches(written, ports.store.together))
     await mapInParallel(batch, (staged) => ports.store.discard(staged));
 }
