@@ -149,9 +149,10 @@ it(
       });
       expect(code, out + err).toBe(0);
       const { proposal } = JSON.parse(out) as { proposal: Proposal | null };
-      return (
-        proposal && listRepairSteps(parsePlan("plan", Buffer.from(proposal.document))).map(({ id }) => id)
-      );
+      if (proposal === null) return null;
+      const plan = parsePlan("plan", Buffer.from(proposal.document));
+      expect(plan.repair?.isUnattended).toBe(isUnattended);
+      return listRepairSteps(plan).map(({ id }) => id);
     };
 
     expect(await propose(true)).toBeNull();

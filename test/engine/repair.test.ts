@@ -514,6 +514,31 @@ describe("the approval of CSRs", () => {
     expect(conditions(cluster, refs)).toEqual([null, "Approved"]);
   });
 
+  it.each<[string, string, (cluster: MemoryRepair, ref: typeof secret) => unknown]>([
+    ["fails the review", "csr-w2 was not approved", (cluster) => (cluster.nodes[1]!.addresses = [])],
+    [
+      "is denied",
+      "denied",
+      (cluster, ref) =>
+        cluster.patch(ref, [
+          { op: "add", path: "/status", value: { conditions: [{ type: "Denied", status: "True" }] } },
+        ]),
+    ],
+    ["is not signed", "has not signed it", (cluster) => (cluster.signs = false)],
+  ])("closes an unattended run and reports a CSR that %s", async (_, message, spoil) => {
+    const cluster = new MemoryRepair();
+    const refs = ["w1", "w2"].map((node) => cluster.requestCertificate(node));
+    const planned = cluster.plan(kubeletCsrs);
+    const plan: Plan = { ...planned, repair: { ...planned.repair!, isUnattended: true } };
+    const process = spawnWith(cluster, "run.after-all-staged", 1, () => spoil(cluster, refs[1]!));
+    const { outcome, error } = await runPlan(process.ports, { ...plan, digest: digestOfPlan(plan) });
+    expect([outcome, error?.message]).toEqual(["rolled-back", expect.stringContaining(message)]);
+    expect(conditions(cluster, refs)[0]).toBe("Approved");
+    cluster.signs = true;
+    cluster.requestCertificate("w3");
+    expect((await runPlan(cluster.spawn().ports, cluster.plan(kubeletCsrs))).outcome).toBe("succeeded");
+  });
+
   it("does not approve another CSR of the same name", async () => {
     const cluster = new MemoryRepair();
     const ref = cluster.requestCertificate("w1");

@@ -66,7 +66,7 @@ export async function planRepairFor(target: Target, repairRequest: RepairRequest
     root: target.kind !== "cluster" ? (target.places[0]?.root ?? "/") : "/",
     profile: noProfile,
     request: { ...request, names: [] },
-    repair: { place, server, targets, guards, backends, skippedCsrs },
+    repair: { place, server, targets, guards, backends, skippedCsrs, ...(isUnattended && { isUnattended }) },
     steps,
     at,
   });

@@ -22,6 +22,8 @@ export interface Repair {
   /** The values that must be unchanged when the run starts. The UIDs also tie the plan to one cluster. */
   readonly guards: readonly ObjectGuard[];
   readonly backends: readonly BackendRepair[];
+  /** Set for the daemon's own approval of CSRs. */
+  readonly isUnattended?: true;
   /** The pending CSRs that `kubelet-csrs` does not approve. */
   readonly skippedCsrs: readonly { readonly name: string; readonly objection: CsrObjection }[];
 }

@@ -137,6 +137,7 @@ function buildSchema(): v.GenericSchema {
           adoptedCa: v.optional(v.object({ subject: v.string(), sha256: v.string(), secret: ref })),
         }),
       ),
+      isUnattended: v.optional(v.literal(true)),
       skippedCsrs: v.array(v.object({ name: v.string() })),
     }),
   });

@@ -16,8 +16,10 @@ export const approveCsrHandler = defineRepairStep<ApproveCsrStep>({
   changesLive: true,
   apply: approveCsrs,
   prepareUndo,
-  // A failed approval is no sign that the edits before it are wrong.
+  // A failed approval is no sign that the edits before it are wrong. An unattended run has no edits, and would block
+  // all renewals if it stayed open. Its rollback only closes it.
   vetoesRollback: (context) =>
+    context.plan.repair?.isUnattended !== true &&
     listRepairSteps(context.plan).find((step) => !isDone(context, step))?.kind === "approve-csr",
 });
 
@@ -31,6 +33,8 @@ const maxFactsAgeMs = 10_000;
  */
 async function approveCsrs(context: RunContext, steps: readonly ApproveCsrStep[]): Promise<void> {
   const api = currentApi(context);
+  // Permits the automatic rollback, also if the approvals were made before a crash.
+  if (context.plan.repair?.isUnattended) context.memory.liveTouched = true;
   let cached: { readonly facts: CsrFacts; readonly at: number } | null = null;
   const readFacts = async (): Promise<CsrFacts> => {
     const at = api.timer.elapsedMs();
