@@ -23,6 +23,7 @@ const special: Partial<Record<ErrorCode, number>> = {
   "cluster-invalid": exitCodes.usage,
   locked: exitCodes.locked,
   "cluster-mismatch": exitCodes.refused,
+  "node-moved": exitCodes.refused,
   "reconfiguration-refused": exitCodes.refused,
   "access-refused": exitCodes.refused,
   "needs-nodes": exitCodes.refused,

@@ -10,10 +10,7 @@ import type { RunningCommand } from "../../src/core/model/cluster/processes.ts";
 import { buildPlan } from "../../src/core/plan/renew/build.ts";
 import { listRestartSteps } from "../../src/core/plan/common/steps.ts";
 import { openLocalHost } from "../../src/drivers/ssh/local-host.ts";
-import {
-  listRunningCommands,
-  listRunningCommandsOnHost,
-} from "../../src/drivers/runtime/running-commands.ts";
+import { listRunningCommands, readHostState } from "../../src/drivers/runtime/running-commands.ts";
 import { makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { authorityIn, controlPlane, linesOf } from "../support/control-plane.ts";
 import { fakeLiveScan } from "../support/live-facts.ts";
@@ -175,7 +172,7 @@ describe("a certificate on a running process's command line", () => {
     });
     // The spawn event can precede the moment at which /proc shows the arguments.
     await once(child.stdout, "data");
-    for (const listed of [listRunningCommands("/proc"), await listRunningCommandsOnHost(host)])
+    for (const listed of [listRunningCommands("/proc"), (await readHostState(host)).commands])
       expect(listed.filter(({ pid }) => pid === child.pid)).toMatchObject([
         { words: ["sh", ...args], uid: process.getuid?.() },
       ]);

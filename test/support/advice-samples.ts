@@ -114,6 +114,11 @@ const steps: {
   "enable-serving-requests": { path: "/x", unit: "x", isAppendable: true, isKubeadm: true },
   "bootstrap-token": { path: "/x", unit: "x", isKubeadm: false },
   "discovery-file": {},
+  "change-address": {
+    lost: [{ node: "x", address: "192.0.2.1", component: "etcd", candidates: ["192.0.2.2"] }],
+    authorities: [],
+    unread: null,
+  },
   "replace-server": { paths: ["/x"], former: "192.0.2.1", now: "192.0.2.2", consumers: ["x"] },
   "add-key-identifiers": { authorities: ["x"] },
   "plugin-pods": {},

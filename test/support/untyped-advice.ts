@@ -13,6 +13,10 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
     "finding kubelet-csr-unconfirmed: perennial csr",
     "finding webhook-suspended: perennial resume",
   ],
+  "It needs a running cluster whose node has moved": [
+    "error node-moved: perennial change-address",
+    "step change-address: perennial change-address",
+  ],
   "It needs a real kubelet; test/e2e/rotate.test.ts runs it on a worker that missed a rotation": [
     "finding old-authority-trusted: kubectl",
     "finding old-authority-trusted: systemctl",

@@ -18,7 +18,7 @@ export interface PeerSearch {
   readonly mayHaveOtherNodes: boolean;
 }
 
-/** Searches a node's files for other nodes. etcd's database can be large, so it is read only for a due CA or with `countsNodes`. */
+/** Searches a node's files for other nodes. etcd's large database is read only for a due CA, a moved node or `countsNodes`. */
 export async function searchPeers(
   { facts, discovery }: Pick<NodeSnapshot, "facts" | "discovery">,
   findings: readonly AnyFinding[],
@@ -26,10 +26,11 @@ export async function searchPeers(
 ): Promise<PeerSearch> {
   if (sharedCapabilities(facts.inventory.nodes).runsWorkloads)
     return { peers: null, mayHaveOtherNodes: false };
-  const isShared = isLikelyClusterWide(findings);
+  const hasMoved = findings.some(({ code }) => code === "node-address-lost");
+  const isShared = hasMoved || isLikelyClusterWide(findings);
   const members = isShared ? memberCountBeyondNode(facts) : null;
   const ofEtcd = members === null ? null : { members };
-  const affectsWorkers = ofEtcd === null && findings.some(isClusterCaDue);
+  const affectsWorkers = ofEtcd === null && (hasMoved || findings.some(isClusterCaDue));
   const mayShareApi = isShared && ofEtcd === null && mayHaveUnknownPeers(facts);
   if (discovery.readOnlyError || !(affectsWorkers || mayShareApi || countsNodes))
     return { peers: ofEtcd, mayHaveOtherNodes: false };

@@ -19,6 +19,7 @@ import {
   type LiveState,
 } from "./snapshot.ts";
 import { readIssuedUsers } from "./issued-users.ts";
+import { withLostAddresses } from "./lost-addresses.ts";
 
 /** Returns the state of a target. Unless `afterRead` is `keep`, no file contents stay in memory. @throws the errors of {@link withSnapshot} */
 export function readSnapshot(target: Target, needs: Needs): Promise<Snapshot> {
@@ -82,7 +83,7 @@ async function readNode(target: Target, needs: Needs, place: Place, files: FileC
   if (needs.requiresRenewable === true && discovery.readOnlyError)
     throw await (await import("./read-only-error.ts")).withProceduresOfNames(discovery, needs);
   const readFacts = async (): Promise<Facts> => {
-    const found = await discovery.readFacts(needs);
+    const found = await withLostAddresses(place, discovery.view, await discovery.readFacts(needs));
     needs.onFiles?.(found);
     return needs.clockGaps === true ? withClockGaps(target, place, found) : found;
   };

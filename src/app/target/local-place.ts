@@ -10,6 +10,7 @@ import { failpointsFromEnvironment } from "../../drivers/system/system-ports.ts"
 import { openFileStore } from "../../drivers/files/store.ts";
 import { withDatabases } from "./with-databases.ts";
 import type { PlaceStore, Place, PlaceOptions } from "./place.ts";
+import { readLocalNetwork } from "../../drivers/network/network-facts.ts";
 
 export interface LocalPlaceOptions extends PlaceOptions {
   /** The directory that contains the node's files. `/` means that the node is this machine. */
@@ -44,6 +45,7 @@ export function openLocalPlace(options: LocalPlaceOptions): Place {
     dial: undefined,
     openStore,
     ...(root === "/" ? { running: async () => Promise.resolve(listRunningCommands("/proc")) } : {}),
+    ...(root === "/" && { network: async () => readLocalNetwork() }),
     state: (path) => openStateDirectory(join(own, path), { failpoints }),
     live: async (inventory, commands, files) => {
       if (live === null) return null;

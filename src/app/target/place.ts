@@ -13,6 +13,7 @@ import type { Processes, StateDirectory } from "../../engine/ports/state.ts";
 import type { ListingStore, PreflightStore, WritableStore, FileReader } from "../../engine/ports/store.ts";
 
 import type { CollectRequest } from "./collect.ts";
+import type { NetworkFacts } from "../../core/model/cluster/moved-node.ts";
 
 export { runtimeNames };
 
@@ -67,6 +68,8 @@ export interface Place extends ReadableNode {
     commands: CommandsByProcess,
     files?: FileReader,
   ): Promise<LiveNodePorts | null>;
+  /** Returns the node's addresses, or null if they are unknown. Defined only for a running machine. */
+  readonly network?: () => Promise<NetworkFacts | null>;
   /** Measures the offset of the node's clock from this machine's. Returns null if it has no separate clock. */
   clock(): Promise<{ readonly offsetMs: number; readonly uncertaintyMs: number } | null>;
   /** Returns the output of `perennial collect` for the node. Undefined for a hosted control plane. */

@@ -2,7 +2,7 @@
 import { posix } from "node:path";
 import type { ClusterNode } from "../../core/model/cluster/cluster.ts";
 import { openSshHost, type OpenSshHostOptions } from "../../drivers/ssh/open-ssh-host.ts";
-import { listRunningCommandsOnHost } from "../../drivers/runtime/running-commands.ts";
+import { type HostState, readHostState } from "../../drivers/runtime/running-commands.ts";
 import { dialThrough } from "../../drivers/network/dial.ts";
 import { remoteFileRanges } from "../../drivers/files/file-range.ts";
 import type { Host } from "../../drivers/system/host.ts";
@@ -60,6 +60,7 @@ export function openHostPlace(
     // Each range read costs a round trip, so offer it only to commands that work on the running node.
     return live === null ? store : { ...store, readRange: remoteFileRanges(host) };
   };
+  let latest: Promise<HostState> | undefined;
   return {
     root: "/",
     node,
@@ -68,7 +69,9 @@ export function openHostPlace(
     canConnect: live !== null,
     dial,
     openStore,
-    running: () => listRunningCommandsOnHost(host),
+    running: async () => (await (latest = readHostState(host))).commands,
+    // Every snapshot lists the processes first, so this costs no round trip.
+    network: async () => (await (latest ?? readHostState(host))).network,
     state: (path) => openRemoteStateDirectory({ host, path: posix.join(stateDirectory, path) }),
     checkLiveness: async (actor) => {
       const holderState = await checkHolderLocally(actor);

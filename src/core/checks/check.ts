@@ -1,5 +1,5 @@
 // Runs all checks on the facts and returns every finding, most severe first. Reads neither the clock nor any file.
-import { formatAddress } from "../model/address.ts";
+import { fileAddress, formatAddress } from "../model/address.ts";
 import type { AnyFinding, Severity } from "../model/checks/finding.ts";
 import type { DiscoveryNote, NodeInventory } from "../model/pki/inventory.ts";
 import { isSamePublicKey } from "../pki/public-keys.ts";
@@ -19,6 +19,7 @@ import { adaptToOpenRotations, missingChangeFindings, openRotationFindings } fro
 import { platformFindings, managerFindings } from "./nodes/platform-checks.ts";
 import { withSigningKeyFindings } from "./certificates/signing-key.ts";
 import type { Reason } from "../model/reason.ts";
+import type { LostAddress } from "../model/cluster/moved-node.ts";
 
 declare module "../model/checks/finding.ts" {
   interface FindingParams {
@@ -29,6 +30,7 @@ declare module "../model/checks/finding.ts" {
     "service-account-pair-differs": { readonly path: string };
     /** In `path`, each byte that is not valid UTF-8 is escaped, as in `\\xff`. */
     "name-not-utf8": { readonly path: string };
+    "node-address-lost": LostAddress;
     "external-etcd": { readonly source: string };
     "etcd-unit-unclear": { readonly path: string; readonly reason: Reason };
     "credential-without-certificate": { readonly path: string; readonly kind: string };
@@ -56,6 +58,7 @@ export function check(facts: Facts, options: CheckOptions): readonly AnyFinding[
     ...missingChangeFindings(facts),
     ...facts.inventory.nodes.flatMap((node) => [
       ...notesWithoutTokenKubeconfigs(node).flatMap(noteFinding),
+      ...lostAddressFindings(node),
       ...platformFindings(node),
       ...checkCoverage(node, context),
     ]),
@@ -74,6 +77,18 @@ export function check(facts: Facts, options: CheckOptions): readonly AnyFinding[
       facts,
     ).sort(order),
   ];
+}
+
+function lostAddressFindings({ node, lostAddresses = [] }: NodeInventory): readonly AnyFinding[] {
+  return lostAddresses.map((params) => ({
+    code: "node-address-lost",
+    severity: "critical",
+    node,
+    slot: null,
+    name: node,
+    address: fileAddress(node, "/"),
+    params,
+  }));
 }
 
 /** Marks the findings about external CAs whose certificates have expired or are due for renewal. */

@@ -33,6 +33,7 @@ import type { LifetimeSource } from "./plan/lifetime.ts";
 import type { ReissueRefusal } from "./plan/reissue.ts";
 import type { RefusalWithError } from "./plan/refusal-fields.ts";
 import type { ReconfigurationRefusal } from "./reconfiguration-refusal.ts";
+import type { MoveAdvice } from "./cluster/moved-node.ts";
 
 export interface ManualSshArgs {
   /** The `ssh` arguments with which the operator can connect to the host in the same way. */
@@ -75,6 +76,7 @@ export interface ErrorParams {
   /** `name` is the file, context, user or CSR. */
   "access-refused": { readonly why: AccessRefusal; readonly name: string };
   "reconfiguration-refused": ReconfigurationRefusal;
+  "node-moved": MoveAdvice;
   "kubeconfig-test-failed": { readonly context: string; readonly server: string; readonly reason: Reason };
   /** None of these nodes has both an API server and a valid admin kubeconfig. */
   "no-admin-kubeconfig": { readonly nodes: readonly string[] };

@@ -10,6 +10,8 @@ import { running } from "../../core/shell/shell.gen.ts";
 import type { Host } from "../system/host.ts";
 import { minifyShell } from "../system/quote.ts";
 import { readOrEmpty } from "../system/processes.ts";
+import { networkScript, parseNetwork } from "../network/network-facts.ts";
+import type { NetworkFacts } from "../../core/model/cluster/moved-node.ts";
 
 /** Matches a command line that may name a certificate, a kubeconfig or a configuration file. `grep -E` uses it too. */
 const fileOption = "cert|kubeconfig|[.](crt|cer|pem|conf|cfg|ya?ml|toml|ini|json)";
@@ -107,16 +109,22 @@ function environmentIn(text: string): Readonly<Record<string, string>> {
   );
 }
 
-/** Lists the processes of a remote host in one round trip, with the same selection as {@link listRunningCommands}. */
-export async function listRunningCommandsOnHost(host: Host): Promise<readonly RunningCommand[]> {
+export interface HostState {
+  /** The same selection as {@link listRunningCommands}. */
+  readonly commands: readonly RunningCommand[];
+  readonly network: NetworkFacts | null;
+}
+
+/** Reads the processes and the addresses of a remote host in one round trip. */
+export async function readHostState(host: Host): Promise<HostState> {
   const { code, stdout, stderr } = await host.sh(
-    `${minifyShell(running)}running\n${runningOthers}\nexit 0\n`,
+    `${networkScript}\n${minifyShell(running)}running\n${runningOthers}\nexit 0\n`,
   );
   if (code !== 0)
     throw new AppError("command-failed", { command: "sh", reason: foreignText(`${host.name}: ${stderr}`) });
+  const text = Buffer.from(stdout).toString("utf8");
   const byPid = new Map<number, RunningCommand>();
   // The script can print a process twice: once with its environment variables and once with its user. Merge the two.
-  for (const one of parseRunning(Buffer.from(stdout).toString("utf8")))
-    byPid.set(one.pid, { ...one, ...byPid.get(one.pid) });
-  return [...byPid.values()];
+  for (const one of parseRunning(text)) byPid.set(one.pid, { ...one, ...byPid.get(one.pid) });
+  return { commands: [...byPid.values()], network: parseNetwork(text.split(/^process /m, 1)[0] ?? "") };
 }

@@ -3,7 +3,10 @@ import type { AddressChange, Replacement } from "../../core/model/plan/reconfigu
 import type { Tool } from "../tool-command.ts";
 import { shellQuote } from "../shell.ts";
 
-export function changeAddressCommand({ moves, endpoint }: AddressChange, tool: Tool): string {
+export function changeAddressCommand(
+  { moves, endpoint }: Pick<AddressChange, "endpoint"> & { readonly moves: readonly Replacement[] },
+  tool: Tool,
+): string {
   const format = ({ from, to }: Replacement): string => shellQuote(`${from}=${to}`);
   return tool(
     ["change-address", ...moves.map(format), ...(endpoint ? ["--endpoint", format(endpoint)] : [])].join(" "),

@@ -15,6 +15,7 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
 import type { Target } from "../../target/target.ts";
 import { type DraftedPlan, type PlanRequest, listPlanNeeds, planFrom, withPlanFacts } from "./plan.ts";
+import { AppError } from "../../../core/model/errors.ts";
 
 export interface RenewalRequest extends PlanRequest {
   /** `next-step` accompanies a plan that is only printed, and `after-run` one that is applied. */
@@ -48,6 +49,7 @@ export function planRenewal(target: Target, asked: RenewalRequest): Promise<Plan
     const whole = withPlanFacts(snapshot);
     const request = withNamedSecrets(whole.facts, withPathsResolved(whole.facts, asked.request));
     const { plan, unwritable } = await planFrom(whole, { ...asked, request });
+    await refuseMovedNodes(snapshot, plan);
     const isRefused = plan.refusals.length > 0;
     const advice = isRefused || asked.advice === "after-run" ? await adviseSingleNode(snapshot, plan) : {};
     const checked =
@@ -70,6 +72,21 @@ export function planRenewal(target: Target, asked: RenewalRequest): Promise<Plan
         asked.advice === "after-run" && !isRefused && hasChanges(plan) && mayLeaveProblems(snapshot, plan),
     };
   });
+}
+
+/** Refuses a live renewal that involves a moved node. A moved worker does not hold up the others. @throws AppError `node-moved` */
+async function refuseMovedNodes(snapshot: Snapshot, plan: Plan): Promise<void> {
+  const planned = new Set(plan.phases.flatMap(({ nodes }) => nodes.map(({ node }) => node)));
+  const isAffected = snapshot.nodes.some(({ name, place, facts }) => {
+    const [node] = facts.inventory.nodes;
+    if (!place.canConnect || node?.lostAddresses === undefined) return false;
+    return planned.has(name) || (plan.refusals.length > 0 && node.isWorker !== true);
+  });
+  if (!isAffected) return;
+  const { next } = await checkSnapshot(snapshot, { withinMs: plan.request.withinSeconds * 1000 });
+  if (next?.code !== "change-address") return;
+  const { lost, authorities, unread } = next;
+  throw new AppError("node-moved", { lost, authorities, unread });
 }
 
 /** Returns false if the plan replaces every certificate that has a problem, so that remote nodes need not be read again. */

@@ -71,6 +71,7 @@ const certaintyRank: Readonly<Record<Certainty, number>> = {
 /** Causes that explain others, and are listed before them regardless of impact. */
 const rootCauses: readonly CauseCode[] = [
   "clock-wrong",
+  "node-moved",
   "authority-expired",
   "etcd-unreachable",
   "api-server-down",
@@ -82,6 +83,7 @@ const missingDataCauses: ReadonlySet<CauseCode> = new Set(["log-shortened", "log
 /** The order of causes with equal impact. Consequences of other causes come last. */
 const causeRank: Readonly<Record<CauseCode, number>> = {
   "clock-wrong": 0,
+  "node-moved": 1,
   "authority-expired": 1,
   "etcd-unreachable": 2,
   "bootstrap-kubeconfig-missing": 3,

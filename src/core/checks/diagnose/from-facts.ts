@@ -64,6 +64,7 @@ export function diagnoseFromFacts(
 ): readonly DiagnosisDraft[] {
   return [
     ...fromFindings(node),
+    ...diagnoseLostAddresses(node),
     ...kubeletFiles(node),
     ...diagnoseBootstrap(node),
     ...diagnoseMovedServer(node),
@@ -71,6 +72,17 @@ export function diagnoseFromFacts(
     ...clock(node, newestLine),
     ...diagnoseApiOutage(node),
   ];
+}
+
+function diagnoseLostAddresses({ findings }: NodeKnowledge): readonly DiagnosisDraft[] {
+  return findings
+    .filter((finding) => finding.code === "node-address-lost")
+    .map(({ params: { address, component } }) => ({
+      cause: "node-moved",
+      certainty: "confirmed",
+      subject: address,
+      evidence: [{ code: "bound-address", component, address }],
+    }));
 }
 
 function fromFindings(node: NodeKnowledge): readonly DiagnosisDraft[] {

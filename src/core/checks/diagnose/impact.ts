@@ -79,6 +79,7 @@ const fallbackImpacts: Partial<Readonly<Record<CauseCode, readonly ImpactCode[]>
   "network-plugin-credentials": ["new-pods"],
   "join-refused": ["join"],
   "nonstandard-certificate": ["strict-clients"],
+  "node-moved": ["node-not-ready"],
   "other-fault": ["node-not-ready"],
   "mesh-not-configured": ["mesh-control"],
 };

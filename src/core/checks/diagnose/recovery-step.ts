@@ -28,6 +28,8 @@ function toStep(next: NextStep): DiagnosisStep | null {
       return { code: "as-root" };
     case "resume":
       return { code: "run" };
+    case "change-address":
+      return next;
     case "renew":
       return renewalStep(next);
     case "request-signing":

@@ -80,6 +80,7 @@ const onNode: Readonly<Record<CauseCode, OnNode>> = {
   "unknown-authority": (diagnosis, { node, way, look }) =>
     way ?? kubectlStep(diagnosis) ?? compareNodes(diagnosis, node) ?? look,
   "mesh-not-configured": recoverOrCheck,
+  "node-moved": recoverOrCheck,
   "server-moved": recoverOrCheck,
   "nonstandard-certificate": recoverOrCheck,
   "api-server-down": ({ subject }, { node, running }) =>

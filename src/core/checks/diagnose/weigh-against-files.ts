@@ -44,6 +44,7 @@ const comparisons: Readonly<Record<CauseCode, Comparison | "evaluated" | "elsewh
   "kubeconfig-of-other-cluster": "evaluated",
   "nonstandard-certificate": "evaluated",
   "renewed-not-loaded": "evaluated",
+  "node-moved": "evaluated",
   "server-moved": "evaluated",
   "unknown-authority": "evaluated",
   "wrong-kubelet-client": "evaluated",

@@ -12,6 +12,7 @@ import type { UnreadableInput } from "../unreadable-input.ts";
 import type { Renewal, RepairFilesStep } from "./next-step.ts";
 import type { Reason } from "../reason.ts";
 import type { ClockAhead } from "../cluster/clock.ts";
+import type { MoveAdvice } from "../cluster/moved-node.ts";
 
 /** One log line, without the wrapping added by the journal, syslog or container runtime. */
 export interface LogLine {
@@ -195,6 +196,8 @@ export type CauseCode =
   | "copied-certificate"
   /** A kubeconfig connects to a previous address of the API server, which is the `subject`. */
   | "server-moved"
+  /** The node no longer has the address in `subject`. */
+  | "node-moved"
   /** Go accepts the certificate, but stricter TLS libraries reject it. `subject` is the code of the finding. */
   | "nonstandard-certificate"
   /** A user's kubeconfig belongs to another cluster. */
@@ -288,6 +291,7 @@ export type Evidence =
   | { readonly code: "file-unused"; readonly path: string }
   /** The kubeconfig at `path` connects to `former`, and the API server now has the address `now`. */
   | { readonly code: "former-address"; readonly path: string; readonly former: string; readonly now: string }
+  | { readonly code: "bound-address"; readonly component: string; readonly address: string }
   | ({ readonly code: "anonymous-denied" } & SettingLocation)
   /** The API server's settings on this node allow anonymous requests. */
   | { readonly code: "anonymous-allowed" }
@@ -507,6 +511,7 @@ export type DiagnosisStep =
     }
   /** Renews CAs with their keys, and the certificates that they signed. */
   | { readonly code: "add-key-identifiers"; readonly authorities: readonly string[] }
+  | ({ readonly code: "change-address" } & MoveAdvice)
   | { readonly code: "plugin-pods"; readonly plugin?: string }
   /** Joins the node again. `isForCerts` is true if a control-plane node is joining and downloads the CAs. */
   | { readonly code: "join"; readonly isForCerts: boolean }

@@ -3,6 +3,7 @@ import type { NodeName } from "../address.ts";
 import type { AnyFinding } from "./finding.ts";
 import type { Refusal } from "../plan/refusal.ts";
 import type { RenewRequest } from "../plan/plan.ts";
+import type { MoveAdvice } from "../cluster/moved-node.ts";
 
 export type NextStep = {
   /**
@@ -65,6 +66,7 @@ export type NextStep = {
       }
     /** Only a worker was read. `isDue` is true if it has certificates that must be renewed from a control-plane node. */
     | { readonly code: "use-control-plane"; readonly isDue: boolean }
+    | ({ readonly code: "change-address" } & MoveAdvice)
     | RepairFilesStep
     /** These files cannot be recreated, and no node that was read has a usable copy. */
     | { readonly code: "restore-lost-files"; readonly files: readonly NodeFile[] }

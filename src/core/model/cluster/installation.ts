@@ -1,8 +1,11 @@
 // Describes how a node was installed, so that advice names only commands and files that exist there.
+import type { BoundAddress } from "./moved-node.ts";
 
 export interface Installation {
   /** True if kubeadm set up the node, so that its commands and the `kubeadm-config` ConfigMap exist. */
   readonly isKubeadm: boolean;
+  /** The addresses that the node must have. An advertised address is not among them, because it may be virtual or behind NAT. */
+  readonly boundAddresses?: readonly BoundAddress[];
   readonly kubelet: KubeletSetup;
 }
 

@@ -8,6 +8,7 @@ import type { PlatformFacts } from "../cluster/platform.ts";
 import type { Owner, OwnerProcedure } from "../cluster/owner.ts";
 import type { ConfiguredProcess } from "../cluster/processes.ts";
 import type { Reason } from "../reason.ts";
+import type { LostAddress } from "../cluster/moved-node.ts";
 
 /**
  * The ID of a certificate location (a "slot"), in the form `NODE/NAME`. Examples: `m1/apiserver`, `m1/admin.conf`,
@@ -262,6 +263,8 @@ export interface NodeInventory extends Capabilities {
   readonly notes: readonly DiscoveryNote[];
   /** The processes in the node's configuration, with every file that they refer to, including files that are not in the inventory. */
   readonly processes?: readonly ConfiguredProcess[];
+  /** Set only for a running kubeadm node that has moved to another address. */
+  readonly lostAddresses?: readonly LostAddress[];
   readonly missingManifests?: readonly MissingManifest[];
   /** Files in the manifest directory that define the same pod again. The kubelet may run either. */
   readonly copiedManifests?: readonly { readonly path: string; readonly original: string }[];

@@ -10,6 +10,7 @@ import { fixFilesStep, withBlockingFixes } from "./file-fixes.ts";
 import { inClusterStep, mayUseOldKey, rotationStep } from "./in-cluster-step.ts";
 import { recoveryStep } from "./recovery-step.ts";
 import { firstCritical, resolve, type Situation } from "./situation.ts";
+import { moveStep } from "./move-step.ts";
 
 /** Returns the one step that the operator should take next. */
 export function nextStep(situation: Situation): NextStep {
@@ -28,7 +29,8 @@ export function nextStep(situation: Situation): NextStep {
   const onNodes =
     facts === null
       ? firstCritical(findings)
-      : withBlockingFixes(recoveryStep({ ...situation, facts, findings }), facts, findings);
+      : (moveStep({ ...situation, findings }) ??
+        withBlockingFixes(recoveryStep({ ...situation, facts, findings }), facts, findings));
   // A repair inside the cluster needs a working control plane.
   const repair =
     onNodes.code === "none" ? inClusterStep(urgent.filter(({ isInCluster }) => isInCluster)) : onNodes;

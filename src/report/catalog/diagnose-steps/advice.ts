@@ -24,6 +24,7 @@ import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
 import { plainTool, remoteTool, type Tool, toolCommand } from "../../tool-command.ts";
 import { renewalCommands, repairStepCommand } from "../next-step/advice.ts";
+import { moveCommands } from "../../commands/move-nodes.ts";
 
 export interface StepContext {
   readonly tool: Tool;
@@ -115,6 +116,7 @@ const commands: Commands = {
       : `\${EDITOR:-vi} ${shellQuote(belowRoot(root, path))}`,
   "bootstrap-token": ({ path, unit }, { root }) => replaceTokenCommand(belowRoot(root, path), unit),
   "discovery-file": (_, context) => discoveryFileCommand(kubectl(context)),
+  "change-address": (step, { tool }) => moveCommands(step, tool).join("; "),
   "replace-server": ({ paths, former, now }, { root }) =>
     paths.map((path) => replaceHostCommand([belowRoot(root, path)], former, now)).join(" && "),
   "add-key-identifiers": ({ authorities }, { tool }) => addKeyIdentifiersCommand(authorities, tool),

@@ -121,6 +121,17 @@ export const stepNotesEn: StepNotes = {
     `replace TOKEN with a new bootstrap token from a control-plane node (${isKubeadm ? "created with kubeadm's token command" : "a Secret of the type bootstrap.kubernetes.io/token, or a token in --token-auth-file"}). This command writes the token to ${path} and restarts the kubelet`,
   "discovery-file": () =>
     "on a control-plane node: writes discovery.conf with the cluster's CA and a new token. Copy it to the new node, and join with the option --discovery-file instead of a token",
+  "change-address": ({ lost, unread }) =>
+    unread === "peers" || unread === "control-plane"
+      ? `${unread === "peers" ? "" : "on a control-plane node: "}checks all nodes and shows the change-address command. The cluster file needs each node's present address, but init finds the old ones`
+      : [
+          "after you confirm the plan, changes the configured addresses and renews expired certificates",
+          ...lost.flatMap(({ node, candidates }) =>
+            candidates.length === 1
+              ? []
+              : `For ${node}, replace NEW with ${candidates.join(" or ") || "its present address"}`,
+          ),
+        ].join(". "),
   "replace-server": ({ now, consumers }) =>
     `changes the server address in the kubeconfigs to ${now}, and keeps the old files with the suffix .old${consumers.length === 0 ? "" : `. Then restart ${consumers.join(", ")}; for a static pod, stop its container`}`,
   "add-key-identifiers": ({ authorities }) =>

@@ -102,6 +102,17 @@ export const stepNotesZh: StepNotes = {
     `把 TOKEN 换成在控制平面节点上新建的引导令牌（${isKubeadm ? "用 kubeadm 的 token 命令创建" : "bootstrap.kubernetes.io/token 类型的 Secret，或 --token-auth-file 中的令牌"}）。此命令把令牌写入 ${path} 并重启 kubelet`,
   "discovery-file": () =>
     "在控制平面节点上执行：生成含有集群 CA 和新令牌的 discovery.conf。把它复制到新节点，加入时用 --discovery-file 选项代替令牌",
+  "change-address": ({ lost, unread }) =>
+    unread === "peers" || unread === "control-plane"
+      ? `${unread === "peers" ? "" : "在控制平面节点上执行："}检查所有节点并显示 change-address 命令。集群文件需要各节点现在的地址，而 init 找到的是旧地址`
+      : [
+          "确认计划后，变更配置中的地址并续期已过期的证书",
+          ...lost.flatMap(({ node, candidates }) =>
+            candidates.length === 1
+              ? []
+              : `对于 ${node}，请把 NEW 换成：${candidates.join(" 或 ") || "其现在的地址"}`,
+          ),
+        ].join("。"),
   "replace-server": ({ now, consumers }) =>
     `把 kubeconfig 中的服务器地址改为 ${now}，旧文件加后缀 .old 保留${consumers.length === 0 ? "" : `。之后重启 ${consumers.join("、")}；对于静态 Pod，请停止其容器`}`,
   "add-key-identifiers": ({ authorities }) =>

@@ -115,6 +115,7 @@ const causes: Readonly<Record<CauseCode, (subject: string | null, view?: CauseVi
       : `${subject === "client" ? "a client" : `the client at ${subject}`} presents a certificate that is rejected: ${refusals[refusal]}`,
   "copied-certificate": (subject) =>
     `${subject ?? "another node"} presents a copy of this node's certificate; each node needs a separate certificate`,
+  "node-moved": (subject) => `the node no longer has its address ${subject ?? ""}`,
   "server-moved": (subject) =>
     `a kubeconfig connects to ${subject ?? "an address"}, a previous address of the API server`,
   "nonstandard-certificate": (subject) =>
@@ -239,6 +240,8 @@ const evidence: EvidenceMessages = {
   "renewed-since": ({ name, changedAt }) => `the file of ${name} was last written ${formatDate(changedAt)}`,
   listening: ({ port, isThere }) =>
     isThere ? `a process is listening on port ${port}` : `no process is listening on port ${port}`,
+  "bound-address": ({ component, address }) =>
+    `${component} is configured with ${address}, which no network interface has`,
   "former-address": ({ path, former, now }) => `${path} points to ${former}; the API server is now at ${now}`,
   "anonymous-denied": ({ field, source }) => `${field} in ${source} denies anonymous access to cluster-info`,
   "anonymous-allowed": () =>

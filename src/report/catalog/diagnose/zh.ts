@@ -157,6 +157,7 @@ export const diagnoseZh: typeof diagnoseEn = {
     "kubeconfig-of-other-cluster": () =>
       "这个 kubeconfig 属于另一个集群（或重装之前的集群）：其中的 CA 和客户端证书都不是本集群的",
     "certificate-request-pending": () => "kubelet 的证书签名请求（CSR）仍在等待批准",
+    "node-moved": (subject) => `节点已不再拥有其地址 ${subject ?? ""}`,
     "server-moved": (subject) => `kubeconfig 连接的是 API 服务器以前的地址 ${subject ?? ""}`,
     "nonstandard-certificate": (subject) =>
       subject === "subject-equals-issuer"
@@ -227,6 +228,8 @@ export const diagnoseZh: typeof diagnoseEn = {
     "renewed-since": ({ name, changedAt }) => `${name} 的文件最后写入于 ${formatDateIso(changedAt)}`,
     listening: ({ port, isThere }) =>
       isThere ? `端口 ${port} 现在有进程监听` : `端口 ${port} 现在没有进程监听`,
+    "bound-address": ({ component, address }) =>
+      `${component} 配置的地址是 ${address}，但没有网络接口拥有该地址`,
     "former-address": ({ path, former, now }) => `${path} 指向 ${former}；API 服务器现在的地址是 ${now}`,
     "anonymous-denied": ({ field, source }) => `${source} 中的 ${field} 禁止匿名访问 cluster-info`,
     "anonymous-allowed": () => "本节点的 API 服务器允许匿名请求，因此响应来自其他 API 服务器或代理",

@@ -14,6 +14,7 @@ import { type Action, distinctActions, note, onControlPlane, run, when } from ".
 import { adviseFinding, adviseGroup, type Scope } from "../findings/advice.ts";
 import { adviseRefusal } from "../refusals/advice.ts";
 import { defaultWithinMs } from "../../../core/model/duration.ts";
+import { adviseMove } from "../reconfiguration-errors/advice.ts";
 
 /**
  * Returns the suggested actions for the recommended next step, in the order in which to perform them.
@@ -66,6 +67,8 @@ function adviseByCode(step: NextStep, scope: Scope): readonly Action[] {
         ...renewalCommands(step, tool),
         ...(step.thenRequestsSigning && !step.peers ? [requestCommand(tool)] : []),
       ].map(next);
+    case "change-address":
+      return adviseMove(step, tool);
     case "update-copies": {
       const options = [
         ...(step.includesUnnamed ? [`${flags.copies} all`] : []),

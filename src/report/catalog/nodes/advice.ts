@@ -13,6 +13,7 @@ const maxNodesWithReasons = 3;
 export const nodesAdvice = {
   findings: {
     "named-cluster": ({ params }) => adviseOtherCluster(params),
+    "node-address-lost": () => [note("restore-or-change-address")],
     "node-unreachable": ({ params: { reach, where, error }, tool }) => [
       ...(reach === "root"
         ? [run("list-node-root", `ls ${shellQuote(`${where}/etc/kubernetes`)}`)]

@@ -18,6 +18,15 @@ export const nodesWords = {
         "This finding reports whether the nodes belong to the cluster that `--kubeconfig` or `--context` selects.",
       message: ({ params }) => namedClusterEn.sentence(params),
     },
+    "node-address-lost": {
+      meaning: "The node no longer has the address of its etcd member or kubelet.",
+      message: ({ params }) =>
+        `${params.component} is configured with ${params.address}, but the node no longer has this address`,
+      actions: {
+        "restore-or-change-address":
+          "before any renewal, restore the address or move the node with change-address",
+      },
+    },
     "node-unreachable": {
       meaning:
         "A node could not be reached or read, so it is not checked and does not count toward quorum. The finding is a warning for a worker, and otherwise critical.",

@@ -18,6 +18,11 @@ export const nodesWords: Translation<typeof englishWords> = {
       meaning: "说明节点是否属于 `--kubeconfig` 或 `--context` 指定的集群。",
       message: ({ params }) => namedClusterZh.sentence(params),
     },
+    "node-address-lost": {
+      meaning: "节点已不再拥有其 etcd 成员或 kubelet 的地址。",
+      message: ({ params }) => `${params.component} 配置的地址是 ${params.address}，但节点已不再拥有该地址`,
+      actions: { "restore-or-change-address": "续期之前，请恢复该地址，或用 change-address 变更节点地址" },
+    },
     "node-unreachable": {
       meaning:
         "无法连接或读取节点，因此不检查该节点，也不计入法定人数。工作节点为警告级别，其他节点为严重级别。",

@@ -1,7 +1,28 @@
 // Advice for the refusals of `change-address` and `csr migrate-kubelets`.
-import { note } from "../action.ts";
+import { type Action, note, onControlPlane, run } from "../action.ts";
 import type { TopicAdvice } from "../subject.ts";
+import type { MoveAdvice } from "../../../core/model/cluster/moved-node.ts";
+import { moveCommands } from "../../commands/move-nodes.ts";
+import type { Tool } from "../../tool-command.ts";
+
+/** Returns the actions for nodes that have moved. The last one is always a command. */
+export function adviseMove(advice: MoveAdvice, tool: Tool): readonly Action[] {
+  const { lost, unread } = advice;
+  const commands = moveCommands(advice, tool);
+  if (unread === "peers" || unread === "control-plane") {
+    const actions = commands.map((command, index) =>
+      run(index < commands.length - 1 ? "list-nodes-to-move" : "check-present-addresses", command),
+    );
+    return unread === "peers" ? actions : actions.map(onControlPlane);
+  }
+  const notes = [
+    ...(unread === "workers" ? [note("reach-moved-workers")] : []),
+    ...lost.filter(({ candidates }) => candidates.length !== 1).map((one) => note("choose-new-address", one)),
+  ];
+  if (notes.length === 0) return commands.map((command) => run("next", command));
+  return [...notes, run("move-nodes", commands.join("; "))];
+}
 
 export const reconfigurationErrorsAdvice = {
-  errors: { "reconfiguration-refused": ({ why }) => [note(`reconfigure-${why}`)] },
+  errors: { "node-moved": adviseMove, "reconfiguration-refused": ({ why }) => [note(`reconfigure-${why}`)] },
 } satisfies TopicAdvice;

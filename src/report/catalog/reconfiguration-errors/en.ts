@@ -1,8 +1,25 @@
 // English: the refusals of `change-address` and `csr migrate-kubelets`.
 import type { TopicWords } from "../topic.ts";
+import type { MoveAdvice } from "../../../core/model/cluster/moved-node.ts";
 
 export const reconfigurationErrorsWords = {
   errors: {
+    "node-moved": {
+      meaning: "A renewal was refused, because a node's address has changed.",
+      message: ({ lost }) =>
+        `cannot renew: ${lost.map(({ node, address }) => `${node} no longer has its configured address ${address}`).join("; ")}`,
+      actions: {
+        "list-nodes-to-move":
+          "an address change involves all nodes, so write a cluster file (it will have the old addresses)",
+        "check-present-addresses":
+          "enter each node's present address in the cluster file, then check all nodes to get the complete change-address command",
+        "reach-moved-workers":
+          "first restore access to the unreachable workers; if they have moved, correct the cluster file",
+        "choose-new-address": (p: MoveAdvice["lost"][number]) =>
+          `in ${p.address}=NEW, replace NEW with the present address of ${p.node}${p.candidates.length === 0 ? "" : `: ${p.candidates.join(" or ")}`}`,
+        "move-nodes": "then change the addresses",
+      },
+    },
     "reconfiguration-refused": {
       meaning: "An address change or a kubelet migration was refused before its first write.",
       message: ({ why, node, name }) =>

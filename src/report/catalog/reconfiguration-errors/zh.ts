@@ -4,6 +4,20 @@ import type { reconfigurationErrorsWords as englishWords } from "./en.ts";
 
 export const reconfigurationErrorsWords: Translation<typeof englishWords> = {
   errors: {
+    "node-moved": {
+      meaning: "节点地址已改变，续期被拒绝。",
+      message: ({ lost }) =>
+        `无法续期：${lost.map(({ node, address }) => `${node} 已不再拥有其配置的地址 ${address}`).join("；")}`,
+      actions: {
+        "list-nodes-to-move": "地址变更涉及所有节点，请先生成集群文件（其中是旧地址）",
+        "check-present-addresses":
+          "在集群文件中填写各节点现在的地址，然后检查所有节点，以获得完整的 change-address 命令",
+        "reach-moved-workers": "先恢复与不可达工作节点的连接；如果其地址已改变，请更正集群文件",
+        "choose-new-address": (p) =>
+          `把 ${p.address}=NEW 中的 NEW 换成 ${p.node} 现在的地址${p.candidates.length === 0 ? "" : `：${p.candidates.join(" 或 ")}`}`,
+        "move-nodes": "然后变更地址",
+      },
+    },
     "reconfiguration-refused": {
       meaning: "地址变更或 kubelet 迁移在首次写入前被拒绝。",
       message: ({ why, node, name }) =>

@@ -9,6 +9,7 @@ const toolSteps: ReadonlySet<DiagnosisStep["code"]> = new Set([
   "diagnose",
   "as-root",
   "renew",
+  "change-address",
   "recreate",
   "replace",
   "request",
@@ -40,6 +41,7 @@ export function locateStep(
   if (step.code === "other-host" && step.host !== null) return { place: "node", node: step.host };
   if (
     step.code === "other-host" ||
+    (step.code === "change-address" && step.unread === "control-plane") ||
     step.code === "check-there" ||
     step.code === "add-name-there" ||
     (step.code === "discovery-file" && node === null)

@@ -57,7 +57,7 @@ export function describeRecovery(
   // The next step explains both cases, a wrong clock and a correct one.
   if (next.code === "confirm-clock") return null;
   if (has("clock-wrong")) return { sentences: [recovery.clock], restarts: false };
-  if (awaitsRun(next)) return null;
+  if (awaitsRun(next) || next.code === "change-address") return null;
   const scope =
     next.code === "renew" && next.peers !== undefined ? [describePeers(next.peers, recovery)] : [];
   if (has("authority-expired")) return { sentences: [...scope, recovery.authority], restarts: false };
