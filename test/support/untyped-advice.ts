@@ -14,8 +14,8 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
     "finding webhook-suspended: perennial resume",
   ],
   "It needs a running cluster whose node has moved": [
-    "error node-moved: perennial change-address",
-    "step change-address: perennial change-address",
+    "error node-moved: perennial change",
+    "step change-address: perennial change",
   ],
   "It needs a real kubelet; test/e2e/rotate.test.ts runs it on a worker that missed a rotation": [
     "finding old-authority-trusted: kubectl",
