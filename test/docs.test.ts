@@ -144,6 +144,8 @@ const commands = [
   "kubeconfig issue",
   "kubeconfig refresh",
   "csr approve",
+  "change-address",
+  "csr migrate-kubelets",
   "resume",
   "rollback",
   "runs list",

@@ -1,7 +1,7 @@
 // Reads what a reconfiguration needs in addition to the snapshot of a renewal.
 import type { CsrFacts } from "../../core/checks/in-cluster/facts.ts";
 import type { NodeName } from "../../core/model/address.ts";
-import type { NodeSnapshot, SnapshotWithFacts, Snapshot } from "./snapshot.ts";
+import type { SnapshotWithFacts, Snapshot } from "./snapshot.ts";
 import { type ReconfigurationInput, refuseReconfiguration } from "../../core/plan/reconfigure/input.ts";
 import type { RegisteredNode } from "../../core/model/cluster/registered-node.ts";
 import { discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
@@ -14,6 +14,7 @@ import { readClusterNames } from "../../drivers/kubernetes/in-cluster/read-csrs.
 import { readStoredNodes } from "../../drivers/etcd/stored-nodes.ts";
 import { tryParseEndpoint } from "../../core/formats/hosts.ts";
 import { tryServers } from "../target/cluster-apis.ts";
+import { distinct } from "../../core/model/distinct.ts";
 
 /** @throws AppError `reconfiguration-refused` unless the nodes are running machines */
 export async function readSettings(
@@ -29,12 +30,13 @@ export async function readSettings(
     };
   });
   const names = await readNames(snapshot);
-  const [only] = snapshot.target.kind === "node" ? snapshot.nodes : [];
-  const registered = only ? (names?.nodes ?? (await readNodesFromEtcd(only))) : [];
+  const known = [...(names?.nodes ?? (await readNodesFromEtcd(snapshot))), ...snapshot.unread].map(
+    ({ name }) => name,
+  );
   return {
     nodes,
     names,
-    otherNodes: registered.map(({ name }) => name).filter((name) => name !== only?.name),
+    otherNodes: distinct(known).filter((name) => nodes.every(({ node }) => node !== name)),
   };
 }
 
@@ -48,8 +50,9 @@ async function readNames({ target, facts, live, store }: SnapshotWithFacts): Pro
   return isAppError(names) ? null : names;
 }
 
-async function readNodesFromEtcd({ discovery }: NodeSnapshot): Promise<readonly RegisteredNode[]> {
-  const { database } = await discovery.readHints(discoverClusterHints);
+async function readNodesFromEtcd({ nodes }: Snapshot): Promise<readonly RegisteredNode[]> {
+  const member = nodes.find(({ live }) => live?.facts.inventory.etcd != null);
+  const database = (await member?.discovery.readHints(discoverClusterHints))?.database;
   return (database && (await readStoredNodes(database.read))) ?? [];
 }
 

@@ -4,7 +4,7 @@ import { decodeYaml } from "./yaml/yaml-source.ts";
 import { editScalars, setTopLevelField } from "./yaml/edit-scalars.ts";
 import { hostPort } from "../model/cluster/live.ts";
 import { parseKubeletFlags } from "./kubelet-config.ts";
-import { replaceHost, replaceHosts, toEndpointHost, tryParseEndpoint } from "./hosts.ts";
+import { replaceHosts, toEndpointHost, tryParseEndpoint } from "./hosts.ts";
 
 /**
  * The flags and fields that say where a component listens or connects. An address in any other value, such as an image or the issuer
@@ -67,14 +67,11 @@ export function editServer(server: string, { moves, endpoint }: AddressChange): 
     : replaceHosts(server, moves);
 }
 
-function editValue(value: string, setting: string, change: AddressChange): string {
-  const { moves, endpoint } = change;
+function editValue(value: string, setting: string, change: Extract<SettingsEdit, { form: "yaml" }>): string {
+  const { moves, endpoint, retiredName } = change;
   if (setting === "server") return editServer(value, change);
-  if (setting === "certSANs" && endpoint !== null)
-    return replaceHost(value, [
-      ...moves,
-      { from: toEndpointHost(endpoint.from), to: toEndpointHost(endpoint.to) },
-    ]);
+  if (setting === "certSANs" && endpoint !== null && value === retiredName)
+    return toEndpointHost(endpoint.to);
   const [prefix = "", flag = setting] = /^--([\w-]+)=/.exec(value) ?? [];
   return addressSettings.has(flag) ? prefix + replaceHosts(value.slice(prefix.length), moves) : value;
 }

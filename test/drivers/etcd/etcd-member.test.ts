@@ -73,6 +73,14 @@ describe("an etcd member whose server certificate has expired", needs("etcd", "e
     expect(await member.checkHealth(target())).toBeNull();
   });
 
+  it("updates its peer URL, and reports an unknown member", async () => {
+    const listed = await member.listPeers(target());
+    const peer = { id: "peers" in listed ? listed.peers[0]!.id : "", peerUrls: ["https://127.0.0.2:2380"] };
+    expect(await member.updatePeer(target(), peer)).toBeNull();
+    expect(await member.listPeers(target())).toEqual({ peers: [peer] });
+    expect(await member.updatePeer(target(), { ...peer, id: "1" })).toSatisfy(isReason);
+  });
+
   it("is unhealthy for a client that pins another key, or whose certificate is missing or expired", async () => {
     expect(await member.checkHealth(target({ serverKeys: ["00".repeat(32)] }))).toSatisfy(isReason);
     expect(await member.checkHealth(target({ serverKeys: [] }))).toSatisfy(isReason);

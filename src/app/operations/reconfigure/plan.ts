@@ -42,8 +42,12 @@ export function planAddressChangeFor(
 }
 
 /** Changes nothing. @throws AppError as {@link planAddressChangeFor} does */
-export function planKubeletServingFor(target: Target, asked: PlanRequest): Promise<Plan> {
-  return withInput(target, asked, async (input) => planKubeletServing(input));
+export function planKubeletServingFor(
+  target: Target,
+  asked: PlanRequest,
+  isReviewed: boolean,
+): Promise<Plan> {
+  return withInput(target, asked, async (input) => planKubeletServing(input, isReviewed));
 }
 
 async function withInput(

@@ -40,7 +40,9 @@ export function runChangeAddress(
 }
 
 export function runMigrateKubelets(options: ReconfigureOptions, io: Io): Promise<number> {
-  return withJsonErrors({ options, io }, () => planAndApply(planKubeletServingFor, options, io));
+  return withJsonErrors({ options, io }, () =>
+    planAndApply((target, asked) => planKubeletServingFor(target, asked, options.yes !== true), options, io),
+  );
 }
 
 function parseMove(value: string): Replacement {

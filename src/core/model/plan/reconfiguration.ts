@@ -18,7 +18,8 @@ export interface AddressChange {
 
 /** A rule that changes a file or a key of a ConfigMap. Applying it to its own result changes nothing. */
 export type SettingsEdit =
-  | ({ readonly form: "yaml" } & AddressChange)
+  /** `retiredName` is replaced with the new endpoint's host in kubeadm's `certSANs`. */
+  | ({ readonly form: "yaml"; readonly retiredName?: string } & AddressChange)
   /** `nodeIp` is added to the flags that kubeadm has written. */
   | { readonly form: "kubelet-flags"; readonly moves: readonly Replacement[]; readonly nodeIp?: string }
   | { readonly form: "server-tls-bootstrap" };
@@ -29,7 +30,8 @@ export interface NodeMove extends Replacement {
   readonly hasLeft: boolean;
 }
 
-export type Reconfiguration =
+/** `skippedNodes` need the same command later. */
+export type Reconfiguration = { readonly skippedNodes: readonly NodeName[] } & (
   | {
       readonly kind: "address";
       readonly moves: readonly NodeMove[];
@@ -39,7 +41,8 @@ export type Reconfiguration =
       /** The files that still contain an old address after the run. */
       readonly leftovers: readonly { readonly node: NodeName; readonly path: string }[];
     }
-  | { readonly kind: "kubelet-serving" };
+  | { readonly kind: "kubelet-serving" }
+);
 
 interface OneWay {
   /** Set if the step acts in a rollback instead of in the run. */
@@ -80,12 +83,12 @@ export interface EditConfigStep extends OnApi {
   readonly edit: SettingsEdit;
 }
 
-/** Restarts kube-proxy on `nodes` if the step `after` has changed its ConfigMap, and otherwise on `movedNodes`. */
-export interface RestartProxyStep extends OnApi {
+/** Restarts the pods of kube-proxy on some nodes. */
+export interface RestartProxyStep extends OnApi, OneWay {
   readonly kind: "restart-proxy";
-  readonly after: string;
   readonly nodes: readonly NodeName[];
-  readonly movedNodes: readonly NodeName[];
+  /** The nodes to use instead if that step has changed the ConfigMap. */
+  readonly ifEdited?: { readonly step: string; readonly nodes: readonly NodeName[] };
 }
 
 /** The serving certificate that a kubelet requests. `certificate` and `authority` are formatted addresses. */

@@ -5,19 +5,24 @@ import { formatAddress } from "../../model/address.ts";
 import type { LiveFacts } from "../../model/cluster/live.ts";
 import type { Step } from "../../model/plan/plan.ts";
 import { type Facts, isSlotRefused } from "../../checks/facts.ts";
+import { hasReason, noReason } from "../../model/reason.ts";
 
 /**
  * Finds the controller-manager kubeconfigs that must not be replaced until enough nodes are Ready. These are the
- * kubeconfigs that no other process reads and whose client certificate the API server currently rejects. Returns one set
+ * kubeconfigs that no other process reads and that currently do not work, because of their certificate or their server. Returns one set
  * that contains both their certificate IDs and their file addresses.
  */
 export function findDelayedKubeconfigs(facts: Facts, live: readonly LiveFacts[]): ReadonlySet<string> {
-  const delayed = live.flatMap(({ inventory: { processes } }) => {
+  const delayed = live.flatMap(({ inventory: { processes }, processes: states }) => {
     const others = new Set(
       processes.flatMap(({ consumer, reads }) => (consumer === controllerManagerConsumer ? [] : reads)),
     );
     const own = processes.find(({ consumer }) => consumer === controllerManagerConsumer);
-    return (own?.reads ?? []).filter((slot) => !others.has(slot) && isSlotRefused(facts, slot));
+    const hasMoved = hasReason(
+      states.get(controllerManagerConsumer)?.healthFailure ?? noReason,
+      "address-gone",
+    );
+    return (own?.reads ?? []).filter((slot) => !others.has(slot) && (hasMoved || isSlotRefused(facts, slot)));
   });
   const objects = delayed.flatMap((id) => {
     const holder = facts.slots.get(id)?.slot.holder;

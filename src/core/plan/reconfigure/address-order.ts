@@ -1,6 +1,6 @@
 // Adds the work on etcd to the phases of an address change, and orders the nodes (ADR 0039). Pure.
 //
-//   rolling  nodes that are down ─▶ other moved nodes ─▶ the rest ─▶ kubeconfigs with a new endpoint ─▶ workers
+//   rolling  nodes that are down ─▶ moved nodes, the endpoint first ─▶ the rest ─▶ kubeconfigs with a new endpoint ─▶ workers
 //            on a node: update the member ─▶ drain the API server ─▶ replace the files ─▶ restarts
 //   outage   copy etcd's data ─▶ replace all files ─▶ kubelets ─▶ etcd ─▶ update the members ─▶ as in any recovery
 import type { GateMember } from "../../model/plan/live-step.ts";
@@ -101,19 +101,19 @@ function withEtcdSteps(
 
 function splitRolls(
   { facts }: ReconfigurationInput,
-  { serverMoves, endpoint }: ResolvedChange,
+  { serverMoves, endpoint, endpointNode }: ResolvedChange,
   phases: readonly Phase[],
 ): readonly Phase[] {
   const rolls = phases.filter(({ id }) => id === "roll");
   if (rolls.length === 0) return phases;
-  const rank = (node: NodeName, steps: readonly Step[]): "down" | "moving" | "staying" => {
+  const rank = (node: NodeName, steps: readonly Step[]): "down" | "endpoint" | "moving" | "staying" => {
     const move = serverMoves.find((one) => one.node === node);
     if (
       move === undefined ||
       !steps.some((step) => step.kind === "bounce" && step.changedManifest !== undefined)
     )
       return "staying";
-    return move.hasLeft ? "down" : "moving";
+    return move.hasLeft ? "down" : node === endpointNode ? "endpoint" : "moving";
   };
   const kubeconfigs = new Set(
     [...facts.slots.values()].flatMap(({ slot, cluster }) =>
@@ -140,9 +140,10 @@ function splitRolls(
     ...pick("down", (steps) =>
       steps.map((step) => (step.kind === "gate" ? { ...step, demand: "quorum" } : step)),
     ),
-    ...pick("moving", early),
-    ...pick("staying", early),
-    ...pick("moving", late),
-    ...pick("staying", late),
+    ...[early, late].flatMap((part) => [
+      ...pick("endpoint", part),
+      ...pick("moving", part),
+      ...pick("staying", part),
+    ]),
   );
 }

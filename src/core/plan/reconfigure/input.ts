@@ -44,7 +44,7 @@ export interface ReconfigurationInput {
   readonly nodes: readonly ConfiguredNode[];
   /** The names and addresses in the API; null if it is down. */
   readonly names: CsrFacts | null;
-  /** The registered nodes that a command without a cluster file cannot reach. */
+  /** The nodes that are registered or in the cluster file, and were not read. */
   readonly otherNodes: readonly string[];
 }
 
@@ -54,6 +54,12 @@ export function refuseReconfiguration(
   name = "",
 ): AppError<"reconfiguration-refused"> {
   return new AppError("reconfiguration-refused", { why, node, name });
+}
+
+/** @throws AppError `reconfiguration-refused`, unless the operator continues without the other nodes */
+export function requireAllNodes({ otherNodes, frame }: ReconfigurationInput): void {
+  if (otherNodes.length > 0 && frame.clusterInput?.skipsUnreachable !== true)
+    throw refuseReconfiguration("nodes-missing", otherNodes.join(", "));
 }
 
 export function findProcess({ live }: ConfiguredNode, consumer: string): ProcessSlot | undefined {

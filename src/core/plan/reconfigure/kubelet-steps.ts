@@ -42,6 +42,8 @@ export function withKubeletSteps(
   const placed = mapNodeSteps(phases, (steps, node) => {
     const step = byNode.get(node);
     if (step === undefined || nodes?.order !== "rolling" || !steps.some(isRestartOf("kubelet"))) return steps;
+    // The kubelet of a node that was down may depend on an endpoint that is not ready yet.
+    if (steps.some((one) => one.kind === "bounce" && one.failsAfterRollback)) return steps;
     return steps.toSpliced(steps.findLastIndex(({ kind }) => kind === "bounce") + 1, 0, step);
   });
   const known = new Set(allSteps({ phases: placed }));

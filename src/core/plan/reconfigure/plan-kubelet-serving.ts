@@ -8,6 +8,7 @@ import {
   listReportedNames,
   previewEdit,
   refuseReconfiguration,
+  requireAllNodes,
 } from "./input.ts";
 import type { Facts } from "../../checks/facts.ts";
 import type { NodeName } from "../../model/address.ts";
@@ -27,13 +28,17 @@ import { toClusterInput } from "../renew/build.ts";
 
 const edit = { form: "server-tls-bootstrap" } as const;
 
-/** @throws AppError `refused`, `reconfiguration-refused` */
-export function planKubeletServing(input: ReconfigurationInput): Plan {
+/**
+ * @param isReviewed whether an operator reads the plan before it is applied
+ * @throws AppError `refused`, `reconfiguration-refused`
+ */
+export function planKubeletServing(input: ReconfigurationInput, isReviewed: boolean): Plan {
   const { facts, frame, otherNodes } = input;
-  if (otherNodes.length > 0) throw refuseReconfiguration("nodes-missing", otherNodes.join(", "));
+  requireAllNodes(input);
   const nodes = input.nodes.filter((node) => findProcess(node, "kubelet") !== undefined);
   checkSigners(input);
   checkNames(input, nodes);
+  if (!isReviewed) for (const node of nodes) requireOwnNames(input, node);
   const clusterInput = {
     ...toClusterInput(frame),
     takesSnapshot: false,
@@ -65,7 +70,7 @@ export function planKubeletServing(input: ReconfigurationInput): Plan {
     buildEditConfigStep(apis, `kube-system/kubelet-config${suffix}`, ["kubelet"], edit),
   );
   const phases = [...withKubeletSteps(plan, steps), ...buildConfigurePhase(configMaps)];
-  return completeReconfiguration(plan, phases, { kind: "kubelet-serving" });
+  return completeReconfiguration(plan, phases, { kind: "kubelet-serving", skippedNodes: otherNodes });
 }
 
 function planConfigChange(
@@ -108,4 +113,10 @@ function checkNames({ names }: ReconfigurationInput, nodes: readonly ConfiguredN
     const refused = registered.addresses.find(({ address }) => checkName(registered, address) !== null);
     if (refused) throw refuseReconfiguration("name-refused", node, refused.address);
   }
+}
+
+/** A kubelet writes its own Node object, so it could claim any name outside the cluster. */
+function requireOwnNames(input: ReconfigurationInput, { node, heldAddresses }: ConfiguredNode): void {
+  const other = listReportedNames(input, node).find((name) => name !== node && !heldAddresses.includes(name));
+  if (other !== undefined) throw refuseReconfiguration("name-unconfirmed", node, other);
 }

@@ -4,19 +4,20 @@ import {
   type ReconfigurationInput,
   findProcess,
   refuseReconfiguration,
+  requireAllNodes,
 } from "./input.ts";
 import type { NodeMove, Redirect, Replacement } from "../../model/plan/reconfiguration.ts";
 import { buildPlanCluster } from "../common/arrange.ts";
 import { distinct } from "../../model/distinct.ts";
-import { hostPort } from "../../model/cluster/live.ts";
 import { quorumSize } from "../../checks/nodes/quorum.ts";
-import { replaceHost, toCanonicalIp, tryParseEndpoint } from "../../formats/hosts.ts";
+import { replaceHost, toCanonicalIp, toEndpointHost } from "../../formats/hosts.ts";
 import { toClusterInput } from "../renew/build.ts";
+import { type EndpointRequest, listEndpoints, resolveEndpoint } from "./resolve-endpoint.ts";
+import type { NodeName } from "../../model/address.ts";
 
 export interface AddressRequest {
   readonly moves: readonly Replacement[];
-  /** `from` defaults to the server in admin.conf. */
-  readonly endpoint: { readonly from: string | null; readonly to: string } | null;
+  readonly endpoint: EndpointRequest | null;
 }
 
 export interface ResolvedChange {
@@ -24,6 +25,8 @@ export interface ResolvedChange {
   /** The moves of control-plane nodes, to which other nodes may refer. */
   readonly serverMoves: readonly NodeMove[];
   readonly endpoint: Replacement | null;
+  /** The moved node whose address is also the endpoint. */
+  readonly endpointNode: NodeName | null;
   /** Empty unless too few etcd members keep their address to form a quorum. */
   readonly redirects: readonly Redirect[];
 }
@@ -35,10 +38,6 @@ export function resolveChange(input: ReconfigurationInput, request: AddressReque
     ({ installation, platform }) => installation?.isKubeadm !== true || platform !== undefined,
   );
   if (foreign) throw refuseReconfiguration("not-kubeadm", foreign.node);
-  const admin = nodes.flatMap(
-    ({ node }) => tryParseEndpoint(facts.slots.get(`${node}/admin.conf`)?.cluster?.server ?? "") ?? [],
-  )[0];
-  if (admin === undefined) throw refuseReconfiguration("no-control-plane");
   const all = request.moves.flatMap(({ from, to }) => [from, to]);
   const repeated = all.find((address, index) => all.indexOf(address) !== index);
   if (repeated !== undefined) throw refuseReconfiguration("address-reused", "", repeated);
@@ -46,16 +45,16 @@ export function resolveChange(input: ReconfigurationInput, request: AddressReque
   const serverMoves = moves.filter(({ node }) =>
     nodes.some((one) => one.node === node && one.serverAddresses.length > 0),
   );
-  const endpoint = request.endpoint && {
-    from: request.endpoint.from ?? hostPort(admin),
-    to: request.endpoint.to,
-  };
+  const endpoint = resolveEndpoint(input, request.endpoint, serverMoves);
+  const endpointHosts = listEndpoints(input).map(toEndpointHost);
+  const endpointNode = serverMoves.find(({ from }) => endpointHosts.includes(from))?.node ?? null;
+  if (endpoint !== null || endpointNode !== null) requireAllNodes(input);
   if (serverMoves.length > 0 || endpoint !== null) checkComplete(input);
   for (const node of nodes) {
     const lost = listEtcdHosts(node).find((host) => !node.heldAddresses.includes(replaceHost(host, moves)));
     if (lost !== undefined) throw refuseReconfiguration("also-moved", node.node, lost);
   }
-  return { moves, serverMoves, endpoint, redirects: planRedirects(input, serverMoves) };
+  return { moves, serverMoves, endpoint, endpointNode, redirects: planRedirects(input, serverMoves) };
 }
 
 function listConfigured({ nodeIps, serverAddresses }: ConfiguredNode): readonly string[] {
@@ -84,20 +83,22 @@ function assignMove(nodes: readonly ConfiguredNode[], { from, to }: Replacement)
       others.every((other) => ![...listConfigured(other), ...other.heldAddresses].includes(from)));
   if (!isOwn) throw refuseReconfiguration("address-not-configured", node, from);
   if (toCanonicalIp(node) === from) throw refuseReconfiguration("named-after-address", node);
-  if (findProcess(own, "etcd")?.manifest === null) throw refuseReconfiguration("etcd-unit", node);
+  const etcd = findProcess(own, "etcd");
+  if (etcd && (etcd.manifest === null || !findProcess(own, "kube-apiserver")))
+    throw refuseReconfiguration("etcd-external", node);
   return { node, from, to, hasLeft: !own.heldAddresses.includes(from) };
 }
 
 /** Requires every control-plane node, because the certificates and the manifests of each may have to change. */
-function checkComplete({ nodes, names, otherNodes }: ReconfigurationInput): void {
+function checkComplete({ nodes, names, frame }: ReconfigurationInput): void {
   const members = nodes.flatMap(({ live }) => live.inventory.etcd?.members ?? []);
   const servers = nodes.filter((node) => findProcess(node, "kube-apiserver"));
-  const lacksServers =
-    members.length > 0
-      ? Math.max(...members) > members.length
-      : (names?.apiServerAddresses.length ?? 0) > servers.length;
-  if (lacksServers || otherNodes.length > 0)
-    throw refuseReconfiguration("nodes-missing", otherNodes.join(", "));
+  // With an external etcd and no API, only a cluster file says how many there are.
+  const lacksServers = names
+    ? names.apiServerAddresses.length > servers.length
+    : frame.clusterInput === undefined;
+  if (members.length > 0 ? Math.max(...members) > members.length : lacksServers)
+    throw refuseReconfiguration("nodes-missing");
 }
 
 function planRedirects(

@@ -13,6 +13,7 @@ import { isEtcdDenial } from "./etcd-denial.ts";
 import { withEtcd } from "./etcd-target.ts";
 import { createGateError, plannedEtcdMembers, readMembers } from "./members.ts";
 import { checkSignal, livePortsForNode, type RunContext, currentRunView } from "../../run/run-context.ts";
+import { listRestartSteps, planOfNode } from "../../../core/plan/common/steps.ts";
 
 /** A member that has just started needs time to catch up with the others. */
 const maxWaitMs = 30_000;
@@ -66,7 +67,9 @@ async function until(
   const end = timer.elapsedMs() + maxWaitMs;
   for (;;) {
     const readings = await readMembers(context);
-    const blockers = objectionsTo(readings, node);
+    const blockers = objectionsTo(readings, node).filter(
+      (one) => !("node" in one && isLeftDown(context, one.node)),
+    );
     if (blockers.length === 0 || lacksEtcdQuorum(readings)) return readings;
     if (context.plan.nodes?.acceptOutage === true) return readings;
     checkSignal(context);
@@ -74,6 +77,14 @@ async function until(
       throw await createGateError(context, readings, { step: step.id, node, objections: blockers });
     await timer.sleep(pollMs, context.signal);
   }
+}
+
+/** Checks whether a rollback leaves a node's member with settings with which it cannot start. Waiting for it would never end. */
+function isLeftDown(context: RunContext, node: NodeName): boolean {
+  return listRestartSteps(planOfNode(context.plan, node)).some(({ id, consumer, failsAfterRollback }) => {
+    const { rollback, steps } = currentRunView(context);
+    return rollback !== null && consumer === "etcd" && failsAfterRollback && steps.get(id)?.effect == null;
+  });
 }
 
 /**

@@ -236,7 +236,10 @@ async function restartProcess(
     return;
   }
   const started = findStartedByKubelet(step, instances);
-  if (started) return journal.append({ type: "undone", step: step.id, sha256: started.id });
+  if (started) {
+    await journal.append({ type: "undone", step: step.id, sha256: started.id });
+    return reportProcessState(context, step, "returned");
+  }
   const isUp = instances.some(({ state }) => state === "running");
   if (step.consumer === "etcd" && isUp) await guardQuorum(context, step, node);
   await lock.fence(node);

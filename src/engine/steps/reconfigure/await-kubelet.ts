@@ -4,13 +4,11 @@ import type { Certificate } from "../../../core/pki/certificate.ts";
 import type { NodeName } from "../../../core/model/address.ts";
 import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import { type RunContext, livePortsForNode, nodeOf } from "../../run/run-context.ts";
-import { awaitCondition, defineReconfigurationStep, forEachStep } from "./define-step.ts";
+import { awaitCondition, defineReconfigurationStep, finishRollback } from "./define-step.ts";
 import { certificatesIn } from "../../../core/checks/observe.ts";
 import { chainsToAnchor } from "../../../core/checks/certificates/issuer-checks.ts";
 import { csrRef, readCsrState } from "../../../core/plan/repair/csr-state.ts";
 import { currentApi } from "../api/current-api.ts";
-import { isApiError } from "../../stages/gate.ts";
-import { isAppError } from "../../../core/model/errors.ts";
 import { isExpired } from "../../../core/model/pki/validity.ts";
 import { nothingToUndo } from "../step-handler.ts";
 import { parseAddress } from "../../../core/model/parse-address.ts";
@@ -23,27 +21,13 @@ import { withApi } from "./with-api.ts";
 export const awaitKubeletHandler = defineReconfigurationStep<AwaitKubeletStep>(awaitKubelet, {
   prepareUndo: async (context, steps) => ({
     ...(await nothingToUndo()),
-    afterRestore: forEachStep(
-      context,
-      steps.filter(({ isForRollback }) => isForRollback),
-      tryAwaitKubelet,
-    ),
+    afterRestore: finishRollback(context, steps, awaitKubelet),
   }),
 });
 
 async function awaitKubelet(context: RunContext, step: AwaitKubeletStep): Promise<void> {
   await withApi(context, step, (connected) => awaitCondition(context, step, () => advance(connected, step)));
   context.emit({ type: "reconfigured", what: "kubelet", name: nodeOf(context, step.id) });
-}
-
-/** A kubelet that stays unreachable does not keep a rollback open, because its files are restored. */
-async function tryAwaitKubelet(context: RunContext, step: AwaitKubeletStep): Promise<void> {
-  try {
-    await awaitKubelet(context, step);
-  } catch (error) {
-    if (!isAppError(error, "step-failed") && !isApiError(error)) throw error;
-    context.emit({ type: "step-failed", step: step.id, code: error.code });
-  }
 }
 
 /** Approves a CSR if that is the next thing needed. Returns what is still missing, or null. */

@@ -1,11 +1,16 @@
 // The parts that the handlers of all steps of a reconfiguration share.
-import { AppError } from "../../../core/model/errors.ts";
+import { AppError, isAppError } from "../../../core/model/errors.ts";
 import type { Reason } from "../../../core/model/reason.ts";
-import type { ReconfigurationStep } from "../../../core/model/plan/reconfiguration.ts";
+import type {
+  ReconfigurationStep,
+  AwaitKubeletStep,
+  RestartProxyStep,
+} from "../../../core/model/plan/reconfiguration.ts";
 import { type RunContext, checkSignal, currentRunView, livePortsForStep } from "../../run/run-context.ts";
 import type { StepHandler, StepHooks } from "../step-handler.ts";
 import { isBegun } from "../api/object-backups.ts";
 import { pollUntilPassing } from "../processes/live-checks.ts";
+import { isApiError } from "../../stages/gate.ts";
 
 /** Defines a kind whose `perform` reads the cluster first, and can therefore be repeated until the journal records its end. */
 export function defineReconfigurationStep<S extends ReconfigurationStep>(
@@ -52,4 +57,19 @@ export async function awaitCondition(
   );
   checkSignal(context);
   if (failure) throw new AppError("step-failed", { step: step.id, reason: failure.reason });
+}
+
+/** Returns a function that performs the steps for a rollback. A failure is only reported, because the files are restored by then. */
+export function finishRollback<S extends AwaitKubeletStep | RestartProxyStep>(
+  context: RunContext,
+  steps: readonly S[],
+  action: (context: RunContext, step: S) => Promise<unknown>,
+): () => Promise<void> {
+  const due = steps.filter(({ isForRollback }) => isForRollback && currentRunView(context).allStaged);
+  return forEachStep(context, due, (_, step) =>
+    action(context, step).catch((error: unknown) => {
+      if (!isAppError(error, "step-failed") && !isApiError(error)) throw error;
+      context.emit({ type: "step-failed", step: step.id, code: error.code });
+    }),
+  );
 }

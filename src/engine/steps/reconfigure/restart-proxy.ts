@@ -6,9 +6,8 @@ import type { Reason } from "../../../core/model/reason.ts";
 import type { RestartProxyStep } from "../../../core/model/plan/reconfiguration.ts";
 import { type RunContext, currentRunView } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
-import { defineReconfigurationStep } from "./define-step.ts";
+import { defineReconfigurationStep, finishRollback } from "./define-step.ts";
 import { formatWorkload } from "../../../core/model/cluster/workload.ts";
-import { isBegun } from "../api/object-backups.ts";
 import { restartPods } from "../api/restart-workload.ts";
 import { withApi } from "./with-api.ts";
 
@@ -16,15 +15,16 @@ const proxyName = "daemonset/kube-system/kube-proxy";
 
 export const restartProxyHandler = defineReconfigurationStep<RestartProxyStep>(
   async (context, step) => {
-    const reason = await restartProxy(
-      context,
-      step,
-      isBegun(context, { id: step.after }) ? step.nodes : step.movedNodes,
-    );
+    const reason = await restartProxy(context, step, findReconfigured(context, step) ?? step.nodes);
     if (reason !== null) throw new AppError("step-failed", { step: step.id, reason });
   },
   { prepareUndo },
 );
+
+/** Returns the nodes to restart if the run has changed the ConfigMap, even if that is restored by now. */
+function findReconfigured(context: RunContext, { ifEdited }: RestartProxyStep): readonly NodeName[] | null {
+  return ifEdited && currentRunView(context).steps.get(ifEdited.step)?.intent ? ifEdited.nodes : null;
+}
 
 async function restartProxy(
   context: RunContext,
@@ -48,17 +48,16 @@ async function restartProxy(
   });
 }
 
-/** Restarts kube-proxy after its ConfigMap is restored. It need not become ready, because the old endpoint may be gone. */
+/** kube-proxy need not become ready in a rollback, because the old endpoint may be gone. */
 async function prepareUndo(context: RunContext, steps: readonly RestartProxyStep[]): Promise<PreparedUndo> {
-  const records = currentRunView(context).steps;
-  const inOrder = steps
-    .filter(({ id, after }) => records.get(after)?.intent === true && records.get(id)?.undone !== true)
-    .map((step) => ({
-      at: step.id,
-      async run() {
-        await restartProxy(context, step, step.nodes);
-        await context.journal.append({ type: "undone", step: step.id, sha256: "restarted" });
-      },
-    }));
-  return { ...(await nothingToUndo()), inOrder };
+  const pending = steps.filter(({ id }) => currentRunView(context).steps.get(id)?.undone !== true);
+  const inOrder = pending.map((step) => ({
+    at: step.id,
+    async run() {
+      await restartProxy(context, step, findReconfigured(context, step) ?? []);
+      await context.journal.append({ type: "undone", step: step.id, sha256: "restarted" });
+    },
+  }));
+  const afterRestore = finishRollback(context, steps, (_, step) => restartProxy(context, step, step.nodes));
+  return { ...(await nothingToUndo()), inOrder, afterRestore };
 }

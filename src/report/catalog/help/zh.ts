@@ -59,7 +59,7 @@ export const cliHelpZh: typeof cliHelpEn = {
     rotate: "更换泄露或丢失的密钥，或吊销泄露的 kubeconfig",
     repair: "修复 Webhook 或聚合 API 的证书",
     "change-address": "将节点或控制平面端点迁移到新地址",
-    csr: "通过外部 CA 续期，或批准 kubelet 的 CSR",
+    csr: "通过外部 CA 续期，或管理 kubelet 证书",
     kubeconfig: "刷新你的 kubeconfig，或为用户签发一份",
   },
   sub: {

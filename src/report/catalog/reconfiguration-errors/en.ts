@@ -35,7 +35,10 @@ export const reconfigurationErrorsWords = {
           "address-reused": `${name} is specified twice, or belongs to two nodes`,
           "also-moved": `${node} no longer has its configured address ${name}`,
           "named-after-address": `node ${node} is named after its old address, and a node cannot be renamed`,
-          "etcd-unit": `etcd on ${node} is not a static pod`,
+          "etcd-external": `${node} runs a member of an external etcd`,
+          "endpoint-left": `the endpoint ${name} seems to be in the network that the nodes have left`,
+          "endpoint-ambiguous": `the kubeconfigs name several endpoints: ${name}`,
+          "name-unconfirmed": `${node} reports ${name}, which is neither its name nor an address of its interfaces`,
           "not-signable": `the certificate ${name} on ${node} needs the new address, but cannot be signed here`,
           "no-redirect": `etcd has no quorum, and ${node} cannot redirect its connections to ${name}`,
           "endpoint-unreachable": `${name} does not lead from ${node} to this cluster's API servers`,
@@ -52,7 +55,7 @@ export const reconfigurationErrorsWords = {
         "reconfigure-no-control-plane":
           "repeat the command with -f and a cluster file that includes the control-plane nodes",
         "reconfigure-nodes-missing":
-          "repeat the command with -f and a cluster file that lists every node at its present address; init writes such a file",
+          "repeat the command with -f and a cluster file that lists every node at its present address; --skip-unreachable leaves out workers",
         "reconfigure-not-editable":
           "make this edit yourself, restart the process that reads it, and repeat the command",
         "reconfigure-not-restartable":
@@ -65,7 +68,11 @@ export const reconfigurationErrorsWords = {
         "reconfigure-also-moved": "add OLD=NEW for this node to the command",
         "reconfigure-named-after-address":
           "restore its address, or remove the node and join it under a new name",
-        "reconfigure-etcd-unit": "move this member with the tool that installed etcd",
+        "reconfigure-endpoint-left": "add --endpoint with the new endpoint, or with this one if it stays",
+        "reconfigure-endpoint-ambiguous":
+          "repeat the command with --endpoint OLD=NEW for each endpoint that you retire",
+        "reconfigure-name-unconfirmed": "repeat the command without --yes, and review the names in the plan",
+        "reconfigure-etcd-external": "move this member with the tool that installed etcd",
         "reconfigure-not-signable":
           "have your CA add the address with csr generate --add-san and csr install, then repeat the command",
         "reconfigure-no-redirect":

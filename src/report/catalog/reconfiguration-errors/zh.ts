@@ -33,7 +33,10 @@ export const reconfigurationErrorsWords: Translation<typeof englishWords> = {
           "address-reused": `${name} 被指定了两次，或同时属于两个节点`,
           "also-moved": `${node} 已不再拥有其配置的地址 ${name}`,
           "named-after-address": `节点 ${node} 以旧地址命名，而节点无法改名`,
-          "etcd-unit": `${node} 上的 etcd 不是静态 Pod`,
+          "etcd-external": `${node} 上运行着外部 etcd 的成员`,
+          "endpoint-left": `端点 ${name} 似乎位于节点已离开的网络中`,
+          "endpoint-ambiguous": `kubeconfig 中有多个端点：${name}`,
+          "name-unconfirmed": `${node} 上报了 ${name}，它既不是节点名，也不是其网卡的地址`,
           "not-signable": `${node} 上的证书 ${name} 需要包含新地址，但无法在此签发`,
           "no-redirect": `etcd 没有法定人数，且 ${node} 无法重定向发往 ${name} 的连接`,
           "endpoint-unreachable": `从 ${node} 无法通过 ${name} 访问本集群的 API 服务器`,
@@ -48,7 +51,7 @@ export const reconfigurationErrorsWords: Translation<typeof englishWords> = {
         "reconfigure-not-kubeadm": "请使用安装该集群的工具进行变更",
         "reconfigure-no-control-plane": "请用 -f 指定包含控制平面节点的集群文件，再次执行",
         "reconfigure-nodes-missing":
-          "请用 -f 指定集群文件再次执行，文件须列出所有节点的当前地址；init 可生成该文件",
+          "请用 -f 指定集群文件再次执行，文件须列出所有节点的当前地址；--skip-unreachable 可跳过工作节点",
         "reconfigure-not-editable": "请手动修改，重启读取它的进程，然后再次执行",
         "reconfigure-not-restartable": "请先修复 verify 报告的该节点的问题，然后再次执行",
         "reconfigure-address-not-held": "请先把该地址添加到节点的网卡上；负载均衡器的地址请使用 --endpoint",
@@ -56,7 +59,10 @@ export const reconfigurationErrorsWords: Translation<typeof englishWords> = {
         "reconfigure-address-reused": "请为每个节点分配一个其他节点既未持有、也未配置的地址",
         "reconfigure-also-moved": "请在命令中加上该节点的 OLD=NEW",
         "reconfigure-named-after-address": "请恢复其地址，或移除该节点后以新名称重新加入",
-        "reconfigure-etcd-unit": "请使用安装 etcd 的工具迁移该成员",
+        "reconfigure-endpoint-left": "请用 --endpoint 指定新端点；若端点不变，则指定当前端点",
+        "reconfigure-endpoint-ambiguous": "请对每个要停用的端点，以 --endpoint OLD=NEW 执行一次",
+        "reconfigure-name-unconfirmed": "请去掉 --yes 再次执行，并核对计划中的名称",
+        "reconfigure-etcd-external": "请使用安装 etcd 的工具迁移该成员",
         "reconfigure-not-signable":
           "请通过 csr generate --add-san 和 csr install 由你的 CA 添加该地址，然后再次执行",
         "reconfigure-no-redirect":

@@ -50,5 +50,7 @@ export const reconfiguration = {
   needsOld: (names: string) => `The cluster then works only if ${names} can be reached.`,
   restoresExpired: (names: string) => `These certificates will be expired again: ${names}`,
   rolledBack: (run: string) => `Run ${run} was rolled back.`,
-  closed: (run: string) => `Run ${run} is closed. To complete the change, repeat its command.`,
+  closed: (run: string, command: string) => `Run ${run} is closed. To complete the change: ${command}`,
+  skipped: (nodes: string, command: string) =>
+    `These nodes are left out: ${nodes}. When they can be reached, run: ${command}`,
 };

@@ -48,5 +48,6 @@ export const reconfiguration: typeof english = {
   needsOld: (names) => `回滚之后，只有 ${names} 可达，集群才能正常工作。`,
   restoresExpired: (names) => `以下证书将恢复为已过期的状态：${names}`,
   rolledBack: (run) => `运行 ${run} 已回滚。`,
-  closed: (run) => `运行 ${run} 已关闭。如需完成变更，请再次执行原命令。`,
+  closed: (run, command) => `运行 ${run} 已关闭。如需完成变更：${command}`,
+  skipped: (nodes, command) => `以下节点被跳过：${nodes}。待其可访问后，执行：${command}`,
 };

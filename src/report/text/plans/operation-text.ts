@@ -24,6 +24,7 @@ import {
   describeReconfigurationResult,
   previewReconfigurationRollback,
   renderReconfigurationPlan,
+  repeatCommand,
 } from "./reconfiguration-text.ts";
 import { renderDownProcesses } from "../runs/rollback-preview-text.ts";
 
@@ -89,7 +90,7 @@ function reconfigurationText(plan: Plan, change: Reconfiguration, wording: Wordi
     ...renewalText(plan, wording),
     verb: change.kind === "address" ? "change-address" : "csr migrate-kubelets",
     plan: (options) => renderReconfigurationPlan(plan, change, options),
-    closed: (run) => [words.closed(run)],
+    closed: (run) => [words.closed(run, repeatCommand(change, tool))],
     succeeded: (run) => describeReconfigurationResult(change, run, tool, lang),
     rollbackPreview: (_, impact) => previewReconfigurationRollback(change, impact, lang),
     rolledBack: (run, down) => [

@@ -6,7 +6,7 @@ import { type PlanTextOptions, joinBlocks, noticePart, planTextContext } from ".
 import type { Reconfiguration } from "../../../core/model/plan/reconfiguration.ts";
 import type { RollbackImpact } from "../../../core/model/run/rollback-impact.ts";
 import type { RunId } from "../../../core/model/run/run-state.ts";
-import type { Tool } from "../../tool-command.ts";
+import { type Tool, toolCommand } from "../../tool-command.ts";
 import { allSteps, listNodeSteps, listRestartSteps } from "../../../core/plan/common/steps.ts";
 import { changeAddressCommand } from "../../commands/change-address.ts";
 import { distinct } from "../../../core/model/distinct.ts";
@@ -37,7 +37,7 @@ export function renderReconfigurationPlan(
     }))
     .filter(({ lines }) => lines.length > 0);
   const notices = plan.notices.filter(
-    ({ code }) => !["swap-window", "outage-order", "bootstrap-not-needed"].includes(code),
+    ({ code }) => !["swap-window", "outage-order", "nodes-skipped", "bootstrap-not-needed"].includes(code),
   );
   return joinBlocks([
     [
@@ -52,6 +52,7 @@ export function renderReconfigurationPlan(
     ),
     wrapped([...describeCluster(plan, messages), ...noticePart({ ...context, plan: { ...plan, notices } })]),
     wrapped(address ? describeLeftovers(address, messages) : []),
+    describeSkipped(change, toolCommand(context.targetArgs), messages),
     [text.digest(plan.digest), ...(options.next === undefined ? [] : [words.apply(options.next)])],
   ]);
 }
@@ -139,6 +140,23 @@ function describeLeftovers(
   return [words.notChanged, ...items.map((item) => `  - ${item}`)];
 }
 
+/** Returns the command that completes whatever a run has left. */
+export function repeatCommand(change: Reconfiguration, tool: Tool): string {
+  return change.kind === "address"
+    ? changeAddressCommand(safeData(change), tool)
+    : tool("csr migrate-kubelets");
+}
+
+function describeSkipped(
+  change: Reconfiguration,
+  tool: Tool,
+  { reconfiguration: words, plan: { comma } }: Messages,
+): readonly string[] {
+  return change.skippedNodes.length === 0
+    ? []
+    : [words.skipped(safeText(change.skippedNodes.join(comma)), repeatCommand(change, tool))];
+}
+
 export function describeReconfigurationResult(
   change: Reconfiguration,
   run: RunId,
@@ -146,20 +164,19 @@ export function describeReconfigurationResult(
   lang: Language,
 ): readonly string[] {
   const messages = messagesFor(lang);
-  const { reconfiguration: words, plan: text } = messages;
-  const [first, verify] = [
-    [words.undo(tool(`rollback ${run}`)), words.done[change.kind](run)],
-    words.verify(tool("verify")),
-  ];
-  if (change.kind !== "address") return [...first, words.approveRenewals(tool("csr approve")), verify];
-  const address = safeData(change);
-  const { keptNames } = address;
+  const {
+    reconfiguration: words,
+    plan: { comma },
+  } = messages;
+  const kept = change.kind === "address" ? safeText(change.keptNames.join(comma)) : "";
   return [
-    ...first,
-    ...describeLeftovers(address, messages),
-    keptNames.length === 0
-      ? verify
-      : words.keptNames(keptNames.join(text.comma), changeAddressCommand(address, tool)),
+    words.undo(tool(`rollback ${run}`)),
+    words.done[change.kind](run),
+    ...(change.kind === "address"
+      ? describeLeftovers(safeData(change), messages)
+      : [words.approveRenewals(tool("csr approve"))]),
+    ...describeSkipped(change, tool, messages),
+    kept === "" ? words.verify(tool("verify")) : words.keptNames(kept, repeatCommand(change, tool)),
   ];
 }
 

@@ -1,0 +1,104 @@
+// Plans the steps of an address change that need the API: ConfigMaps, kube-proxy and the CSRs of kubelets. Pure.
+import type { ApiAccess } from "../../model/plan/live-step.ts";
+import type { AwaitKubeletStep, NodeMove, RestartProxyStep } from "../../model/plan/reconfiguration.ts";
+import type { NodeName } from "../../model/address.ts";
+import type { Phase } from "../../model/plan/plan.ts";
+import { type ReconfigurationInput, findKubeletSetup } from "./input.ts";
+import type { ResolvedChange } from "./resolve-change.ts";
+import { buildConfigurePhase, buildEditConfigStep } from "./draft.ts";
+import { distinct } from "../../model/distinct.ts";
+import { kubeletServerName } from "../../checks/certificates/kubelet-serving.ts";
+import { listSanValues } from "./address-names.ts";
+import { planRequestedServing } from "./kubelet-steps.ts";
+import { replaceHost } from "../../formats/hosts.ts";
+import { toReplacements } from "./address-files.ts";
+
+export function requestsServing({ facts }: ReconfigurationInput, node: NodeName): boolean {
+  return findKubeletSetup(facts, node)?.requestsServing === true;
+}
+
+/** A moved kubelet may request the names of its present certificate, with the new address in place of the old one. */
+export function planKubeletSteps(
+  input: ReconfigurationInput,
+  all: readonly NodeMove[],
+  apis: readonly ApiAccess[],
+): ReadonlyMap<NodeName, AwaitKubeletStep> {
+  const { facts } = input;
+  return new Map(
+    input.nodes.flatMap((one): readonly [NodeName, AwaitKubeletStep][] => {
+      const { node } = one;
+      const moves = all.filter((move) => move.node === node);
+      if (moves.length === 0) return [];
+      const present = listSanValues(facts.slots.get(`${node}/${kubeletServerName}`));
+      const names = [node, ...present.map((name) => replaceHost(name, moves)), ...moves.map(({ to }) => to)];
+      const serving = requestsServing(input, node) ? planRequestedServing(facts, one, names) : null;
+      return [
+        [
+          node,
+          {
+            kind: "await-kubelet",
+            id: `${node}/await-kubelet`,
+            apis,
+            formerAddresses: moves.map(({ from }) => from),
+            serving,
+          },
+        ],
+      ];
+    }),
+  );
+}
+
+interface ApiChange {
+  readonly apis: readonly ApiAccess[];
+  /** The moves whose nodes are reconfigured in this run. */
+  readonly pending: readonly NodeMove[];
+  /** The host of the old endpoint, if that is out of use. */
+  readonly retiredName: string | null;
+}
+
+export function planApiChanges(
+  { nodes }: ReconfigurationInput,
+  { serverMoves, endpoint }: ResolvedChange,
+  { apis, pending, retiredName }: ApiChange,
+): readonly Phase[] {
+  const restart = buildProxyStep(apis, pending);
+  if (serverMoves.length === 0 && endpoint === null) return buildConfigurePhase([restart]);
+  const edit = {
+    form: "yaml",
+    moves: toReplacements(serverMoves),
+    endpoint,
+    ...(retiredName !== null && { retiredName }),
+  } as const;
+  const proxy = buildEditConfigStep(apis, "kube-system/kube-proxy", ["kubeconfig.conf", "config.conf"], edit);
+  return buildConfigurePhase([
+    buildEditConfigStep(apis, "kube-system/kubeadm-config", ["ClusterConfiguration", "ClusterStatus"], edit),
+    buildEditConfigStep(apis, "kube-public/cluster-info", ["kubeconfig"], edit),
+    proxy,
+    { ...restart, ifEdited: { step: proxy.id, nodes: nodes.map(({ node }) => node) } },
+  ]);
+}
+
+function buildProxyStep(apis: readonly ApiAccess[], moves: readonly NodeMove[]): RestartProxyStep {
+  return {
+    kind: "restart-proxy",
+    id: `${apis[0]?.node}/restart-proxy`,
+    apis,
+    nodes: distinct(moves.map(({ node }) => node)),
+  };
+}
+
+/** Plans the end of a rollback: the nodes that still have their old addresses need certificates and a kube-proxy for those. */
+export function planReturn(
+  input: ReconfigurationInput,
+  pending: readonly NodeMove[],
+  apis: readonly ApiAccess[],
+): readonly Phase[] {
+  const moves = pending
+    .filter(({ hasLeft }) => !hasLeft)
+    .map((move) => ({ ...move, from: move.to, to: move.from }));
+  if (moves.length === 0) return [];
+  return [[buildProxyStep(apis, moves)], [...planKubeletSteps(input, moves, apis).values()]].flatMap(
+    (steps) =>
+      buildConfigurePhase(steps.map((step) => ({ ...step, id: `${step.id}/rollback`, isForRollback: true }))),
+  );
+}

@@ -1,0 +1,261 @@
+// The plans of `change-address` and `csr migrate-kubelets` for three nodes. test/e2e runs such plans on real clusters.
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { choice, nodeAt } from "../../support/control-plane.ts";
+import { fixture } from "../../support/fixtures.ts";
+import { fakeLiveScan } from "../../support/live-facts.ts";
+import { renewRequest } from "../../support/renew-request.ts";
+import type { Plan } from "../../../src/core/model/plan/plan.ts";
+import type { ReconfigurationInput } from "../../../src/core/plan/reconfigure/input.ts";
+import type { ReconfigurationRefusal } from "../../../src/core/model/reconfiguration-refusal.ts";
+import type { Replacement } from "../../../src/core/model/plan/reconfiguration.ts";
+import { allSteps, issueSteps, stageSteps } from "../../../src/core/plan/common/steps.ts";
+import { attempt } from "../../../src/core/model/errors.ts";
+import { checkPlan } from "../../../src/engine/run/check-plan.ts";
+import { discoverSettings } from "../../../src/drivers/discovery/files/settings.ts";
+import { mergeFacts } from "../../../src/core/checks/merge-facts.ts";
+import { operationText } from "../../../src/report/text/plans/operation-text.ts";
+import { planAddressChange } from "../../../src/core/plan/reconfigure/plan-address-change.ts";
+import { planKubeletServing } from "../../../src/core/plan/reconfigure/plan-kubelet-serving.ts";
+import { resolveChange } from "../../../src/core/plan/reconfigure/resolve-change.ts";
+import { withDiscovery } from "../../../src/app/snapshot/gather.ts";
+
+const all = ["m1", "m2", "m3"];
+const oldAddress = (node: string): string => `192.0.2.1${node.slice(1)}`;
+const move = (node: string): Replacement => ({ from: oldAddress(node), to: `192.0.2.11${node.slice(1)}` });
+
+interface Situation {
+  /** The nodes that have only their new address, and those that have both. */
+  readonly left?: readonly string[];
+  readonly both?: readonly string[];
+  readonly read?: readonly string[];
+  /** A further name in m2's Node object. */
+  readonly claimed?: string;
+  readonly prepare?: (root: string, node: string) => void;
+}
+
+async function readCluster({
+  left = [],
+  both = [],
+  read = all,
+  claimed,
+  prepare,
+}: Situation): Promise<ReconfigurationInput> {
+  const nodes = await Promise.all(
+    read.map(async (node) => {
+      const root = fixture(`kubeadm-ha-expired/${node}`);
+      mkdirSync(join(root, "var/lib/kubelet"), { recursive: true });
+      writeFileSync(
+        join(root, "var/lib/kubelet/config.yaml"),
+        "kind: KubeletConfiguration\nrotateCertificates: true\n",
+      );
+      writeFileSync(join(root, "var/lib/kubelet/kubeadm-flags.env"), 'KUBELET_KUBEADM_ARGS=""\n');
+      prepare?.(root, node);
+      const { from, to } = move(node);
+      return {
+        ...(await fakeLiveScan(root, Date.parse("2025-01-01"), node)),
+        ...(await withDiscovery({ ...nodeAt(root), nodeName: node }, choice, (found) =>
+          found.readHints(discoverSettings),
+        )),
+        heldAddresses: left.includes(node) ? [to] : both.includes(node) ? [from, to] : [from],
+      };
+    }),
+  );
+  const isDown = left.length > 1;
+  const registered = all.map((name) => ({
+    name,
+    addresses: [name, oldAddress(name), ...(name === "m2" && claimed ? [claimed] : [])].map((address) => ({
+      type: "InternalIP",
+      address,
+    })),
+  }));
+  const clusterInput = {
+    live: nodes.map(({ live }) => live),
+    members: [],
+    isDown,
+    takesSnapshot: true,
+    acceptOutage: false,
+    unreachable: [],
+    skipsUnreachable: false,
+  };
+  return {
+    nodes,
+    facts: mergeFacts(
+      "prod",
+      nodes.map(({ facts }) => facts),
+    ),
+    frame: { toolVersion: "test", root: "/", clusterInput },
+    request: { ...renewRequest, withinSeconds: 0 },
+    names: isDown
+      ? null
+      : {
+          pending: [],
+          nodes: registered,
+          services: [],
+          endpointHosts: ["lb.example.internal"],
+          apiServerAddresses: all.map(oldAddress),
+        },
+    otherNodes: all.filter((node) => !read.includes(node)),
+  };
+}
+
+function planChange(input: ReconfigurationInput, moves: readonly Replacement[], to?: string): Plan {
+  const plan = planAddressChange(
+    input,
+    resolveChange(input, { moves, endpoint: to ? { from: null, to } : null }),
+    false,
+  );
+  checkPlan(plan);
+  return plan;
+}
+
+function expectOrder(plan: Plan, ids: readonly string[]): void {
+  expect(
+    allSteps(plan)
+      .map(({ id }) => id.replace("/etc/kubernetes", ""))
+      .filter((id) => ids.includes(id)),
+  ).toEqual(ids);
+}
+
+function setServer(root: string, server: string, names = ["admin.conf", "kubelet.conf"]): void {
+  for (const path of names.map((name) => join(root, "etc/kubernetes", name)))
+    writeFileSync(path, readFileSync(path, "utf8").replace("lb.example.internal", server));
+}
+
+describe("the plan of an address change", () => {
+  it("drains a running node before etcd's manifest changes, and keeps the address that it still has", async () => {
+    const plan = planChange(await readCluster({ both: ["m2"] }), [move("m2")]);
+    expectOrder(plan, [
+      "m2/update-members",
+      "m2/drain",
+      "m2/swap/pki/etcd/peer.crt",
+      "m2/swap/manifests/etcd.yaml",
+      "m2/bounce/kubelet",
+      "m2/await-kubelet",
+      "m3/drain",
+    ]);
+    expect(plan.reconfiguration).toMatchObject({ keptNames: ["192.0.2.12"] });
+    expect(issueSteps(plan).flatMap(({ correction }) => correction?.withoutSans ?? [])).toEqual([]);
+    expect(stageSteps(plan).map(({ edit }) => edit)).toContainEqual({
+      form: "kubelet-flags",
+      moves: [move("m2")],
+      nodeIp: "192.0.2.112",
+    });
+  });
+
+  it("recovers a node that is down before it restarts another, and waits for its kubelet last", async () => {
+    const plan = planChange(await readCluster({ both: ["m1"], left: ["m3"] }), [move("m1"), move("m3")]);
+    expectOrder(plan, ["m3/bounce/kubelet", "m3/bounce/etcd", "m1/drain", "m2/drain", "m3/await-kubelet"]);
+    expect(issueSteps(plan).find(({ slot }) => slot === "m3/etcd-peer")).toMatchObject({
+      addSans: [{ value: "192.0.2.113" }],
+      correction: { withoutSans: [{ value: "192.0.2.13" }] },
+    });
+  });
+
+  it("first moves the node whose address is the endpoint", async () => {
+    const input = await readCluster({ both: all, prepare: (root) => setServer(root, "192.0.2.13") });
+    const rolls = planChange(input, all.map(move)).phases.filter(({ id }) => id === "roll");
+    expect(rolls.map(({ nodes }) => nodes.map(({ node }) => node))).toEqual([["m3"], ["m1", "m2"]]);
+  });
+
+  it("copies all data without a quorum, and holds the controller-managers back until the nodes are Ready", async () => {
+    const plan = planChange(await readCluster({ left: all }), all.map(move));
+    expectOrder(plan, [
+      ...all.map((node) => `${node}/snapshot/etcd`),
+      "m1/swap/manifests/etcd.yaml",
+      "m3/bounce/etcd",
+      "m1/update-members",
+      "m1/gate/quorum",
+      "m1/ready/enough",
+      "m1/swap/controller-manager.conf",
+    ]);
+    expect(allSteps(plan).find(({ kind }) => kind === "update-members")).toMatchObject({
+      redirects: all.map((node) => ({ ...move(node), port: 2380 })),
+    });
+    expect(plan.reconfiguration).toMatchObject({ keptNames: all.map(oldAddress) });
+  });
+
+  it("gives every API server the new endpoint's name first, even if one admin.conf was edited by hand", async () => {
+    const input = await readCluster({
+      prepare: (root, node) => void (node === "m1" && setServer(root, "api.example", ["admin.conf"])),
+    });
+    const plan = planChange(input, [], "api.example:6443");
+    expectOrder(plan, [
+      "m3/bounce/kube-apiserver",
+      "m1/swap/kubelet.conf",
+      "m3/bounce/kubelet",
+      "m1/edit-config/kube-system/kube-proxy",
+      "m1/restart-proxy",
+    ]);
+    expect(plan.reconfiguration).toMatchObject({ endpoint: { from: "lb.example.internal:6443" } });
+  });
+
+  it.each(["en", "zh"] as const)(
+    "lists what it cannot change, and ends with the command that removes the old names (%s)",
+    async (lang) => {
+      const input = await readCluster({
+        both: ["m1"],
+        prepare: (root, node) =>
+          writeFileSync(join(root, "etc/hosts"), node === "m2" ? "192.0.2.11 m1" : "192.0.2.111 m1"),
+      });
+      const text = operationText(planChange(input, [move("m1")]), lang, ["-f", "prod.yaml"]);
+      expect(text.plan({ lang, color: false, isVerbose: false, stateDirectory: "/state" })).toMatch(
+        /\/etc\/hosts ?[(（]m2[)）]/,
+      );
+      expect(text.succeeded?.("RUN").at(-1)).toMatch(
+        /perennial change-address 192.0.2.11=192.0.2.111 -f prod.yaml$/,
+      );
+    },
+  );
+
+  it.each<[ReconfigurationRefusal["why"], Situation, readonly Replacement[], string?]>([
+    ["address-not-held", {}, [move("m1")]],
+    ["address-not-configured", { left: ["m1"] }, [{ ...move("m1"), from: "192.0.2.12" }]],
+    [
+      "address-reused",
+      {},
+      [
+        { from: "192.0.2.11", to: "192.0.2.12" },
+        { from: "192.0.2.12", to: "192.0.2.11" },
+      ],
+    ],
+    ["also-moved", { left: ["m1", "m2"] }, [move("m1")]],
+    ["nodes-missing", { left: ["m3"], read: ["m2", "m3"] }, [move("m3")]],
+    ["nodes-missing", { read: ["m1"] }, [], "api.example:6443"],
+    [
+      "endpoint-ambiguous",
+      { prepare: (root, node) => setServer(root, `${node}.example`) },
+      [],
+      "api.example:6443",
+    ],
+  ])("is refused with %s", async (why, situation, moves, endpoint) => {
+    const input = await readCluster(situation);
+    expect(attempt(() => planChange(input, moves, endpoint))).toMatchObject({ params: { why } });
+  });
+});
+
+describe("the plan of a kubelet migration", () => {
+  it("finishes one node before the next, and changes the ConfigMap of its version last", async () => {
+    const plan = planKubeletServing(await readCluster({ claimed: "m2.example" }), true);
+    checkPlan(plan);
+    expectOrder(plan, [
+      ...all.flatMap((node) => [`${node}/bounce/kubelet`, `${node}/await-kubelet`]),
+      "m1/edit-config/kube-system/kubelet-config-1.20",
+    ]);
+    expect(allSteps(plan).find(({ id }) => id === "m2/await-kubelet")).toMatchObject({
+      serving: { names: ["m2", "192.0.2.12", "m2.example"] },
+    });
+  });
+
+  it.each([
+    ["m3", "name-refused"],
+    ["lb.example.internal", "name-refused"],
+    ["bank.example", "name-unconfirmed"],
+  ])("is refused with --yes if a node claims %s", async (claimed, why) => {
+    const input = await readCluster({ claimed });
+    expect(attempt(() => planKubeletServing(input, false))).toMatchObject({
+      params: { why, node: "m2", name: claimed },
+    });
+  });
+});
