@@ -334,7 +334,7 @@ describe("the Kubernetes driver", () => {
 
 describe("the run driver", () => {
   it("does not branch on the operation outside the steps", () => {
-    expect(grep(/plan\.(?:repair|rotation)/, ["engine", "cli"], "engine/steps")).toEqual([]);
+    expect(grep(/plan\.(?:repair|rotation|reconfiguration)/, ["engine", "cli"], "engine/steps")).toEqual([]);
   });
 
   it("is started only by the loop of the operations", () => {

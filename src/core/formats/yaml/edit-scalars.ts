@@ -48,7 +48,8 @@ export function setTopLevelField(text: string, kind: string, key: string, value:
   const splice = (start: number, end: number, inserted: string): string =>
     text.slice(0, start) + inserted + text.slice(end);
   const old = root.entries.get(key);
-  const lineEnd = root.end + text.slice(root.end).search(/\r?\n|$/);
+  const last = text.slice(0, root.end).trimEnd().length;
+  const lineEnd = last + text.slice(last).search(/\r?\n|$/);
   const edited = old
     ? splice(old.start, old.end, old.start === old.end ? ` ${literal}` : literal)
     : isFlow

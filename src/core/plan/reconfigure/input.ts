@@ -63,7 +63,7 @@ export function requireAllNodes({ otherNodes, frame }: ReconfigurationInput): vo
 }
 
 export function findProcess({ live }: ConfiguredNode, consumer: string): ProcessSlot | undefined {
-  return live.inventory.processes.find((process) => process.consumer === consumer);
+  return live.inventory.processes.find((component) => component.consumer === consumer);
 }
 
 export function findKubeletSetup({ inventory }: Facts, node: NodeName): KubeletSetup | undefined {

@@ -25,8 +25,8 @@ export function planRequestedServing(
 
 /** Removes the kubelet's listener from what a restart verifies, because it has no certificate until its CSR is approved. */
 export function withoutKubeletListener(live: LiveFacts): LiveFacts {
-  const processes = live.inventory.processes.map((process) =>
-    process.consumer === "kubelet" ? { ...process, endpoints: [] } : process,
+  const processes = live.inventory.processes.map((component) =>
+    component.consumer === "kubelet" ? { ...component, endpoints: [] } : component,
   );
   return { ...live, inventory: { ...live.inventory, processes } };
 }

@@ -82,8 +82,8 @@ function withNewAddresses(live: LiveFacts, all: readonly NodeMove[]): LiveFacts 
   const moves = all.filter(({ node }) => node === inventory.node);
   if (moves.length === 0) return live;
   const move = (endpoint: Endpoint): Endpoint => ({ ...endpoint, host: replaceHost(endpoint.host, moves) });
-  const processes = inventory.processes.map(({ endpoints, health, ...process }) => ({
-    ...process,
+  const processes = inventory.processes.map(({ endpoints, health, ...component }) => ({
+    ...component,
     endpoints: endpoints.map((one) => ({
       ...one,
       id: one.id.replace(`/${one.endpoint.host}:`, `/${move(one.endpoint).host}:`),

@@ -46,8 +46,8 @@ export function resolveChange(input: ReconfigurationInput, request: AddressReque
     nodes.some((one) => one.node === node && one.serverAddresses.length > 0),
   );
   const endpoint = resolveEndpoint(input, request.endpoint, serverMoves);
-  const endpointHosts = listEndpoints(input).map(toEndpointHost);
-  const endpointNode = serverMoves.find(({ from }) => endpointHosts.includes(from))?.node ?? null;
+  const endpointHosts = new Set(listEndpoints(input).map(toEndpointHost));
+  const endpointNode = serverMoves.find(({ from }) => endpointHosts.has(from))?.node ?? null;
   if (endpoint !== null || endpointNode !== null) requireAllNodes(input);
   if (serverMoves.length > 0 || endpoint !== null) checkComplete(input);
   for (const node of nodes) {

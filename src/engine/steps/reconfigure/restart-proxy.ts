@@ -10,6 +10,7 @@ import { defineReconfigurationStep, finishRollback } from "./define-step.ts";
 import { formatWorkload } from "../../../core/model/cluster/workload.ts";
 import { restartPods } from "../api/restart-workload.ts";
 import { withApi } from "./with-api.ts";
+import { findCurrentPods } from "../../../core/checks/restart/owned-pods.ts";
 
 const proxyName = "daemonset/kube-system/kube-proxy";
 
@@ -39,7 +40,7 @@ async function restartProxy(
     if (all[0] === undefined) return null;
     const reason = await restartPods(connected, {
       workload: all[0].workload,
-      pods: all.filter(({ node }) => nodes.includes(node)).map(({ uid }) => uid),
+      pods: findCurrentPods(all[0].workload, all),
       skippedNodes: all.map(({ node }) => node).filter((node) => !nodes.includes(node)),
       markedAt: context.ports.clock.now(),
     });
