@@ -4,7 +4,13 @@ import { swap } from "../files/swap.ts";
 import type { DrainStep } from "../../../core/model/plan/reconfiguration.ts";
 import { type FailedLiveCheck, checkProcessHealth, pollUntilPassing } from "../processes/live-checks.ts";
 import type { RestartStep } from "../../../core/model/plan/live-step.ts";
-import { type RunContext, currentRunView, livePortsForStep, nodeOf } from "../../run/run-context.ts";
+import {
+  type RunContext,
+  currentRunView,
+  livePortsForStep,
+  nodeOf,
+  checkSignal,
+} from "../../run/run-context.ts";
 import type { SwapStep } from "../../../core/model/plan/plan.ts";
 import { defineReconfigurationStep, forEachStep } from "./define-step.ts";
 import { guardQuorum, handOverLeadership } from "../processes/quorum-guard.ts";
@@ -14,6 +20,10 @@ import { nothingToUndo } from "../step-handler.ts";
 import { reportProcessState, stopIfThere } from "../processes/replace-process.ts";
 import { restartHandler } from "../processes/restart.ts";
 import { whileDrained } from "../processes/drain.ts";
+import { listRestartSteps } from "../../../core/plan/common/steps.ts";
+
+/** Time for load balancers to notice the API server of the previous node, and for its clients to reconnect. */
+const settleMs = 10_000;
 
 export const drainHandler = defineReconfigurationStep<DrainStep>(replaceWhileDrained, {
   async prepareUndo(context, steps) {
@@ -67,6 +77,7 @@ async function replaceWhileDrained(context: RunContext, step: DrainStep): Promis
     !instances.some(({ state }) => state === "running")
   )
     return;
+  await awaitPreviousNode(context, step);
   await guardQuorum(context, step, node);
   if (apiServer === undefined || etcd.failsAfterRollback) return;
   await context.lock.fence(node);
@@ -78,10 +89,21 @@ async function replaceWhileDrained(context: RunContext, step: DrainStep): Promis
   });
 }
 
+async function awaitPreviousNode(context: RunContext, step: DrainStep): Promise<void> {
+  const { steps } = currentRunView(context);
+  const others = listRestartSteps(context.plan).filter(
+    ({ id }) => nodeOf(context, id) !== nodeOf(context, step.id),
+  );
+  if (others.some(({ id }) => steps.has(id)))
+    await livePortsForStep(context, step).timer.sleep(settleMs, context.signal);
+  checkSignal(context);
+}
+
 async function stopBeforeRestore(context: RunContext, step: DrainStep): Promise<void> {
   const { swaps, etcd, apiServer } = findNodeSteps(context, step);
   const node = nodeOf(context, step.id);
   if (!swaps.some((one) => one.object === etcd.changedManifest && isBegun(context, one))) return;
+  await awaitPreviousNode(context, step);
   await handOverLeadership(context, node);
   if (apiServer === undefined || (await checkApiServer(context, apiServer)) !== null) return;
   await context.lock.fence(node);
