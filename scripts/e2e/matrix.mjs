@@ -48,6 +48,7 @@ export const scenarios = /** @type {const} */ ({
   "rotate-upgrade": ["1.34"],
   "rotate-jwks": ["1.34"],
   "single-node": ["1.34", "1.29", "1.20"],
+  guides: ["1.34"],
   access: ["1.34"],
   "advice-loop": ["1.34"],
   "in-cluster": ["1.34"],

@@ -149,6 +149,7 @@ export const failpoints = [
   ...repairFailpoints,
   ...handoverFailpoints,
   ...reconfigurationFailpoints,
+  "kubeconfig.after-backup",
 ] as const;
 
 export type Failpoint = (typeof failpoints)[number];

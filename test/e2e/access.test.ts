@@ -8,6 +8,7 @@ import { needs, programPath } from "../support/prerequisites.ts";
 import { startCluster } from "./cluster/cluster.ts";
 import { requireSuccess } from "./cluster/process.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
+import { expectKubeadmWorks } from "./cluster/reconfigure.ts";
 
 const program = resolve(import.meta.dirname, "../../bin/perennial");
 
@@ -60,5 +61,32 @@ describe("the kubeconfigs on a workstation", needs("cluster"), () => {
     await expect(shell(`KUBECONFIG=ci.conf; ${refresh}`)).rejects.toThrow("--context");
     await shell(`KUBECONFIG=ci.conf; ${refresh.trim()} --context ci@kubernetes`);
     expect(await whoAmI("ci.conf")).toBe("ci");
+  });
+});
+
+describe("the kubeconfigs of a node with the production workloads", needs("cluster"), () => {
+  const getCluster = useCluster(() =>
+    startCluster({ masters: 1, workers: 0, isStandalone: true, isProduction: true }),
+  );
+
+  it("stay intact if a refresh is killed, and disturb no workload", async () => {
+    const cluster = await getCluster({ leavesChange: true });
+    const refresh = "perennial kubeconfig refresh --kubeconfig /tmp/mine --yes";
+    await cluster.exec(
+      "m1",
+      "tee /tmp/mine </etc/kubernetes/admin.conf >/tmp/old && perennial renew admin.conf --yes",
+    );
+
+    expect(
+      await cluster.ssh("m1", `PERENNIAL_FAILPOINT=kubeconfig.after-backup ${refresh}; exit $?`),
+    ).toMatchObject({ code: 137 });
+
+    await cluster.exec("m1", "cmp /tmp/old /tmp/mine && cmp /tmp/old /tmp/mine.*.bak");
+    expect((await cluster.ssh("m1", refresh)).err).toContain("/tmp/mine.lock");
+    await cluster.exec("m1", `rm /tmp/mine.lock && ${refresh} && ! cmp /tmp/old /tmp/mine`);
+    await cluster.exec("m1", "perennial kubeconfig issue ci --out /tmp/ci --kubeconfig /tmp/mine --yes");
+    expect(await cluster.exec("m1", "kubectl auth whoami --kubeconfig /tmp/ci")).toMatch(/Username +ci\n/);
+    await cluster.prove();
+    await expectKubeadmWorks(cluster, "m1", "w1");
   });
 });

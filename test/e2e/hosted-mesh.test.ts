@@ -21,6 +21,7 @@ import { importImages } from "./hosted-images.ts";
 import { createHostedNamespace } from "./hosted-namespace.ts";
 import { anyText, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 import { byDefault } from "./tags.ts";
+import { readCommands } from "../support/guides.ts";
 
 const hostPath = (): Json => ({
   hostPath: { path: `/var/lib/mesh-${Date.now()}`, type: "DirectoryOrCreate" },
@@ -88,6 +89,17 @@ describe("a hosted mesh", { ...needs("cluster"), timeout: 1_200_000 }, () => {
     expect(await test.renew("")).toEqual([]);
     await namespace.succeed("rollback last --yes");
     expect(await namespace.values()).toEqual(expired);
+  });
+
+  it("is recovered by the commands of its guide", async () => {
+    const { namespace, ...test } = await install(hostPath());
+    const [check = "", renew = ""] = readCommands("../distributions/hosted.md", "#")
+      .replace("ID", mesh)
+      .split("\n");
+    await test.expire();
+    expect(await test.shell(check)).toMatchObject({ code: 3 });
+    expect(await test.shell(renew)).toMatchObject({ code: 0 });
+    await namespace.expectObject();
   });
 
   it("keeps the pod whose etcd data is in an emptyDir through renewal, rollback and recovery", async () => {

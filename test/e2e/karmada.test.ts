@@ -11,6 +11,7 @@ import { importImages } from "./hosted-images.ts";
 import { createHostedNamespace } from "./hosted-namespace.ts";
 import { anyText, anyValue, messagePattern } from "../support/catalog-patterns.ts";
 import { byDefault } from "./tags.ts";
+import { readCommands } from "../support/guides.ts";
 
 describe("Karmada", { ...needs("cluster"), timeout: 1_200_000 }, () => {
   const getCluster = useCluster(() => startCluster({ masters: 1, workers: 0 }));
@@ -108,7 +109,7 @@ describe("Karmada", { ...needs("cluster"), timeout: 1_200_000 }, () => {
     const countKept = async () =>
       (await namespace.containerIds()).filter((id) => oldContainers.includes(id)).length;
     const cluster = await getCluster();
-    const renew = "perennial renew --yes --all --ca etcd-ca --profile karmada";
+    const renew = `${readCommands("../distributions/hosted.md", "#").split("\n").at(-1)} --yes --all --ca etcd-ca`;
     const pid = await cluster.exec("m1", `${renew} >/root/renew.log 2>&1 </dev/null & echo $!`);
     await expect.poll(countKept, { interval: 200, timeout: 240_000 }).toBeLessThan(oldContainers.length);
     await cluster.exec("m1", `kill -KILL ${pid}`);

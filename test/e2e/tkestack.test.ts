@@ -6,6 +6,7 @@ import { storedFiles } from "./cluster/stored-files.ts";
 import { startTkeStack, type TkeStack } from "./cluster/tkestack.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { byDefaultAndOnAllPlatforms, onAllPlatforms } from "./tags.ts";
+import { readCommands } from "../support/guides.ts";
 
 async function expectAllFacts(cluster: TkeStack, count: number, output = ""): Promise<void> {
   const { passed, failed } = await cluster.facts();
@@ -108,7 +109,10 @@ describe("a TKEStack standalone cluster", needs("cluster"), () => {
       "globalCluster: {kubeconfig: /root/global.kubeconfig}\\ncopies: [secret/monitoring/etcd-client-cert]\\n";
     await cluster.exec("m1", `${enter} && perennial init && printf '${keys}' >>cluster.yaml`);
 
-    const output = await cluster.exec("m1", `${enter} && perennial renew -f cluster.yaml --yes`);
+    const output = await cluster.exec(
+      "m1",
+      `${enter} && ${readCommands("../distributions/tkestack.md")} --yes`,
+    );
 
     await expectAllFacts(cluster, 5, output);
   });

@@ -18,6 +18,7 @@ import { connectKubeClient } from "../../drivers/kubernetes/client/open-kube-cli
 import { withKubeconfigLock, withReplacement } from "../../drivers/kubernetes/client/replace-kubeconfig.ts";
 import { errnoOf } from "../../drivers/system/errno.ts";
 import type { Target } from "./target.ts";
+import { failpointsFromEnvironment } from "../../drivers/system/system-ports.ts";
 
 /** Reads the files that kubectl would merge. @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable` */
 export function readOperatorKubeconfigs(
@@ -93,6 +94,7 @@ export async function testContext(
 
 /** Backs up a file and replaces it, unless it has changed. Returns the backup's path. @throws AppError `access-refused`, `out-failed` */
 export async function replaceKubeconfig(
+  { environment }: Target,
   { path, bytes: old }: KubeconfigFile,
   bytes: Uint8Array,
   at: number,
@@ -108,6 +110,7 @@ export async function replaceKubeconfig(
         resolved,
         async (replace) => {
           await writeFile(backup, old, { flag: "wx", mode: 0o600, flush: true });
+          await failpointsFromEnvironment(environment).hit("kubeconfig.after-backup");
           await replace(bytes);
         },
         maxMode,

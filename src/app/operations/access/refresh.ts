@@ -48,7 +48,7 @@ export async function refreshKubeconfigs(target: Target, request: RefreshRequest
     if (!(await request.approve(contexts, changed.length > 0))) return;
     for (const { certificate } of signed.values()) await signer.record(certificate);
     for (const { old, next } of changed)
-      request.onReplaced(old.path, await replaceKubeconfig(old, next.bytes, at));
+      request.onReplaced(old.path, await replaceKubeconfig(target, old, next.bytes, at));
   });
 }
 
