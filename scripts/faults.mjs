@@ -121,8 +121,8 @@ export const faults = {
   "advice-loses-cluster-file": {
     harm: "The advised renew, resume or rollback acts on this machine instead of the cluster",
     file: "src/report/tool-command.ts",
-    correct: "      [...clusterWords, ...fileWords, ...liveWords],",
-    faulty: "      [...fileWords, ...liveWords],",
+    correct: "[command, [...clusterWords, ...fileWords, ...liveWords]]",
+    faulty: "[command, [...fileWords, ...liveWords]]",
     test: "test/crash/cluster-copies.test.ts",
   },
   "prompt-accepts-anything": {

@@ -242,7 +242,7 @@ describe("the documents", () => {
     const defined = listCommands(createTestProgram()).flatMap(({ options }) =>
       options.map(({ long }) => long),
     );
-    const known = new Set([...defined, "--help", "--rootfs", "--cert-dir"]);
+    const known = new Set([...defined, "--help", "--rootfs", "--cert-dir", "--node-ip"]);
     const ours = [
       ...top.slice(0, 2),
       ...markdownBelow("docs/guides"),

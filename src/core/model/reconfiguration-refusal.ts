@@ -12,6 +12,7 @@ export interface ReconfigurationRefusal {
     | "address-not-configured"
     | "address-reused"
     | "also-moved"
+    | "manifest-copied"
     | "named-after-address"
     | "etcd-external"
     | "endpoint-left"

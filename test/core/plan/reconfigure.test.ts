@@ -1,5 +1,5 @@
 // The plans of `change-address` and `csr migrate-kubelets` for three nodes. test/e2e runs such plans on real clusters.
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { choice, nodeAt } from "../../support/control-plane.ts";
@@ -20,7 +20,9 @@ import { planAddressChange } from "../../../src/core/plan/reconfigure/plan-addre
 import { planKubeletServing } from "../../../src/core/plan/reconfigure/plan-kubelet-serving.ts";
 import { resolveChange } from "../../../src/core/plan/reconfigure/resolve-change.ts";
 import { withDiscovery } from "../../../src/app/snapshot/gather.ts";
+import { makeReason } from "../../../src/core/model/reason.ts";
 
+const etcdManifest = "etc/kubernetes/manifests/etcd.yaml";
 const all = ["m1", "m2", "m3"];
 const oldAddress = (node: string): string => `192.0.2.1${node.slice(1)}`;
 const move = (node: string): Replacement => ({ from: oldAddress(node), to: `192.0.2.11${node.slice(1)}` });
@@ -72,8 +74,7 @@ async function readCluster({
   }));
   const clusterInput = {
     live: nodes.map(({ live }) => live),
-    members: [],
-    isDown,
+    members: isDown ? read.map((node) => ({ node, answer: { unreachable: makeReason("timed-out") } })) : [],
     takesSnapshot: true,
     acceptOutage: false,
     unreachable: [],
@@ -176,6 +177,26 @@ describe("the plan of an address change", () => {
     expect(plan.reconfiguration).toMatchObject({ keptNames: all.map(oldAddress) });
   });
 
+  it("is refused if it omits a member whose manifest was edited by hand", async () => {
+    const input = await readCluster({
+      left: all,
+      prepare(root, node) {
+        const path = join(root, etcdManifest);
+        if (node === "m3")
+          writeFileSync(path, readFileSync(path, "utf8").replaceAll("192.0.2.13", "192.0.2.113"));
+      },
+    });
+    const storedMembers = all.map((name) => ({ name, peerUrl: `https://${oldAddress(name)}:2380` }));
+    Object.assign(
+      input.facts.inventory.nodes[0]!.consumers.find(({ name }) => name === "etcd")!,
+      { storedMembers },
+    );
+    expect(attempt(() => planChange(input, [move("m1"), move("m2")]))).toMatchObject({
+      params: { why: "also-moved", node: "m3", name: "192.0.2.13" },
+    });
+    expect(planChange(input, all.map(move)).refusals).toEqual([]);
+  });
+
   it("gives every API server the new endpoint's name first, even if one admin.conf was edited by hand", async () => {
     const input = await readCluster({
       prepare: (root, node) => void (node === "m1" && setServer(root, "api.example", ["admin.conf"])),
@@ -219,6 +240,14 @@ describe("the plan of an address change", () => {
         { from: "192.0.2.11", to: "192.0.2.12" },
         { from: "192.0.2.12", to: "192.0.2.11" },
       ],
+    ],
+    [
+      "manifest-copied",
+      {
+        left: ["m1"],
+        prepare: (root) => copyFileSync(join(root, etcdManifest), join(root, `${etcdManifest}.bak`)),
+      },
+      [move("m1")],
     ],
     ["also-moved", { left: ["m1", "m2"] }, [move("m1")]],
     ["nodes-missing", { left: ["m3"], read: ["m2", "m3"] }, [move("m3")]],

@@ -33,6 +33,7 @@ export const reconfigurationErrorsWords = {
           "address-not-held": `no node that was read has the address ${name}`,
           "address-not-configured": `${node} has the new address, but is not configured with ${name}`,
           "address-reused": `${name} is specified twice, or belongs to two nodes`,
+          "manifest-copied": `${name} on ${node} defines a static pod a second time`,
           "also-moved": `${node} no longer has its configured address ${name}`,
           "named-after-address": `node ${node} is named after its old address, and a node cannot be renamed`,
           "etcd-external": `${node} runs a member of an external etcd`,
@@ -65,6 +66,7 @@ export const reconfigurationErrorsWords = {
         "reconfigure-address-not-configured": "specify each node's own addresses as OLD=NEW",
         "reconfigure-address-reused":
           "give each node an address that no other node has or is configured with",
+        "reconfigure-manifest-copied": "move it out of the manifest directory, then repeat the command",
         "reconfigure-also-moved": "add OLD=NEW for this node to the command",
         "reconfigure-named-after-address":
           "restore its address, or remove the node and join it under a new name",
