@@ -129,7 +129,7 @@ function buildVerifyStep(node: NodeName, slot: SlotId, name: string): VerifyStor
 }
 
 /** Returns the node of a step. A step ID begins with the node name, which contains no slash. */
-function nodeOfStep(id: string): NodeName {
+export function nodeOfStep(id: string): NodeName {
   return id.slice(0, id.indexOf("/"));
 }
 

@@ -1,4 +1,5 @@
 // Builds a reconfiguration on top of a renewal, which provides the backups, the certificates and the order of restarts. Pure.
+import { nodeOfStep } from "../common/file-phases.ts";
 import type { ApiAccess } from "../../model/plan/live-step.ts";
 import { AppError } from "../../model/errors.ts";
 import type { ClusterPlanInput } from "../common/arrange.ts";
@@ -102,7 +103,7 @@ export function mapNodeSteps(
 
 /** Returns a phase that executes the steps, whose IDs begin with the name of their node. */
 export function buildConfigurePhase(steps: readonly Step[]): readonly Phase[] {
-  const byNode = groupBy(steps, ({ id }) => id.slice(0, id.indexOf("/")));
+  const byNode = groupBy(steps, ({ id }) => nodeOfStep(id));
   return buildPhase("configure", [...byNode.keys()], (node) => byNode.get(node) ?? []);
 }
 

@@ -128,7 +128,7 @@ async function keepsServing(context: RunContext, step: RestartStep): Promise<boo
   return step.health.form !== "none" && (await checkHealth(context, step)) === null;
 }
 
-function checkHealth(context: RunContext, step: RestartStep): Promise<FailedLiveCheck | null> {
+export function checkHealth(context: RunContext, step: RestartStep): Promise<FailedLiveCheck | null> {
   const { consumer, health: check, access } = step;
   return checkProcessHealth(context, livePortsForStep(context, step), { consumer, check, access });
 }

@@ -1,8 +1,9 @@
 // Step kind `drain`. The kubelet restarts etcd as soon as its manifest is replaced, so the quorum must be checked and the API server
 // taken out of service before that, instead of in etcd's restart step.
+import { checkHealth } from "../processes/undo-restarts.ts";
 import { swap } from "../files/swap.ts";
 import type { DrainStep } from "../../../core/model/plan/reconfiguration.ts";
-import { type FailedLiveCheck, checkProcessHealth, pollUntilPassing } from "../processes/live-checks.ts";
+import { pollUntilPassing } from "../processes/live-checks.ts";
 import type { RestartStep } from "../../../core/model/plan/live-step.ts";
 import {
   type RunContext,
@@ -63,10 +64,6 @@ function findNodeSteps({ plan }: RunContext, { id }: DrainStep): NodeSteps {
   };
 }
 
-function checkApiServer(context: RunContext, step: RestartStep): Promise<FailedLiveCheck | null> {
-  return checkProcessHealth(context, livePortsForStep(context, step), { ...step, check: step.health });
-}
-
 /** Replaces the node's files and restarts etcd. The steps that follow find this work in the journal. */
 async function replaceWhileDrained(context: RunContext, step: DrainStep): Promise<void> {
   const { swaps, etcd, apiServer } = findNodeSteps(context, step);
@@ -105,7 +102,7 @@ async function stopBeforeRestore(context: RunContext, step: DrainStep): Promise<
   if (!swaps.some((one) => one.object === etcd.changedManifest && isBegun(context, one))) return;
   await awaitPreviousNode(context, step);
   await handOverLeadership(context, node);
-  if (apiServer === undefined || (await checkApiServer(context, apiServer)) !== null) return;
+  if (apiServer === undefined || (await checkHealth(context, apiServer)) !== null) return;
   await context.lock.fence(node);
   reportProcessState(context, apiServer, "stopping");
   await stopIfThere(livePortsForStep(context, step), apiServer.consumer, apiServer.graceSeconds);
@@ -119,7 +116,7 @@ async function awaitApiServer(context: RunContext, step: DrainStep): Promise<voi
   await pollUntilPassing(
     livePortsForStep(context, step),
     apiServer.timeoutSeconds * 1000,
-    () => checkApiServer(context, apiServer),
+    () => checkHealth(context, apiServer),
     context.signal,
   );
 }

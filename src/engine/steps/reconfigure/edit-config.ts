@@ -1,5 +1,5 @@
 // Step kind `edit-config`: applies a `SettingsEdit` to a ConfigMap.
-import { AppError } from "../../../core/model/errors.ts";
+import { changedByOthers } from "../repair/edit-values.ts";
 import type { EditConfigStep } from "../../../core/model/plan/reconfiguration.ts";
 import { type EditTarget, editFields } from "../api/write-objects.ts";
 import { type PreparedUndo, nothingToUndo } from "../step-handler.ts";
@@ -11,7 +11,6 @@ import { editSettings } from "../../../core/formats/settings-edit.ts";
 import { forecastRestores, listAddresses, refuseChanged, restoreFields } from "../api/restore-objects.ts";
 import { formatObjectName } from "../../../core/model/cluster/api-object.ts";
 import { isBegun } from "../api/object-backups.ts";
-import { makeReason } from "../../../core/model/reason.ts";
 import { readPointer } from "../../../core/codec/json-fields.ts";
 import { readVersion } from "../repair/repair-context.ts";
 import { withApi } from "./with-api.ts";
@@ -45,20 +44,13 @@ function toTarget(context: RunContext, { id, object, keys }: EditConfigStep): Ed
   };
 }
 
-function conflictError({ id, object }: EditConfigStep): AppError {
-  return new AppError("step-failed", {
-    step: id,
-    reason: makeReason("object-changed", { name: formatObjectName(object) }),
-  });
-}
-
 async function editConfig(context: RunContext, step: EditConfigStep): Promise<void> {
   const target = toTarget(context, step);
   if ((await target.read()) === null) return;
   const result = await editFields(context, target, async ({ values }) =>
     values.map((text) => text && editSettings(text, step.edit)),
   );
-  if (result.outcome !== "written") throw result.outcome === "denied" ? result.error : conflictError(step);
+  if (result.outcome !== "written") throw result.outcome === "denied" ? result.error : changedByOthers(step);
   if (isBegun(context, step))
     context.emit({ type: "reconfigured", what: "object", name: formatObjectName(step.object) });
 }
@@ -84,6 +76,6 @@ async function restoreConfig(context: RunContext, step: EditConfigStep): Promise
   const outcome = await withApi(context, step, (connected) =>
     restoreFields(connected, toTarget(connected, step)),
   );
-  if (outcome === "conflict") throw conflictError(step);
+  if (outcome === "conflict") throw changedByOthers(step);
   if (outcome === "restored") context.emit({ type: "object-restored", object: step.object });
 }

@@ -17,7 +17,7 @@ import { identifyWrite } from "./backups.ts";
 import { readIssued } from "./issued-files.ts";
 import { findRecord, listEdits, report, stepFailed, readObject, readVersion } from "./repair-context.ts";
 
-export function changedByOthers(step: EditObjectStep): Error {
+export function changedByOthers(step: Pick<EditObjectStep, "id" | "object">): Error {
   return stepFailed(step, makeReason("object-changed", { name: formatObjectName(step.object) }));
 }
 

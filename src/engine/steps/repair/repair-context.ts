@@ -27,7 +27,7 @@ export function report({ emit }: RunContext, progress: RepairProgress): void {
   emit({ type: "repair", ...progress });
 }
 
-export function stepFailed({ id }: RepairStep, reason: Reason): AppError<"step-failed"> {
+export function stepFailed({ id }: Pick<RepairStep, "id">, reason: Reason): AppError<"step-failed"> {
   return new AppError("step-failed", { step: id, reason });
 }
 
