@@ -27,6 +27,7 @@ import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
 import { runCli } from "../support/cli.ts";
 import { copyTree, fixture, freshFolder, unpackFixtures } from "../support/fixtures.ts";
+import { readCommands } from "../support/guides.ts";
 import { needs } from "../support/prerequisites.ts";
 import { setUp } from "../support/interrupted-runs.ts";
 import { asDialled, clusterSession, fakeRemotePlace } from "../support/sessions.ts";
@@ -731,6 +732,24 @@ describe("init", () => {
     expect(nodes.map(({ name, address, reach }) => [name, address, reach.kind])).toEqual([
       ["m1", "192.0.2.11", "ssh"],
       ["m2", "192.0.2.12", "ssh"],
+    ]);
+  });
+
+  it.each(["tos1", "manager"])("lists the nodes of the TOS page's command, run on %s", async (node) => {
+    const [command = ""] = readCommands("../distributions/tos.md", "Renew the certificates").split("\n");
+    const args = command
+      .replaceAll(/(\w+)=ADDRESS/g, "$1=$1")
+      .split(" ")
+      .slice(1);
+    const [root, out] = [fixture(`tos-expired/${node}`), join(freshFolder(), "cluster.yaml")];
+    const { code, err } = await runCli([...args, "--root", root, "--out", out], { now });
+    expect(code, err).toBe(0);
+    const { nodes } = parseCluster(readFileSync(out, "utf8"), out);
+    expect(nodes.map(({ name, roles }) => `${name} ${roles.join()}`).toSorted()).toEqual([
+      "manager worker",
+      "tos1 control-plane,etcd",
+      "tos2 control-plane,etcd",
+      "tos3 control-plane,etcd",
     ]);
   });
 

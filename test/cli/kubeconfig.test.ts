@@ -21,6 +21,7 @@ import { type CliOptions, runCli } from "../support/cli.ts";
 import { authorityIn, controlPlane, day, pki } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { needs, programPath } from "../support/prerequisites.ts";
+import { typeAdvice } from "../support/type-advice.ts";
 
 const now = Math.floor(Date.now() / 1000) * 1000;
 const createNode = () => controlPlane({ issuedAt: now - 10 * day });
@@ -211,6 +212,15 @@ describe("with an API server", needs("api-server", "kubectl"), () => {
     expect(await refresh(path)).toMatchObject({ code: 4, err: expect.stringContaining("--context") });
     expect(await refresh(path, "--context", "prod")).toMatchObject(succeeds);
     expect(whoAmI(path)).toBe(admin);
+  });
+
+  it("advises the server of the nodes if the kubeconfig names a former endpoint", async () => {
+    const path = write(
+      toYaml(config("prod", ca, await expiredUser(ca))).replace(`:${api.port}`, `:${api.etcdPort}`),
+    );
+    await typeAdvice("error kubeconfig-test-failed: kubectl", () => refresh(path));
+    const readServer = (file: string) => /server: (.*)/.exec(read(file))![1];
+    expect(readServer(path)).toBe(readServer(join(root, "etc/kubernetes/admin.conf")));
   });
 
   it.each([

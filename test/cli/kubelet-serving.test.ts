@@ -83,6 +83,14 @@ function expectSelfSigned(root: string): void {
   expect(certificatesIn(join(root, certificateFile))).toHaveLength(1);
 }
 
+it("reports a self-signed kubelet only if the API server verifies kubelets with the cluster CA", async () => {
+  const root = await selfSignedNode();
+  const listCodes = async () => (await findingsOf(root)).map(({ code }) => code);
+  expect(await listCodes()).not.toContain("kubelet-self-signed");
+  verifyKubelets(root);
+  expect(await listCodes()).toContain("kubelet-self-signed");
+});
+
 describe("an expired self-signed serving certificate", () => {
   it("is a warning that does not blame kubectl logs, if the API server does not verify kubelets", async () => {
     expect(await effectOn(await selfSignedNode())).toEqual({

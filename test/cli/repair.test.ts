@@ -521,7 +521,8 @@ describe("the repair commands", needs("api-server", "kubectl"), () => {
     it("are approved without a terminal only by the digest of a saved plan, and never by the daemon", async () => {
       await createKubeletCsr(made.shell, "saved", { node: "n3" });
       const path = join(freshFolder(), "plan.json");
-      const typing = { shell: localShell({ environment: made.environment }), fill: { FILE: path } };
+      const shell = localShell({ environment: made.environment });
+      const typing = { shell: (command: string) => shell(command.replace("csr-plan.json", path)) };
       await typeAdvice("error approval-needed: perennial plan", () => cli(["renew", "csr/saved"]), typing);
       const plan = parsePlan(path, readFileSync(path));
       expect((await cli(["apply", path, "--yes"])).code).toBe(4);

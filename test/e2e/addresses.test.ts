@@ -188,6 +188,34 @@ describe("a cluster with three control-plane nodes", needs("cluster"), () => {
     await expectMoved(cluster, moves);
     await expectKubeadmWorks(cluster, "m3");
   });
+
+  it("is recovered by the advised commands after an expiry, a move and a half-finished manual repair", async () => {
+    const cluster = await getCluster({ leavesChange: true });
+    const shell = openWorkstation(cluster);
+    const moves = await planMoves(cluster, { m1: 41, m2: 42, m3: 210, w1: 121 });
+    await cluster.expire("-reboot");
+    await changeNetwork(cluster, "reboot", moves);
+    const script = moves.map(({ from, to }) => `s/${from}\\b/${to}/g`).join(";");
+    await cluster.exec("m2", `sed -i '${script}' /etc/kubernetes/manifests/*.yaml`);
+    await cluster.exec("m3", `sed -i '${script}' /etc/kubernetes/manifests/etcd.yaml`);
+
+    const command = readLastCommand((await shell("perennial check -f cluster.yaml")).out);
+    expect(command).toBe(readMoveCommand("Recover several nodes", moves));
+    for (const { from } of moves)
+      expect(await shell(`${command.replace(`${from}=`, "10.78.0.99=")} --dry-run`)).toMatchObject({
+        code: 4,
+      });
+    const approval = readLastCommand(await succeed(shell, `${command} --yes`));
+    expect(approval).toBe("perennial csr approve -f cluster.yaml");
+    for (const query of ["check", "verify"])
+      expect(readLastCommand((await shell(`perennial ${query} -f cluster.yaml`)).out)).toBe(approval);
+    const savePlan = readLastCommand((await shell(approval)).out);
+    await succeed(shell, readLastCommand(await succeed(shell, savePlan)));
+    await succeed(shell, `${command} --yes`);
+
+    expect(await cluster.kubectl(["get", "csr"])).not.toContain("Pending");
+    await expectMoved(cluster, moves);
+  });
 });
 
 describe("a single node", needs("cluster"), () => {

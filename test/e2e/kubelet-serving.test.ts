@@ -10,6 +10,7 @@ import { type Cluster, startCluster } from "./cluster/cluster.ts";
 import { expectNoRequestLost } from "./cluster/planned-change.ts";
 import { expectKubeadmWorks, interruptTwice, openWorkstation, succeed } from "./cluster/reconfigure.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
+import { typeAdvice } from "../support/type-advice.ts";
 
 const forgetCertificate = "rm /var/lib/kubelet/pki/kubelet-server-*.pem && systemctl restart kubelet";
 const slowly = { interval: 2000, timeout: 180_000 };
@@ -42,6 +43,14 @@ describe("the serving certificates of kubelets", needs("cluster"), () => {
     expect(await listVerifiedKubelets(cluster)).toBe("");
     await cluster.mark();
     const command = readCommands("kubeconfigs.md", "Give kubelets");
+    await typeAdvice(
+      "finding kubelet-self-signed: perennial csr",
+      await shell("perennial check -f cluster.yaml -o json"),
+      { shell: (advised) => shell(`${advised} --dry-run`) },
+    );
+    expect((await shell("perennial check -f cluster.yaml")).out.trimEnd().split("\n").at(-1)).toContain(
+      command,
+    );
 
     expectNoRequestLost(
       await cluster.underLoad(() =>

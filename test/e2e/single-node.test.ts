@@ -8,7 +8,7 @@ import type { Answer } from "../support/diagnosis.ts";
 import { needs } from "../support/prerequisites.ts";
 import { typeAdvice } from "../support/type-advice.ts";
 import { type Cluster, startCluster } from "./cluster/cluster.ts";
-import { followAdvice, transcript } from "./cluster/operator.ts";
+import { followAdvice, transcript, typeCommand } from "./cluster/operator.ts";
 import { storedFiles } from "./cluster/stored-files.ts";
 import {
   addUnlistedReaders,
@@ -271,11 +271,10 @@ describe("a single node", needs("cluster"), () => {
     await expect.poll(pending, patiently).toBeDefined();
     expect(await shell("perennial renew --yes")).toMatchObject({ code: 3 });
     await typeAdvice(
-      "refusal kubelet-managed: kubectl",
+      "refusal kubelet-managed: perennial csr",
       await shell("perennial plan kubelet-server -o json"),
       {
-        shell,
-        fill: { NAME: (await pending())! },
+        shell: (command) => typeCommand(cluster, "m1", command),
       },
     );
     await expect.poll(() => readPodLog(cluster), patiently).toBeDefined();

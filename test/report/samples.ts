@@ -76,6 +76,7 @@ export function findingSamples(text: string) {
     "certificate-anomaly": { anomaly: text },
     "kubeconfig-of-older-cluster": { path: text, original: text, isAlone: true },
     "kubelet-client-no-link": { path: text, dated: text },
+    "kubelet-self-signed": { path: text },
     "node-address-lost": { address: "192.0.2.1", component: "etcd", candidates: ["192.0.2.2"] },
     "server-has-moved": { path: text, former: "192.0.2.1", now: "192.0.2.2" },
     "authority-is-intermediate": { subject: text, path: text },

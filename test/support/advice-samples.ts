@@ -32,6 +32,7 @@ import { prepareForDisplay } from "../../src/report/display-data.ts";
 /** Additional parameters with which an error recommends different commands than its sample does. */
 const errorBranches: { readonly [C in ErrorCode]?: readonly Partial<ErrorParams[C]>[] } = {
   "api-refused": [{ status: 401 }, { status: 500 }],
+  "kubeconfig-test-failed": [{ otherServer: { url: "x", cluster: "x", path: "x" } }],
   "approval-needed": [{ typed: "apply x", digest: "x" }],
   declined: [{ isOneOfSeveral: true }],
   "gate-refused": [{ objections: [{ code: "member-unreachable", node: "x", reason: foreignText("x") }] }],

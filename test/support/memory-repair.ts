@@ -341,7 +341,7 @@ export class MemoryRepair {
             ? { state: "succeeded" }
             : { state: "failed", message: foreignText("x509") },
       readCsrs: async () => this.csrFacts(),
-      approveCsr: async (csr) => {
+      decideCsr: async (csr) => {
         const status = {
           conditions: [{ type: "Approved" }],
           ...(this.signs && { certificate: base64("signed") }),

@@ -20,15 +20,20 @@ import { distinct } from "../../core/model/distinct.ts";
 export async function readSettings(
   snapshot: SnapshotWithFacts,
 ): Promise<Pick<ReconfigurationInput, "nodes" | "names" | "otherNodes">> {
-  const nodes = await inParallel(snapshot.nodes, maxConcurrentNodes, async ({ name, live, discovery }) => {
-    if (live?.port.network === undefined)
-      throw refuseReconfiguration(live ? "not-kubeadm" : "files-only", name);
-    return {
-      ...(await discovery.readHints(discoverSettings)),
-      heldAddresses: await live.port.network.listAddresses(),
-      live: live.facts,
-    };
-  });
+  const nodes = await inParallel(
+    snapshot.nodes,
+    maxConcurrentNodes,
+    async ({ name, place, live, discovery }) => {
+      const network = await place.network?.();
+      if (!live || !network)
+        throw refuseReconfiguration(live && !live.port.network ? "not-kubeadm" : "files-only", name);
+      return {
+        ...(await discovery.readHints(discoverSettings)),
+        heldAddresses: network.held,
+        live: live.facts,
+      };
+    },
+  );
   const names = await readNames(snapshot);
   const known = [...(names?.nodes ?? (await readNodesFromEtcd(snapshot))), ...snapshot.unread].map(
     ({ name }) => name,

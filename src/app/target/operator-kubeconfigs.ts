@@ -11,7 +11,7 @@ import {
 } from "../../core/formats/kubeconfig.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import type { OperatorKubeconfig } from "../../core/plan/access/contexts.ts";
+import type { OperatorKubeconfig, OtherServer } from "../../core/plan/access/contexts.ts";
 import { kubeSource, readInput } from "../../drivers/kubernetes/client/kube-source.ts";
 import { readBoundedFile, readPem } from "../../drivers/kubernetes/client/kubeconfig-files.ts";
 import { connectKubeClient } from "../../drivers/kubernetes/client/open-kube-client.ts";
@@ -51,7 +51,8 @@ async function readEntries(path: string): Promise<OperatorKubeconfig> {
     ...file,
     contexts,
     clusters: await Promise.all(
-      clusters.map(async ({ name, authority }, index) => ({
+      clusters.map(async ({ name, server, authority }, index) => ({
+        server: server ?? null,
         path,
         index,
         name,
@@ -74,7 +75,11 @@ async function readEntries(path: string): Promise<OperatorKubeconfig> {
 export async function testContext(
   { environment, session }: Target,
   files: readonly KubeconfigFile[],
-  { context, signal }: { readonly context: string; readonly signal: AbortSignal },
+  {
+    context,
+    signal,
+    otherServer,
+  }: { readonly context: string; readonly otherServer: OtherServer | null; readonly signal: AbortSignal },
 ): Promise<void> {
   const client = connectKubeClient({ access: readClusterAccess(files, context), environment, session }, []);
   try {
@@ -85,6 +90,7 @@ export async function testContext(
     throw new AppError("kubeconfig-test-failed", {
       context,
       server: client.server,
+      ...(otherServer && { otherServer }),
       reason: toFailureReason(error),
     });
   } finally {

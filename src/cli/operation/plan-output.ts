@@ -182,11 +182,13 @@ export async function showAndApply(
     await confirmReconstructed(plan, confirmOptions);
     await confirm(messages.ask.apply, confirmOptions);
   };
-  const result = await runWithProgress({ options, io, target }, (own, pause) =>
-    applySinglePlan(target, plan, {
-      run: { ...own, ...prepared },
-      approve: () => pause(approve),
-    }),
+  const result = await runWithProgress(
+    { options, io, target, label: operationText(plan, io.lang).verb },
+    (own, pause) =>
+      applySinglePlan(target, plan, {
+        run: { ...own, ...prepared },
+        approve: () => pause(approve),
+      }),
   );
   return reportRun(result, { plan, options: withAbsoluteRoot(options, target), io, printNext });
 }

@@ -49,6 +49,8 @@ export interface RunOutputContext {
   readonly options: RunCommandOptions & { readonly output: string };
   readonly io: Io;
   readonly target: Target;
+  /** Marks the progress lines about the run as a whole. */
+  readonly label?: string;
 }
 
 /**
@@ -122,8 +124,8 @@ export function refuseOutsideWindow({ window }: Pick<RunCommandOptions, "window"
   if (window !== undefined) checkWindow(parseWindow(window), io.now());
 }
 
-/** Opens the progress display of an operation; see {@link runWithProgress}. `label` marks the lines about the run as a whole. */
-export function openRunDisplay({ options, io, target }: RunOutputContext, label = "renew"): RunDisplay {
+/** Opens the progress display of an operation; see {@link runWithProgress}. */
+export function openRunDisplay({ options, io, target, label = "renew" }: RunOutputContext): RunDisplay {
   const limits = {
     ...(options.breakLockOf === undefined ? {} : { breakLockOf: parseLockHolder(options.breakLockOf) }),
     ...(options.window === undefined ? {} : { window: parseWindow(options.window) }),

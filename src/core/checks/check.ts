@@ -20,6 +20,7 @@ import { platformFindings, managerFindings } from "./nodes/platform-checks.ts";
 import { withSigningKeyFindings } from "./certificates/signing-key.ts";
 import type { Reason } from "../model/reason.ts";
 import type { LostAddress } from "../model/cluster/moved-node.ts";
+import { checkRejectedKubelets } from "./nodes/rejected-kubelets.ts";
 
 declare module "../model/checks/finding.ts" {
   interface FindingParams {
@@ -52,6 +53,7 @@ export function check(facts: Facts, options: CheckOptions): readonly AnyFinding[
     ...nodeDifferences(facts),
     ...oldAuthorityFindings(facts),
     ...formerAddresses(facts),
+    ...checkRejectedKubelets(facts),
     ...externallyManaged(facts),
     ...managerFindings(facts),
     ...openRotationFindings(facts),
@@ -80,15 +82,17 @@ export function check(facts: Facts, options: CheckOptions): readonly AnyFinding[
 }
 
 function lostAddressFindings({ node, lostAddresses = [] }: NodeInventory): readonly AnyFinding[] {
-  return lostAddresses.map((params) => ({
-    code: "node-address-lost",
-    severity: "critical",
-    node,
-    slot: null,
-    name: node,
-    address: fileAddress(node, "/"),
-    params,
-  }));
+  return lostAddresses
+    .filter(({ isDetected }) => !isDetected)
+    .map((params) => ({
+      code: "node-address-lost",
+      severity: "critical",
+      node,
+      slot: null,
+      name: node,
+      address: fileAddress(node, "/"),
+      params,
+    }));
 }
 
 /** Marks the findings about external CAs whose certificates have expired or are due for renewal. */

@@ -77,7 +77,13 @@ export interface ErrorParams {
   "access-refused": { readonly why: AccessRefusal; readonly name: string };
   "reconfiguration-refused": ReconfigurationRefusal;
   "node-moved": MoveAdvice;
-  "kubeconfig-test-failed": { readonly context: string; readonly server: string; readonly reason: Reason };
+  "kubeconfig-test-failed": {
+    /** The server that the nodes use, and the cluster entry that names another. */
+    readonly otherServer?: { readonly url: string; readonly cluster: string; readonly path: string };
+    readonly context: string;
+    readonly server: string;
+    readonly reason: Reason;
+  };
   /** None of these nodes has both an API server and a valid admin kubeconfig. */
   "no-admin-kubeconfig": { readonly nodes: readonly string[] };
   "splice-unsafe": { readonly reason: Reason };

@@ -3,7 +3,7 @@ import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { Installation, KubeletSetup } from "../../core/model/cluster/installation.ts";
 import { currentUser, parseKubeconfig } from "../../core/formats/kubeconfig.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { type Discovery, flagValue } from "./context.ts";
+import type { Discovery } from "./context.ts";
 import {
   defaultKubeletUnit,
   isNonKubeadmKubelet,
@@ -11,13 +11,13 @@ import {
   runtimeEndpointOf,
 } from "./files/kubelet-files.ts";
 import { requestsCertificate } from "./files/kubelet-serving.ts";
-import type { BoundAddress } from "../../core/model/cluster/moved-node.ts";
-import { toCanonicalIp, toEndpointHost } from "../../core/formats/hosts.ts";
-import { distinctBy } from "../../core/model/distinct.ts";
+import type { Consumer } from "../../core/model/pki/inventory.ts";
+import { listBoundAddresses } from "./bound-addresses.ts";
 
 export async function discoverInstallation(
   discovery: Discovery,
   kubelet: KubeletSettings,
+  consumers: readonly Consumer[],
 ): Promise<Installation> {
   const { profile, view } = discovery;
   const hasKubeadmLayout =
@@ -26,7 +26,7 @@ export async function discoverInstallation(
   const runtimeSocket = runtimeEndpointOf(kubelet)?.replace(/^unix:(?:\/\/)?/, "");
   return {
     isKubeadm: hasKubeadmLayout && !isNonKubeadmKubelet(discovery, kubelet),
-    boundAddresses: listBoundAddresses(discovery, kubelet),
+    boundAddresses: await listBoundAddresses(discovery, kubelet, consumers),
     kubelet: {
       unit: (kubelet.unit ?? defaultKubeletUnit).replace(/\.service$/, ""),
       kubeconfig: absolutePath(kubelet.flags.get("kubeconfig")),
@@ -36,23 +36,6 @@ export async function discoverInstallation(
       ...(runtimeSocket === undefined ? {} : { runtimeSocket }),
     },
   };
-}
-
-function listBoundAddresses({ pods }: Discovery, { flags }: KubeletSettings): readonly BoundAddress[] {
-  const etcd = pods.get("etcd")?.pod;
-  const all = [
-    ...parseBoundAddresses("etcd", (etcd && flagValue(etcd, "listen-peer-urls")) ?? ""),
-    ...parseBoundAddresses("kubelet", flags.get("node-ip") ?? ""),
-  ];
-  return distinctBy(all, ({ address }) => address);
-}
-
-function parseBoundAddresses(component: BoundAddress["component"], list: string): readonly BoundAddress[] {
-  return list
-    .split(",")
-    .flatMap((value) => toCanonicalIp(toEndpointHost(value)) ?? [])
-    .filter((address) => !/^(?:127\.|0\.|::1?$)/.test(address))
-    .map((address) => ({ address, component }));
 }
 
 function absolutePath(value: string | undefined): string | null {

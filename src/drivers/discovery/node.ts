@@ -239,6 +239,7 @@ export async function discoverNode(
       ).filter(({ id }) => !slots.some((slot) => slot.id === id)),
     ],
   );
+  const consumers = await consumersOf(discovery);
   return {
     node: view.node,
     ...(isWorkerNode ? { isWorker: true } : {}),
@@ -250,13 +251,13 @@ export async function discoverNode(
     consumers: await withReaders(discovery, {
       processes,
       slots,
-      consumers: await consumersOf(discovery),
+      consumers,
       pods: await podConsumers(view, pods, { named: slots.filter(isAdoptable), mounted }),
       socket,
     }),
     notes: discovery.notes,
     processes,
-    installation: await discoverInstallation(discovery, kubelet),
+    installation: await discoverInstallation(discovery, kubelet, consumers),
     ...(profile.externalCopies === undefined ? {} : { elsewhere: profile.externalCopies }),
     ...(await settingsOf(discovery)),
     ...((await firstPresent(discovery, profile.distributorFiles ?? [])) === undefined

@@ -14,6 +14,7 @@ import { AppError, isAppError, errorMessage } from "../../core/model/errors.ts";
 import type { EndpointFault } from "../../core/model/faults.ts";
 import { type Reason, foreignText, makeReason, toThrownReason } from "../../core/model/reason.ts";
 import { type Dial, tlsOver } from "./dial.ts";
+import { shortenTlsMessage } from "./tls-message.ts";
 
 /** The address of a gRPC server, with the TLS settings and client credentials for it. */
 export type GrpcTarget =
@@ -251,9 +252,7 @@ function codeOf(error: unknown): string {
 
 function detailOf(error: unknown): string {
   const message = errorMessage(error);
-  // OpenSSL: `C0...:error:0A000412:SSL routines:ssl3_read_bytes:sslv3 alert bad certificate:../deps/...:SSL alert number 42`
-  const alert = /error:[0-9A-F]+:[^:]*:[^:]*:([^:]+):/.exec(message)?.[1];
-  return alert ?? (message === "" ? codeOf(error) : message.trim());
+  return message === "" ? codeOf(error) : shortenTlsMessage(message);
 }
 
 const faults: readonly (readonly [RegExp, EndpointFault])[] = [

@@ -2,6 +2,7 @@
 import { type Reason, ReasonError, foreignText, makeReason } from "../../core/model/reason.ts";
 import { errnoOf } from "../system/errno.ts";
 import { dialFailure } from "./dial.ts";
+import { shortenTlsMessage } from "./tls-message.ts";
 
 /** Describes why a request failed: a timeout, the system's error code or the TLS library's message. */
 export function describeRequestError(error: unknown, deadline?: AbortSignal): Reason {
@@ -9,5 +10,7 @@ export function describeRequestError(error: unknown, deadline?: AbortSignal): Re
   if (error instanceof ReasonError) return error.reason;
   const dialError = dialFailure(error);
   if (dialError !== null) return dialError;
-  return foreignText(errnoOf(error) ?? (error instanceof Error ? error.message : "unknown"));
+  return foreignText(
+    errnoOf(error) ?? (error instanceof Error ? shortenTlsMessage(error.message) : "unknown"),
+  );
 }

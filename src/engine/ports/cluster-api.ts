@@ -120,8 +120,8 @@ interface CsrApi {
   /** Returns null if the API server reaches the node's kubelet, as `kubectl logs` requires, and otherwise the reason. */
   checkKubelet(node: string): Promise<Reason | null>;
   readCsrs(): Promise<CsrFacts>;
-  /** Approves a CSR as `readJson` returned it. Returns false, with nothing written, if it has changed since. */
-  approveCsr(csr: Json): Promise<boolean>;
+  /** Approves or denies a CSR as `readJson` returned it. Returns false, with nothing written, if it has changed since. */
+  decideCsr(csr: Json, decision: "Approved" | "Denied"): Promise<boolean>;
 }
 
 export interface ClusterApis {

@@ -32,8 +32,6 @@ export interface LiveNodePorts {
 }
 
 export interface NodeNetwork {
-  /** Returns the addresses of the node's interfaces, in their canonical form. */
-  listAddresses(): Promise<readonly string[]>;
   /** Checks, without changing anything, that the node has the means and the routes for these redirects. */
   canRedirect(redirects: readonly Redirect[]): Promise<boolean>;
   /** Both methods are idempotent. A reboot also removes redirects. @throws AppError `step-failed` */

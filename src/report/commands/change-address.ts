@@ -1,7 +1,8 @@
-// Builds the command line of `change-address`.
+// Builds the commands that change an address.
 import type { AddressChange, Replacement } from "../../core/model/plan/reconfiguration.ts";
 import type { Tool } from "../tool-command.ts";
 import { shellQuote } from "../shell.ts";
+import type { OtherServer } from "../../core/plan/access/contexts.ts";
 
 export function changeAddressCommand(
   { moves, endpoint }: Pick<AddressChange, "endpoint"> & { readonly moves: readonly Replacement[] },
@@ -11,4 +12,8 @@ export function changeAddressCommand(
   return tool(
     ["change-address", ...moves.map(format), ...(endpoint ? ["--endpoint", format(endpoint)] : [])].join(" "),
   );
+}
+
+export function setServerCommand({ url, cluster, path }: OtherServer): string {
+  return `kubectl config set-cluster ${shellQuote(cluster)} --server ${shellQuote(url)} --kubeconfig ${shellQuote(path)}`;
 }

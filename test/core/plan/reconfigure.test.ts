@@ -1,5 +1,5 @@
 // The plans of `change-address` and `csr migrate-kubelets` for three nodes. test/e2e runs such plans on real clusters.
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { choice, nodeAt } from "../../support/control-plane.ts";
@@ -195,6 +195,47 @@ describe("the plan of an address change", () => {
       params: { why: "also-moved", node: "m3", name: "192.0.2.13" },
     });
     expect(planChange(input, all.map(move)).refusals).toEqual([]);
+  });
+
+  it("starts with a member that is down after a manual edit, and accepts only the address that it has lost", async () => {
+    const input = await readCluster({
+      left: ["m3"],
+      prepare(root, node) {
+        if (node !== "m3") return;
+        for (const path of [etcdManifest, "etc/kubernetes/manifests/kube-apiserver.yaml"].map((name) =>
+          join(root, name),
+        ))
+          writeFileSync(path, readFileSync(path, "utf8").replaceAll("192.0.2.13", "192.0.2.113"));
+      },
+    });
+    Object.assign(input.facts.inventory.nodes[2]!, { lostAddresses: [{ address: "192.0.2.13" }] });
+    expectOrder(planChange(input, [move("m3")]), ["m3/update-members", "m3/swap/pki/etcd/peer.crt"]);
+    expect(attempt(() => planChange(input, [{ ...move("m3"), from: "192.0.2.14" }]))).toMatchObject({
+      params: { why: "address-not-configured" },
+    });
+  });
+
+  it("does not take the load balancer's address for a node's old one", async () => {
+    const input = await readCluster({ prepare: (root) => setServer(root, "192.0.2.10") });
+    expect(attempt(() => planChange(input, [{ from: "192.0.2.10", to: "192.0.2.11" }]))).toMatchObject({
+      params: { why: "address-not-configured" },
+    });
+  });
+
+  it("does not end by advising itself if it changes no file", async () => {
+    const input = await readCluster({
+      prepare: (root) =>
+        setServer(
+          root,
+          "kubernetes",
+          readdirSync(join(root, "etc/kubernetes")).filter((name) => name.endsWith(".conf")),
+        ),
+    });
+    const endpoint = { from: "lb.example.internal:6443", to: "kubernetes:6443" };
+    const plan = planAddressChange(input, resolveChange(input, { moves: [], endpoint }), false);
+    expect(operationText(plan, "en", []).succeeded?.("RUN").slice(-2).join("\n")).toMatch(
+      /still include lb.example.internal.*\n.*perennial verify$/,
+    );
   });
 
   it("gives every API server the new endpoint's name first, even if one admin.conf was edited by hand", async () => {

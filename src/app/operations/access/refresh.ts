@@ -16,12 +16,17 @@ import {
 } from "../../target/operator-kubeconfigs.ts";
 import type { Target } from "../../target/target.ts";
 import { backdateMs, type NodeSigner, withNodeSigner } from "./node-signer.ts";
+import { findOtherServer } from "../../../core/plan/access/contexts.ts";
 
 export interface RefreshRequest extends KubeconfigSelection {
   readonly at: number;
   readonly signal: AbortSignal;
   /** Called with the tested result. Returns whether to write it. */
-  readonly approve: (contexts: readonly RefreshedContext[], hasChanges: boolean) => Promise<boolean>;
+  readonly approve: (
+    contexts: readonly RefreshedContext[],
+    hasChanges: boolean,
+    nodesServer: string | null,
+  ) => Promise<boolean>;
   readonly onReplaced: (path: string, backup: string) => void;
 }
 
@@ -42,10 +47,14 @@ export async function refreshKubeconfigs(target: Target, request: RefreshRequest
       ({ bundle, credentials }) => (bundle ?? credentials) !== null,
     )) {
       const merged = [...after.filter(({ path }) => context.isHidden && path === context.path), ...after];
-      await testContext(target, merged, { context: context.name, signal });
+      await testContext(target, merged, {
+        context: context.name,
+        signal,
+        otherServer: findOtherServer(context, signer.server),
+      });
     }
     const changed = files.filter(({ old, next }) => next !== old);
-    if (!(await request.approve(contexts, changed.length > 0))) return;
+    if (!(await request.approve(contexts, changed.length > 0, signer.server))) return;
     for (const { certificate } of signed.values()) await signer.record(certificate);
     for (const { old, next } of changed)
       request.onReplaced(old.path, await replaceKubeconfig(target, old, next.bytes, at));

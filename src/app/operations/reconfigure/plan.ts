@@ -57,13 +57,15 @@ async function withInput(
 ): Promise<Plan> {
   // The settings of a half-finished run would lead to a misleading refusal.
   await refuseUnfinishedRun(target);
-  return withSnapshot(target, listPlanNeeds(target, asked), async (read) => {
+  // `resolveChange` checks for missing members, which cannot be probed at their old addresses.
+  const needs = listPlanNeeds(target, { ...asked, acceptOutage: true });
+  return withSnapshot(target, needs, async (read) => {
     if (read.unread.length > 0 && asked.skipsUnreachable !== true)
       throw new AppError("refused", { refusals: unreachableNodes(read) });
     const snapshot = withPlanFacts(read);
     // A certificate is renewed along the way only if the run could not succeed with it.
     const request = { ...withConfiguredValidity(asked.request, snapshot), withinSeconds: 0 };
-    const frame = buildFrame({ ...snapshot, outsideMembers: [] }, asked);
+    const frame = buildFrame(snapshot, asked);
     return plan({ ...(await readSettings(snapshot)), facts: snapshot.facts, frame, request }, snapshot);
   });
 }

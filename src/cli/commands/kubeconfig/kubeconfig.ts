@@ -13,6 +13,8 @@ import { isDryRun, type NodeOptions } from "../../options/options.ts";
 import { withTarget } from "../../options/targets.ts";
 import type { Io } from "../../terminal/io.ts";
 import { checkNewFile, writeNewFile } from "../../terminal/write-out.ts";
+import { setServerCommand } from "../../../report/commands/change-address.ts";
+import { findOtherServer } from "../../../core/plan/access/contexts.ts";
 
 export interface RefreshOptions extends NodeOptions {
   readonly yes?: boolean;
@@ -41,8 +43,8 @@ export async function runRefresh(
       context: context ?? null,
       at: io.now(),
       signal: io.signal,
-      async approve(contexts, hasChanges) {
-        contexts.flatMap((one) => describeContext(one, words)).forEach(print);
+      async approve(contexts, hasChanges, nodesServer) {
+        contexts.flatMap((one) => describeContext(one, nodesServer, words)).forEach(print);
         const isWritten = hasChanges && !isDryRun(options);
         if (hasChanges) print(words.tested);
         if (isWritten)
@@ -58,9 +60,12 @@ export async function runRefresh(
 
 function describeContext(
   { context, bundle, change, credentials, newUser }: RefreshedContext,
+  nodesServer: string | null,
   words: CliMessages["access"],
 ): readonly string[] {
+  const other = findOtherServer(context, nodesServer);
   const details = [
+    ...(other ? [words.otherServer(setServerCommand(other))] : []),
     bundle === null ? words.caKept : words.caUpdated,
     ...(change.action === "keep" ? [words.kept[change.reason]] : []),
     ...(credentials

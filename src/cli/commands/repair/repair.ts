@@ -168,7 +168,7 @@ async function confirmAndApply(
   const preview = isJson && command !== "apply" && { look: look.join(" ") };
   const approve = (): Promise<void> =>
     confirm(cliMessages(io.lang).ask.apply, { isYes, command, io, ...preview });
-  const result = await runWithProgress(call, (run, pause) =>
+  const result = await runWithProgress({ ...call, label: "repair" }, (run, pause) =>
     applySinglePlan(target, plan, { run, approve: () => pause(approve) }),
   );
   const code = reportRun(result, { plan, options: withAbsoluteRoot(options, target), io });

@@ -77,7 +77,7 @@ export async function runStages<T>(
   const { options, io, retry, forward } = context;
   const stageOptions = parseStageOptions(options);
   const overrides = parseMinReadyOption(options);
-  const display = openRunDisplay(context, "rotate");
+  const display = openRunDisplay({ ...context, label: "rotate" });
   const progress = { hasStarted: false };
   const onEvent = (event: RotationEvent): void => {
     progress.hasStarted = true;

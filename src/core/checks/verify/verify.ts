@@ -12,10 +12,14 @@ import type { Owner } from "../../model/cluster/owner.ts";
 import type { RunningState } from "../../model/checks/verification.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
 import type { Certificate } from "../../pki/certificate.ts";
-import type { Facts } from "../facts.ts";
+import { type Facts, isSlotExpired } from "../facts.ts";
 import { findConsumerKind } from "../nodes/consumers.ts";
 import { createFindingFactory } from "../finding-factory.ts";
-import { kubeletVerification } from "../certificates/kubelet-serving.ts";
+import {
+  kubeletVerification,
+  isWithheldOnExpiry,
+  kubeletServerName,
+} from "../certificates/kubelet-serving.ts";
 import { findReloadSupport } from "../restart/reloads.ts";
 import { checkStaleProcess, describeSupervisor } from "./stale-process.ts";
 import { sweepFindings } from "./sweep-findings.ts";
@@ -183,6 +187,9 @@ function servedFindings(
     const state = live.processes.get(consumer)?.state;
     // A process that is down already has a finding.
     if (state === "absent" || state === "exited" || state === "off") return [];
+    // So has the expired certificate without which a kubelet fails every handshake.
+    const own = facts.slots.get(slot ?? `${node}/${kubeletServerName}`)?.slot;
+    if (consumer === "kubelet" && own && isWithheldOnExpiry(own) && isSlotExpired(facts, own.id)) return [];
     const { reason } = served;
     return [
       report("endpoint-unreachable", "critical", {

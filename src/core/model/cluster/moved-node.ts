@@ -3,6 +3,8 @@
 export interface BoundAddress {
   readonly address: string;
   readonly component: "etcd" | "kubelet";
+  /** Set if the kubelet chose the address itself. It will choose another, so its loss alone is not a finding. */
+  readonly isDetected?: true;
 }
 
 export interface LostAddress extends BoundAddress {

@@ -38,6 +38,10 @@ export type Reconfiguration = { readonly skippedNodes: readonly NodeName[] } & (
       readonly endpoint: Replacement | null;
       /** The old names that stay in certificates, because clients or etcd's peers may still use them. */
       readonly keptNames: readonly string[];
+      /** True if the files already have the new addresses. */
+      readonly isRepeated?: boolean;
+      /** The other nodes whose kubelets need a CSR approved. */
+      readonly waitingKubelets?: readonly NodeName[];
       /** The files that still contain an old address after the run. */
       readonly leftovers: readonly { readonly node: NodeName; readonly path: string }[];
     }

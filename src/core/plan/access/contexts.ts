@@ -3,6 +3,8 @@ import type { KubeconfigFile } from "../../formats/kubeconfig-input.ts";
 import type { Kubeconfig, KubeconfigContext } from "../../formats/kubeconfig.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import type { AppError } from "../../model/errors.ts";
+import { isLoopback } from "../../checks/certificates/former-addresses.ts";
+import { toEndpointHost } from "../../formats/hosts.ts";
 
 /** An entry of a kubeconfig: its file, and its position in its list. */
 export interface Entry {
@@ -18,20 +20,24 @@ export interface CertificateEntry extends Entry {
   readonly readError?: AppError;
 }
 
+export interface ClusterEntry extends CertificateEntry {
+  readonly server: string | null;
+}
+
 export interface UserEntry extends CertificateEntry {
   /** True if it has fields besides its certificate and key, such as impersonation. */
   readonly hasOtherFields: boolean;
 }
 
 export interface OperatorKubeconfig extends KubeconfigFile, Pick<Kubeconfig, "contexts"> {
-  readonly clusters: readonly CertificateEntry[];
+  readonly clusters: readonly ClusterEntry[];
   readonly users: readonly UserEntry[];
 }
 
 export interface ResolvedContext extends Entry {
   /** True if an earlier file hides this context or its cluster. It is then resolved as if its own file came first. */
   readonly isHidden: boolean;
-  readonly cluster: CertificateEntry | undefined;
+  readonly cluster: ClusterEntry | undefined;
   readonly user: UserEntry | undefined;
   /** The user of that name in the context's own file. It differs from `user` if an earlier file hides it. */
   readonly ownUser: UserEntry | undefined;
@@ -61,4 +67,17 @@ export function resolveContexts(files: readonly OperatorKubeconfig[]): readonly 
     };
   };
   return files.flatMap((file) => file.contexts.map((context, index) => resolve(file, context, index)));
+}
+
+export interface OtherServer {
+  readonly url: string;
+  readonly cluster: string;
+  readonly path: string;
+}
+
+/** Returns the nodes' server if the context uses another: a former endpoint, or a tunnel that must stay. */
+export function findOtherServer({ cluster }: ResolvedContext, url: string | null): OtherServer | null {
+  if (cluster === undefined || url === null || cluster.server === url || isLoopback(toEndpointHost(url)))
+    return null;
+  return { url, cluster: cluster.name, path: cluster.path };
 }

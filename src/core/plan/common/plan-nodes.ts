@@ -4,7 +4,7 @@ import { controllerManagerConsumer } from "../../checks/nodes/consumers.ts";
 import type { NodeName } from "../../model/address.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
 import type { SlotId } from "../../model/pki/inventory.ts";
-import type { CommandsByProcess, LiveFacts } from "../../model/cluster/live.ts";
+import type { CommandsByProcess, LiveFacts, RestartReason } from "../../model/cluster/live.ts";
 import type { PlanCluster } from "../../model/plan/live-step.ts";
 import type { Notice } from "../../model/plan/notice.ts";
 import type { Phase } from "../../model/plan/plan.ts";
@@ -44,8 +44,10 @@ export interface NodesPlanInput {
   readonly isPossible: boolean;
   /** The operator's custom commands for controlling processes on every node. */
   readonly commands: CommandsByProcess;
-  /** The processes that a stage of a key rotation must restart. */
-  readonly forced?: readonly { readonly node: NodeName; readonly consumer: string }[] | undefined;
+  /** The processes that must restart. The default reason is a key rotation. */
+  readonly forced?:
+    | readonly { readonly node: NodeName; readonly consumer: string; readonly reason?: RestartReason }[]
+    | undefined;
 }
 
 /** The ordered phases of a plan, with the notices and refusals that the order causes. */
@@ -158,7 +160,12 @@ function liveByNode(
       const own = new Set([...changed].filter((slot) => slot.startsWith(`${node}/`)));
       const nodePart = { facts: each, takesSnapshot, isGated: isAlone !== true, commands };
       const consumers =
-        forced && new Set(forced.filter((one) => one.node === node).map(({ consumer }) => consumer));
+        forced &&
+        new Map<string, RestartReason>(
+          forced
+            .filter((one) => one.node === node)
+            .map(({ consumer, reason }) => [consumer, reason ?? { code: "key-rotation" }]),
+        );
       return [
         node,
         liveSteps(facts, nodePart, {

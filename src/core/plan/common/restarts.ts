@@ -215,7 +215,8 @@ function heldAuthorities(
   { facts, changed, forced }: PlannedNodeState,
   component: ProcessSlot,
 ): readonly RestartReason[] {
-  if (forced?.has(component.consumer) === true) return [{ code: "key-rotation" }];
+  const given = forced?.get(component.consumer);
+  if (given) return [given];
   const renewed = [...facts.authorities.values()].filter(
     ({ slot, plannedIssue }) =>
       plannedIssue?.isRenewed === true && slot.node === component.node && changed.has(slot.id),

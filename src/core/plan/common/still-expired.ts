@@ -1,7 +1,7 @@
 // Finds the certificates that remain expired or damaged after a plan. The plan does not require them to be served, or their
 // processes to be healthy.
 import type { SlotId } from "../../model/pki/inventory.ts";
-import type { LiveFacts, ProcessSlot } from "../../model/cluster/live.ts";
+import type { LiveFacts, ProcessSlot, RestartReason } from "../../model/cluster/live.ts";
 import { isKubeletSlot, neededBy } from "../../checks/nodes/consumers.ts";
 import { findLoadFault } from "../../checks/certificates/damaged-files.ts";
 import { type Facts, isSlotExpired } from "../../checks/facts.ts";
@@ -24,8 +24,8 @@ export interface PlannedNodeState {
   readonly changed: ReadonlySet<SlotId>;
   /** Expiry date of the new certificates, ms since the epoch; absent where nothing is renewed. */
   readonly renewedUntil?: number | undefined;
-  /** The processes that must restart. Set only in a stage of a key rotation. */
-  readonly forced?: ReadonlySet<string> | undefined;
+  /** The processes that must restart, and why. Not set in a renewal. */
+  readonly forced?: ReadonlyMap<string, RestartReason> | undefined;
   /** True if an API server of the plan started before its service account keys were replaced. */
   readonly hasStaleIssuer?: boolean | undefined;
 }

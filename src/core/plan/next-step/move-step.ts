@@ -2,15 +2,22 @@
 import type { NextStep } from "../../model/checks/next-step.ts";
 import type { MoveAdvice } from "../../model/cluster/moved-node.ts";
 import { distinct } from "../../model/distinct.ts";
-import { isDueAuthority, type Situation } from "./situation.ts";
+import { isDueAuthority, type Situation, resolve } from "./situation.ts";
 
 /** Returns null if no node has moved, or if an expired CA cannot be renewed without its key. */
 export function moveStep(situation: Situation): NextStep | null {
-  const { findings } = situation;
-  const lost = findings.flatMap(({ code, node, params }) =>
-    code === "node-address-lost" ? { node, ...params } : [],
+  const { facts, findings } = situation;
+  if (facts === null || !findings.some(({ code }) => code === "node-address-lost")) return null;
+  const lost = facts.inventory.nodes.flatMap(({ node, lostAddresses = [] }) =>
+    lostAddresses.map((one) => ({ node, ...one })),
   );
-  if (lost.length === 0) return null;
+  // SSH knows the host keys only under the old addresses.
+  const unverified = resolve(
+    findings.find(
+      ({ code, params }) => code === "node-unreachable" && params.error.code.startsWith("host-key-"),
+    ),
+  );
+  if (unverified) return unverified;
   const unread = findUnread(situation);
   const due = findings.filter(isDueAuthority);
   const expired = due.filter(({ code }) => code === "authority-expired");

@@ -51,7 +51,8 @@ function deferredStep(facts: Facts | null, findings: readonly AnyFinding[]): Nex
     resolve(findings.find(({ code }) => code === "manifest-copied")) ??
     (facts && fixFilesStep(facts, findings)) ??
     resolve(findings.find(({ code }) => code === "rotation-open" || code === "old-authority-trusted")) ??
-    restoreSigningKeys(findings)
+    restoreSigningKeys(findings) ??
+    resolve(findings.find(({ code }) => code === "kubelet-self-signed"))
   );
 }
 

@@ -3,7 +3,7 @@ import type { ApiAccess } from "../../model/plan/live-step.ts";
 import type { AwaitKubeletStep, NodeMove, RestartProxyStep } from "../../model/plan/reconfiguration.ts";
 import type { NodeName } from "../../model/address.ts";
 import type { Phase } from "../../model/plan/plan.ts";
-import { type ReconfigurationInput, findKubeletSetup } from "./input.ts";
+import { type ReconfigurationInput, findKubeletSetup, listLostAddresses } from "./input.ts";
 import type { ResolvedChange } from "./resolve-change.ts";
 import { buildConfigurePhase, buildEditConfigStep } from "./draft.ts";
 import { distinct } from "../../model/distinct.ts";
@@ -12,6 +12,7 @@ import { listSanValues } from "./address-names.ts";
 import { planRequestedServing } from "./kubelet-steps.ts";
 import { replaceHost } from "../../formats/hosts.ts";
 import { toReplacements } from "./address-files.ts";
+import { isSlotExpired } from "../../checks/facts.ts";
 
 export function requestsServing({ facts }: ReconfigurationInput, node: NodeName): boolean {
   return findKubeletSetup(facts, node)?.requestsServing === true;
@@ -48,20 +49,34 @@ export function planKubeletSteps(
   );
 }
 
+/** Returns the other nodes whose kubelets wait for a serving certificate. Their CSRs are not part of the change. */
+export function listWaitingKubelets(
+  input: ReconfigurationInput,
+  moves: readonly NodeMove[],
+): readonly NodeName[] {
+  const { facts, nodes } = input;
+  return nodes
+    .map(({ node }) => node)
+    .filter((node) => requestsServing(input, node) && moves.every((move) => move.node !== node))
+    .filter(
+      (node) =>
+        isSlotExpired(facts, `${node}/${kubeletServerName}`) || listLostAddresses(facts, node).length > 0,
+    );
+}
+
 interface ApiChange {
   readonly apis: readonly ApiAccess[];
-  /** The moves whose nodes are reconfigured in this run. */
-  readonly pending: readonly NodeMove[];
+
   /** The host of the old endpoint, if that is out of use. */
   readonly retiredName: string | null;
 }
 
 export function planApiChanges(
   { nodes }: ReconfigurationInput,
-  { serverMoves, endpoint }: ResolvedChange,
-  { apis, pending, retiredName }: ApiChange,
+  { moves, serverMoves, endpoint }: ResolvedChange,
+  { apis, retiredName }: ApiChange,
 ): readonly Phase[] {
-  const restart = buildProxyStep(apis, pending);
+  const restart = buildProxyStep(apis, moves);
   if (serverMoves.length === 0 && endpoint === null) return buildConfigurePhase([restart]);
   const edit = {
     form: "yaml",

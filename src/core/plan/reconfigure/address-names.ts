@@ -63,7 +63,7 @@ export function planSanChanges(
       const former = [
         ...moves.map(({ from, hasLeft }) => ({ name: from, isGone: hasLeft && !isRedirected })),
         ...(endpoint && retired !== null ? [{ name: retired, isGone: isOldEndpointGone }] : []),
-      ].filter(({ name }) => present.includes(name) && slot.isSelfSigned !== true);
+      ].filter(({ name }) => (isRedirected || present.includes(name)) && slot.isSelfSigned !== true);
       const wanted = [
         ...moves.flatMap(({ from, to }) => (isRedirected ? [from, to] : to)),
         ...(endpoint ? [toEndpointHost(endpoint.to)] : []),

@@ -7,7 +7,7 @@ import type { GateMember } from "../../model/plan/live-step.ts";
 import type { NodeMove, UpdateMembersStep } from "../../model/plan/reconfiguration.ts";
 import { type NodeName, formatAddress } from "../../model/address.ts";
 import type { Phase, Plan, Step } from "../../model/plan/plan.ts";
-import { type ReconfigurationInput, refuseReconfiguration } from "./input.ts";
+import { type ReconfigurationInput, refuseReconfiguration, listLostAddresses } from "./input.ts";
 import type { ResolvedChange } from "./resolve-change.ts";
 import { allSteps } from "../common/steps.ts";
 import { buildConfigurePhase, mapNodeSteps } from "./draft.ts";
@@ -84,9 +84,12 @@ function withEtcdSteps(
   const isChanged = steps.some(
     (step) => step.kind === "bounce" && step.consumer === "etcd" && step.changedManifest !== undefined,
   );
-  if (!isChanged) return steps;
+
   const [before, work, after] = [steps.slice(0, 1), steps.slice(1, -1), steps.slice(-1)];
   const updates = update ? [update] : [];
+  // The manifest may have been edited by hand.
+  if (!isChanged)
+    return members < 3 || steps[0]?.kind !== "gate" ? steps : [...before, ...updates, ...work, ...after];
   // With fewer than three members, the update needs the member itself, in the run and in its rollback.
   if (members < 3) return [...before, ...work, ...updates, ...after];
   return [
@@ -108,6 +111,7 @@ function splitRolls(
   if (rolls.length === 0) return phases;
   const rank = (node: NodeName, steps: readonly Step[]): "down" | "endpoint" | "moving" | "staying" => {
     const move = serverMoves.find((one) => one.node === node);
+    if (move && listLostAddresses(facts, node).includes(move.from)) return "down";
     if (
       move === undefined ||
       !steps.some((step) => step.kind === "bounce" && step.changedManifest !== undefined)

@@ -5,7 +5,7 @@ import { AppError } from "../../model/errors.ts";
 import type { ClusterPlanInput } from "../common/arrange.ts";
 import type { EditConfigStep, Reconfiguration, SettingsEdit } from "../../model/plan/reconfiguration.ts";
 import type { FileEdit } from "../common/planned-write.ts";
-import type { LiveFacts, RestartDecision } from "../../model/cluster/live.ts";
+import type { LiveFacts } from "../../model/cluster/live.ts";
 import type { NodeName } from "../../model/address.ts";
 import type { Phase, PhaseId, Plan, Step } from "../../model/plan/plan.ts";
 import { type ReconfigurationInput, refuseReconfiguration } from "./input.ts";
@@ -39,7 +39,11 @@ export function draftReconfiguration(
   live: readonly LiveFacts[],
 ): ReconfigurationDraft {
   const forced = edits.flatMap(({ object, consumers }) =>
-    consumers.map((consumer) => ({ node: object.address.node, consumer })),
+    consumers.map((consumer) => ({
+      node: object.address.node,
+      consumer,
+      reason: { code: "settings-change" } as const,
+    })),
   );
   const clusterInput: ClusterPlanInput = { ...toClusterInput(frame), live };
   const plan = buildPlan(facts, request, {
@@ -70,15 +74,8 @@ export function draftReconfiguration(
     plan: {
       ...plan,
       guards: [...plan.guards, ...logins],
-      restarts: (plan.restarts ?? []).map(withSettingsReason),
     },
   };
-}
-
-function withSettingsReason(decision: RestartDecision): RestartDecision {
-  const isForced =
-    decision.action === "bounce" && decision.reasons.some(({ code }) => code === "key-rotation");
-  return isForced ? { ...decision, reasons: [{ code: "settings-change" }] } : decision;
 }
 
 export function completeReconfiguration(

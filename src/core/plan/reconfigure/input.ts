@@ -81,3 +81,8 @@ export function previewEdit({ object: { address }, text }: SettingsFile, edit: S
   if (isAppError(edited)) throw refuseReconfiguration("not-editable", address.node, address.path);
   return edited;
 }
+
+/** Returns the addresses that a node's configuration, etcd member or kubelet certificate has, and the node no longer has. */
+export function listLostAddresses({ inventory }: Facts, node: NodeName): readonly string[] {
+  return inventory.nodes.find((one) => one.node === node)?.lostAddresses?.map(({ address }) => address) ?? [];
+}

@@ -5,7 +5,7 @@ import type { Endpoint, LiveFacts } from "../../model/cluster/live.ts";
 import { type NodeName, formatAddress } from "../../model/address.ts";
 import type { Plan } from "../../model/plan/plan.ts";
 import { type SettingsChange, completeReconfiguration, draftReconfiguration, mapNodeSteps } from "./draft.ts";
-import { type ReconfigurationInput, findProcess, refuseReconfiguration } from "./input.ts";
+import { type ReconfigurationInput, findProcess, refuseReconfiguration, listLostAddresses } from "./input.ts";
 import type { ResolvedChange } from "./resolve-change.ts";
 import { distinct } from "../../model/distinct.ts";
 import { findRetiredHost, planSanChanges, requestSanChanges, withoutOldNames } from "./address-names.ts";
@@ -16,7 +16,13 @@ import { withKubeletSteps, withoutKubeletListener } from "./kubelet-steps.ts";
 import { replaceHost } from "../../formats/hosts.ts";
 import { replacedSlots } from "../copies/stages.ts";
 import { controllerManagerConsumer, isClient } from "../../checks/nodes/consumers.ts";
-import { planApiChanges, planKubeletSteps, planReturn, requestsServing } from "./address-api.ts";
+import {
+  planApiChanges,
+  planKubeletSteps,
+  planReturn,
+  requestsServing,
+  listWaitingKubelets,
+} from "./address-api.ts";
 
 /** @throws AppError `refused`, `reconfiguration-refused` */
 export function planAddressChange(
@@ -27,7 +33,11 @@ export function planAddressChange(
   const edits = input.nodes.flatMap((node) => planAddressEdits(input, change, node));
   const sans = planSanChanges(input, change, isOldEndpointGone);
   // A repeated command finds these nodes already configured, and has only old names to remove.
-  const pending = change.moves.filter(({ node }) => edits.some(({ object }) => object.address.node === node));
+  const pending = change.moves.filter(
+    ({ node, from }) =>
+      listLostAddresses(input.facts, node).includes(from) ||
+      edits.some(({ object }) => object.address.node === node),
+  );
   const moved = {
     ...input,
     nodes: input.nodes.map((node) => ({ ...node, live: withNewAddresses(node.live, pending) })),
@@ -55,7 +65,7 @@ export function planAddressChange(
   const retired = findRetiredHost(input, change);
   const ordered = [
     ...orderAddressChange(moved, change, { ...plan, phases: adjusted }),
-    ...planApiChanges(input, change, { apis, pending, retiredName: isOldEndpointGone ? retired : null }),
+    ...planApiChanges(input, change, { apis, retiredName: isOldEndpointGone ? retired : null }),
   ];
   const forward = withKubeletSteps({ ...plan, phases: ordered }, planKubeletSteps(moved, change.moves, apis));
   // A rollback handles the phases in reverse order, so these come after its restarts.
@@ -72,6 +82,8 @@ export function planAddressChange(
     endpoint: change.endpoint,
     skippedNodes: change.endpoint !== null || change.endpointNode !== null ? input.otherNodes : [],
     keptNames: distinct(sans.flatMap(({ kept }) => kept)),
+    isRepeated: edits.length === 0 && sans.every(({ added }) => added.length === 0),
+    waitingKubelets: listWaitingKubelets(input, change.moves),
     leftovers: listLeftovers(input.nodes, edits, oldHosts),
   });
 }

@@ -5,6 +5,8 @@ import {
   findProcess,
   refuseReconfiguration,
   requireAllNodes,
+  listLostAddresses,
+  listReportedNames,
 } from "./input.ts";
 import type { NodeMove, Redirect, Replacement } from "../../model/plan/reconfiguration.ts";
 import { buildPlanCluster } from "../common/arrange.ts";
@@ -14,6 +16,7 @@ import { replaceHost, toCanonicalIp, toEndpointHost } from "../../formats/hosts.
 import { toClusterInput } from "../renew/build.ts";
 import { type EndpointRequest, listEndpoints, resolveEndpoint } from "./resolve-endpoint.ts";
 import type { NodeName } from "../../model/address.ts";
+import { findAddressChanges } from "../../checks/certificates/former-addresses.ts";
 
 export interface AddressRequest {
   readonly moves: readonly Replacement[];
@@ -41,7 +44,7 @@ export function resolveChange(input: ReconfigurationInput, request: AddressReque
   const all = request.moves.flatMap(({ from, to }) => [from, to]);
   const repeated = all.find((address, index) => all.indexOf(address) !== index);
   if (repeated !== undefined) throw refuseReconfiguration("address-reused", "", repeated);
-  const moves = request.moves.map((move) => assignMove(nodes, move));
+  const moves = request.moves.map((move) => assignMove(input, move));
   const serverMoves = moves.filter(({ node }) =>
     nodes.some((one) => one.node === node && one.serverAddresses.length > 0),
   );
@@ -86,25 +89,42 @@ function listEtcdHosts(node: ConfiguredNode): readonly string[] {
   return hosts.filter((host) => node.serverAddresses.includes(host));
 }
 
-function assignMove(nodes: readonly ConfiguredNode[], { from, to }: Replacement): NodeMove {
+function assignMove(input: ReconfigurationInput, { from, to }: Replacement): NodeMove {
+  const { nodes } = input;
   const [own, second] = nodes.filter(({ heldAddresses }) => heldAddresses.includes(to));
   if (own === undefined) throw refuseReconfiguration("address-not-held", "", to);
   const others = nodes.filter((node) => node !== own);
   if (second || others.some((node) => listConfigured(node).includes(to)))
     throw refuseReconfiguration("address-reused", "", to);
   const { node } = own;
-  const configured = listConfigured(own);
-  // A worker without `--node-ip` has no configured address.
-  const isOwn =
-    configured.includes(from) ||
-    ((configured.length === 0 || configured.includes(to)) &&
-      others.every((other) => ![...listConfigured(other), ...other.heldAddresses].includes(from)));
-  if (!isOwn) throw refuseReconfiguration("address-not-configured", node, from);
+  if (!mayBeOldAddress(input, own, { from, to }))
+    throw refuseReconfiguration("address-not-configured", node, from);
   if (toCanonicalIp(node) === from) throw refuseReconfiguration("named-after-address", node);
   const etcd = findProcess(own, "etcd");
   if (etcd && (etcd.manifest === null || !findProcess(own, "kube-apiserver")))
     throw refuseReconfiguration("etcd-external", node);
   return { node, from, to, hasLeft: !own.heldAddresses.includes(from) };
+}
+
+/** A node may have no trace of its old address: a worker without `--node-ip`, or any node if the command is repeated. */
+function mayBeOldAddress(
+  input: ReconfigurationInput,
+  own: ConfiguredNode,
+  { from, to }: Replacement,
+): boolean {
+  const { facts, nodes } = input;
+  const [configured, lost] = [listConfigured(own), listLostAddresses(facts, own.node)];
+  if (configured.includes(from) || lost.includes(from)) return true;
+  const known = configured.length > 0 ? configured : listReportedNames(input, own.node);
+  if (lost.length > 0 || (known.length > 0 && !known.includes(from) && !known.includes(to))) return false;
+  if (
+    nodes.some((other) => other !== own && [...listConfigured(other), ...other.heldAddresses].includes(from))
+  )
+    return false;
+  const isEndpoint = nodes.some(
+    ({ node }) => toEndpointHost(facts.slots.get(`${node}/admin.conf`)?.cluster?.server ?? "") === from,
+  );
+  return !isEndpoint || findAddressChanges(facts, own.node).some(([former]) => former === from);
 }
 
 /** Requires every control-plane node, because the certificates and the manifests of each may have to change. */

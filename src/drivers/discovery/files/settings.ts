@@ -12,7 +12,7 @@ import { distinct } from "../../../core/model/distinct.ts";
 import { expandPathTemplate, flagValue } from "../context.ts";
 import { readPods } from "../processes/static-pods.ts";
 import { readUnit, unitPath } from "../processes/unit-files.ts";
-import { toCanonicalIp, toEndpointHost } from "../../../core/formats/hosts.ts";
+import { toAddresses } from "../bound-addresses.ts";
 
 /** Files of other programs that often contain the address of a node or of the control plane. */
 const otherFiles = [
@@ -68,12 +68,6 @@ export async function discoverSettings(
     rotatedServing: expandPathTemplate({ profile, params }, profile.kubelet.rotatedServing),
     servingOverride: findServingOverride(kubelet),
   };
-}
-
-function toAddresses(values: readonly string[]): readonly string[] {
-  return distinct(values.flatMap((value) => toCanonicalIp(toEndpointHost(value)) ?? [])).filter(
-    (address) => address !== "0.0.0.0" && address !== "::",
-  );
 }
 
 async function listFlagFiles(

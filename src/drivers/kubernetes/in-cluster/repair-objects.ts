@@ -27,7 +27,7 @@ export function openRepairObjects(
   options: RepairObjectsOptions,
 ): Pick<
   ClusterApi,
-  "requireAccess" | "probePods" | "refreshVolumes" | "checkKubelet" | "readCsrs" | "approveCsr"
+  "requireAccess" | "probePods" | "refreshVolumes" | "checkKubelet" | "readCsrs" | "decideCsr"
 > {
   const { client, clock } = options;
   return {
@@ -57,18 +57,18 @@ export function openRepairObjects(
       return isAppError(result) ? toFailureReason(result) : null;
     },
     readCsrs: () => readCsrFacts(client),
-    async approveCsr(csr) {
+    async decideCsr(csr, decision) {
       const { name, resourceVersion } = parseCsr(csr).metadata;
-      const approval = {
-        type: "Approved",
+      const condition = {
+        type: decision,
         status: "True",
-        reason: "PerennialApprove",
-        message: "An operator approved this CSR with Perennial.",
+        reason: decision === "Approved" ? "PerennialApprove" : "PerennialDeny",
+        message: `An operator ${decision.toLowerCase()} this CSR with Perennial.`,
       };
       const path = `/apis/certificates.k8s.io/v1/certificatesigningrequests/${encodeURIComponent(name)}`;
-      const approved = withCondition(csr, approval);
+      const decided = withCondition(csr, condition);
       const version = { path, resourceVersion };
-      return (await unlessChanged(client, version, client.replace(`${path}/approval`, approved))) !== null;
+      return (await unlessChanged(client, version, client.replace(`${path}/approval`, decided))) !== null;
     },
   };
 }

@@ -17,6 +17,7 @@ import { reviewKubeletCsrs } from "../../../core/checks/in-cluster/review-csrs.t
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import { subjectAltNames } from "../../../core/pki/extensions.ts";
 import { withApi } from "./with-api.ts";
+import type { CsrReview } from "../../../core/checks/in-cluster/diagnosis.ts";
 
 export const awaitKubeletHandler = defineReconfigurationStep<AwaitKubeletStep>(awaitKubelet, {
   prepareUndo: async (context, steps) => ({
@@ -90,6 +91,13 @@ async function approveRequest(
   // Before 1.26, the API does not say which nodes run its servers.
   const apiServerHostnames = [...(facts.apiServerHostnames ?? []), ...step.apis.map((server) => server.node)];
   const own = reviewKubeletCsrs({ ...facts, apiServerHostnames }).filter((review) => review.node === node);
+  // A kubelet may request the address in its Node object before it updates that. Unless denied, it then waits for 15 minutes.
+  for (const review of own)
+    if (
+      review.objection?.code === "name-not-of-node" &&
+      review.names.some((name) => step.formerAddresses.includes(name))
+    )
+      await decide(context, step, review, "Denied");
   const accepted = own.find(
     (review) => review.objection === null && review.names.every((name) => names.includes(name)),
   );
@@ -99,11 +107,28 @@ async function approveRequest(
       ? makeReason("csr-names-refused", { name: newest.name, names: newest.names.join(", ") })
       : null;
   }
-  const csr = await api.readJson(csrRef(accepted));
-  if (csr === null || readCsrState(accepted, csr) !== "pending") return null;
+  if (await decide(context, step, accepted, "Approved"))
+    await context.ports.failpoints.hit("kubelet.after-approval");
+  return null;
+}
+
+/** Returns false if the CSR is no longer pending. */
+async function decide(
+  context: RunContext,
+  step: AwaitKubeletStep,
+  review: CsrReview,
+  decision: "Approved" | "Denied",
+): Promise<boolean> {
+  const api = currentApi(context);
+  const csr = await api.readJson(csrRef(review));
+  if (csr === null || readCsrState(review, csr) !== "pending") return false;
   await context.journal.append({ type: "intent", step: step.id });
   await context.lock.fence();
-  if (await api.approveCsr(csr)) context.emit({ type: "reconfigured", what: "csr", name: accepted.name });
-  await context.ports.failpoints.hit("kubelet.after-approval");
-  return null;
+  if (!(await api.decideCsr(csr, decision))) return false;
+  context.emit({
+    type: "reconfigured",
+    what: decision === "Approved" ? "csr" : "stale-csr",
+    name: review.name,
+  });
+  return true;
 }

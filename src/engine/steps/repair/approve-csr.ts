@@ -72,7 +72,7 @@ async function approve(
     if (!passesReview(step, await readFacts())) return makeReason("csr-review-failed", { name: step.name });
     await journal.append({ type: "intent", step: step.id });
     await lock.fence();
-    if (await api.approveCsr(csr)) await ports.failpoints.hit("repair.after-approval");
+    if (await api.decideCsr(csr, "Approved")) await ports.failpoints.hit("repair.after-approval");
   }
   return makeReason("object-changed", { name: step.name });
 }

@@ -5,6 +5,7 @@ import type { Texts } from "../types.ts";
 
 export const accessEn = {
   context: (name: string, path: string) => `Context ${name} in ${path}:`,
+  otherServer: (command: string) => `Server: unchanged, but the nodes use another. To use theirs: ${command}`,
   caKept: "CA: unchanged",
   caUpdated: "CA: update",
   kept: {
@@ -89,6 +90,8 @@ export const accessWords = {
       message: (p) =>
         `failed to connect to ${p.server} with the refreshed context ${p.context}: ${p.reason}; nothing was changed`,
       actions: {
+        "access-set-server":
+          "if the endpoint has changed, use the server of the nodes, then repeat the refresh",
         "access-check-server":
           "make sure that this server is running, belongs to the cluster and can be reached from here, or select another context with --context",
       },

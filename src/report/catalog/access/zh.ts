@@ -5,6 +5,7 @@ import type { accessEn, accessWords as englishWords } from "./en.ts";
 
 export const accessZh: typeof accessEn = {
   context: (name, path) => `${path} 中的上下文 ${name}：`,
+  otherServer: (command) => `服务器：不变，但节点使用的是另一个地址。如需改用该地址：${command}`,
   caKept: "CA：不变",
   caUpdated: "CA：更新",
   kept: {
@@ -74,6 +75,7 @@ export const accessWords: Translation<typeof englishWords> = {
       meaning: "刷新后的 kubeconfig 无法使用，因此未写入。",
       message: (p) => `无法用刷新后的上下文 ${p.context} 连接 ${p.server}：${p.reason}；未做任何改动`,
       actions: {
+        "access-set-server": "如果端点已变更，请改用节点所用的服务器地址，然后重新刷新",
         "access-check-server":
           "请确认该服务器正在运行、属于此集群且可从本机访问，或用 --context 选择其他上下文",
       },

@@ -106,7 +106,7 @@ export const commonWords = {
     "then-recreate": "then recreate the file (with the subject and SANs of an old copy, if one is found)",
     next: "",
     "restart-named-pods":
-      "to restart the pods (a replaced pod loses the data in its emptyDir volumes, and the restart of a storage plugin can break mounts)",
+      "only when an interruption is acceptable, restart the pods (a replaced pod loses the data in its emptyDir volumes, and the restart of a storage plugin can break mounts)",
     "relax-budget-first": "relax the PodDisruptionBudget before you try again",
     "restart-protected-pod":
       "switch over or restart the pod that the PodDisruptionBudget protects yourself, and then any other old pods of its workload",

@@ -78,7 +78,7 @@ export const commonWords: Translation<typeof englishWords> = {
     "then-recreate": "然后重新生成该文件（如有旧副本，沿用其主体和 SAN）",
     next: "",
     "restart-named-pods":
-      "如需重启这些 Pod（被替换的 Pod 会丢失 emptyDir 中的数据；重启存储插件可能使已挂载的卷失效）",
+      "仅在可以接受中断时，才重启这些 Pod（被替换的 Pod 会丢失 emptyDir 中的数据；重启存储插件可能使已挂载的卷失效）",
     "relax-budget-first": "请先放宽 Pod 干扰预算，然后重试",
     "restart-protected-pod":
       "请自行对受干扰预算保护的 Pod 执行主备切换或重启，然后重启该工作负载其余的旧 Pod",

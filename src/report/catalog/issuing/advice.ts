@@ -95,7 +95,7 @@ export const issuingAdvice = {
     },
     "authority-key-other": (refusal, tool) => [nameCaKey(refusal, tool)],
     "authority-not-self-signed": () => [note("resign-intermediate")],
-    "kubelet-managed": approveKubeletRequest,
+    "kubelet-managed": (_, tool) => approveKubeletRequest(tool),
     "renewed-elsewhere": ({ procedure }) => [
       procedure === null ? note("issuer-signs-again") : note("issuer-procedure", { procedure }),
     ],

@@ -13,6 +13,7 @@ const maxNodesWithReasons = 3;
 export const nodesAdvice = {
   findings: {
     "named-cluster": ({ params }) => adviseOtherCluster(params),
+    "kubelet-self-signed": ({ tool }) => [run("migrate-kubelets", tool("csr migrate-kubelets"))],
     "node-address-lost": () => [note("restore-or-change-address")],
     "node-unreachable": ({ params: { reach, where, error }, tool }) => [
       ...(reach === "root"

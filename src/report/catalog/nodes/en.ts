@@ -18,6 +18,12 @@ export const nodesWords = {
         "This finding reports whether the nodes belong to the cluster that `--kubeconfig` or `--context` selects.",
       message: ({ params }) => namedClusterEn.sentence(params),
     },
+    "kubelet-self-signed": {
+      meaning: "The API server rejects the kubelet's self-signed certificate.",
+      message: ({ params }) =>
+        `the certificate is self-signed, but the API server verifies kubelets with ${params.path}, so kubectl logs and exec fail`,
+      actions: { "migrate-kubelets": "give the kubelets certificates from the cluster CA" },
+    },
     "node-address-lost": {
       meaning: "The node no longer has the address of its etcd member or kubelet.",
       message: ({ params }) =>

@@ -18,6 +18,12 @@ export const nodesWords: Translation<typeof englishWords> = {
       meaning: "说明节点是否属于 `--kubeconfig` 或 `--context` 指定的集群。",
       message: ({ params }) => namedClusterZh.sentence(params),
     },
+    "kubelet-self-signed": {
+      meaning: "API 服务器拒绝 kubelet 的自签名证书。",
+      message: ({ params }) =>
+        `该证书是自签名的，但 API 服务器用 ${params.path} 验证 kubelet，因此 kubectl logs 和 exec 会失败`,
+      actions: { "migrate-kubelets": "为 kubelet 换用集群 CA 签发的证书" },
+    },
     "node-address-lost": {
       meaning: "节点已不再拥有其 etcd 成员或 kubelet 的地址。",
       message: ({ params }) => `${params.component} 配置的地址是 ${params.address}，但节点已不再拥有该地址`,

@@ -26,7 +26,7 @@ export function adviseObstacle(obstacle: Obstacle, tool: Tool): readonly Action[
     case "owned":
       return ownerProcedure({ ...obstacle.owner, ways: obstacle.owner.ways.slice(0, 2) }, tool);
     case "kubelet-requests":
-      return approveKubeletRequest();
+      return approveKubeletRequest(tool);
     case "no-authority":
       return [note("issue-elsewhere")];
     case "no-original":
@@ -87,10 +87,12 @@ export function renewUntraced(
     : run("renew-untraced", tool(args));
 }
 
-export function approveKubeletRequest(): readonly Action[] {
+/** A worker has no credentials that may approve a CSR. */
+export function approveKubeletRequest(tool: Tool): readonly Action[] {
   return [
-    run("find-serving-request", "kubectl get csr"),
-    run("approve-request", "kubectl certificate approve NAME"),
+    tool.isCluster
+      ? run("approve-request", tool("csr approve"))
+      : onControlPlane(run("approve-request", remoteTool("csr approve"))),
   ];
 }
 

@@ -41,7 +41,6 @@ export const obstaclesWords = {
     "borrow-ca-key": "or copy the CA key to this node, renew, and remove the key afterwards",
     "recreate-ca": (p: Texts<"authority">) =>
       `if no other control-plane node has CA ${p.authority}, restore the CA from an old copy or create a new CA (asks you to confirm the plan)`,
-    "find-serving-request": "find the node's pending CSR for the signer kubernetes.io/kubelet-serving",
-    "approve-request": "approve the CSR",
+    "approve-request": "review and approve the kubelet's CSR",
   },
 } satisfies TopicWords;

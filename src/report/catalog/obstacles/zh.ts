@@ -37,7 +37,6 @@ export const obstaclesWords: Translation<typeof englishWords> = {
     "borrow-ca-key": "或把 CA 私钥复制到本节点，续期后再删除",
     "recreate-ca": (p) =>
       `如果其他控制平面节点上都没有 CA ${p.authority}，则从旧副本恢复或新建一个（先显示计划，确认后才执行）`,
-    "find-serving-request": "查找该节点待批准的 CSR（签名者为 kubernetes.io/kubelet-serving）",
-    "approve-request": "批准该 CSR",
+    "approve-request": "审核并批准 kubelet 的 CSR",
   },
 };

@@ -518,8 +518,7 @@ export const reasons: ReasonWording = {
   "address-still-reported": (p) => `node ${p.node} still reports the address ${p.name}`,
   "serving-certificate-awaited": (p) =>
     `the kubelet on ${p.node} serves no certificate from the cluster CA for its address`,
-  "csr-names-refused": (p) =>
-    `CSR ${p.name} for ${p.names} differs from the plan or fails the review; if it has an old address, restart that kubelet and resume`,
+  "csr-names-refused": (p) => `CSR ${p.name} for ${p.names} differs from the plan or fails the review`,
   "expect-address-change": "OLD=NEW with two IP addresses of the same family",
   "expect-endpoint-change": "[OLD=]NEW, each as HOST or HOST:PORT",
   "address-change-missing": "specify OLD=NEW for each node that moves, or --endpoint",

@@ -33,6 +33,7 @@ export const reconfiguration = {
     object: (name: string) => `updated ${name}`,
     proxy: (name: string) => `restarted ${name}`,
     csr: (name: string) => `approved ${name}`,
+    "stale-csr": (name: string) => `denied ${name}, which requests the old address`,
     kubelet: (name: string) => `verified the kubelet on ${name}`,
   },
   done: {
@@ -40,7 +41,9 @@ export const reconfiguration = {
     "kubelet-serving": (run: string) => `The kubelets serve certificates from the cluster CA (run ${run}).`,
   },
   keptNames: (names: string, command: string) =>
-    `Certificates still include ${names}. Once that is out of use, remove it with: ${command}`,
+    `Certificates still include ${names}. Once that no longer leads to the cluster, remove it with: ${command}`,
+  approveWaiting: (nodes: string, command: string) =>
+    `The kubelets on ${nodes} need new serving certificates. Next, review their CSRs: ${command}`,
   approveRenewals: (command: string) =>
     `Kubernetes does not approve their renewals. Let the daemon do that (renewalPolicy.kubeletCsrs: auto), or run: ${command}`,
   undo: (command: string) => `To roll back: ${command}`,

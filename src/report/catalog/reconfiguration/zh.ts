@@ -32,13 +32,16 @@ export const reconfiguration: typeof english = {
     object: (name) => `已更新 ${name}`,
     proxy: (name) => `已重启 ${name}`,
     csr: (name) => `已批准 ${name}`,
+    "stale-csr": (name) => `已拒绝申请旧地址的 ${name}`,
     kubelet: (name) => `已验证 ${name} 上的 kubelet`,
   },
   done: {
     address: (run) => `地址已变更（运行 ${run}）。`,
     "kubelet-serving": (run) => `kubelet 已使用集群 CA 签发的证书（运行 ${run}）。`,
   },
-  keptNames: (names, command) => `证书中仍包含 ${names}。停用之后，用此命令移除：${command}`,
+  keptNames: (names, command) => `证书中仍包含 ${names}。待其不再指向集群后，用此命令移除：${command}`,
+  approveWaiting: (nodes, command) =>
+    `${nodes} 上的 kubelet 需要新的服务端证书。下一步，审核它们的 CSR：${command}`,
   approveRenewals: (command) =>
     `Kubernetes 不会批准它们的续期。请交给守护进程（renewalPolicy.kubeletCsrs: auto），或执行：${command}`,
   undo: (command) => `如需回滚：${command}`,

@@ -226,8 +226,9 @@ export const repairErrorsAdvice = {
         return [run("csr-apply-digest", `${command} ${flags.approved} ${shellQuote(digest)}`)];
       if (planArguments === undefined) return [run("csr-apply-digest", command)];
       return [
-        run("csr-save-plan", `${program} plan ${planArguments} ${flags.out} FILE`),
         run("csr-prompt", command),
+        // This one is last, because it also works without a terminal.
+        run("csr-save-plan", `${program} plan ${planArguments} ${flags.out} csr-plan.json`),
       ];
     },
   },

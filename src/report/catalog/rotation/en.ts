@@ -21,7 +21,7 @@ export const rotationEn = {
     distrust: "Stop trusting the old keys",
     close: "Remove the old private keys and the rotation's files",
   },
-  pausesAfter: "The rotation then pauses until you run rotate finish.",
+  pausesAfter: "The rotation then pauses. rotate finish runs the remaining stages.",
   componentRestarts:
     "The components that load these keys restart, one control-plane node at a time. A kubelet restart keeps the node's pods running, but can briefly mark them unready.",
   withDowntime:

@@ -41,7 +41,7 @@ export const rotationZh: typeof rotationEn = {
     distrust: "不再信任旧密钥",
     close: "删除旧私钥和轮换所用的文件",
   },
-  pausesAfter: "之后轮换将暂停，直到执行 rotate finish。",
+  pausesAfter: "之后轮换将暂停，其余阶段由 rotate finish 执行。",
   componentRestarts:
     "加载这些密钥的组件会重启，每次一个控制平面节点。重启 kubelet 不会停止节点上的 Pod，但可能使其短暂显示为未就绪。",
   withDowntime:

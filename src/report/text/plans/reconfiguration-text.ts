@@ -2,7 +2,7 @@
 import type { Language } from "../../language.ts";
 import { type Messages, messagesFor } from "../../messages.ts";
 import type { Plan, Step } from "../../../core/model/plan/plan.ts";
-import { type PlanTextOptions, joinBlocks, noticePart, planTextContext } from "./plan-text.ts";
+import { type PlanTextOptions, joinBlocks, noticePart, planTextContext, processLines } from "./plan-text.ts";
 import type { Reconfiguration } from "../../../core/model/plan/reconfiguration.ts";
 import type { RollbackImpact } from "../../../core/model/run/rollback-impact.ts";
 import type { RunId } from "../../../core/model/run/run-state.ts";
@@ -50,6 +50,7 @@ export function renderReconfigurationPlan(
         ...(same[0]?.lines ?? []),
       ]),
     ),
+    wrapped(explainOtherRestarts(plan, context.lang)),
     wrapped([...describeCluster(plan, messages), ...noticePart({ ...context, plan: { ...plan, notices } })]),
     wrapped(address ? describeLeftovers(address, messages) : []),
     describeSkipped(change, toolCommand(context.targetArgs), messages),
@@ -102,6 +103,14 @@ function describeNode(
     ...listLine(labels.restarts, restartedProcessNames(filterRestartSteps(steps), text), text),
     ...listLine(labels.names, names, text),
   ].map((line) => `  - ${line}`);
+}
+
+/** Gives the reasons for the restarts that no edit causes, such as that of a process with an outdated certificate. */
+function explainOtherRestarts(plan: Plan, lang: Language): readonly string[] {
+  const restarts = (plan.restarts ?? []).filter(
+    (one) => one.action === "bounce" && one.reasons.every(({ code }) => code !== "settings-change"),
+  );
+  return processLines({ ...plan, restarts }, lang);
 }
 
 function describeCluster(plan: Plan, { reconfiguration: words, plan: text }: Messages): readonly string[] {
@@ -168,15 +177,21 @@ export function describeReconfigurationResult(
     reconfiguration: words,
     plan: { comma },
   } = messages;
-  const kept = change.kind === "address" ? safeText(change.keptNames.join(comma)) : "";
+  const address = change.kind === "address" ? safeData(change) : null;
+  const [kept, waiting] = [address?.keptNames.join(comma), address?.waitingKubelets?.join(comma)];
+  const next = [
+    ...(kept ? [words.keptNames(kept, repeatCommand(change, tool))] : []),
+    ...(waiting ? [words.approveWaiting(waiting, tool("csr approve"))] : []),
+  ];
   return [
     words.undo(tool(`rollback ${run}`)),
     words.done[change.kind](run),
-    ...(change.kind === "address"
-      ? describeLeftovers(safeData(change), messages)
-      : [words.approveRenewals(tool("csr approve"))]),
+    ...(address ? describeLeftovers(address, messages) : [words.approveRenewals(tool("csr approve"))]),
     ...describeSkipped(change, tool, messages),
-    kept === "" ? words.verify(tool("verify")) : words.keptNames(kept, repeatCommand(change, tool)),
+    ...next,
+    ...(next.length === 0 || (address?.isRepeated === true && !waiting)
+      ? [words.verify(tool("verify"))]
+      : []),
   ];
 }
 
