@@ -742,6 +742,8 @@ describe("init", () => {
       .split(" ")
       .slice(1);
     const [root, out] = [fixture(`tos-expired/${node}`), join(freshFolder(), "cluster.yaml")];
+    mkdirSync(join(root, "etc"), { recursive: true });
+    writeFileSync(join(root, "etc/hostname"), `${node}\n`);
     const { code, err } = await runCli([...args, "--root", root, "--out", out], { now });
     expect(code, err).toBe(0);
     const { nodes } = parseCluster(readFileSync(out, "utf8"), out);

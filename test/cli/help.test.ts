@@ -14,9 +14,13 @@ async function help(path: string, flag: string, lang: "en" | "zh" = "en"): Promi
   return out;
 }
 
-function findExamples(text: string): readonly (readonly string[])[] {
+/** Returns, for each example, the arguments of each call of `perennial` in it. */
+function findExamples(text: string): readonly (readonly string[][])[] {
   return [...text.matchAll(/^ {2}# .+\n {2}perennial(.*)$/gm)].map(([, line = ""]) =>
-    line.split(" ").slice(1),
+    line
+      .replace(/ \| grep \w+$/, "")
+      .split(" && perennial")
+      .map((call) => call.split(" ").slice(1)),
   );
 }
 
@@ -42,13 +46,12 @@ it("--help-all shows exactly the options that are not hidden", async () => {
 });
 
 describe("examples", () => {
-  /** These commands can be called in only one way. */
-  const withOneExample = new Set(["profile list", "profile lint", "lab down"]);
-
   it.each(paths)("of %s are shown, and parse", async (path) => {
-    expect(findExamples(await help(path, "--help"))).toHaveLength(withOneExample.has(path) ? 1 : 2);
-    for (const args of findExamples(await help(path, "--help-all")))
+    expect(findExamples(await help(path, "--help"))).toHaveLength(2);
+    for (const [args = [], ...laterCalls] of findExamples(await help(path, "--help-all"))) {
       expect((await parseCommand(args)).path).toContain(path === "perennial" ? (args[0] ?? path) : path);
+      for (const call of laterCalls) await expect(parseCommand(call)).resolves.toBeDefined();
+    }
   });
 
   it("are in the man page", async () => {

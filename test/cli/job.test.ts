@@ -10,6 +10,7 @@ import { makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { runCli } from "../support/cli.ts";
 import { freshFolder } from "../support/fixtures.ts";
+import { readCommands } from "../support/guides.ts";
 import { hostedMesh } from "../support/hosted-mesh.ts";
 import { kubeconfigText } from "../support/kubeconfig-text.ts";
 import { valid, years } from "../support/machine-time.ts";
@@ -31,16 +32,22 @@ function answersOf({ objects }: MemoryCluster): RequestListener {
   };
 }
 
+/** Starts an API server, and returns the path of its kubeconfig. */
+async function serveApi(listener: RequestListener): Promise<string> {
+  const authority = await makeAuthority("kubernetes", "ECDSA-P256", years);
+  const { port } = await https(await servingPair(authority, valid), listener);
+  const path = join(freshFolder(), "config");
+  writeFileSync(path, kubeconfigText({ authority, port }));
+  return path;
+}
+
 describe("perennial job", () => {
   let kubeconfig = "";
   const job = (...args: readonly string[]): ReturnType<typeof runCli> =>
     runCli(["job", "--profile", "hosted-mesh", "--kubeconfig", kubeconfig, ...args]);
 
   beforeAll(async () => {
-    const authority = await makeAuthority("kubernetes", "ECDSA-P256", years);
-    const { port } = await https(await servingPair(authority, valid), answersOf(hostedMesh()));
-    kubeconfig = join(freshFolder(), "config");
-    writeFileSync(kubeconfig, kubeconfigText({ authority, port }));
+    kubeconfig = await serveApi(answersOf(hostedMesh()));
   });
   afterAll(closeServers);
 
@@ -61,6 +68,31 @@ describe("perennial job", () => {
     expect(out).toMatch(
       regex`${catalogPattern((again: string) => cliEn.job.head({ job: "", image: "", again })[1] ?? "", `perennial job --profile hosted-mesh --kubeconfig ${kubeconfig} --image images.example/perennial:1 --within 60d | kubectl --kubeconfig ${kubeconfig} apply -f -`)}\n`,
     );
+  });
+
+  it("creates the objects and waits for the Job with the hosted page's command", async () => {
+    const respond = answersOf(hostedMesh());
+    const created: string[] = [];
+    const config = await serveApi((request, response) => {
+      const { pathname, searchParams } = new URL(request.url ?? "/", "https://api");
+      const [, resource] = /\/namespaces\/istio-system\/(\w+)/.exec(pathname) ?? [];
+      if (request.method === "POST" && resource !== undefined) created.push(resource);
+      if (searchParams.get("labelSelector")?.startsWith("job-name=") === true)
+        response.end(JSON.stringify({ metadata: {}, items: [] }));
+      else if (resource === "jobs" && created.includes("jobs"))
+        response.end(JSON.stringify({ status: { conditions: [{ type: "Complete", status: "True" }] } }));
+      else respond(request, response);
+    });
+    const [command = ""] = readCommands("../distributions/hosted.md", "Renew with a Job").split("\n");
+    const args = command.replace("=ID", "=toy").split(" ").slice(1);
+
+    const { code, out, err } = await runCli([...args, "--kubeconfig", config]);
+
+    expect({ code, err }).toEqual({ code: 0, err: "" });
+    expect(created.join(" ")).toBe(
+      "serviceaccounts roles rolebindings secrets secrets secrets secrets cronjobs jobs",
+    );
+    expect(out).toContain(cliEn.job.complete(/job\/(perennial-toy-[\d-]+)/.exec(out)?.[1] ?? ""));
   });
 
   it("accepts a cluster file instead of the equivalent options, alone or in a directory", async () => {
