@@ -130,14 +130,17 @@ describe("the commands of a guide with a cluster file", needs("openssl"), () => 
       openssl verify -CAfile ca.crt "$pki/apiserver.crt"`);
   });
 
-  it("renew a certificate by its path", async () => {
-    const [command] = readCommands("other-certificates.md", "Certificates of other programs").split("\n");
-    await runOnCluster(`perennial init
+  it.each(readCommands("other-certificates.md", "Certificates of other programs").split("\n"))(
+    "renew a certificate by its path: %s",
+    async (example) => {
+      const command = example.replace(/m2:\S+/, "m1:/opt/agent/kubeconfig");
+      await runOnCluster(`perennial init
       agent=$ROOT/opt/agent/kubeconfig
       mkdir -p "\${agent%/*}" && cp "$ROOT/etc/kubernetes/scheduler.conf" "$agent"
       ${command}
       awk '/client-certificate-data/ { print $2 }' "$agent" | base64 -d | openssl x509 -noout -checkend 0`);
-  });
+    },
+  );
 
   it("rehearse a renewal", async () => {
     const [up, renew, down] = readCommands("renew.md", "Rehearse").replaceAll("/tmp/", "").split("\n");

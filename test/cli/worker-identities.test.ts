@@ -1,5 +1,5 @@
 // Root on a worker must not obtain an identity by placing files where a renewal reads them.
-import { cpSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, readFileSync, rmSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { buildPlan } from "../../src/core/plan/renew/build.ts";
@@ -22,6 +22,7 @@ import {
   putPair,
   workerOf,
 } from "../support/unlisted-leaves.ts";
+import { freshFolder } from "../support/fixtures.ts";
 
 const name = "apiserver-kubelet-client";
 const pair = [`etc/kubernetes/pki/${name}.crt`, `etc/kubernetes/pki/${name}.key`] as const;
@@ -99,6 +100,21 @@ describe.each(Object.entries(forgeries))("a worker with %s", (_, forge) => {
     expect(refusals).toContainEqual(expect.objectContaining({ code: "identity-unproven", slot }));
     expect(await runCli(["renew", "--yes", ...args])).not.toMatchObject({ code: 0 });
     expect(snapshotTree(worker)).toEqual(before);
+  });
+
+  it("gets no CSR for an external CA either", async () => {
+    const { master: controlPlaneNode, worker, words: args } = await setUp();
+    const forged = await forge(controlPlaneNode, worker);
+    rmSync(pki(controlPlaneNode, "ca.key"));
+    const out = freshFolder();
+
+    expect(await runCli(["csr", "generate", `w1/${forged}`, "--out", out, ...args])).toMatchObject({
+      code: 4,
+    });
+    await runCli(["csr", "generate", "--all", "--out", out, ...args]);
+    const files = readdirSync(out, { recursive: true }).join("\n");
+    expect(files).toMatch(/m1.apiserver/);
+    expect(files).not.toMatch(new RegExp(`w1.${forged}`));
   });
 });
 

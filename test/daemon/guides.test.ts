@@ -123,6 +123,15 @@ it("the monitoring guide generates rules that Prometheus accepts", needs("promto
   expect(out).toMatch(/[1-9]\d* rules found/);
 });
 
+it("the monitoring guide has a scrape job that Prometheus accepts", needs("promtool"), async () => {
+  const [input = ""] = / +scrape_configs:[^]*?\n\n/.exec(readPage("guides/monitoring.md")) ?? [];
+  expect(input).toContain("job_name");
+  const { code, out, err } = await localShell({ input: Buffer.from(input) })(
+    `cat >config.yaml && '${programPath("promtool")}' check config --syntax-only config.yaml`,
+  );
+  expect(code, out + err).toBe(0);
+});
+
 it("the monitoring guide lists every alert, and no other", async () => {
   const rules = (await runCli(["serve", "--print-rules"])).out + readPage("../deploy/alerts.yaml");
   expect(

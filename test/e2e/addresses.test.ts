@@ -50,7 +50,7 @@ function readMoveCommand(heading: string, moves: readonly Move[]): string {
 }
 
 function readLastCommand(output: string): string {
-  return /perennial .*$/.exec(output.trimEnd())?.[0] ?? output;
+  return /perennial .*$/.exec(output.trimEnd())?.[0].replace(" --state-dir state", "") ?? output;
 }
 
 async function expectMoved(cluster: Cluster, moves: readonly Move[], except = changed): Promise<void> {

@@ -81,9 +81,11 @@ function reportLeftOutCertificates(
   const messages = cliMessages(io.lang);
   const targetArgs = nodeArguments(options);
   const unread = leftOut.filter(isUnread);
-  for (const { decision } of leftOut.filter((each) => !unread.includes(each))) {
-    io.err(`error: ${messages.leftOut(safeText(decision.slot), renderReasons(decision, io.lang))}\n`);
-  }
+  const decisions = leftOut.filter((each) => !unread.includes(each)).map(({ decision }) => decision);
+  // Kubelet CSRs are the expected last step of a recovery.
+  const level = advisesApproval(plan, code, options) ? "warning" : "error";
+  for (const decision of decisions)
+    io.err(`${level}: ${messages.leftOut(safeText(decision.slot), renderReasons(decision, io.lang))}\n`);
   if (unread.length > 0) io.err(`error: ${messages.leftOutUnread(unread.length)}\n`);
   for (const name of missingAuthorities(leftOut))
     io.err(`hint: ${commandLine(["renew", flags.recreateCa, name], targetArgs)}\n`);

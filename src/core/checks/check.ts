@@ -83,7 +83,7 @@ export function check(facts: Facts, options: CheckOptions): readonly AnyFinding[
 
 function lostAddressFindings({ node, lostAddresses = [] }: NodeInventory): readonly AnyFinding[] {
   return lostAddresses
-    .filter(({ isDetected }) => !isDetected)
+    .filter(({ isInferred }) => !isInferred)
     .map((params) => ({
       code: "node-address-lost",
       severity: "critical",

@@ -7,9 +7,10 @@ import { toCanonicalIp, toEndpointHost } from "../../core/formats/hosts.ts";
 import { distinctBy, distinct } from "../../core/model/distinct.ts";
 import { isLoopback } from "../../core/checks/certificates/former-addresses.ts";
 import type { Consumer } from "../../core/model/pki/inventory.ts";
-import type { StaticPod } from "../../core/formats/manifest.ts";
+import { type StaticPod, resolveHostPath } from "../../core/formats/manifest.ts";
 import { subjectAltNames } from "../../core/pki/extensions.ts";
 import { readCertificateFile } from "./files/find-issuer.ts";
+import { attempt, isAppError } from "../../core/model/errors.ts";
 
 export async function listBoundAddresses(
   discovery: Discovery,
@@ -21,9 +22,9 @@ export async function listBoundAddresses(
     ...bindTo("etcd", etcd ? listPeerUrls(etcd, consumers) : []),
     ...bindTo("kubelet", kubelet.flags.get("node-ip")?.split(",") ?? []),
   ];
-  return configured.length > 0
-    ? distinctBy(configured, ({ address }) => address)
-    : listDetected(discovery, kubelet);
+  if (configured.length === 0) return inferForKubelet(discovery, kubelet);
+  const inferred = etcd ? await inferForEtcd(discovery, etcd) : [];
+  return distinctBy([...configured, ...inferred], ({ address }) => address);
 }
 
 /** After a manual edit of the manifest, the other members still dial the URL in etcd's data. */
@@ -36,17 +37,40 @@ function listPeerUrls(etcd: StaticPod, consumers: readonly Consumer[]): readonly
 }
 
 /** Returns the addresses for which the kubelet last got a certificate. A cloud provider would add external ones. */
-async function listDetected(
+async function inferForKubelet(
   discovery: Discovery,
   kubelet: KubeletSettings,
 ): Promise<readonly BoundAddress[]> {
   if (requestsCertificate(kubelet) !== true || kubelet.flags.has("cloud-provider")) return [];
-  const [leaf] = await readCertificateFile(
-    discovery.view,
+  return readCertified(
+    discovery,
+    "kubelet",
     expandPathTemplate(discovery, discovery.profile.kubelet.rotatedServing),
   );
-  const names = leaf ? subjectAltNames(leaf).map(({ value }) => value) : [];
-  return bindTo("kubelet", names).map(({ address, component }) => ({ address, component, isDetected: true }));
+}
+
+/** Returns the peer certificate's only address if the manifest has another. `check` does not read etcd's data over SSH. */
+async function inferForEtcd(discovery: Discovery, etcd: StaticPod): Promise<readonly BoundAddress[]> {
+  const path = flagValue(etcd, "peer-cert-file");
+  const certified = path?.startsWith("/")
+    ? await readCertified(discovery, "etcd", resolveHostPath(etcd, path))
+    : [];
+  const advertised = toAddresses(flagValue(etcd, "initial-advertise-peer-urls")?.split(",") ?? []);
+  return certified.length === 1 ? certified.filter(({ address }) => !advertised.includes(address)) : [];
+}
+
+async function readCertified(
+  { view }: Discovery,
+  component: BoundAddress["component"],
+  path: string,
+): Promise<readonly BoundAddress[]> {
+  const [leaf] = await readCertificateFile(view, path);
+  const names = leaf ? attempt(() => subjectAltNames(leaf).map(({ value }) => value)) : [];
+  return bindTo(component, isAppError(names) ? [] : names).map(({ address }) => ({
+    address,
+    component,
+    isInferred: true,
+  }));
 }
 
 function bindTo(component: BoundAddress["component"], values: readonly string[]): readonly BoundAddress[] {

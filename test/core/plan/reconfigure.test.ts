@@ -1,5 +1,5 @@
 // The plans of `change-address` and `csr migrate-kubelets` for three nodes. test/e2e runs such plans on real clusters.
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync, readdirSync } from "node:fs";
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { choice, nodeAt } from "../../support/control-plane.ts";
@@ -120,7 +120,9 @@ function expectOrder(plan: Plan, ids: readonly string[]): void {
 }
 
 function setServer(root: string, server: string, names = ["admin.conf", "kubelet.conf"]): void {
-  for (const path of names.map((name) => join(root, "etc/kubernetes", name)))
+  for (const path of names
+    .map((name) => join(root, "etc/kubernetes", name))
+    .filter((file) => existsSync(file)))
     writeFileSync(path, readFileSync(path, "utf8").replace("lb.example.internal", server));
 }
 
@@ -225,11 +227,7 @@ describe("the plan of an address change", () => {
   it("does not end by advising itself if it changes no file", async () => {
     const input = await readCluster({
       prepare: (root) =>
-        setServer(
-          root,
-          "kubernetes",
-          readdirSync(join(root, "etc/kubernetes")).filter((name) => name.endsWith(".conf")),
-        ),
+        setServer(root, "kubernetes", ["admin.conf", "kubelet.conf", "../../root/.kube/config"]),
     });
     const endpoint = { from: "lb.example.internal:6443", to: "kubernetes:6443" };
     const plan = planAddressChange(input, resolveChange(input, { moves: [], endpoint }), false);

@@ -11,7 +11,7 @@ import { openCsrDirectory } from "../../target/routed-store.ts";
 import { writeCsrs, type SigningRequest } from "./pending-requests.ts";
 import { withPathsResolved } from "../../../core/plan/common/named.ts";
 import { unreachableNodes, planFileNeeds, withPlanFacts } from "./plan.ts";
-import { pendingStates, type Target } from "../../target/target.ts";
+import { pendingStates, type Target, listWorkers } from "../../target/target.ts";
 import { buildEnginePorts, withStores } from "../../target/engine-ports.ts";
 
 export interface CsrResult {
@@ -44,7 +44,7 @@ export async function requestCertificates(
   const snapshot = withPlanFacts(await readSnapshot(target, needs));
   const { facts } = snapshot;
   const request = withPathsResolved(facts, renewRequest);
-  const { wanted, refusals: own, leftOut } = planCsrs(facts, request);
+  const { wanted, refusals: own, leftOut } = planCsrs(facts, request, listWorkers(target));
   const refusals = [
     // With a wrong clock, the wrong certificates would be selected for renewal.
     ...(request.acceptClock === true ? [] : clockRefusals(facts)),

@@ -3,8 +3,8 @@
 export interface BoundAddress {
   readonly address: string;
   readonly component: "etcd" | "kubelet";
-  /** Set if the kubelet chose the address itself. It will choose another, so its loss alone is not a finding. */
-  readonly isDetected?: true;
+  /** Set if only a certificate has the address. Its loss is no finding, but completes the advice for other moved nodes. */
+  readonly isInferred?: true;
 }
 
 export interface LostAddress extends BoundAddress {

@@ -21,6 +21,8 @@ import {
 import { isNamed } from "../common/named.ts";
 import { select } from "../renew/select.ts";
 import { isIssued } from "../../model/pki/inventory.ts";
+import { refuseUnprovenCsr } from "../renew/worker-identities.ts";
+import type { NodeName } from "../../model/address.ts";
 
 /** The content of the CSR to create for one certificate. */
 export interface PlannedCsr {
@@ -38,7 +40,7 @@ export interface CsrPlan {
   readonly wanted: readonly PlannedCsr[];
   readonly refusals: readonly Refusal[];
   /**
-   * The certificates that are skipped because there is no existing certificate to base a CSR on. If the operator named one
+   * The certificates that are skipped because they are missing, or a worker's identity is unverified. If the operator named one
    * of them, the request is refused.
    */
   readonly leftOut: readonly Decision[];
@@ -48,11 +50,16 @@ export interface CsrPlan {
  * Returns the CSRs for the selected certificates whose CA key is not available.
  * @throws AppError `name-unknown` or `value-invalid`
  */
-export function planCsrs(facts: Facts, request: RenewRequest): CsrPlan {
+export function planCsrs(facts: Facts, request: RenewRequest, workers: readonly NodeName[] = []): CsrPlan {
   const selected = select(facts, request)
     .filter(({ reasons }) => reasons.some(({ code }) => code === "externally-managed"))
     .flatMap(({ slot }) => facts.slots.get(slot) ?? []);
-  const slots = withoutSharedFiles(selected);
+  const unproven = selected
+    .filter(({ certificate }) => certificate.state === "present")
+    .flatMap((one) =>
+      refuseUnprovenCsr(facts, one, { request, workers }).map((refusal) => ({ slot: one.slot, refusal })),
+    );
+  const slots = withoutSharedFiles(selected.filter(({ slot }) => unproven.every((one) => one.slot !== slot)));
   const missing = slots.filter(({ certificate }) => certificate.state === "missing");
   return {
     wanted: slots.flatMap((slot) => wantedFor(facts, slot, request)),
@@ -60,6 +67,7 @@ export function planCsrs(facts: Facts, request: RenewRequest): CsrPlan {
       [
         ...findSelectionRefusals(facts, [], request).filter(({ code }) => code !== "externally-managed"),
         ...namedWithKeyHere(facts, request),
+        ...unproven.flatMap(({ slot, refusal }) => (isNamed(slot, request) ? refusal : [])),
         ...missing.flatMap((slot) => namedButMissing(slot, request)),
         ...slots.flatMap((slot) => [
           ...keyRefusals(slot, request),
@@ -70,7 +78,18 @@ export function planCsrs(facts: Facts, request: RenewRequest): CsrPlan {
       ],
       facts,
     ),
-    leftOut: missing.map(({ slot }) => ({ slot: slot.id, action: "keep", reasons: [{ code: "missing" }] })),
+    leftOut: [
+      ...missing.map(({ slot }): Decision => ({
+        slot: slot.id,
+        action: "keep",
+        reasons: [{ code: "missing" }],
+      })),
+      ...unproven.map(({ slot, refusal }): Decision => ({
+        slot: slot.id,
+        action: "keep",
+        reasons: [{ code: "refused", refusal }],
+      })),
+    ],
   };
 }
 

@@ -38,7 +38,7 @@ import { select } from "./select.ts";
 import { unsharedRefusals } from "./shared-leaves.ts";
 import { substituteRenewedSlots, mapSharedFileSlots } from "./shared-files.ts";
 import { selectSigned, signedRefusals, sourceObjects } from "../external-ca/signed-plan.ts";
-import { unprovenIdentities, type WorkerScope } from "./worker-identities.ts";
+import { unprovenIdentities, type WorkerScope, refuseUnprovenCsr } from "./worker-identities.ts";
 import { type PlannedWrite, type FileEdit, withEdits } from "../common/planned-write.ts";
 import { wrongSharedFiles } from "./wrong-shared-files.ts";
 import { planObjectWrites } from "./written-objects.ts";
@@ -224,7 +224,12 @@ function refusalsOfDraft(
     ...(request.acceptClock === true ? [] : clockRefusals(facts)),
     ...linkedAnchors(facts, request),
     ...(signed
-      ? signedRefusals(facts, { decisions, request, pairing: signed })
+      ? [
+          ...signedRefusals(facts, { decisions, request, pairing: signed }),
+          ...[...signed.installs.values()].flatMap(({ slot }) =>
+            refuseUnprovenCsr(facts, slot, { request, workers }),
+          ),
+        ]
       : [
           ...authorities.refusals,
           ...findSelectionRefusals(facts, decisions, request),

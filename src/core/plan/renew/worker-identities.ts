@@ -56,17 +56,42 @@ export function unprovenIdentities(
     if (action !== "renew" || slot === undefined || !workers.includes(slot.slot.node)) return [];
     const signer = findSigningAuthority(facts, slot.slot);
     if (slot.slot.isSelfSigned || signer === null || signer.slot.node === slot.slot.node) return [];
-    const next = nextIdentity(facts, slot, request);
-    if (next === null || (next.isUnchanged && isProven(slot, signer))) return [];
-    if (signer.slot.name === "ca" && isOwnKubelet(next, slot.slot.node)) return [];
-    return [
-      {
-        code: "identity-unproven",
-        ...locateRefusedSlot(slot.slot),
-        subject: formatName(parseName(next.subjectDer)),
-      },
-    ];
+    return refuseUnproven(facts, slot, request, signer);
   });
+}
+
+/** Applies the same check to a certificate that an external CA would sign. Only the other nodes' copies of that CA are trusted. */
+export function refuseUnprovenCsr(
+  facts: Facts,
+  slot: SlotFacts,
+  { request, workers }: WorkerScope,
+): readonly Refusal[] {
+  if (!workers.includes(slot.slot.node)) return [];
+  const name = findSigningAuthority(facts, slot.slot)?.slot.name;
+  const trusted = [...facts.authorities.values()].find(
+    (one) =>
+      one.slot.name === name && !workers.includes(one.slot.node) && one.certificate.state === "present",
+  );
+  return refuseUnproven(facts, slot, request, trusted);
+}
+
+function refuseUnproven(
+  facts: Facts,
+  slot: SlotFacts,
+  request: RenewRequest,
+  trusted: AuthorityFacts | undefined,
+): readonly Refusal[] {
+  const next = nextIdentity(facts, slot, request);
+  if (next === null || (next.isUnchanged && trusted && isProven(slot, trusted))) return [];
+  if (findSigningAuthority(facts, slot.slot)?.slot.name === "ca" && isOwnKubelet(next, slot.slot.node))
+    return [];
+  return [
+    {
+      code: "identity-unproven",
+      ...locateRefusedSlot(slot.slot),
+      subject: formatName(parseName(next.subjectDer)),
+    },
+  ];
 }
 
 interface NextIdentity {

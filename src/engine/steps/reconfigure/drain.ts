@@ -21,9 +21,8 @@ import { nothingToUndo } from "../step-handler.ts";
 import { reportProcessState, stopIfThere } from "../processes/replace-process.ts";
 import { restartHandler } from "../processes/restart.ts";
 import { whileDrained } from "../processes/drain.ts";
-import { listRestartSteps } from "../../../core/plan/common/steps.ts";
 
-/** Time for load balancers to notice the API server of the previous node, and for its clients to reconnect. */
+/** Time for load balancers to notice the API server of the previous node, and for the requests that an election has delayed. */
 const settleMs = 10_000;
 
 export const drainHandler = defineReconfigurationStep<DrainStep>(replaceWhileDrained, {
@@ -74,7 +73,7 @@ async function replaceWhileDrained(context: RunContext, step: DrainStep): Promis
     !instances.some(({ state }) => state === "running")
   )
     return;
-  await awaitPreviousNode(context, step);
+  await settle(context, step);
   await guardQuorum(context, step, node);
   if (apiServer === undefined || etcd.failsAfterRollback) return;
   await context.lock.fence(node);
@@ -86,13 +85,9 @@ async function replaceWhileDrained(context: RunContext, step: DrainStep): Promis
   });
 }
 
-async function awaitPreviousNode(context: RunContext, step: DrainStep): Promise<void> {
-  const { steps } = currentRunView(context);
-  const others = listRestartSteps(context.plan).filter(
-    ({ id }) => nodeOf(context, id) !== nodeOf(context, step.id),
-  );
-  if (others.some(({ id }) => steps.has(id)))
-    await livePortsForStep(context, step).timer.sleep(settleMs, context.signal);
+async function settle(context: RunContext, step: DrainStep): Promise<void> {
+  await handOverLeadership(context, nodeOf(context, step.id));
+  await livePortsForStep(context, step).timer.sleep(settleMs, context.signal);
   checkSignal(context);
 }
 
@@ -100,8 +95,7 @@ async function stopBeforeRestore(context: RunContext, step: DrainStep): Promise<
   const { swaps, etcd, apiServer } = findNodeSteps(context, step);
   const node = nodeOf(context, step.id);
   if (!swaps.some((one) => one.object === etcd.changedManifest && isBegun(context, one))) return;
-  await awaitPreviousNode(context, step);
-  await handOverLeadership(context, node);
+  await settle(context, step);
   if (apiServer === undefined || (await checkHealth(context, apiServer)) !== null) return;
   await context.lock.fence(node);
   reportProcessState(context, apiServer, "stopping");

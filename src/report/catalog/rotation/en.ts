@@ -61,7 +61,7 @@ export const rotationEn = {
     "After the distrust stage, credentials that an old key signed are rejected, including those outside the cluster.",
   revocation: {
     notYet:
-      "The leaked kubeconfig keeps working until the distrust stage has finished, which takes several minutes.",
+      "The leaked kubeconfig keeps working until the distrust stage has finished, which takes several minutes per control-plane node.",
     done: "Client certificates of the old CA are now refused, including those in leaked kubeconfigs.",
     tokens:
       "Anyone who had the leaked kubeconfig may have created service account tokens. To revoke them, run rotate sa after this rotation.",
@@ -142,7 +142,7 @@ export const rotationNoticesEn = {
   kubeadm:
     "Avoid kubeadm upgrade, kubeadm certs renew and control-plane joins before rotate finish. If you need one, run perennial resume after each node, with any new node in the cluster file. The rotation can then be finished, but not rolled back.",
   dropsChain:
-    "kubeadm drops the cross-signed certificate, so clients that trust only the old CA reject that node until you resume.",
+    "These kubeadm commands would drop the cross-signed certificate, so clients that trust only the old CA would reject that node until you resume.",
   stopsControllerManager:
     "After an upgrade or a join, that node's kube-controller-manager exits when it becomes the leader, until you resume.",
   verifier: (url: string) =>

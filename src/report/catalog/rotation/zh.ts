@@ -13,7 +13,8 @@ export const rotationNoticesZh: typeof rotationNoticesEn = {
   },
   kubeadm:
     "在 rotate finish 之前，请避免执行 kubeadm upgrade、kubeadm certs renew 或加入控制平面节点。如确有需要，请把新节点加入集群文件，并在每处理完一个节点后执行 perennial resume。此后轮换可以完成，但无法回滚。",
-  dropsChain: "kubeadm 会丢弃交叉签名证书，因此在执行 resume 之前，只信任旧 CA 的客户端会拒绝该节点的证书。",
+  dropsChain:
+    "上述 kubeadm 命令会丢弃交叉签名证书，因此在执行 resume 之前，只信任旧 CA 的客户端会拒绝该节点的证书。",
   stopsControllerManager:
     "升级或加入之后、执行 resume 之前，该节点的 kube-controller-manager 会在成为领导者时退出。",
   verifier: (url) =>
@@ -75,7 +76,7 @@ export const rotationZh: typeof rotationEn = {
     `${file} 缺失或已损坏，因此该节点不会获得新私钥。如果需要在该节点上用 kubeadm 签发证书，请先从其他节点复制该文件。`,
   distrustWarning: "distrust 阶段之后，旧密钥签发的凭据都会被拒绝，包括集群之外的凭据。",
   revocation: {
-    notYet: "在 distrust 阶段完成之前，泄露的 kubeconfig 仍然有效，这需要几分钟。",
+    notYet: "在 distrust 阶段完成之前，泄露的 kubeconfig 仍然有效，每个控制平面节点需要几分钟。",
     done: "旧 CA 签发的客户端证书现已被拒绝，包括泄露的 kubeconfig 中的证书。",
     tokens:
       "得到泄露的 kubeconfig 的人可能已创建 ServiceAccount 令牌。如需吊销，请在本次轮换之后执行 rotate sa。",

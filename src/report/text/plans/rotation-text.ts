@@ -212,7 +212,6 @@ export function statusLines(status: RotationStatus, lang: Language): readonly st
   return [
     words.open(safeText(record.id), listKeys(record), record.startedAt, isPaused),
     status.isRollingBack ? words.rollingBack : words.nextStage(next, words.stages[next]),
-    ...(isRevoked ? [words.revocation.done] : []),
     ...(dependants.length === 0
       ? ["", words.noDependants]
       : section(words.dependants, tableLines(dependants))),
@@ -223,6 +222,7 @@ export function statusLines(status: RotationStatus, lang: Language): readonly st
     ]),
     ...(isSigning ? joinLines(record, lang) : []),
     "",
+    ...(isRevoked ? [words.revocation.done] : []),
   ];
 }
 
