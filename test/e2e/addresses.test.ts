@@ -13,6 +13,7 @@ import {
   succeed,
 } from "./cluster/reconfigure.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
+import { followAdvice, transcript } from "./cluster/operator.ts";
 
 interface Move {
   readonly host: string;
@@ -215,6 +216,16 @@ describe("a cluster with three control-plane nodes", needs("cluster"), () => {
 
     expect(await cluster.kubectl(["get", "csr"])).not.toContain("Pending");
     await expectMoved(cluster, moves);
+
+    // The member list in etcd's file still has the first addresses.
+    await cluster.expire("-reboot");
+    const steps = await followAdvice(cluster, "m2");
+    expect(steps.map((step) => step.command).slice(0, 3), transcript(steps)).toEqual([
+      "perennial",
+      "perennial init",
+      "perennial renew -f cluster.yaml",
+    ]);
+    await cluster.prove();
   });
 });
 

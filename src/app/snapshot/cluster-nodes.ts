@@ -37,7 +37,30 @@ const notQueried: LiveResults = { members: { state: "skipped" }, nodes: null };
 export async function findClusterNodes(node: NodeSnapshot, signal: AbortSignal): Promise<ClusterNodes> {
   const hints = await node.discovery.readHints(discoverClusterHints);
   const live = hints.hasEtcd || hints.hasApiServer ? await askServers(node, hints, signal) : notQueried;
-  return { hints, ...(await findMembers(hints, live)), registered: await findRegistered(hints, live) };
+  return withMovedMembers({
+    hints,
+    ...(await findMembers(hints, live)),
+    registered: await findRegistered(hints, live),
+  });
+}
+
+/** Prefers the Node objects of a stacked control plane to the member list in etcd's file, which may have former addresses. */
+function withMovedMembers(found: ClusterNodes): ClusterNodes {
+  const { hints, members, registered } = found;
+  if (registered === null || !hints.hasApiServer || hints.isEtcdSeparate) return found;
+  const servers = registered.nodes.filter(({ isControlPlane }) => isControlPlane);
+  const hasMoved = members.some(
+    ({ address }) =>
+      address?.source.kind === "etcd-data" && servers.every((node) => node.address !== address.value),
+  );
+  if (!hasMoved || servers.length !== members.length) return found;
+  return {
+    ...found,
+    members: servers.map(({ name, address }) => ({
+      name,
+      address: { value: address ?? name, source: registered.source },
+    })),
+  };
 }
 
 async function findMembers(

@@ -19,21 +19,20 @@ export async function listBoundAddresses(
 ): Promise<readonly BoundAddress[]> {
   const etcd = discovery.pods.get("etcd")?.pod;
   const configured = [
-    ...bindTo("etcd", etcd ? listPeerUrls(etcd, consumers) : []),
+    ...bindTo("etcd", (etcd && flagValue(etcd, "listen-peer-urls")?.split(",")) ?? []),
     ...bindTo("kubelet", kubelet.flags.get("node-ip")?.split(",") ?? []),
   ];
   if (configured.length === 0) return inferForKubelet(discovery, kubelet);
-  const inferred = etcd ? await inferForEtcd(discovery, etcd) : [];
-  return distinctBy([...configured, ...inferred], ({ address }) => address);
-}
-
-/** After a manual edit of the manifest, the other members still dial the URL in etcd's data. */
-function listPeerUrls(etcd: StaticPod, consumers: readonly Consumer[]): readonly string[] {
-  const readUrls = (flag: string): readonly string[] => flagValue(etcd, flag)?.split(",") ?? [];
-  const members = consumers.flatMap(({ storedMembers = [] }) => storedMembers);
-  const own = members.filter(({ isOwn }) => isOwn).map(({ peerUrl }) => peerUrl);
-  const isCurrent = readUrls("initial-advertise-peer-urls").some((url) => own.includes(url));
-  return [...readUrls("listen-peer-urls"), ...(isCurrent || members.length === own.length ? [] : own)];
+  const former = etcd ? await inferForEtcd(discovery, etcd) : [];
+  // Other members reject that certificate, and still dial its address. A single member works with it.
+  const hasPeers = consumers.some(({ members }) => members !== undefined);
+  const certified = hasPeers
+    ? bindTo(
+        "etcd",
+        former.map(({ address }) => address),
+      )
+    : former;
+  return distinctBy([...configured, ...certified], ({ address }) => address);
 }
 
 /** Returns the addresses for which the kubelet last got a certificate. A cloud provider would add external ones. */
@@ -49,14 +48,16 @@ async function inferForKubelet(
   );
 }
 
-/** Returns the peer certificate's only address if the manifest has another. `check` does not read etcd's data over SSH. */
+/** Returns the peer certificate's only address if the manifest has another, as after a manual edit. */
 async function inferForEtcd(discovery: Discovery, etcd: StaticPod): Promise<readonly BoundAddress[]> {
   const path = flagValue(etcd, "peer-cert-file");
   const certified = path?.startsWith("/")
     ? await readCertified(discovery, "etcd", resolveHostPath(etcd, path))
     : [];
   const advertised = toAddresses(flagValue(etcd, "initial-advertise-peer-urls")?.split(",") ?? []);
-  return certified.length === 1 ? certified.filter(({ address }) => !advertised.includes(address)) : [];
+  return certified.length === 1 && advertised.length > 0
+    ? certified.filter(({ address }) => !advertised.includes(address))
+    : [];
 }
 
 async function readCertified(

@@ -11,7 +11,7 @@ import { queryBolt, type ReadRange } from "./bolt-reader.ts";
 
 /**
  * Returns the members listed in etcd's database file, ordered by URL. Returns null if the database cannot be read or lists no
- * members.
+ * members. Some versions, such as 3.5.16, never update an entry in this file, so a member that has moved keeps its first URL.
  */
 export async function readStoredMembers(read: ReadRange): Promise<readonly StoredMember[] | null> {
   const members = await queryBolt(read, async (file) => {

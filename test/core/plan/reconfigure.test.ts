@@ -188,11 +188,9 @@ describe("the plan of an address change", () => {
           writeFileSync(path, readFileSync(path, "utf8").replaceAll("192.0.2.13", "192.0.2.113"));
       },
     });
-    const storedMembers = all.map((name) => ({ name, peerUrl: `https://${oldAddress(name)}:2380` }));
-    Object.assign(
-      input.facts.inventory.nodes[0]!.consumers.find(({ name }) => name === "etcd")!,
-      { storedMembers },
-    );
+    Object.assign(input.facts.inventory.nodes[2]!, {
+      lostAddresses: [{ address: "192.0.2.13", component: "etcd" }],
+    });
     expect(attempt(() => planChange(input, [move("m1"), move("m2")]))).toMatchObject({
       params: { why: "also-moved", node: "m3", name: "192.0.2.13" },
     });

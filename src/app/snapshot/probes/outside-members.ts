@@ -16,14 +16,15 @@ export async function probeOutsideMembers(
   places: readonly NodeSnapshot[],
   readMembers: () => Promise<readonly MemberReading[]>,
 ): Promise<readonly OutsideMember[]> {
-  const stored = facts.inventory.nodes.flatMap(({ consumers }) =>
-    consumers.flatMap(({ storedMembers = [] }) => storedMembers),
+  const lists = facts.inventory.nodes.flatMap(({ consumers }) =>
+    consumers.flatMap(({ storedMembers }) => (storedMembers ? [storedMembers] : [])),
   );
+  const stored = lists.flat();
   const own = new Set(stored.filter(({ isOwn }) => isOwn).map(({ peerUrl }) => peerUrl));
   const others = stored.filter(({ peerUrl }) => !own.has(peerUrl));
   const probes = places.find(({ live }) => live?.facts.inventory.etcd != null)?.live?.port.probes;
   if (others.length === 0 || probes === undefined || countVoters(await readMembers()).healthy > 0) return [];
-  return Promise.all(
+  const probed = await Promise.all(
     [...new Map(others.map((member) => [member.peerUrl, member])).values()].map(async (member) => {
       const endpoint = peerEndpoint(member);
       // Peers without TLS have no certificate that could keep them out of the quorum.
@@ -32,6 +33,10 @@ export async function probeOutsideMembers(
       return { name: member.name === "" ? endpoint.host : member.name, host: endpoint.host, isAvailable };
     }),
   );
+  // A member that is not in its own list has moved, and is one of those that do not respond; see `readStoredMembers`.
+  const moved = lists.filter((list) => !list.some(({ isOwn }) => isOwn)).length;
+  const former = new Set(probed.filter(({ isAvailable }) => !isAvailable).slice(0, moved));
+  return probed.filter((member) => !former.has(member));
 }
 
 function peerEndpoint({ peerUrl }: StoredMember): Endpoint {

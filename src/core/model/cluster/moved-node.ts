@@ -3,7 +3,7 @@
 export interface BoundAddress {
   readonly address: string;
   readonly component: "etcd" | "kubelet";
-  /** Set if only a certificate has the address. Its loss is no finding, but completes the advice for other moved nodes. */
+  /** Set if the component works without the address. Its loss is no finding, but completes the advice for other moved nodes. */
   readonly isInferred?: true;
 }
 

@@ -61,20 +61,14 @@ export function resolveChange(input: ReconfigurationInput, request: AddressReque
   return { moves, serverMoves, endpoint, endpointNode, redirects: planRedirects(input, serverMoves) };
 }
 
-/** Refuses what a manual repair may have left: a second manifest, or a member whose old address is now only in etcd's data. */
-function checkManualEdits({ facts, nodes, names }: ReconfigurationInput, moves: readonly NodeMove[]): void {
-  const held = new Set(nodes.flatMap(({ heldAddresses }) => heldAddresses));
-  const members = nodes.filter(({ live }) => live.inventory.etcd !== null).length;
-  for (const { node, consumers, copiedManifests = [] } of facts.inventory.nodes) {
+/** Refuses what a manual repair may have left: a second manifest, or a member whose peers still dial its old address. */
+function checkManualEdits({ facts }: ReconfigurationInput, moves: readonly NodeMove[]): void {
+  for (const { node, lostAddresses = [], copiedManifests = [] } of facts.inventory.nodes) {
     if (copiedManifests[0]) throw refuseReconfiguration("manifest-copied", node, copiedManifests[0].path);
-    const stored = consumers.flatMap(({ storedMembers = [] }) => storedMembers);
-    const lost = stored.flatMap(({ name, peerUrl }) => {
-      const host = toCanonicalIp(toEndpointHost(peerUrl));
-      return host === null || held.has(replaceHost(host, moves)) ? [] : [{ name, host }];
-    });
-    // A restored database can also list the members of its origin.
-    if (names === null && lost[0] && stored.length - lost.length < members)
-      throw refuseReconfiguration("also-moved", lost[0].name || "etcd", lost[0].host);
+    const lost = lostAddresses.find(
+      ({ address, component }) => component === "etcd" && moves.every(({ from }) => from !== address),
+    );
+    if (lost && !lost.isInferred) throw refuseReconfiguration("also-moved", node, lost.address);
   }
 }
 

@@ -36,6 +36,7 @@ record_address() {
   echo "$2" >"$1.address"
   [ "$1" != lb ] || return 0
   echo "$2 $(cut -d' ' -f1,2 hostkey.pub)" >>known_hosts
+  for host in $CONTROL; do cp known_hosts "$host/root/.ssh/"; done
   write_ssh_config
   write_cluster_file ha
   for host in $NODES $SPARE; do sed -i "s/^.* $1\$/$2 $1/" "$host/etc/hosts"; done
