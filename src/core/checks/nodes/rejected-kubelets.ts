@@ -1,6 +1,5 @@
 // Reports self-signed kubelets in a cluster whose API servers verify kubelets with the cluster CA. Pure.
 import { createFindingFactory } from "../finding-factory.ts";
-import { clusterCaName } from "../../plan/copies/select.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { Facts } from "../facts.ts";
 
@@ -14,7 +13,7 @@ declare module "../../model/checks/finding.ts" {
 export function checkRejectedKubelets({ inventory, authorities, slots }: Facts): readonly AnyFinding[] {
   // Any other file, and a bundle, may contain the self-signed certificates.
   const [path] = inventory.nodes.flatMap(({ node, processes = [] }) => {
-    const ca = authorities.get(`${node}/${clusterCaName}`);
+    const ca = authorities.get(`${node}/ca`);
     if (ca?.certificate.state !== "present" || ca.certificate.value.certificates.length > 1) return [];
     return processes
       .flatMap(({ files }) => files)
