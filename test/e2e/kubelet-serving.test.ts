@@ -7,7 +7,7 @@ import { readCommands } from "../support/guides.ts";
 import { needs } from "../support/prerequisites.ts";
 import { startServe } from "../support/serve.ts";
 import { type Cluster, startCluster } from "./cluster/cluster.ts";
-import { expectNoRequestLost } from "./cluster/planned-change.ts";
+import { expectNoRequestLost, initOnM1 } from "./cluster/planned-change.ts";
 import { expectKubeadmWorks, interruptTwice, openWorkstation, succeed } from "./cluster/reconfigure.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { typeAdvice } from "../support/type-advice.ts";
@@ -43,12 +43,14 @@ describe("the serving certificates of kubelets", needs("cluster"), () => {
     expect(await listVerifiedKubelets(cluster)).toBe("");
     await cluster.mark();
     const command = readCommands("kubeconfigs.md", "Give kubelets");
+    const enter = await initOnM1(cluster);
+    const onNode = (line: string) => cluster.ssh("m1", `${enter} && ${line}`);
     await typeAdvice(
       "finding kubelet-self-signed: perennial csr",
-      await shell("perennial check -f cluster.yaml -o json"),
-      { shell: (advised) => shell(`${advised} --dry-run`) },
+      await onNode("perennial check -f cluster.yaml -o json"),
+      { shell: (advised) => onNode(`${advised} --dry-run`) },
     );
-    expect((await shell("perennial check -f cluster.yaml")).out.trimEnd().split("\n").at(-1)).toContain(
+    expect((await onNode("perennial check -f cluster.yaml")).out.trimEnd().split("\n").at(-1)).toContain(
       command,
     );
 
