@@ -106,9 +106,9 @@ describe("Karmada's token-signing key", () => {
     const { cluster, readFacts } = await install("karmadactl");
     await cluster.client.patch(`${secrets}/karmada-cert`, { data: { "ca.key": null } });
     const facts = await readFacts();
-    expect(planCsrs(facts, renewRequest).refusals).toMatchObject([
+    expect(planCsrs(facts, renewRequest, []).refusals).toMatchObject([
       { code: "key-not-usable", slots: ["karmada/karmada"] },
     ]);
-    expect(planCsrs(facts, { ...renewRequest, keepKey: true }).refusals).toEqual([]);
+    expect(planCsrs(facts, { ...renewRequest, keepKey: true }, []).refusals).toEqual([]);
   });
 });

@@ -578,6 +578,7 @@ export interface ReasonParamsByCode<Nested> {
   "address-gone": { readonly name: string };
   "address-still-reported": { readonly node: string; readonly name: string };
   "serving-certificate-awaited": { readonly node: string };
+  "volume-stale": { readonly node: string; readonly name: string };
   "csr-names-refused": { readonly name: string; readonly names: string };
   "csr-not-signed": { readonly name: string };
   "csr-denied": { readonly name: string };

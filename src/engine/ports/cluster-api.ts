@@ -97,6 +97,8 @@ interface WorkloadApi {
    * why they are not. Repeating a request completes an interrupted restart.
    */
   restart(request: RestartRequest): Promise<Reason | null>;
+  /** Makes the kubelets update the Secret and ConfigMap volumes of the pods now, if that is permitted. */
+  refreshVolumes(pods: readonly Pick<Pod, "namespace" | "name">[]): Promise<void>;
   /** Returns the permissions on pods that the restart of a backend needs if a handover is impossible. */
   listRestartAccess(
     workload: Workload,
@@ -110,8 +112,6 @@ interface WorkloadApi {
 interface BackendApi {
   /** Returns the active pods that a Service selects, with the certificates that they serve. */
   probePods(address: ServiceAddress): Promise<readonly ProbedPod[]>;
-  /** Makes the kubelets update the Secret volumes of a Service's pods now, if that is permitted. */
-  refreshVolumes(address: ServiceAddress): Promise<void>;
   /** Sends a request that changes nothing and makes the API server call the backend. `not-sent` means that nothing was proved. */
   call(caller: CallerRef): Promise<CallResult>;
 }

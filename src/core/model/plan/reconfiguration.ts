@@ -87,6 +87,9 @@ export interface EditConfigStep extends OnApi {
   readonly edit: SettingsEdit;
 }
 
+/** The keys of kube-proxy's ConfigMap that can contain an address. */
+export const proxyConfigKeys: readonly string[] = ["kubeconfig.conf", "config.conf"];
+
 /** Restarts the pods of kube-proxy on some nodes. */
 export interface RestartProxyStep extends OnApi, OneWay {
   readonly kind: "restart-proxy";

@@ -50,7 +50,7 @@ export interface CsrPlan {
  * Returns the CSRs for the selected certificates whose CA key is not available.
  * @throws AppError `name-unknown` or `value-invalid`
  */
-export function planCsrs(facts: Facts, request: RenewRequest, workers: readonly NodeName[] = []): CsrPlan {
+export function planCsrs(facts: Facts, request: RenewRequest, workers: readonly NodeName[]): CsrPlan {
   const selected = select(facts, request)
     .filter(({ reasons }) => reasons.some(({ code }) => code === "externally-managed"))
     .flatMap(({ slot }) => facts.slots.get(slot) ?? []);

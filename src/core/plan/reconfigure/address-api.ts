@@ -1,6 +1,11 @@
 // Plans the steps of an address change that need the API: ConfigMaps, kube-proxy and the CSRs of kubelets. Pure.
 import type { ApiAccess } from "../../model/plan/live-step.ts";
-import type { AwaitKubeletStep, NodeMove, RestartProxyStep } from "../../model/plan/reconfiguration.ts";
+import {
+  type AwaitKubeletStep,
+  type NodeMove,
+  type RestartProxyStep,
+  proxyConfigKeys,
+} from "../../model/plan/reconfiguration.ts";
 import type { NodeName } from "../../model/address.ts";
 import type { Phase } from "../../model/plan/plan.ts";
 import { type ReconfigurationInput, findKubeletSetup, listLostAddresses } from "./input.ts";
@@ -84,7 +89,7 @@ export function planApiChanges(
     endpoint,
     ...(retiredName !== null && { retiredName }),
   } as const;
-  const proxy = buildEditConfigStep(apis, "kube-system/kube-proxy", ["kubeconfig.conf", "config.conf"], edit);
+  const proxy = buildEditConfigStep(apis, "kube-system/kube-proxy", proxyConfigKeys, edit);
   return buildConfigurePhase([
     buildEditConfigStep(apis, "kube-system/kubeadm-config", ["ClusterConfiguration", "ClusterStatus"], edit),
     buildEditConfigStep(apis, "kube-public/cluster-info", ["kubeconfig"], edit),

@@ -35,17 +35,17 @@ export function openRepairObjects(
       for (const action of actions) if (!(await isAllowed(client, action))) throw forbidden(options, action);
     },
     async probePods(address) {
-      const { pods } = await readBackend(client, address, true);
+      const { pods } = await readBackend(client, address);
       return pods.flatMap(({ uid, name, isReady, labels, served }) =>
         retiringLabel in labels ? [] : [{ id: uid, name, isReady, served }],
       );
     },
     // The kubelet syncs a pod whose annotations change. Its periodic sync can take a minute and a half.
-    async refreshVolumes(address) {
+    async refreshVolumes(pods) {
       const annotations = { "perennial/refreshed-at": new Date(clock.now()).toISOString() };
-      for (const { name } of (await readBackend(client, address, false)).pods)
+      for (const { namespace, name } of pods)
         await client
-          .patch(`/api/v1/namespaces/${address.namespace}/pods/${name}`, { metadata: { annotations } })
+          .patch(`/api/v1/namespaces/${namespace}/pods/${name}`, { metadata: { annotations } })
           .catch((error: unknown) => {
             if (!isAppError(error, "api-refused")) throw error;
           });
@@ -105,9 +105,9 @@ function forbidden(
   });
 }
 
-function readBackend(client: KubeClient, address: ServiceAddress, probes: boolean): Promise<Backend> {
+function readBackend(client: KubeClient, address: ServiceAddress): Promise<Backend> {
   return withApiReader(client, undefined, async (reader) => {
-    const [backend] = await readBackends(reader, [address], { probes, workloads: Promise.resolve([]) });
+    const [backend] = await readBackends(reader, [address], { probes: true, workloads: Promise.resolve([]) });
     if (backend !== undefined && backend.state !== "unknown") return backend;
     const reason = makeReason("pod-list-failed", { cause: reader.unchecked()[0]?.reason ?? noReason });
     throw new AppError("step-failed", { step: formatBackend(address), reason });

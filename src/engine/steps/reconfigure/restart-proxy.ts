@@ -1,16 +1,20 @@
 // Step kind `restart-proxy`: restarts kube-proxy, which reads its kubeconfig and its node's address only once.
-import { AppError } from "../../../core/model/errors.ts";
-import type { NodeName } from "../../../core/model/address.ts";
+import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
+import { type NodeName, fileAddress } from "../../../core/model/address.ts";
 import { type PreparedUndo, nothingToUndo } from "../step-handler.ts";
 import type { Reason } from "../../../core/model/reason.ts";
-import type { RestartProxyStep } from "../../../core/model/plan/reconfiguration.ts";
-import { type RunContext, currentRunView } from "../../run/run-context.ts";
+import { type RestartProxyStep, proxyConfigKeys } from "../../../core/model/plan/reconfiguration.ts";
+import { type RunContext, currentRunView, checkSignal } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
 import { defineReconfigurationStep, finishRollback } from "./define-step.ts";
 import { formatWorkload } from "../../../core/model/cluster/workload.ts";
 import { restartPods } from "../api/restart-workload.ts";
 import { withApi } from "./with-api.ts";
 import { findCurrentPods } from "../../../core/checks/restart/owned-pods.ts";
+import { awaitVolumes } from "./await-volumes.ts";
+import type { Pod } from "../../../core/model/cluster/pod.ts";
+import { readPointer } from "../../../core/codec/json-fields.ts";
+import { listNodeSteps } from "../../../core/plan/common/steps.ts";
 
 const proxyName = "daemonset/kube-system/kube-proxy";
 
@@ -38,6 +42,14 @@ async function restartProxy(
       ({ workload }) => formatWorkload(workload) === proxyName,
     );
     if (all[0] === undefined) return null;
+    if (findReconfigured(context, step) !== null) {
+      const stale = await awaitConfig(
+        connected,
+        all.filter(({ node }) => nodes.includes(node)),
+      );
+      checkSignal(context);
+      if (stale !== null) return stale;
+    }
     const reason = await restartPods(connected, {
       workload: all[0].workload,
       pods: findCurrentPods(all[0].workload, all),
@@ -47,6 +59,37 @@ async function restartProxy(
     if (reason === null) context.emit({ type: "reconfigured", what: "proxy", name: proxyName });
     return reason;
   });
+}
+
+/** kube-proxy has no readiness probe, so a pod that starts with the old kubeconfig would count as restarted. */
+async function awaitConfig(context: RunContext, pods: readonly Pod[]): Promise<Reason | null> {
+  const [api, name] = [currentApi(context), "kube-proxy"];
+  const config = await api.readJson({
+    group: "",
+    version: "v1",
+    resource: "configmaps",
+    namespace: "kube-system",
+    name,
+  });
+  const files = new Map(
+    proxyConfigKeys.flatMap((key) => {
+      const text = config && readPointer(config, `/data/${key}`);
+      return text === null ? [] : [[key, text] as const];
+    }),
+  );
+  await context.lock.fence();
+  return awaitVolumes(
+    { api, readText: (node, path) => readText(context, node, path), signal: context.signal },
+    pods,
+    { name, files },
+  );
+}
+
+async function readText({ plan, ports }: RunContext, node: NodeName, path: string): Promise<string | null> {
+  // A run connects only to the nodes that have steps.
+  if (listNodeSteps(plan).every((one) => one.node !== node)) return null;
+  const found = await orError(ports.store.read(fileAddress(node, path)));
+  return isAppError(found) || found.state === "absent" ? null : new TextDecoder().decode(found.bytes);
 }
 
 /** kube-proxy need not become ready in a rollback, because the old endpoint may be gone. */

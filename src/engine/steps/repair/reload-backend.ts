@@ -139,10 +139,10 @@ async function reload(
       (pods) => !pods.some(servesOther),
     );
 
+  const before = await api.probePods(address);
   await context.lock.fence();
-  await api.refreshVolumes(address);
-  if ((await api.probePods(address)).some(servesOther))
-    report(context, { what: "awaiting-reload", address, seconds: reloadSeconds });
+  await api.refreshVolumes(before.map(({ name }) => ({ namespace: address.namespace, name })));
+  if (before.some(servesOther)) report(context, { what: "awaiting-reload", address, seconds: reloadSeconds });
   // A pod that cannot be probed is restarted too, because nothing shows that it has loaded the Secret.
   const outdated = (await awaitCurrent()).filter((pod) => !isCurrent(pod));
   const restarted = new Set<string>();

@@ -518,6 +518,8 @@ export const reasons: ReasonWording = {
   "address-still-reported": (p) => `node ${p.node} still reports the address ${p.name}`,
   "serving-certificate-awaited": (p) =>
     `the kubelet on ${p.node} serves no certificate from the cluster CA for its address`,
+  "volume-stale": (p) =>
+    `the kubelet on ${p.node} has not loaded the changed ConfigMap ${p.name}; restart that kubelet`,
   "csr-names-refused": (p) => `CSR ${p.name} for ${p.names} differs from the plan or fails the review`,
   "expect-address-change": "OLD=NEW with two IP addresses of the same family",
   "expect-endpoint-change": "[OLD=]NEW, each as HOST or HOST:PORT",

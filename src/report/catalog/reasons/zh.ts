@@ -505,6 +505,7 @@ export const reasons: ReasonWording = {
   "address-gone": (p) => `所在节点已不再拥有地址 ${p.name}`,
   "address-still-reported": (p) => `节点 ${p.node} 仍在上报地址 ${p.name}`,
   "serving-certificate-awaited": (p) => `${p.node} 上的 kubelet 未提供集群 CA 为其地址签发的证书`,
+  "volume-stale": (p) => `${p.node} 上的 kubelet 尚未加载修改后的 ConfigMap ${p.name}；请重启该 kubelet`,
   "csr-names-refused": (p) => `CSR ${p.name}（${p.names}）与计划不符或未通过审核`,
   "expect-address-change": "OLD=NEW，两者为同一协议族的 IP 地址",
   "expect-endpoint-change": "[OLD=]NEW，格式为 HOST 或 HOST:PORT",
