@@ -1,7 +1,7 @@
 // `diagnose` weighs each cause against the node's files, and its next command makes progress in the node's state.
 import { needs } from "../support/prerequisites.ts";
 import { typeAdvice } from "../support/type-advice.ts";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { parseKubeletConfig } from "../../src/core/formats/kubelet-config.ts";
@@ -108,10 +108,17 @@ describe("metrics-server rejects a kubelet's certificate", () => {
     return { root, path };
   }
 
+  it("advises the migration on a control-plane node", async () => {
+    const { root } = await nodeWith(header);
+
+    expect((await diagnosed(root, line)).next.command).toContain("csr migrate-kubelets -f cluster.yaml");
+  });
+
   it.each(["rotateCertificates: true", "rotateCertificates: true\nserverTLSBootstrap: false\n"])(
-    "enables serverTLSBootstrap first, and then lists the CSRs: %j",
+    "without admin.conf, enables serverTLSBootstrap first, and then lists the CSRs: %j",
     async (settings) => {
       const { root, path } = await nodeWith(header + settings);
+      rmSync(join(root, "etc/kubernetes/admin.conf"));
       const { next } = await diagnosed(root, line);
       expect(next.code).toBe("enable-serving-requests");
       expect(await textOf(root, line)).toContain("--kubelet-insecure-tls");
@@ -131,6 +138,7 @@ describe("metrics-server rejects a kubelet's certificate", () => {
 
   it("does not append a line to a JSON configuration", async () => {
     const { root, path } = await nodeWith('{"kind": "KubeletConfiguration", "rotateCertificates": true}');
+    rmSync(join(root, "etc/kubernetes/admin.conf"));
 
     expect((await diagnosed(root, line)).next.command).toBe(`\${EDITOR:-vi} ${path}`);
   });

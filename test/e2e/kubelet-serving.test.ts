@@ -13,6 +13,8 @@ import { useCluster } from "./cluster/use-cluster.ts";
 import { typeAdvice } from "../support/type-advice.ts";
 
 const forgetCertificate = "rm /var/lib/kubelet/pki/kubelet-server-*.pem && systemctl restart kubelet";
+const scrapeError =
+  "scraper.go:140] Failed to scrape node: Get https://$(hostname -i):10250/metrics/resource: x509: cannot validate certificate for $(hostname -i) because it doesn't contain any IP SANs";
 const slowly = { interval: 2000, timeout: 180_000 };
 
 /** Returns the nodes whose metrics a client can read if it verifies the kubelet with the cluster CA, as metrics-server does. */
@@ -49,6 +51,11 @@ describe("the serving certificates of kubelets", needs("cluster"), () => {
       "finding kubelet-self-signed: perennial csr",
       await onNode("perennial check -f cluster.yaml -o json"),
       { shell: (advised) => onNode(`${advised} --dry-run`) },
+    );
+    await typeAdvice(
+      "step migrate-kubelets: {",
+      await onNode(`echo "${scrapeError}" | perennial diagnose - -o json`),
+      { shell: (advised) => cluster.ssh("m1", `cd $(mktemp -d) && ${advised} --dry-run`) },
     );
     expect((await onNode("perennial check -f cluster.yaml")).out.trimEnd().split("\n").at(-1)).toContain(
       command,

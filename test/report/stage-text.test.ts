@@ -28,6 +28,24 @@ it("reports the expiry date of a workload's certificate, and does not claim that
   );
 });
 
+it("ends with a disruptive restart only if it is urgent", () => {
+  const workload = { namespace: "a", kind: "deployment", name: "web", hasEmptyDir: true } as const;
+  const stale = {
+    workload,
+    loads: [],
+    holdsOldCa: true,
+    hasOldLoopback: false,
+    verdict: "needs-naming",
+  } as const;
+  const lastLine = (...times: readonly (number | null)[]) =>
+    linesOf({ workloads: times.map((failsAt) => ({ ...stale, failsAt })) }).at(-1);
+  const later = Date.UTC(2030, 0, 1);
+
+  expect(lastLine(Date.UTC(2035, 0, 1), later)).toBe(en.stages.restartCanWait(later));
+  for (const urgent of [notAfter, at + 3_600_000, null])
+    expect(lastLine(later, urgent)).toContain("renew --restart");
+});
+
 it("warns about the downtime of a workload", () => {
   const workload = {
     namespace: "a",

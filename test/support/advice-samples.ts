@@ -112,6 +112,7 @@ const steps: {
   nodes: {},
   identity: {},
   requests: {},
+  "migrate-kubelets": {},
   "enable-serving-requests": { path: "/x", unit: "x", isAppendable: true, isKubeadm: true },
   "bootstrap-token": { path: "/x", unit: "x", isKubeadm: false },
   "discovery-file": {},

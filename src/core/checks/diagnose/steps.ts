@@ -5,7 +5,7 @@ import { compareTokenKeysStep } from "./token-keys.ts";
 import type { CauseCode, Diagnosis, Service, DiagnosisStep } from "../../model/checks/diagnosis.ts";
 import { memberCountBeyondNode } from "../nodes/several-members.ts";
 import { isOtherFault } from "./unrelated-failures.ts";
-import { type NodeKnowledge, storedLeaf, slotCertificatePath, slotsNamed } from "./knowledge.ts";
+import { type NodeKnowledge, storedLeaf, slotCertificatePath, slotsNamed, adminFile } from "./knowledge.ts";
 import { recoveryStep } from "./recovery-step.ts";
 import { listLoadingComponents, restartStep } from "./restart-step.ts";
 
@@ -285,6 +285,8 @@ function canQueryEtcd(node: NodeKnowledge | null): boolean {
 function servingStep(node: NodeKnowledge | null): DiagnosisStep {
   const installation = node?.facts.inventory.nodes[0]?.installation;
   if (installation?.kubelet.requestsServing !== false) return { code: "requests" };
+  if (installation.isKubeadm && node !== null && adminFile(node).admin !== undefined)
+    return { code: "migrate-kubelets" };
   const { servingSource: path, unit, isAppendable } = installation.kubelet;
   return { code: "enable-serving-requests", path, unit, isAppendable, isKubeadm: installation.isKubeadm };
 }

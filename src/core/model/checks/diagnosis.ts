@@ -490,6 +490,7 @@ export type DiagnosisStep =
   /** The holder of the token logs in again. */
   | { readonly code: "identity" }
   | { readonly code: "requests" }
+  | { readonly code: "migrate-kubelets" }
   /** Makes the kubelet request its serving certificate, by setting `serverTLSBootstrap` in the file `path`. */
   | {
       readonly code: "enable-serving-requests";

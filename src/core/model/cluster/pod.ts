@@ -109,3 +109,10 @@ export function resolveTargetPort({ namedPorts }: Pod, targetPort: number | stri
 
 /** The kubelet refreshes a volume at its next sync of the pod, so a container that starts until then can load the old content. */
 export const volumeDelayMs = 2 * 60_000;
+
+export type MountingPod = Pick<Pod, "node" | "namespace" | "name" | "uid">;
+
+/** Returns where a kubelet with the default root directory stores a file of a pod's ConfigMap volume. */
+export function configMapFilePath({ uid }: MountingPod, volume: string, file: string): string {
+  return `/var/lib/kubelet/pods/${uid}/volumes/kubernetes.io~configmap/${volume}/${file}`;
+}

@@ -1,6 +1,6 @@
 // Waits until kubelets have seen a change of a ConfigMap. A kubelet fills the volumes of new pods from its cache, and after an API
 // outage it waits before it watches again. A pod that is replaced in that time starts with the old content.
-import type { Pod } from "../../../core/model/cluster/pod.ts";
+import { type MountingPod, configMapFilePath } from "../../../core/model/cluster/pod.ts";
 import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import type { ClusterApi } from "../../ports/cluster-api.ts";
 import { mapInParallel } from "../../run/batches.ts";
@@ -10,8 +10,6 @@ const cacheDelayMs = 120_000;
 /** This also covers the periodic sync of a pod that cannot be annotated. */
 const timeoutMs = 240_000;
 const intervalMs = 2000;
-
-type MountingPod = Pick<Pod, "node" | "namespace" | "name" | "uid">;
 
 export interface VolumePorts {
   readonly api: Pick<ClusterApi, "refreshVolumes" | "timer">;
@@ -50,12 +48,11 @@ export async function awaitVolumes(
 
 async function readState(
   readText: VolumePorts["readText"],
-  { node, uid }: MountingPod,
+  pod: MountingPod,
   { name, files }: ConfigVolume,
 ): Promise<"current" | "stale" | "unknown"> {
   for (const [file, expected] of files) {
-    const path = `/var/lib/kubelet/pods/${uid}/volumes/kubernetes.io~configmap/${name}/${file}`;
-    const text = await readText(node, path);
+    const text = await readText(pod.node, configMapFilePath(pod, name, file));
     if (text !== expected) return text === null ? "unknown" : "stale";
   }
   return "current";

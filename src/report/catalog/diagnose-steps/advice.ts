@@ -110,6 +110,7 @@ const commands: Commands = {
   nodes: (_, context) => `${kubectl(context)} get nodes -o wide`,
   identity: () => "kubectl config view --minify",
   requests: (_, context) => `${kubectl(context)} get csr`,
+  "migrate-kubelets": (_, { tool }) => onAllNodes("csr migrate-kubelets", tool),
   "enable-serving-requests": ({ path, unit, isAppendable }, { root }) =>
     isAppendable
       ? enableServingRequestsCommand(belowRoot(root, path), unit)

@@ -114,7 +114,9 @@ export const stepNotesEn: StepNotes = {
     "a client on another host has the rejected certificate. If the client is a kubelet, this command shows its node as NotReady",
   identity: () => "shows your identity in the cluster. Log in again at your identity provider",
   requests: () =>
-    "lists the kubelets' CSRs. Approve a CSR with kubectl certificate approve NAME; a kubelet requests a serving certificate only if serverTLSBootstrap is true in its configuration",
+    "lists the kubelets' CSRs. Perennial's csr approve command reviews and approves those for serving certificates. Approve others with kubectl certificate approve NAME; a kubelet requests a serving certificate only if serverTLSBootstrap is true in its configuration",
+  "migrate-kubelets": () =>
+    "gives the kubelets serving certificates from the cluster CA, node by node, after you approve the plan",
   "enable-serving-requests": ({ path, isAppendable, isKubeadm }) =>
     `on each node: ${isAppendable ? `sets serverTLSBootstrap: true in ${path} and restarts the kubelet` : `enable serverTLSBootstrap (--rotate-server-certificates) in ${path}, and restart the kubelet`}. Then run diagnose again, which shows how to approve the kubelets' CSRs${isKubeadm ? ". Also set the field in the ConfigMap kubelet-config, from which an upgrade rewrites the file" : ""}`,
   "bootstrap-token": ({ path, isKubeadm }) =>

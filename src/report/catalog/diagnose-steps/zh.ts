@@ -95,7 +95,8 @@ export const stepNotesZh: StepNotes = {
   nodes: () => "被拒绝的证书在其他主机的客户端上；如果是 kubelet，对应节点会显示为 NotReady",
   identity: () => "查看访问集群所用的身份；请在身份提供方（SSO）重新登录",
   requests: () =>
-    "列出各 kubelet 的 CSR，用 kubectl certificate approve NAME 批准；kubelet 配置了 serverTLSBootstrap: true 之后才会申请服务端证书",
+    "列出各 kubelet 的 CSR。服务端证书的 CSR 请用 Perennial 的 csr approve 命令审核并批准，其他 CSR 用 kubectl certificate approve NAME 批准。kubelet 配置了 serverTLSBootstrap: true 之后才会申请服务端证书",
+  "migrate-kubelets": () => "确认计划后，逐个节点为 kubelet 换用集群 CA 签发的服务端证书",
   "enable-serving-requests": ({ path, isAppendable, isKubeadm }) =>
     `在每个节点上执行：在 ${path} 中${isAppendable ? "设置 serverTLSBootstrap: true" : "启用 serverTLSBootstrap（--rotate-server-certificates）"}，并重启 kubelet。之后再次运行 diagnose，它会说明如何批准各 kubelet 的 CSR${isKubeadm ? "。同时在 ConfigMap kubelet-config 中设置该字段，升级时会据此重写该文件" : ""}`,
   "bootstrap-token": ({ path, isKubeadm }) =>

@@ -93,6 +93,8 @@ export const stages = {
   named: "named with --restart",
   failsAt: (time: number, at: number) =>
     `the certificate ${time < at ? "expired" : "expires"} on ${formatDate(time)}`,
+  restartCanWait: (time: number) =>
+    `That restart can wait for a maintenance window before ${formatDate(time)}.`,
   more: (number: number) => `and ${number} more (see -o json)`,
   omitted: (number: number) =>
     `Not listed: ${number} more objects and workloads, which this run does not change.`,

@@ -66,6 +66,7 @@ export const stages: typeof english = {
   hasOldLoopback: "内存中的证书即将或已经过期",
   named: "由 --restart 指定",
   failsAt: (time, at) => `该证书${time < at ? "已于" : "将于"} ${formatDateIso(time)} 过期`,
+  restartCanWait: (time) => `无需立即重启，在 ${formatDateIso(time)} 之前的维护窗口执行即可。`,
   more: (number) => `另有 ${number} 个（见 -o json）`,
   omitted: (number) => `另有 ${number} 个对象和工作负载未列出，本次运行不会更改它们。`,
   unchecked: "未检查：",

@@ -34,6 +34,7 @@ export interface StageTextOptions {
 
 /** Objects and workloads that a run changes are always listed in full. */
 const maxListed = 20;
+const urgentMs = 2 * 24 * 3_600_000;
 
 /**
  * Returns the lines of a plan that describe its updates to Kubernetes API objects and its workload restarts. If the plan does not
@@ -176,7 +177,17 @@ export function remainingLines(
   return [
     ...unhandledItemLines(outcomes, options),
     ...actionLines(actions, options.lang).map((line) => `-> ${line}`),
+    ...(actions.at(-1)?.code === "restart-named-pods" ? deadlineLines(outcomes, options) : []),
   ];
+}
+
+/** Operators run the last line, so a disruptive restart that can wait is followed by its deadline. */
+function deadlineLines(outcomes: readonly StageOutcome[], { lang, at }: StageTextOptions): readonly string[] {
+  const deadlines = outcomes
+    .flatMap(({ survey }) => survey.workloads)
+    .flatMap(({ verdict, failsAt }) => (verdict === "needs-naming" ? (failsAt ?? at) : []));
+  const deadline = Math.min(...deadlines);
+  return deadline > at + urgentMs ? [messagesFor(lang).stages.restartCanWait(deadline)] : [];
 }
 
 /**
