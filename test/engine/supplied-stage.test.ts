@@ -172,7 +172,7 @@ describe("the restart of a static pod whose manifest changes", () => {
   const consumer = "kube-scheduler";
 
   /** Simulates a kubelet that reads a changed manifest after `delayMs`. A pod's UID is the text of its manifest. */
-  function sceneWithKubelet(delayMs: number) {
+  function sceneWithKubelet(delayMs: number, restartsKubelet = false) {
     const { world, live } = liveScene({ expired: false });
     withFiles(world);
     const kubelet = { manifest: "old", readsAt: Infinity, uids: new Map<string, string>() };
@@ -201,7 +201,10 @@ describe("the restart of a static pod whose manifest changes", () => {
     };
     world.live = { openPort };
     const { plan, supplied } = stageOf(world, [manifest], []);
-    const steps = [{ ...buildRestartStep(world, consumer), changedManifest: address(manifest) }];
+    const step = { ...buildRestartStep(world, consumer), changedManifest: address(manifest) };
+    const steps = restartsKubelet
+      ? [buildRestartStep(world, "kubelet"), { ...step, isRestartedByKubelet: true } as const]
+      : [step];
     const stage = {
       plan: sealed({ ...plan, phases: [...plan.phases, { id: "restart", nodes: [{ node: "m1", steps }] }] }),
       supplied,
@@ -241,6 +244,18 @@ describe("the restart of a static pod whose manifest changes", () => {
     const result = await (command === "resume" ? resumeRun(world.spawn().ports, undefined) : rollBack(world));
     expect(result).toMatchObject({ error: null });
     expect(await runningUids()).toEqual([uid]);
+  });
+
+  it("is not recreated after a crash if the restarted kubelet has started it", async () => {
+    const { world, live, stage, runningUids } = sceneWithKubelet(0, true);
+    const process = world.spawn({
+      onHit: (point) => (point === "run.before-bounce" ? world.kill(process) : undefined),
+    });
+    await runPlan(process.ports, stage.plan, { supplied: stage.supplied }).catch(() => {});
+
+    expect(await resumeRun(world.spawn().ports, undefined)).toMatchObject({ error: null });
+    expect(await runningUids()).toEqual([`new ${manifest}`]);
+    expect(live.log).not.toContain(`revive ${consumer}`);
   });
 });
 

@@ -54,7 +54,8 @@ export async function awaitChangedManifest(
 ): Promise<void> {
   const { consumer, timeoutSeconds } = step;
   if (!isManifestChanged(context, step) || !live.processes.restartsAutomatically(consumer)) return;
-  if (await awaitOtherPod(context, live, step)) return;
+  if ((await awaitOtherPod(context, live, step)) || (await awaitStartByNewKubelet(context, live, step)))
+    return;
   const before = (await live.processes.observe(consumer)).instances.map(({ id }) => id);
   await context.lock.fence(nodeOf(context, step.id));
   await live.processes.revive(consumer, { timeoutSeconds });
@@ -79,6 +80,23 @@ async function awaitOtherPod(
   for (;;) {
     if ((await processes.observe(consumer)).instances.some(isNew)) return true;
     if (timer.elapsedMs() >= end) return false;
+    checkSignal(context);
+    await timer.sleep(pollMs, context.signal);
+  }
+}
+
+/** A kubelet that the run has restarted knows only the current manifest. Returns true once it has started the pod. */
+async function awaitStartByNewKubelet(
+  context: RunContext,
+  { processes, timer }: LiveNodePorts,
+  { id, consumer, isRestartedByKubelet }: RestartStep,
+): Promise<boolean> {
+  const before = context.memory.beforeKubelet.get(id);
+  if (before === undefined || !isRestartedByKubelet) return false;
+  for (;;) {
+    const running = (await processes.observe(consumer)).instances.find(({ state }) => state === "running");
+    if (running) return !before.instances.includes(running.id);
+    if (timer.elapsedMs() >= before.kubeletUpMs + noticeMs) return false;
     checkSignal(context);
     await timer.sleep(pollMs, context.signal);
   }
