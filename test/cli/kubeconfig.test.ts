@@ -121,6 +121,17 @@ describe("with an API server", needs("api-server", "kubectl"), () => {
     expect((await refresh(link)).out).toContain("Nothing was changed");
   });
 
+  it("fails if the credentials are up to date but the server has moved", async () => {
+    const path = write(config("prod", ca, await expiredUser(ca)));
+    await refresh(path);
+    writeFileSync(path, read(path).replace(`:${api.port}`, ":1"));
+
+    const { code, err } = await refresh(path);
+
+    expect(code).not.toBe(0);
+    expect(err.trimEnd().split("\n").at(-1)).toContain("kubectl config set-cluster prod --server");
+  });
+
   it("reports a missing certificate file, unless it belongs to another cluster", async () => {
     const user = { "client-certificate": "gone.crt", "client-key": "gone.key" };
     const { code, err } = await refresh(write(config("prod", ca, user)));

@@ -43,9 +43,7 @@ export async function refreshKubeconfigs(target: Target, request: RefreshRequest
     );
     const files = before.map((old) => ({ old, next: refreshFile(old, contexts) }));
     const after = files.map(({ next }) => next);
-    for (const { context } of contexts.filter(
-      ({ bundle, credentials }) => (bundle ?? credentials) !== null,
-    )) {
+    for (const { context } of selectTested(contexts, signer.server)) {
       const merged = [...after.filter(({ path }) => context.isHidden && path === context.path), ...after];
       await testContext(target, merged, {
         context: context.name,
@@ -59,6 +57,21 @@ export async function refreshKubeconfigs(target: Target, request: RefreshRequest
     for (const { old, next } of changed)
       request.onReplaced(old.path, await replaceKubeconfig(target, old, next.bytes, at));
   });
+}
+
+/** If no context changes, the operator's problem may be a server that has moved. */
+function selectTested(
+  contexts: readonly RefreshedContext[],
+  nodesServer: string | null,
+): readonly RefreshedContext[] {
+  const changed = contexts.filter(({ bundle, credentials }) => (bundle ?? credentials) !== null);
+  if (changed.length > 0) return changed;
+  return contexts.filter(
+    ({ context, change }) =>
+      change.action === "keep" &&
+      change.reason === "current" &&
+      findOtherServer(context, nodesServer) !== null,
+  );
 }
 
 /** Contexts that share a certificate share its successor. */
