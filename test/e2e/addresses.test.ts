@@ -252,5 +252,29 @@ describe("a single node", needs("cluster"), () => {
     await expectMoved(cluster, moves);
     await succeed(shell, "perennial verify");
     await expectKubeadmWorks(cluster, "m1", "w1");
+
+    // The node is now the endpoint of a worker, and moves again.
+    await succeed(shell, "perennial init");
+    await changeNetwork(cluster, "reboot", await planMoves(cluster, { m1: 55 }));
+    const { out } = await shell("perennial -f cluster.yaml");
+    expect(out).toMatch(/^1 problem needs attention.*the API server cannot connect to etcd/s);
+    await succeed(shell, `${/(?<=^Next: ).*/m.exec(out)?.[0]} --yes`);
+    await cluster.kubectl([
+      "-n",
+      "prod",
+      "expose",
+      "service",
+      "web",
+      "--name",
+      "moved",
+      "--target-port",
+      "8080",
+      "--cluster-ip",
+      "10.96.0.77",
+    ]);
+    for (const host of ["m1", "w1"])
+      await expect
+        .poll(() => cluster.ssh(host, "curl -sfm 2 10.96.0.77/ready"), { interval: 2000 })
+        .toMatchObject({ code: 0 });
   });
 });

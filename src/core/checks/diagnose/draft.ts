@@ -36,6 +36,8 @@ export interface DiagnosisDraft {
   readonly isPast?: true;
   /** Set if the rejected client's stored credentials are valid, so that reissuing them would not help. */
   readonly areFilesValid?: true;
+  /** The impact, if the cause and the certificates do not determine it. */
+  readonly harms?: Diagnosis["harms"];
   /** The next step, if the cause alone does not determine it. */
   readonly step?: DiagnosisStep;
   readonly explained?: Explained;
@@ -180,7 +182,7 @@ function diagnosisOf(drafts: readonly DiagnosisDraft[], node: NodeKnowledge | nu
     certainty,
     certificates,
     evidence: evidenceInOrder(sorted.flatMap(({ evidence }) => evidence)),
-    harms: certainty === "rejected" ? [] : listImpacts(first.cause, names),
+    harms: certainty === "rejected" ? [] : (first.harms ?? listImpacts(first.cause, names)),
     spares: certainty === "rejected" ? [] : listUnaffected(first.cause),
     subject: first.subject ?? null,
     ...(refusal === undefined ? {} : { refusal }),

@@ -82,6 +82,7 @@ function diagnoseLostAddresses({ findings }: NodeKnowledge): readonly DiagnosisD
       certainty: "confirmed",
       subject: address,
       evidence: [{ code: "bound-address", component, address }],
+      ...(component === "etcd" && { harms: ["api-down", "node-not-ready"] as const }),
     }));
 }
 

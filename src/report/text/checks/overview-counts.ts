@@ -16,6 +16,7 @@ const noCertificate: ReadonlySet<AnyFinding["code"]> = new Set([
   "run-locked",
   "runs-unreadable",
   "journal-unreadable",
+  "node-address-lost",
   "node-unreachable",
   "left-over-temporary",
   "etcd-cluster-unwell",
