@@ -254,7 +254,7 @@ describe("a single node", needs("cluster"), () => {
     await expectKubeadmWorks(cluster, "m1", "w1");
 
     // The node is now the endpoint of a worker, and moves again.
-    await succeed(shell, "perennial init");
+    await succeed(shell, "cp /etc/kubernetes/admin.conf ~/.kube/config && perennial init");
     await changeNetwork(cluster, "reboot", await planMoves(cluster, { m1: 55 }));
     const { out } = await shell("perennial -f cluster.yaml");
     expect(out).toMatch(/^1 problem needs attention.*the API server cannot connect to etcd/s);
