@@ -17,6 +17,7 @@ export function expectNoRequestLost({ writers, errors }: LoadReport): void {
   for (const { name, writes, failed, longestGapMs } of writers) {
     expect(writes, name).toBeGreaterThan(0);
     expect(failed, `${name}\n${errors}`).toBe(0);
-    expect(longestGapMs, name).toBeLessThanOrEqual(maxGapMs);
+    // A long gap fails the test, but does not hide the results of its later checks.
+    expect.soft(longestGapMs, name).toBeLessThanOrEqual(maxGapMs);
   }
 }

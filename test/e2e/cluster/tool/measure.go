@@ -74,8 +74,9 @@ func (c *apiClient) do(method, path, body string) ([]byte, error) {
 	return send(c.client, request)
 }
 
+// write patches the ConfigMap of one writer. Writers that share an object conflict, and on a slow machine one starves the other.
 func (c *apiClient) write(key string) error {
-	_, err := c.do("PATCH", "/api/v1/namespaces/shop/configmaps/load", fmt.Sprintf(`{"data":{"%s":"%d"}}`, key, time.Now().UnixNano()))
+	_, err := c.do("PATCH", "/api/v1/namespaces/shop/configmaps/load-"+key, fmt.Sprintf(`{"data":{"%s":"%d"}}`, key, time.Now().UnixNano()))
 	return err
 }
 
