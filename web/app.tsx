@@ -6,15 +6,15 @@ import { type Address, parseNavigationUrl, formatHref, type Language } from "./a
 import { createApi } from "./api.ts";
 import { createDateFormats } from "./dates.ts";
 import { createDocuments, DaemonResponseError } from "./documents.ts";
-import { savePreference, readPreference } from "./preferences.ts";
 import { followKeys, type KeyActions } from "./keyboard.ts";
 import { followChanges } from "./live.ts";
 import { addressWith, type Page, PageContext, type Width } from "./page.ts";
-import { Footer } from "./parts/footer.tsx";
 import { ConnectionBanner } from "./parts/connection-banner.tsx";
 import { DaemonBanners } from "./parts/daemon-banners.tsx";
+import { Footer } from "./parts/footer.tsx";
 import { TopBar } from "./parts/top-bar.tsx";
 import { useTheme } from "./parts/use-theme.ts";
+import { savePreference, readPreference } from "./preferences.ts";
 import { Cluster } from "./views/cluster.tsx";
 import { History } from "./views/history.tsx";
 import { Keys } from "./views/keys.tsx";

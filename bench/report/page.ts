@@ -7,13 +7,6 @@ import {
   threeNodeRecoverySection,
 } from "./cluster-sections.ts";
 import {
-  browserSection,
-  daemonSection,
-  scanCpuSection,
-  scansSection,
-  scrapeSection,
-} from "./daemon-sections.ts";
-import {
   callsSection,
   checkSection,
   filesSection,
@@ -24,6 +17,13 @@ import {
   rollSection,
   searchSection,
 } from "./command-sections.ts";
+import {
+  browserSection,
+  daemonSection,
+  scanCpuSection,
+  scansSection,
+  scrapeSection,
+} from "./daemon-sections.ts";
 import { largeClusterSection, rotateHostsSection } from "./scale-sections.ts";
 import { type Section, table } from "./table.ts";
 

@@ -1,7 +1,7 @@
 // Counts the API calls that the renewal of a hosted mesh makes for each changed object, and prints them as JSON.
 import { planRenewal } from "../../src/app/operations/renew/renewal.ts";
-import { openApiPlace } from "../../src/app/target/api-place.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { openApiPlace } from "../../src/app/target/api-place.ts";
 import { openPlace } from "../../src/app/target/target.ts";
 import { adminKubeconfig, copiedKubeconfig, hostedMesh, kubeCerts } from "../../test/support/hosted-mesh.ts";
 import { renewRequest } from "../../test/support/renew-request.ts";

@@ -1,8 +1,8 @@
 // Generates the commands and flags of docs/reference/cli.md from the commander program.
 import type { Command, Option } from "commander";
+import { createProgram } from "../../src/cli/program.ts";
 import { assignHelpGroups } from "../../src/cli/terminal/help-groups.ts";
 import type { Io } from "../../src/cli/terminal/io.ts";
-import { createProgram } from "../../src/cli/program.ts";
 import { cliMessages } from "../../src/report/cli-messages.ts";
 import type { Language } from "../../src/report/language.ts";
 import { exitCodeTable } from "./exit-code-table.ts";

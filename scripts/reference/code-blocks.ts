@@ -1,8 +1,8 @@
 // Generates the tables of docs/reference/codes.md.
-import type { Language } from "../../src/report/language.ts";
 import { topics as english } from "../../src/report/catalog/actions/en.ts";
 import { topics as chinese } from "../../src/report/catalog/actions/zh.ts";
 import { collectField } from "../../src/report/catalog/topic.ts";
+import type { Language } from "../../src/report/language.ts";
 import { type Blocks, codeList, table } from "./markdown.ts";
 
 const header = { en: ["Code", "Meaning"], zh: ["代码", "含义"] };

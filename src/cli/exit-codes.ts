@@ -1,6 +1,6 @@
 // Defines the exit codes, and maps errors, signals and findings to them.
-import type { ErrorCode } from "../core/model/errors.ts";
 import type { Severity } from "../core/model/checks/finding.ts";
+import type { ErrorCode } from "../core/model/errors.ts";
 
 export const exitCodes = {
   ok: 0,

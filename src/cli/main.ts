@@ -1,18 +1,18 @@
 // The entry point of the command line. It prints every error as an `error:` line and `hint:` lines on stderr.
-import { encodeError } from "../core/model/run/encode-records.ts";
+import { workerCommand } from "../app/worker-protocol.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import { foreignText } from "../core/model/reason.ts";
-import { workerCommand } from "../app/worker-protocol.ts";
+import { encodeError } from "../core/model/run/encode-records.ts";
 import { type Language, chooseLanguage, isLanguage } from "../report/language.ts";
 import { commandPath } from "./commands/command-parts.ts";
 import { exitCodeOfError, exitCodeOfSignal, exitCodes } from "./exit-codes.ts";
 import { translateKubeadmArgs } from "./options/kubeadm-syntax.ts";
-import type { Io } from "./terminal/io.ts";
 import { reportUnusedFlags } from "./options/named-cluster.ts";
 import { nodeArgumentsIn } from "./options/options.ts";
-import { createProgram } from "./program.ts";
-import { terminal } from "./terminal/terminal.ts";
 import { findTypedCommand, explainUsage } from "./options/usage-errors.ts";
+import { createProgram } from "./program.ts";
+import type { Io } from "./terminal/io.ts";
+import { terminal } from "./terminal/terminal.ts";
 
 /** Runs one command line; resolves to the exit code. */
 export async function main(typed: readonly string[], io: Io): Promise<number> {

@@ -1,14 +1,13 @@
 // Builds the tree of commands and options. The implementation of each command is loaded on demand.
 import { Argument, Command, Option } from "commander";
 import { toolVersion } from "../app/version.ts";
+import { readAsMonths } from "../core/model/duration.ts";
 import { AppError } from "../core/model/errors.ts";
 import { foreignText } from "../core/model/reason.ts";
 import { cliMessages } from "../report/cli-messages.ts";
+import { closestName } from "../report/closest-name.ts";
 import { renderJson, renderYaml } from "../report/json/data-text.ts";
-import { addRenewCommands } from "./commands/renew/add-renew-commands.ts";
-import { addCsr } from "./commands/csr/add-csr.ts";
-import { addJob } from "./commands/job/add-job.ts";
-import { addLab } from "./commands/lab/add-lab.ts";
+import { isLanguage } from "../report/language.ts";
 import {
   addCollect,
   addDiagnose,
@@ -17,16 +16,19 @@ import {
   addCheckAndInspect,
   addVerify,
 } from "./commands/add-read-commands.ts";
+import { commandPath, output, type CommandContext, type CommandMessages } from "./commands/command-parts.ts";
+import type { Shell } from "./commands/completion/completion.ts";
+import { addCsr } from "./commands/csr/add-csr.ts";
+import { addJob } from "./commands/job/add-job.ts";
+import { addKubeconfig } from "./commands/kubeconfig/add-kubeconfig.ts";
+import { addLab } from "./commands/lab/add-lab.ts";
+import { addChangeAddress } from "./commands/reconfigure/add-reconfigure.ts";
+import { addRenewCommands } from "./commands/renew/add-renew-commands.ts";
 import { addRepair } from "./commands/repair/add-repair.ts";
 import { addRotate } from "./commands/rotate/add-rotate.ts";
 import { addRuns } from "./commands/runs/add-runs.ts";
 import { addServe, addServeOperation } from "./commands/serve/add-serve.ts";
-import { commandPath, output, type CommandContext, type CommandMessages } from "./commands/command-parts.ts";
-import type { Shell } from "./commands/completion/completion.ts";
-import { closestName } from "../report/closest-name.ts";
-import type { Io } from "./terminal/io.ts";
-import { isLanguage } from "../report/language.ts";
-import { localise } from "./terminal/localize.ts";
+import { kubeadmCommands } from "./options/kubeadm-syntax.ts";
 import {
   type NodeOptions,
   addClusterOption,
@@ -36,10 +38,8 @@ import {
   type PlanningOptions,
   defaultWithin,
 } from "./options/options.ts";
-import { readAsMonths } from "../core/model/duration.ts";
-import { kubeadmCommands } from "./options/kubeadm-syntax.ts";
-import { addKubeconfig } from "./commands/kubeconfig/add-kubeconfig.ts";
-import { addChangeAddress } from "./commands/reconfigure/add-reconfigure.ts";
+import type { Io } from "./terminal/io.ts";
+import { localise } from "./terminal/localize.ts";
 
 type Finish = (exitCode: number) => void;
 

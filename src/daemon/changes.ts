@@ -1,10 +1,10 @@
 // Reports committed changes to the dashboard's event stream and to the log.
 import type { Log } from "./log.ts";
 import { getPlanId } from "./model/plan-id.ts";
+import { listPlans } from "./model/records.ts";
 import type { FleetChange } from "./store/fleet-store.ts";
 import type { Change } from "./views/documents.ts";
 import { findEndedRun } from "./views/events.ts";
-import { listPlans } from "./model/records.ts";
 
 type ClusterChange = Change & { readonly cluster: string | null };
 

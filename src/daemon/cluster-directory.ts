@@ -11,9 +11,9 @@ import {
   requireRegularFile,
 } from "../app/target/cluster-files.ts";
 import { defaultRenewalPolicy } from "../core/model/cluster/renewal-policy.ts";
+import { AppError } from "../core/model/errors.ts";
 import type { ClusterFile, ClusterSource } from "./model/cluster-file.ts";
 import { localizeError } from "./model/localized-text.ts";
-import { AppError } from "../core/model/errors.ts";
 
 interface CachedFile {
   /** Changes whenever the file's content or permissions change. */

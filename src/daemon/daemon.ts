@@ -1,7 +1,7 @@
 // Starts the daemon: connects the store, the background jobs and the operations that the HTTP server offers.
+import type { Language } from "../report/language.ts";
 import { serveMessages } from "../report/text/checks/cluster-status-text.ts";
 import { renderError } from "../report/text/error-text.ts";
-import type { Language } from "../report/language.ts";
 import { describeChanges, logEndedRuns } from "./changes.ts";
 import { type Clock, repeat } from "./clock.ts";
 import type { Commands } from "./commands/commands.ts";
@@ -13,6 +13,7 @@ import { logFailure } from "./log-failure.ts";
 import type { Log } from "./log.ts";
 import { createMetrics } from "./metrics/metrics.ts";
 import type { ClusterSource } from "./model/cluster-file.ts";
+import type { ClusterRecord } from "./model/records.ts";
 import type { DaemonSettings } from "./model/settings.ts";
 import type { NotifyConfig } from "./notify/config.ts";
 import { startNotifier } from "./notify/notifier.ts";
@@ -22,11 +23,10 @@ import type { Service } from "./service.ts";
 import { openDatabase } from "./store/database.ts";
 import { createFleetStore, type FleetStore } from "./store/fleet-store.ts";
 import { importV1State } from "./store/import-v1.ts";
+import { isSchemaMismatch } from "./store/migrations.ts";
+import { readFilesMs } from "./store/replicas.ts";
 import { deleteOldRows } from "./store/retention.ts";
 import type { OpenSql } from "./store/sql.ts";
-import { readFilesMs } from "./store/replicas.ts";
-import type { ClusterRecord } from "./model/records.ts";
-import { isSchemaMismatch } from "./store/migrations.ts";
 
 export interface DaemonOptions {
   readonly source: ClusterSource;

@@ -13,13 +13,13 @@ import { loadRunLines } from "./store/runs.ts";
 import type { Sql } from "./store/sql.ts";
 import { toClusterView } from "./views/cluster.ts";
 import { toHistoryEntry } from "./views/history.ts";
+import { toOperationsView } from "./views/operations.ts";
 import { toOverview } from "./views/overview.ts";
 import { toPlanRow, toPlanView } from "./views/plan.ts";
 import { toRunRow } from "./views/run-row.ts";
 import type { RunOutput } from "./views/run-table.ts";
 import { toRunView } from "./views/run.ts";
 import { searchCertificates } from "./views/search.ts";
-import { toOperationsView } from "./views/operations.ts";
 
 export interface QueryContext {
   readonly store: FleetStore;

@@ -1,18 +1,18 @@
 // Implements the operations of the daemon that change something. Each is one transaction.
 import { AppError } from "../core/model/errors.ts";
+import { decodeError } from "../core/model/plan/decode-refusal.ts";
+import type { OperationRequest } from "../core/model/plan/operation-request.ts";
 import type { Clock } from "./clock.ts";
 import type { UserRequest } from "./model/events.ts";
 import { getPlanId } from "./model/plan-id.ts";
 import { type ClusterRecord, findActiveRun, findOpenPlan } from "./model/records.ts";
 import { createRunId } from "./model/run.ts";
+import { planTimeoutMs } from "./policy/operations.ts";
 import * as transitions from "./policy/requests.ts";
 import { requestScan } from "./policy/scans.ts";
 import type { Requests, Requester } from "./service.ts";
 import type { FleetStore, FleetTransaction } from "./store/fleet-store.ts";
 import { findPlan } from "./store/plans.ts";
-import { planTimeoutMs } from "./policy/operations.ts";
-import { decodeError } from "../core/model/plan/decode-refusal.ts";
-import type { OperationRequest } from "../core/model/plan/operation-request.ts";
 
 export interface RequestsContext {
   readonly store: FleetStore;

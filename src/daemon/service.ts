@@ -1,5 +1,6 @@
 // The operations of the daemon, as the HTTP server and the tests use them.
 import type { ClusterLabels } from "../core/model/cluster/labels.ts";
+import type { OperationRequest } from "../core/model/plan/operation-request.ts";
 import type { Language } from "../report/language.ts";
 import type { HistoryQuery } from "./store/history.ts";
 import type {
@@ -15,7 +16,6 @@ import type {
   SearchHit,
   User,
 } from "./views/documents.ts";
-import type { OperationRequest } from "../core/model/plan/operation-request.ts";
 
 /** The user who makes a request, with the role for the cluster concerned. */
 export interface Requester extends User {

@@ -15,8 +15,8 @@ import { isFromFrontProxy, readPemBlocks, reviewToken } from "./authentication.t
 import { type EtcdStore, openStore } from "./etcd-store.ts";
 import { type Flags, requireFlag, readFlags } from "./flags.ts";
 import { klog } from "./klog.ts";
-import { startListening } from "./listening.ts";
 import type { Lab } from "./lab-file.ts";
+import { startListening } from "./listening.ts";
 import { makeSelfSigned } from "./self-signed.ts";
 
 /** The timeout of the first connection to etcd (storagebackend). */

@@ -1,8 +1,8 @@
 // The lab's load balancer for the API servers. Like HAProxy in TCP mode, it forwards to the next server that accepts a
 // connection.
 import { type Socket, connect, createServer } from "node:net";
-import { startListening } from "./listening.ts";
 import type { Lab, LabHost } from "./lab-file.ts";
+import { startListening } from "./listening.ts";
 
 const timeoutMs = 2000;
 

@@ -3,6 +3,8 @@
 // OUTPUTS  etc/kubernetes/{pki,manifests,*.conf}, root/.kube/config, var/lib/kubelet, etc/hostname
 import { createPublicKey } from "node:crypto";
 import { isIP } from "node:net";
+import type { SanInput } from "../core/pki/extensions.ts";
+import { kubeconfigText } from "./kubeconfig-text.ts";
 import {
   certificatePem,
   keyPem,
@@ -13,7 +15,6 @@ import {
   makeLeaf,
   type Validity,
 } from "./lab-issuer.ts";
-import type { SanInput } from "../core/pki/extensions.ts";
 import {
   formatUrlHost,
   type LabMember,
@@ -22,7 +23,6 @@ import {
   type LabRuntime,
   kubeadmDefaultPorts,
 } from "./lab-node.ts";
-import { kubeconfigText } from "./kubeconfig-text.ts";
 import { kubeletConfigText, kubeletFlagsText, manifestTexts } from "./manifest-templates.ts";
 import { type TreeWriter, treeWriter } from "./tree-writer.ts";
 

@@ -1,8 +1,8 @@
 // The CRI client with which the lab's kubelet calls its runtime.
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import { decodeMessage, encodeMessage, type ProtoField } from "../drivers/network/protobuf.ts";
 import { openGrpc } from "../drivers/network/grpc.ts";
+import { decodeMessage, encodeMessage, type ProtoField } from "../drivers/network/protobuf.ts";
 import {
   containerMetadata,
   entriesField,

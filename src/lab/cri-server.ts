@@ -1,9 +1,9 @@
 // A minimal gRPC server for unary calls on a unix socket (grpc/grpc, doc/PROTOCOL-HTTP2.md).
 import { rmSync } from "node:fs";
 import { createServer, type ServerHttp2Stream } from "node:http2";
+import { errorMessage } from "../core/model/errors.ts";
 import { encodeFrame } from "../drivers/network/grpc-frames.ts";
 import { grpcStatus } from "../drivers/network/grpc-status.ts";
-import { errorMessage } from "../core/model/errors.ts";
 
 /** Handles one call. Returns undefined for an unknown method. The message of a rejection is sent to the client. */
 export type GrpcHandler = (method: string, request: Uint8Array) => Promise<Uint8Array> | undefined;

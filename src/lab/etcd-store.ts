@@ -2,8 +2,8 @@
 // CA only once (k8s.io/apiserver/pkg/storage/storagebackend/factory/etcd3.go, etcd's pkg/transport).
 import { readFileSync } from "node:fs";
 import { isAppError } from "../core/model/errors.ts";
-import { decodeMessage, encodeMessage, type ProtoField } from "../drivers/network/protobuf.ts";
 import { type GrpcConnection, openGrpc } from "../drivers/network/grpc.ts";
+import { decodeMessage, encodeMessage, type ProtoField } from "../drivers/network/protobuf.ts";
 import { type Flags, requireFlag } from "./flags.ts";
 
 export interface EtcdStore {

@@ -4,17 +4,17 @@
 import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { AppError } from "../core/model/errors.ts";
 import { type Certificate, parseCertificate } from "../core/pki/certificate.ts";
 import { isAuthority } from "../core/pki/extensions.ts";
-import { AppError } from "../core/model/errors.ts";
 import { issueCertificate } from "../core/pki/issue.ts";
 import { readPrivateKey, type PrivateKey } from "../core/pki/keys.ts";
-import { isSamePublicKey } from "../core/pki/public-keys.ts";
 import { commonName, parseName } from "../core/pki/names.ts";
 import { encodePem, parsePem } from "../core/pki/pem.ts";
+import { isSamePublicKey } from "../core/pki/public-keys.ts";
 import { openCri } from "./cri-client.ts";
-import { newSerial } from "./lab-issuer.ts";
 import { type Lab, type LabHost, hostRootDirectory, runtimeSocketPath } from "./lab-file.ts";
+import { newSerial } from "./lab-issuer.ts";
 import { stopLabProcesses, startLabComponent } from "./processes.ts";
 import { readLabHostStatus } from "./status.ts";
 

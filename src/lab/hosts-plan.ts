@@ -2,8 +2,8 @@
 import { createHash, randomUUID } from "node:crypto";
 import { networkInterfaces } from "node:os";
 import { freePorts } from "./free-ports.ts";
-import { kubeadmDefaultPorts } from "./lab-node.ts";
 import type { Lab, LabHost, LabNetwork } from "./lab-file.ts";
+import { kubeadmDefaultPorts } from "./lab-node.ts";
 
 export interface HostsPlanOptions {
   /** The absolute path of the lab's directory. */

@@ -1,6 +1,6 @@
 // `lab status` for a multi-host lab: queries each host and summarises the cluster.
-import { readHostStatusWithNodes, requestHostStatus, type HostStatusWithNodes } from "./namespace-status.ts";
 import { type Lab, type LabHost, type LabNetwork, hostRootDirectory } from "./lab-file.ts";
+import { readHostStatusWithNodes, requestHostStatus, type HostStatusWithNodes } from "./namespace-status.ts";
 import type { LabComponentStatus } from "./status.ts";
 
 export interface HostView {

@@ -13,8 +13,8 @@ import {
 import { basename, join } from "node:path";
 import { type ControlPlaneOptions, makeAuthorities, makeControlPlane, makeWorker } from "./control-plane.ts";
 import { type Lab, type LabHost, type LabNetwork, hostRootDirectory, writeLab } from "./lab-file.ts";
-import { ownScript } from "./processes.ts";
 import { initScript, sharedDirectories, systemctlText } from "./namespace-scripts.ts";
+import { ownScript } from "./processes.ts";
 
 export interface TreeOptions {
   readonly keySpec: string;

@@ -1,6 +1,7 @@
 // `lab up --hosts N`: starts control-plane nodes that share one etcd cluster, and workers. Each host gets its own namespaces if
 // possible, or else an address in 127.0.0.0/8.
 // OUTPUTS: DIR (created, or empty); processes; with namespaces, one network link on this machine
+import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "../core/model/errors.ts";
 import { type Reason, makeReason } from "../core/model/reason.ts";
 import { planHosts } from "./hosts-plan.ts";
@@ -8,10 +9,9 @@ import { writeClusterFile, writeSsh } from "./hosts-ssh.ts";
 import { type HostView, type HostsStatus, hostsStatus, areAllHostsHealthy } from "./hosts-status.ts";
 import { makeHosts } from "./hosts-tree.ts";
 import { type Lab, type LabNetwork, writeLab } from "./lab-file.ts";
-import { startLabComponent } from "./processes.ts";
 import { canUseNamespaces, startNamespacedHost, startSwitch } from "./namespaces.ts";
+import { startLabComponent } from "./processes.ts";
 import { createLabDirectory } from "./up.ts";
-import { setTimeout as sleep } from "node:timers/promises";
 
 export interface HostsUpOptions {
   /** The absolute path of the lab's directory. */

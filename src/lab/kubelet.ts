@@ -11,16 +11,16 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { TLSSocket } from "node:tls";
 import { type KubeletConfig, parseKubeletConfig, parseKubeletFlags } from "../core/formats/kubelet-config.ts";
+import { errorMessage } from "../core/model/errors.ts";
 import { type Credentials, createValidityCheck, readCredentials } from "./credentials.ts";
 import { openCri } from "./cri-client.ts";
 import { type Log, systemLog } from "./klog.ts";
+import { type Lab, type LabHost, hostRootDirectory } from "./lab-file.ts";
 import { runtimeSockets, kubeadmDefaultPorts } from "./lab-node.ts";
 import { startListening } from "./listening.ts";
 import { sendHeartbeat } from "./node-objects.ts";
-import { type Lab, type LabHost, hostRootDirectory } from "./lab-file.ts";
 import { makeSelfSigned } from "./self-signed.ts";
 import { openPods } from "./static-pods.ts";
-import { errorMessage } from "../core/model/errors.ts";
 
 /** The RestartSec value of kubeadm's kubelet unit. */
 const restartMs = 10_000;

@@ -3,15 +3,15 @@
 import { X509Certificate } from "node:crypto";
 import { createServer } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
+import { errorMessage } from "../core/model/errors.ts";
 import { isClientSignedBy, readPemBlocks } from "./authentication.ts";
 import { type Credentials, sendLabApiRequest, readCredentials } from "./credentials.ts";
 import { requireFlag, readFlags } from "./flags.ts";
 import { klog } from "./klog.ts";
+import { type Lab, type LabHost, hostRootDirectory } from "./lab-file.ts";
 import { startListening } from "./listening.ts";
 import { openNodeMonitor } from "./node-objects.ts";
-import { type Lab, type LabHost, hostRootDirectory } from "./lab-file.ts";
 import { makeSelfSigned } from "./self-signed.ts";
-import { errorMessage } from "../core/model/errors.ts";
 
 export interface LeaderOptions {
   readonly name: string;

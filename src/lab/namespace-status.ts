@@ -4,11 +4,11 @@
 import { mkdirSync, rmSync } from "node:fs";
 import { createServer, get } from "node:http";
 import { join } from "node:path";
-import { readCredentials } from "./credentials.ts";
-import { type NodeReadiness, readNodes } from "./node-objects.ts";
-import { type Lab, type LabHost, hostRootDirectory } from "./lab-file.ts";
-import { type HostStatus, readLabHostStatus } from "./status.ts";
 import { decodeReasons } from "../core/model/decode-reason.ts";
+import { readCredentials } from "./credentials.ts";
+import { type Lab, type LabHost, hostRootDirectory } from "./lab-file.ts";
+import { type NodeReadiness, readNodes } from "./node-objects.ts";
+import { type HostStatus, readLabHostStatus } from "./status.ts";
 
 export interface HostStatusWithNodes extends HostStatus {
   /** The nodes that the host's own API server lists for admin.conf; null for a worker, or if the query fails. */

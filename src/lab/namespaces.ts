@@ -11,10 +11,10 @@ import { basename, delimiter, dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { AppError } from "../core/model/errors.ts";
 import { foreignText } from "../core/model/reason.ts";
-import { type Lab, type LabHost, type LabNetwork, hostRootDirectory } from "./lab-file.ts";
-import { labEnvironment, ownScript, spawned, componentArgs } from "./processes.ts";
 import { buildRouteScript, extraBalancerAddresses } from "./collected-routes.ts";
+import { type Lab, type LabHost, type LabNetwork, hostRootDirectory } from "./lab-file.ts";
 import { insideScript, namespaceSetupScript, sshdPath, switchScript } from "./namespace-scripts.ts";
+import { labEnvironment, ownScript, spawned, componentArgs } from "./processes.ts";
 
 /** Checks whether the current user can create lab hosts in Linux namespaces on this machine. */
 export function canUseNamespaces(): boolean {

@@ -2,11 +2,11 @@
 import { AppError, errorMessage } from "../core/model/errors.ts";
 import { runApiServer } from "./api-server.ts";
 import { runBalancer } from "./balancer.ts";
-import { runRuntimeCli } from "./runtime-clis.ts";
 import { runKubelet } from "./kubelet.ts";
-import { runLeader } from "./leader.ts";
 import { hostNamed, readLab, hostRootDirectory, runtimeSocketPath } from "./lab-file.ts";
+import { runLeader } from "./leader.ts";
 import { type Member, runEtcdBootstrap } from "./rehearsal/bootstrap-etcd.ts";
+import { runRuntimeCli } from "./runtime-clis.ts";
 import { runRuntime } from "./runtime.ts";
 
 export interface LabComponentOptions {

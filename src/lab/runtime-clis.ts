@@ -2,12 +2,12 @@
 // OUTPUTS: DIR/bin/{crictl,docker}, and the outputs of the runtime
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { errorMessage } from "../core/model/errors.ts";
 import { singleQuote } from "../core/model/single-quote.ts";
 import { openCri, type CriClient } from "./cri-client.ts";
 import { labelNames, type Labels } from "./cri-messages.ts";
 import { type Lab, type LabHost, labBinDirectory } from "./lab-file.ts";
 import { componentArgs } from "./processes.ts";
-import { errorMessage } from "../core/model/errors.ts";
 
 export type RuntimeCliName = "crictl" | "docker";
 

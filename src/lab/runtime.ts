@@ -8,7 +8,6 @@ import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { decodeMessage, encodeMessage, type ProtoMessage } from "../drivers/network/protobuf.ts";
 import { startContainer } from "./container-process.ts";
-import { serveStatus } from "./namespace-status.ts";
 import {
   type Container,
   type Labels,
@@ -19,8 +18,9 @@ import {
   sandboxList,
 } from "./cri-messages.ts";
 import { serveGrpc } from "./cri-server.ts";
-import { dockerSocket } from "./lab-node.ts";
 import { type Lab, type LabHost, hostRootDirectory, runtimeSocketPath } from "./lab-file.ts";
+import { dockerSocket } from "./lab-node.ts";
+import { serveStatus } from "./namespace-status.ts";
 import { stopLabProcesses } from "./processes.ts";
 
 interface State {

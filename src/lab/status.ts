@@ -2,10 +2,10 @@
 // INPUTS: /proc, the listeners of the lab
 import { get as getPlain } from "node:http";
 import { get as getTls } from "node:https";
-import { formatUrlHost, loopbackFor } from "./lab-node.ts";
-import { type Lab, type LabHost, hostRootDirectory } from "./lab-file.ts";
-import { type LabProcess, findLabProcesses } from "./processes.ts";
 import { type Reason, ReasonError, makeReason, toThrownReason } from "../core/model/reason.ts";
+import { type Lab, type LabHost, hostRootDirectory } from "./lab-file.ts";
+import { formatUrlHost, loopbackFor } from "./lab-node.ts";
+import { type LabProcess, findLabProcesses } from "./processes.ts";
 
 export interface LabComponentStatus {
   readonly name: string;

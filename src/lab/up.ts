@@ -8,11 +8,11 @@ import { AppError } from "../core/model/errors.ts";
 import { type Reason, makeReason, noReason } from "../core/model/reason.ts";
 import { makeControlPlane } from "./control-plane.ts";
 import { freePorts } from "./free-ports.ts";
-import { writeRuntimeClis } from "./runtime-clis.ts";
-import type { LabRuntime } from "./lab-node.ts";
-import { type HostStatus, readLabHostStatus } from "./status.ts";
 import { type Lab, type LabHost, hostRootDirectory, runtimeSocketPath, writeLab } from "./lab-file.ts";
+import type { LabRuntime } from "./lab-node.ts";
 import { startLabComponent } from "./processes.ts";
+import { writeRuntimeClis } from "./runtime-clis.ts";
+import { type HostStatus, readLabHostStatus } from "./status.ts";
 
 export interface UpOptions {
   /** The absolute path of the lab's directory. */

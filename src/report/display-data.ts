@@ -1,11 +1,11 @@
 // Prepares the parameters of a message: escapes them for display and translates the reasons among them.
+import { specialFileTypes } from "../core/model/file-type-reason.ts";
+import type { FixedReasonCode } from "../core/model/reason-codes.ts";
 import { isReason, makeReason } from "../core/model/reason.ts";
 import type { Worded } from "./catalog/types.ts";
 import { safeData } from "./escape.ts";
 import type { Language } from "./language.ts";
 import { explainTerm, reasonText } from "./reason-text.ts";
-import type { FixedReasonCode } from "../core/model/reason-codes.ts";
-import { specialFileTypes } from "../core/model/file-type-reason.ts";
 
 /** The fields whose string values may be codes, such as a system error code or a file type. */
 const codeFields: ReadonlySet<string> = new Set(["anomaly", "cause", "detail", "format", "reason", "type"]);

@@ -1,6 +1,6 @@
 // Selects the certificates inside a cluster that fit into a bounded output. Any tenant can create Secrets and ConfigMaps.
-import { distinctBy } from "../core/model/distinct.ts";
 import type { InClusterCertificateRow as Row } from "../core/model/checks/in-cluster-result.ts";
+import { distinctBy } from "../core/model/distinct.ts";
 
 /** A namespace gets this many rows at a time, so that it cannot displace the others. */
 const rowsPerTurn = 25;

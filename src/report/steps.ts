@@ -1,5 +1,11 @@
 // Defines, for each kind of step, its description, its runbook commands and its call in the script. Add new kinds here.
-import { phaseName } from "./text/runs/phase-name.ts";
+import {
+  anchorsOf,
+  codecOf,
+  getsCertificate,
+  listContentParts,
+  sourcesOfContent,
+} from "../core/codec/content.ts";
 import type { Capabilities } from "../core/model/cluster/capabilities.ts";
 import { parseAddress } from "../core/model/parse-address.ts";
 import type {
@@ -13,9 +19,8 @@ import type {
 } from "../core/model/plan/plan.ts";
 import { archiveFile } from "../core/plan/common/archive-file.ts";
 import { allSteps } from "../core/plan/common/steps.ts";
-import type { Messages } from "./messages.ts";
 import type { ArchiveWords } from "./catalog/types.ts";
-import { filterRestartSteps, restartedProcessNames } from "./text/plans/plan-summary.ts";
+import type { Messages } from "./messages.ts";
 import { archiveCommands, backUpCommands, stageCommands, swapCommands } from "./runbook/runbook-files.ts";
 import { forgetCommands, installCommands, issueCommands, takeCommands } from "./runbook/runbook-issue.ts";
 import {
@@ -35,13 +40,8 @@ import {
   slotNumber,
 } from "./script/tables.ts";
 import { shellQuote } from "./shell.ts";
-import {
-  anchorsOf,
-  codecOf,
-  getsCertificate,
-  listContentParts,
-  sourcesOfContent,
-} from "../core/codec/content.ts";
+import { filterRestartSteps, restartedProcessNames } from "./text/plans/plan-summary.ts";
+import { phaseName } from "./text/runs/phase-name.ts";
 
 type Words = Pick<Messages, "plan" | "steps" | "phases">;
 

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { gatherLiveInventory } from "../../src/app/snapshot/gather.ts";
 import { openLocalPlace } from "../../src/app/target/local-place.ts";
+import type { Reason } from "../../src/core/model/reason.ts";
 import { nodeRuntime, scriptKubeconfig, scriptServed } from "../../src/core/shell/shell.gen.ts";
 import { discoverLive } from "../../src/drivers/discovery/processes/live.ts";
 import { openProbes } from "../../src/drivers/network/probes.ts";
@@ -12,7 +13,6 @@ import { choice, controlPlane, pki } from "../support/control-plane.ts";
 import { type EtcdProcess, freePorts, startEtcd } from "../support/etcd-server.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { needs, programPath } from "../support/prerequisites.ts";
-import type { Reason } from "../../src/core/model/reason.ts";
 
 describe("an API server with --anonymous-auth=false", needs("api-server", "openssl"), () => {
   const made = {} as { root: string; port: number; etcd: EtcdProcess; server: ChildProcess };

@@ -1,10 +1,10 @@
 // A custom kind of place, with objects in a map and one process. The layers above the drivers treat it like a node.
 import { describe, expect, it } from "vitest";
-import { openApiPlace } from "../../src/app/target/api-place.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
-import { checkTarget } from "../../src/app/queries/check/check.ts";
-import type { Place } from "../../src/app/target/place.ts";
 import { resume, rollback } from "../../src/app/operations/run/runs.ts";
+import { checkTarget } from "../../src/app/queries/check/check.ts";
+import { openApiPlace } from "../../src/app/target/api-place.ts";
+import type { Place } from "../../src/app/target/place.ts";
 import { openPlace, type Target } from "../../src/app/target/target.ts";
 import type { ServedFacts } from "../../src/core/model/cluster/live.ts";
 import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";

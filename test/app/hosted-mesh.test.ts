@@ -1,8 +1,8 @@
 // A hosted mesh in an in-memory cluster: recreating deleted Secrets, and the number of API requests.
 import { X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
-import { openApiPlace } from "../../src/app/target/api-place.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { openApiPlace } from "../../src/app/target/api-place.ts";
 import { openPlace, type Target } from "../../src/app/target/target.ts";
 import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { adminKubeconfig, copiedKubeconfig, hostedMesh, kubeCerts } from "../support/hosted-mesh.ts";

@@ -1,10 +1,10 @@
 // The manifests of the Job that renews a hosted mesh, generated and applied to an in-memory cluster.
 import { describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { openApiPlace, type HostedConnection } from "../../src/app/target/api-place.ts";
-import { applyPlan } from "../../src/app/operations/run/apply.ts";
-import { planJob } from "../../src/app/operations/job/job.ts";
 import type { JobManifests } from "../../src/app/operations/job/job-manifests.ts";
+import { planJob } from "../../src/app/operations/job/job.ts";
+import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { openApiPlace, type HostedConnection } from "../../src/app/target/api-place.ts";
 import { applyObjects, collectionFor, metadataName } from "../../src/app/target/job-objects.ts";
 import { openPlace } from "../../src/app/target/target.ts";
 import {
@@ -14,8 +14,8 @@ import {
   stringOrEmpty,
 } from "../../src/core/model/untrusted-json.ts";
 import { renderYaml } from "../../src/report/json/data-text.ts";
-import { type MemoryCluster, refusal } from "../support/memory-cluster.ts";
 import { hostedMesh, podMounting } from "../support/hosted-mesh.ts";
+import { type MemoryCluster, refusal } from "../support/memory-cluster.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { planFor } from "../support/snapshots.ts";
 

@@ -1,8 +1,8 @@
 // Karmada in an in-memory cluster: one key pair is stored in four Secrets, and its key also signs tokens.
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { openApiPlace } from "../../src/app/target/api-place.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { openApiPlace } from "../../src/app/target/api-place.ts";
 import { openPlace, type Target } from "../../src/app/target/target.ts";
 import { parseKubeconfig } from "../../src/core/formats/kubeconfig.ts";
 import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";

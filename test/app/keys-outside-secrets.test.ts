@@ -1,7 +1,7 @@
 // A private key stored outside a Secret is reported with its location.
 import { expect, it } from "vitest";
-import { openApiPlace } from "../../src/app/target/api-place.ts";
 import { checkTarget } from "../../src/app/queries/check/check.ts";
+import { openApiPlace } from "../../src/app/target/api-place.ts";
 import { openPlace } from "../../src/app/target/target.ts";
 import { checkToJson } from "../../src/report/json/check-json.ts";
 import { hostedMesh } from "../support/hosted-mesh.ts";

@@ -2,9 +2,9 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { Target } from "../../src/app/target/target.ts";
-import { gather } from "../../src/app/snapshot/gather.ts";
 import { maxConcurrentNodes } from "../../src/app/in-parallel.ts";
+import { gather } from "../../src/app/snapshot/gather.ts";
+import type { Target } from "../../src/app/target/target.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
 import { openFileStore } from "../../src/drivers/files/store.ts";

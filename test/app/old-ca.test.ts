@@ -2,9 +2,6 @@
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
-import type { Survey } from "../../src/core/model/plan/stage.ts";
-import { parseCertificate } from "../../src/core/pki/certificate.ts";
 import {
   copyFindings,
   copyProof,
@@ -12,6 +9,9 @@ import {
   uncheckedFindings,
 } from "../../src/core/checks/verify/api-copies.ts";
 import { availableSince } from "../../src/core/checks/verify/old-ca.ts";
+import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
+import type { Survey } from "../../src/core/model/plan/stage.ts";
+import { parseCertificate } from "../../src/core/pki/certificate.ts";
 import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
 import { certificatePem, type LabPair, selfSigned } from "../../src/lab/lab-issuer.ts";

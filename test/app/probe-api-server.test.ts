@@ -2,15 +2,15 @@
 // cluster.
 import { afterEach, describe, expect, it } from "vitest";
 import { checkResult, withNextStep } from "../../src/app/queries/check/check-result.ts";
-import { withSnapshot } from "../../src/app/snapshot/read-snapshot.ts";
-import type { ApiOutage } from "../../src/core/model/checks/outage.ts";
-import { checkToJson } from "../../src/report/json/check-json.ts";
-import { renderCheck } from "../../src/report/text/checks/check-text.ts";
 import { probeApiServer } from "../../src/app/snapshot/probes/probe-api-server.ts";
+import { withSnapshot } from "../../src/app/snapshot/read-snapshot.ts";
+import { type ApiProbes, describeOutage, mayExplainOutage } from "../../src/core/checks/nodes/api-outage.ts";
+import type { ApiOutage } from "../../src/core/model/checks/outage.ts";
 import type { ServedFacts } from "../../src/core/model/cluster/live.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
-import { type ApiProbes, describeOutage, mayExplainOutage } from "../../src/core/checks/nodes/api-outage.ts";
 import { makeAuthority } from "../../src/lab/lab-issuer.ts";
+import { checkToJson } from "../../src/report/json/check-json.ts";
+import { renderCheck } from "../../src/report/text/checks/check-text.ts";
 import {
   certificateIn,
   controlPlane,

@@ -13,19 +13,20 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { encodeRefusal } from "../../src/core/model/plan/encode-refusal.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { parseKubeconfig } from "../../src/core/formats/kubeconfig.ts";
 import type { Decision } from "../../src/core/model/plan/decision.ts";
+import { encodeRefusal } from "../../src/core/model/plan/encode-refusal.ts";
 import type { Plan, RenewRequest } from "../../src/core/model/plan/plan.ts";
-import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
-import { issueSteps, stageSteps } from "../../src/core/plan/common/steps.ts";
 import { extendedKeyUsages, subjectAltNames } from "../../src/core/pki/extensions.ts";
 import { commonName, formatName, organizations, parseName } from "../../src/core/pki/names.ts";
-import { parseKubeconfig } from "../../src/core/formats/kubeconfig.ts";
+import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
+import { issueSteps, stageSteps } from "../../src/core/plan/common/steps.ts";
 import { certificatePem, keyPem, type LabPair, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
-import { en } from "../../src/report/catalog/en.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { cliZh } from "../../src/report/catalog/cli/zh.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { anyText, anyValue, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { certificateIn, controlPlane, day, edit, issuedAt, pki, today } from "../support/control-plane.ts";
 import { fixture } from "../support/fixtures.ts";
@@ -34,7 +35,6 @@ import { renewRequest } from "../support/renew-request.ts";
 import { nodeSession } from "../support/sessions.ts";
 import { planFor } from "../support/snapshots.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { anyText, anyValue, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 
 /** Faster than RSA. The first test keeps the old key type. */
 const request: RenewRequest = { ...renewRequest, keyAlgorithm: "ECDSA-P256" };

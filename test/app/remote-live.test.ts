@@ -8,17 +8,17 @@ import { openSshPlace, openHostPlace } from "../../src/app/target/ssh-place.ts";
 import type { ClusterNode } from "../../src/core/model/cluster/cluster.ts";
 import type { Endpoint, LiveInventory } from "../../src/core/model/cluster/live.ts";
 import { isReason } from "../../src/core/model/reason.ts";
-import { openSshHost } from "../../src/drivers/ssh/open-ssh-host.ts";
 import { openEtcdMember } from "../../src/drivers/etcd/etcd-member.ts";
-import { openProbes } from "../../src/drivers/network/probes.ts";
 import { dialThrough } from "../../src/drivers/network/dial.ts";
-import type { Host, StreamTarget } from "../../src/drivers/system/host.ts";
+import { openProbes } from "../../src/drivers/network/probes.ts";
+import { encodeMessage, decodeMessage } from "../../src/drivers/network/protobuf.ts";
 import { openProcesses } from "../../src/drivers/runtime/open-processes.ts";
+import { openSshHost } from "../../src/drivers/ssh/open-ssh-host.ts";
+import type { Host, StreamTarget } from "../../src/drivers/system/host.ts";
 import { systemProcesses } from "../../src/drivers/system/processes.ts";
 import type { EtcdTarget, LiveNodePorts } from "../../src/engine/ports/live.ts";
-import { serveGrpc } from "../../src/lab/cri-server.ts";
 import { type Container, containerList, containerStatus, sandboxList } from "../../src/lab/cri-messages.ts";
-import { encodeMessage, decodeMessage } from "../../src/drivers/network/protobuf.ts";
+import { serveGrpc } from "../../src/lab/cri-server.ts";
 import { certificatePem, keyPem, type LabPair, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import {
   clientPair,

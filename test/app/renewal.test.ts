@@ -6,15 +6,16 @@ import { lstatSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } f
 import { join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { decodeReason } from "../../src/core/model/decode-reason.ts";
 import { isAppError } from "../../src/core/model/errors.ts";
 import type { Plan, RenewRequest } from "../../src/core/model/plan/plan.ts";
-import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
-import { verifySet } from "../../src/core/plan/common/verify-set.ts";
 import type { Certificate } from "../../src/core/pki/certificate.ts";
 import { encodeExtension, extensionOids, subjectAltNames } from "../../src/core/pki/extensions.ts";
 import { publicKeyFingerprint } from "../../src/core/pki/fingerprints.ts";
 import { formatKeySpec, readKeySpec, readPrivateKey } from "../../src/core/pki/keys.ts";
 import { parsePem } from "../../src/core/pki/pem.ts";
+import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
+import { verifySet } from "../../src/core/plan/common/verify-set.ts";
 import { certificatePem, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import {
   apiserverLeaf,
@@ -30,13 +31,12 @@ import {
   pki,
   replacePair,
 } from "../support/control-plane.ts";
+import { fixture } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { nodeSession } from "../support/sessions.ts";
-import { fixture } from "../support/fixtures.ts";
 import { planFor } from "../support/snapshots.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { decodeReason } from "../../src/core/model/decode-reason.ts";
 
 async function renew(root: string, changes: Partial<RenewRequest> = {}): Promise<Plan> {
   const plan = await planFor(nodeSession(root), { request: { ...renewRequest, ...changes }, at: Date.now() });

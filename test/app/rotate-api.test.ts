@@ -2,13 +2,13 @@
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { type ApiSurvey, surveyApi } from "../../src/app/operations/rotate/api.ts";
-import { systemTimer } from "../../src/app/target/live.ts";
 import { statePorts } from "../../src/app/target/engine-ports.ts";
+import { systemTimer } from "../../src/app/target/live.ts";
+import type { KeyPolicy } from "../../src/core/checks/key-rotation/pod-credentials.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { KeyState } from "../../src/core/model/plan/key-rotation.ts";
-import { type Json, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { makeReason } from "../../src/core/model/reason.ts";
-import type { KeyPolicy } from "../../src/core/checks/key-rotation/pod-credentials.ts";
+import { type Json, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
 import { openClusterApi } from "../../src/drivers/kubernetes/cluster-api.ts";

@@ -7,13 +7,13 @@ import { planRotationStage } from "../../src/app/operations/rotate/plan-stage.ts
 import { withRotationSnapshot } from "../../src/app/operations/rotate/snapshot.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
 import { rollback } from "../../src/app/operations/run/runs.ts";
+import { adoptKubeletServing } from "../../src/core/checks/certificates/adoption.ts";
 import type { RotationStage } from "../../src/core/model/plan/key-rotation.ts";
+import { listRestartSteps } from "../../src/core/plan/common/steps.ts";
 import { buildPlan } from "../../src/core/plan/renew/build.ts";
 import { listExpiredLeaves } from "../../src/core/plan/rotation/outage.ts";
 import { findNextStage, listOldLeaves } from "../../src/core/plan/rotation/progress.ts";
 import { beginRotation } from "../../src/core/plan/rotation/start.ts";
-import { listRestartSteps } from "../../src/core/plan/common/steps.ts";
-import { adoptKubeletServing } from "../../src/core/checks/certificates/adoption.ts";
 import { certificatePem, keyPem, type LabPair, makeAuthority, makeKey } from "../../src/lab/lab-issuer.ts";
 import { authorityIn, controlPlane, day, pki, today } from "../support/control-plane.ts";
 import { fakeLiveScan } from "../support/live-facts.ts";

@@ -1,6 +1,6 @@
 // Tests the gate of a key rotation against a real kube-apiserver, a real etcd and fake kubelets.
-import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { once } from "node:events";
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { dirname, join } from "node:path";
 import type { TLSSocket } from "node:tls";
@@ -8,14 +8,15 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { awaitListeners, type GateRequest } from "../../src/app/snapshot/probes/key-listeners.ts";
 import { systemTimer } from "../../src/app/target/live.ts";
 import { fileAddress } from "../../src/core/model/address.ts";
+import type { EtcdSlot } from "../../src/core/model/cluster/live.ts";
 import { isAppError } from "../../src/core/model/errors.ts";
 import {
   type ListenerProbe,
   type RotatedKeyName,
   rotatedKeyNames,
 } from "../../src/core/model/plan/key-rotation.ts";
-import type { EtcdSlot } from "../../src/core/model/cluster/live.ts";
 import { encodePem } from "../../src/core/pki/pem.ts";
+import { withProbe } from "../../src/drivers/kubernetes/probes/probe.ts";
 import type { Dial } from "../../src/drivers/network/dial.ts";
 import type { Timer } from "../../src/engine/ports/live.ts";
 import { certificatePem, type LabPair, makeAuthority } from "../../src/lab/lab-issuer.ts";
@@ -27,7 +28,6 @@ import { expired, valid, years } from "../support/machine-time.ts";
 import { needs } from "../support/prerequisites.ts";
 import { gatherLive } from "../support/snapshots.ts";
 import { closeServers, https, servingPair } from "../support/tls-server.ts";
-import { withProbe } from "../../src/drivers/kubernetes/probes/probe.ts";
 
 const [first, second, stranger, proxy, p384] = await Promise.all([
   makeAuthority("first", "RSA-2048", years),

@@ -1,7 +1,7 @@
 // Runs stored in a cluster are read in one batch, because each request costs a round trip.
 import { expect, it } from "vitest";
-import { openApiPlace } from "../../src/app/target/api-place.ts";
 import { applyPlan } from "../../src/app/operations/run/apply.ts";
+import { openApiPlace } from "../../src/app/target/api-place.ts";
 import { openPlace } from "../../src/app/target/target.ts";
 import { newestEntry } from "../../src/engine/journal/runs.ts";
 import { hostedMesh } from "../support/hosted-mesh.ts";

@@ -1,5 +1,6 @@
 // The journalled writer of API objects, with a real API server and a state directory in memory.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { systemTimer } from "../../src/app/target/live.ts";
 import { readPointer } from "../../src/core/codec/json-fields.ts";
 import type { ObjectRef } from "../../src/core/model/cluster/api-object.ts";
 import type { Json } from "../../src/core/model/untrusted-json.ts";
@@ -11,7 +12,6 @@ import { openJournal } from "../../src/engine/journal/journal.ts";
 import { withLock } from "../../src/engine/lock/with-lock.ts";
 import { createContext } from "../../src/engine/run/run-context.ts";
 import { type ObjectEdit, writeObjects } from "../../src/engine/steps/api/write-objects.ts";
-import { systemTimer } from "../../src/app/target/live.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
 import { base64, MemoryRepair } from "../support/memory-repair.ts";
 import { MemoryWorld, type ProcessOptions } from "../support/memory-world.ts";

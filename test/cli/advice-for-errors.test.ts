@@ -32,14 +32,14 @@ import { breaks, issuedAt } from "../support/broken-control-planes.ts";
 import { caTeamOf, type CaTeam, signAll, signOne } from "../support/ca-team.ts";
 import { type CliOptions, type CliResult, runCli, spawnCli } from "../support/cli.ts";
 import { controlPlane, day, edit, pki } from "../support/control-plane.ts";
-import { withInjectedFailure } from "../support/inject-failure.ts";
 import { errorOf, failureOf } from "../support/errors.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { framed, reply, startFakeServer } from "../support/h2-server.ts";
+import { withInjectedFailure } from "../support/inject-failure.ts";
 import { heldAt } from "../support/operator.ts";
 import { needs, type Prerequisite } from "../support/prerequisites.ts";
-import { treeCluster } from "../support/tree-cluster.ts";
 import { layTkestackOver } from "../support/tkestack.ts";
+import { treeCluster } from "../support/tree-cluster.ts";
 import { type Advice, localShell, type Shell, typeAdvice, type Typing } from "../support/type-advice.ts";
 
 type Args = readonly string[];

@@ -1,7 +1,4 @@
 // Advice names only commands and paths that the node's installation has, and changes the affected file.
-import { makeUnitsMaster } from "../support/systemd-control-plane.ts";
-import { needs } from "../support/prerequisites.ts";
-import { typeAdvice } from "../support/type-advice.ts";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -24,6 +21,9 @@ import {
   unregisteredWorker,
 } from "../support/installations.ts";
 import { treeOf } from "../support/owned-node.ts";
+import { needs } from "../support/prerequisites.ts";
+import { makeUnitsMaster } from "../support/systemd-control-plane.ts";
+import { typeAdvice } from "../support/type-advice.ts";
 
 const ofKubeadm = /kubeadm|\/etc\/kubernetes/;
 const expired = { notAfter: today - day };

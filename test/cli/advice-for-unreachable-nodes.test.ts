@@ -6,13 +6,13 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { otherFaultsEn } from "../../src/report/catalog/diagnose-steps/en.ts";
 import { issuedAt } from "../support/broken-control-planes.ts";
+import { anyCount, catalogPattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { controlPlane } from "../support/control-plane.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { type SshdOptions, startSshd } from "../support/sshd.ts";
 import { localShell, type Shell, typeAdvice } from "../support/type-advice.ts";
-import { anyCount, catalogPattern } from "../support/catalog-patterns.ts";
 
 /**
  * A node whose sudo lists privileges but runs nothing, so that this machine's files are never read as a

@@ -6,13 +6,13 @@ import { readdirSync, readFileSync, renameSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { sampleAdvice, sampleLines } from "../support/advice-samples.ts";
+import { commandsIn, follow, checkFindings, type ReportedFinding } from "../support/advice.ts";
 import { advisedIn, headOf } from "../support/advised-commands.ts";
+import { breaks, issuedAt, prerequisitesOfBreaks, remarks } from "../support/broken-control-planes.ts";
+import { runCli } from "../support/cli.ts";
+import { controlPlane, pki } from "../support/control-plane.ts";
 import { needs } from "../support/prerequisites.ts";
 import { untypedAdvice } from "../support/untyped-advice.ts";
-import { runCli } from "../support/cli.ts";
-import { commandsIn, follow, checkFindings, type ReportedFinding } from "../support/advice.ts";
-import { breaks, issuedAt, prerequisitesOfBreaks, remarks } from "../support/broken-control-planes.ts";
-import { controlPlane, pki } from "../support/control-plane.ts";
 
 function keyOf({ code, name }: ReportedFinding): string {
   return `${code} ${name}`;

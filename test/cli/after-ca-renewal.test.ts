@@ -1,14 +1,14 @@
 // A run that renews the cluster CA ends by naming what still holds the old certificate. test/lab/outdated-copies.test.ts runs the commands.
 import { describe, expect, it } from "vitest";
-import { en } from "../../src/report/catalog/en.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
-import { afterCaRenewalZh } from "../../src/report/catalog/runs/zh.ts";
+import { en } from "../../src/report/catalog/en.ts";
 import { afterCaRenewalEn } from "../../src/report/catalog/runs/en.ts";
+import { afterCaRenewalZh } from "../../src/report/catalog/runs/zh.ts";
+import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { authorityIn, controlPlane, day } from "../support/control-plane.ts";
 import { treeCluster } from "../support/tree-cluster.ts";
 import { expiredClient, putPair } from "../support/unlisted-leaves.ts";
-import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 
 const expired = { caValiditySeconds: (5 * day) / 1000 };
 const renewal = (name: string): readonly string[] => ["renew", "--ca", name, "--yes"];

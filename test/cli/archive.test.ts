@@ -5,12 +5,13 @@ import { join } from "node:path";
 import { afterEach, beforeAll, describe, expect, it } from "vitest";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
-import { en } from "../../src/report/catalog/en.ts";
-import { zh } from "../../src/report/catalog/zh.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
-import { reasonText } from "../../src/report/reason-text.ts";
+import { en } from "../../src/report/catalog/en.ts";
 import { runReportEn } from "../../src/report/catalog/run-report/en.ts";
+import { zh } from "../../src/report/catalog/zh.ts";
+import { reasonText } from "../../src/report/reason-text.ts";
 import { type Person, person, unpack } from "../support/age.ts";
+import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import {
@@ -25,7 +26,6 @@ import {
   wholeTree,
 } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
-import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 
 const people: { reader?: Person } = {};
 

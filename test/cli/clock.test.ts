@@ -3,14 +3,14 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { en } from "../../src/report/catalog/en.ts";
-import { zh } from "../../src/report/catalog/zh.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
 import { runReportEn } from "../../src/report/catalog/run-report/en.ts";
+import { zh } from "../../src/report/catalog/zh.ts";
+import { anyText, catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { expiredMaster, killedAt, on, renewal, runsOf, wholeTree } from "../support/operator.ts";
-import { anyText, catalogPattern, regex } from "../support/catalog-patterns.ts";
 
 const hour = 3_600_000;
 const manifest = "etc/kubernetes/manifests/kube-apiserver.yaml";

@@ -7,11 +7,11 @@ import type { Plan } from "../../src/core/model/plan/plan.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { zh } from "../../src/report/catalog/zh.ts";
 import { type Person, person, unpack } from "../support/age.ts";
-import { type CliResult, runCli, spawnCli } from "../support/cli.ts";
-import { allFiles, keyPieces, leftovers, lockState, wholeTree } from "../support/operator.ts";
-import { freshFolder } from "../support/fixtures.ts";
-import { type TreeCluster, treeCluster } from "../support/tree-cluster.ts";
 import { catalogPattern, regex } from "../support/catalog-patterns.ts";
+import { type CliResult, runCli, spawnCli } from "../support/cli.ts";
+import { freshFolder } from "../support/fixtures.ts";
+import { allFiles, keyPieces, leftovers, lockState, wholeTree } from "../support/operator.ts";
+import { type TreeCluster, treeCluster } from "../support/tree-cluster.ts";
 
 const names = ["m1", "m2"] as const;
 const people = {} as { reader: Person };

@@ -2,19 +2,19 @@
 import { copyFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
+import { check } from "../../src/core/checks/check.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { nextStep } from "../../src/core/plan/next-step/next-step.ts";
 import { trialPlanner } from "../../src/core/plan/next-step/trial-renewal.ts";
-import { check } from "../../src/core/checks/check.ts";
 import { adviseGroup } from "../../src/report/catalog/findings/advice.ts";
+import { zh } from "../../src/report/catalog/zh.ts";
 import { toAdviceScope } from "../../src/report/text/checks/finding-text.ts";
 import { nextStepToJson } from "../../src/report/text/checks/next-step-text.ts";
-import { factsOf } from "../support/control-plane.ts";
 import { formatError } from "../../src/report/text/error-text.ts";
-import { zh } from "../../src/report/catalog/zh.ts";
-import { runCli } from "../support/cli.ts";
-import { fixture, freshFolder } from "../support/fixtures.ts";
 import { catalogPattern, multilineRegex, reasonPattern } from "../support/catalog-patterns.ts";
+import { runCli } from "../support/cli.ts";
+import { factsOf } from "../support/control-plane.ts";
+import { fixture, freshFolder } from "../support/fixtures.ts";
 
 const now = Date.UTC(2026, 10, 22, 16);
 const pki = "etc/kubernetes/pki";

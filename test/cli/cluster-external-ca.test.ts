@@ -14,16 +14,16 @@ import {
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
+import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { zh } from "../../src/report/catalog/zh.ts";
-import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { type CaTeam, caTeamOf, signAll, signOne } from "../support/ca-team.ts";
-import { certificateIn, pki } from "../support/control-plane.ts";
+import { catalogPattern, reasonPattern, regex } from "../support/catalog-patterns.ts";
 import { type CliResult, runCli, spawnCli } from "../support/cli.ts";
+import { certificateIn, pki } from "../support/control-plane.ts";
 import { allFiles, keyPieces, leftovers, lockState, misplacedKeys, on } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
 import { type TreeCluster, treeCluster } from "../support/tree-cluster.ts";
-import { catalogPattern, reasonPattern, regex } from "../support/catalog-patterns.ts";
 
 const names = ["m1", "m2", "m3"] as const;
 const ecdsa = ["--key-algorithm", "ECDSA-P256"] as const;

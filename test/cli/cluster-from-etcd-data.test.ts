@@ -5,11 +5,11 @@ import { beforeAll, describe, expect, it, vi } from "vitest";
 import { parseCluster } from "../../src/app/target/cluster-files.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
+import { catalogPattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { etcdctl, freePorts, startEtcd } from "../support/etcd-server.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
-import { catalogPattern } from "../support/catalog-patterns.ts";
 
 const expired = { now: Date.UTC(2026, 10, 22, 16) };
 const expiring = { now: Date.UTC(2025, 9, 25) };

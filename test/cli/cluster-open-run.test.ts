@@ -5,17 +5,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { checkTarget } from "../../src/app/queries/check/check.ts";
-import type { Target } from "../../src/app/target/target.ts";
 import { verifyTarget } from "../../src/app/queries/verify/verify.ts";
+import type { Target } from "../../src/app/target/target.ts";
 import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
 import { openStateDirectory } from "../../src/drivers/files/state-directory.ts";
-import { en } from "../../src/report/catalog/en.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
 import { zh } from "../../src/report/catalog/zh.ts";
+import { catalogPattern, multilineRegex } from "../support/catalog-patterns.ts";
 import { type CliResult, runCli, spawnCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
 import { asDialled, clusterSession, fakeRemotePlace } from "../support/sessions.ts";
-import { catalogPattern, multilineRegex } from "../support/catalog-patterns.ts";
 
 const names = ["m1", "m2", "m3"] as const;
 

@@ -6,10 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
+import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { builtCli, finished, type ProcessResult, runCli } from "../support/cli.ts";
 import { needs } from "../support/prerequisites.ts";
 import { startSshd, type Sshd } from "../support/sshd.ts";
-import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 
 const login = "correct horse '\"$(x) \\";
 const sudoPassword = "right one for sudo";

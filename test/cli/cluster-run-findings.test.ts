@@ -3,14 +3,15 @@ import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:
 import { join } from "node:path";
 import { beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { fileAddress } from "../../src/core/model/address.ts";
-import { AppError } from "../../src/core/model/errors.ts";
 import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
+import { AppError } from "../../src/core/model/errors.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
-import { renderFinding } from "../../src/report/text/checks/finding-text.ts";
+import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { zh } from "../../src/report/catalog/zh.ts";
-import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { reasonText } from "../../src/report/reason-text.ts";
+import { renderFinding } from "../../src/report/text/checks/finding-text.ts";
+import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import {
   check,
@@ -23,7 +24,6 @@ import {
   stateOf,
   verified,
 } from "../support/interrupted-runs.ts";
-import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 
 describe("an interrupted single-node run", () => {
   let scene: Scene;

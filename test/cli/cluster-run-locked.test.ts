@@ -6,6 +6,7 @@ import { beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Actor } from "../../src/core/model/run/run.ts";
 import { systemProcesses } from "../../src/drivers/system/processes.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import {
   check,
@@ -17,7 +18,6 @@ import {
   stateOf,
   verified,
 } from "../support/interrupted-runs.ts";
-import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 
 describe("a run whose lock is held", () => {
   let scene: Scene;

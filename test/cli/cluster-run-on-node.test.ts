@@ -2,17 +2,17 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { en } from "../../src/report/catalog/en.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { adviseFinding } from "../../src/report/catalog/findings/advice.ts";
 import { zh } from "../../src/report/catalog/zh.ts";
+import { toolCommand } from "../../src/report/tool-command.ts";
+import { finding } from "../report/check-samples.ts";
+import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { check, interruptClusterRun, type Scene, setUp } from "../support/interrupted-runs.ts";
-import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
-import { adviseFinding } from "../../src/report/catalog/findings/advice.ts";
-import { toolCommand } from "../../src/report/tool-command.ts";
-import { finding } from "../report/check-samples.ts";
 
 describe("an interrupted cluster run, seen from one of its nodes", () => {
   let scene: Scene;

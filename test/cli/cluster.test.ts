@@ -14,26 +14,17 @@ import {
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { evaluateSnapshot } from "../../src/app/queries/check/check.ts";
+import { verifyTarget } from "../../src/app/queries/verify/verify.ts";
+import { readClusterFile } from "../../src/app/target/cluster-files.ts";
+import { parseCluster } from "../../src/app/target/cluster-files.ts";
+import { closeTarget, openCluster, type Target } from "../../src/app/target/target.ts";
+import { mergeFacts } from "../../src/core/checks/merge-facts.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { noReason } from "../../src/core/model/reason.ts";
-import { readClusterFile } from "../../src/app/target/cluster-files.ts";
-import { closeTarget, openCluster, type Target } from "../../src/app/target/target.ts";
-import { verifyTarget } from "../../src/app/queries/verify/verify.ts";
-import { parseCluster } from "../../src/app/target/cluster-files.ts";
-import { mergeFacts } from "../../src/core/checks/merge-facts.ts";
-import { en } from "../../src/report/catalog/en.ts";
-import { zh } from "../../src/report/catalog/zh.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
-import { runCli } from "../support/cli.ts";
-import { copyTree, fixture, freshFolder, unpackFixtures } from "../support/fixtures.ts";
-import { readCommands } from "../support/guides.ts";
-import { needs } from "../support/prerequisites.ts";
-import { setUp } from "../support/interrupted-runs.ts";
-import { asDialled, clusterSession, fakeRemotePlace } from "../support/sessions.ts";
-import { readStored } from "../support/snapshots.ts";
-import { layTkestackOver } from "../support/tkestack.ts";
-import { snapshotTree } from "../support/tree.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { zh } from "../../src/report/catalog/zh.ts";
 import {
   anyText,
   catalogPattern,
@@ -41,6 +32,15 @@ import {
   reasonPattern,
   regex,
 } from "../support/catalog-patterns.ts";
+import { runCli } from "../support/cli.ts";
+import { copyTree, fixture, freshFolder, unpackFixtures } from "../support/fixtures.ts";
+import { readCommands } from "../support/guides.ts";
+import { setUp } from "../support/interrupted-runs.ts";
+import { needs } from "../support/prerequisites.ts";
+import { asDialled, clusterSession, fakeRemotePlace } from "../support/sessions.ts";
+import { readStored } from "../support/snapshots.ts";
+import { layTkestackOver } from "../support/tkestack.ts";
+import { snapshotTree } from "../support/tree.ts";
 
 const now = Date.UTC(2026, 10, 22, 16);
 

@@ -18,12 +18,12 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { cksum, parseCollectedText } from "../../src/core/checks/collected/collected-text.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { zh } from "../../src/report/catalog/zh.ts";
+import { catalogPattern, reasonPattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { controlPlane, pki as pkiOf } from "../support/control-plane.ts";
 import { fixture, freshFolder, unpackFixtures } from "../support/fixtures.ts";
 import { needs, programPath } from "../support/prerequisites.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { catalogPattern, reasonPattern } from "../support/catalog-patterns.ts";
 
 const script = resolve(import.meta.dirname, "../../bin/perennial-collect");
 const now = Date.parse("2026-11-22T20:00:00Z");

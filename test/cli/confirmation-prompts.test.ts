@@ -3,12 +3,12 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { en } from "../../src/report/catalog/en.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
 import { expiredMaster, killedAt, on, renewal, runsOf, wholeTree } from "../support/operator.ts";
-import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 
 describe("without a terminal", () => {
   it("repeats the whole command with --yes, and shows how to read the plan", async () => {

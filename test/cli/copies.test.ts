@@ -1,7 +1,7 @@
 // `copies` finds a certificate, its key and other certificates for that key, wherever they are stored.
 import { describe, expect, it } from "vitest";
-import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { inspect } from "../../src/core/checks/inspect/inspect.ts";
+import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { pemValues } from "../../src/drivers/kubernetes/pem-values.ts";
 import { runCli } from "../support/cli.ts";
 import { controlPlane, today } from "../support/control-plane.ts";

@@ -1,6 +1,6 @@
 // What `diagnose` and `check` advise when a line or a node's state shows more than the stored certificates. The lines are made up.
-import { existsSync, readFileSync, symlinkSync } from "node:fs";
 import { X509Certificate } from "node:crypto";
+import { existsSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { runCli } from "../support/cli.ts";

@@ -1,8 +1,8 @@
 // Log excerpts as users provide them: partly copied, wrapped by a terminal, or re-encoded by an editor.
 import { describe, expect, it } from "vitest";
+import { runCli } from "../support/cli.ts";
 import { causes, diagnosed } from "../support/diagnosis.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
-import { runCli } from "../support/cli.ts";
 
 const now = Date.UTC(2026, 11, 18, 12);
 const expiredLine = (date: string): string =>

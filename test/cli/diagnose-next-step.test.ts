@@ -3,6 +3,7 @@ import { copyFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
+import { catalogPattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { controlPlane, pki } from "../support/control-plane.ts";
 import { diagnosed, follow } from "../support/diagnosis.ts";
@@ -10,7 +11,6 @@ import { fixture, freshFolder } from "../support/fixtures.ts";
 import { treeOf } from "../support/owned-node.ts";
 import { needs } from "../support/prerequisites.ts";
 import { localShell, typeAdvice } from "../support/type-advice.ts";
-import { catalogPattern } from "../support/catalog-patterns.ts";
 
 const untrusted = "x509: certificate signed by unknown authority";
 const diagnosing = (root: string, line: string) => () =>

@@ -1,11 +1,10 @@
 // `diagnose` weighs each cause against the node's files, and its next command makes progress in the node's state.
-import { needs } from "../support/prerequisites.ts";
-import { typeAdvice } from "../support/type-advice.ts";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { parseKubeletConfig } from "../../src/core/formats/kubelet-config.ts";
 import { parseKubeconfig } from "../../src/core/formats/kubeconfig.ts";
+import { parseKubeletConfig } from "../../src/core/formats/kubelet-config.ts";
+import { makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { runCli } from "../support/cli.ts";
 import {
   apiserverLeaf,
@@ -29,7 +28,8 @@ import {
   validity,
 } from "../support/installations.ts";
 import { treeOf } from "../support/owned-node.ts";
-import { makeAuthority } from "../../src/lab/lab-issuer.ts";
+import { needs } from "../support/prerequisites.ts";
+import { typeAdvice } from "../support/type-advice.ts";
 
 /** Later than the creation of every tree, so that a log line from just before it is not obsolete. */
 const now = Date.now() + day;

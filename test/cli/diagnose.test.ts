@@ -10,14 +10,14 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { en } from "../../src/report/catalog/en.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
 import { diagnoseZh } from "../../src/report/catalog/diagnose/zh.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { catalogPattern, multilineRegex, reasonPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { catalogPattern, multilineRegex, reasonPattern, regex } from "../support/catalog-patterns.ts";
 
 const now = Date.UTC(2026, 10, 22, 16);
 const expiredTree = "kubeadm-ha-expired/m1";

@@ -14,18 +14,18 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { en } from "../../src/report/catalog/en.ts";
+import { makeReason } from "../../src/core/model/reason.ts";
+import { subjectAltNames } from "../../src/core/pki/extensions.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
 import { reasonText } from "../../src/report/reason-text.ts";
 import { type CaTeam, caTeamOf, signAll, signOne } from "../support/ca-team.ts";
-import { certificateIn, certificatesIn, controlPlane, pki } from "../support/control-plane.ts";
-import { subjectAltNames } from "../../src/core/pki/extensions.ts";
-import { expectNoKeys, expectTidy, keyPieces, on, wholeTree } from "../support/operator.ts";
-import { type CliResult, runCli } from "../support/cli.ts";
-import { fixture, freshFolder } from "../support/fixtures.ts";
-import { needs } from "../support/prerequisites.ts";
 import { anyText, catalogPattern, regex } from "../support/catalog-patterns.ts";
-import { makeReason } from "../../src/core/model/reason.ts";
+import { type CliResult, runCli } from "../support/cli.ts";
+import { certificateIn, certificatesIn, controlPlane, pki } from "../support/control-plane.ts";
+import { fixture, freshFolder } from "../support/fixtures.ts";
+import { expectNoKeys, expectTidy, keyPieces, on, wholeTree } from "../support/operator.ts";
+import { needs } from "../support/prerequisites.ts";
 
 interface Site {
   readonly root: string;

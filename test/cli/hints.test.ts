@@ -3,12 +3,12 @@
 /* oxlint-disable typescript/no-unsafe-type-assertion */
 import type { Command } from "commander";
 import { describe, expect, it } from "vitest";
-import { AppError, type ErrorCode } from "../../src/core/model/errors.ts";
-import type { AnyFinding, FindingCode } from "../../src/core/model/checks/finding.ts";
-import type { Io } from "../../src/cli/terminal/io.ts";
 import { createProgram } from "../../src/cli/program.ts";
-import { renderError } from "../../src/report/text/error-text.ts";
+import type { Io } from "../../src/cli/terminal/io.ts";
+import type { AnyFinding, FindingCode } from "../../src/core/model/checks/finding.ts";
+import { AppError, type ErrorCode } from "../../src/core/model/errors.ts";
 import { renderFinding } from "../../src/report/text/checks/finding-text.ts";
+import { renderError } from "../../src/report/text/error-text.ts";
 import { toolCommand } from "../../src/report/tool-command.ts";
 import { finding, validAt } from "../report/check-samples.ts";
 import { errorSamples, findingSamples } from "../report/samples.ts";

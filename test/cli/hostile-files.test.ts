@@ -17,9 +17,17 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { leftOverTemporaries } from "../../src/app/queries/check/check.ts";
-import { en } from "../../src/report/catalog/en.ts";
+import { foreignText } from "../../src/core/model/reason.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
 import { reasonText } from "../../src/report/reason-text.ts";
+import {
+  anyText,
+  catalogPattern,
+  multilineRegex,
+  reasonPattern,
+  regex,
+} from "../support/catalog-patterns.ts";
 import { builtCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
 import {
@@ -37,14 +45,6 @@ import { nodeSession } from "../support/sessions.ts";
 import { readStored } from "../support/snapshots.ts";
 import { snapshotTree } from "../support/tree.ts";
 import { useDisk } from "../support/use-disk.ts";
-import {
-  anyText,
-  catalogPattern,
-  multilineRegex,
-  reasonPattern,
-  regex,
-} from "../support/catalog-patterns.ts";
-import { foreignText } from "../../src/core/model/reason.ts";
 
 useDisk();
 

@@ -4,11 +4,12 @@ import { execFileSync } from "node:child_process";
 import { appendFileSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { basicConstraints, subjectAltNames } from "../../src/core/pki/extensions.ts";
-import { parseCertificate } from "../../src/core/pki/certificate.ts";
-import { encodePem, parsePem } from "../../src/core/pki/pem.ts";
 import type { Correction } from "../../src/core/model/plan/certificate-step.ts";
+import { parseCertificate } from "../../src/core/pki/certificate.ts";
+import { basicConstraints, subjectAltNames } from "../../src/core/pki/extensions.ts";
+import { encodePem, parsePem } from "../../src/core/pki/pem.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { catalogPattern } from "../support/catalog-patterns.ts";
 import { fixture } from "../support/fixtures.ts";
 import {
   type Forgery,
@@ -25,7 +26,6 @@ import {
 } from "../support/hostile.ts";
 import { needs } from "../support/prerequisites.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { catalogPattern } from "../support/catalog-patterns.ts";
 
 const crt = `${pki}/apiserver.crt`;
 const commonName = "2.5.4.3";

@@ -7,16 +7,16 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { gather } from "../../src/app/snapshot/gather.ts";
 import { openLocalPlace } from "../../src/app/target/local-place.ts";
 import type { RunningCommand } from "../../src/core/model/cluster/processes.ts";
-import { buildPlan } from "../../src/core/plan/renew/build.ts";
 import { listRestartSteps } from "../../src/core/plan/common/steps.ts";
-import { openLocalHost } from "../../src/drivers/ssh/local-host.ts";
+import { buildPlan } from "../../src/core/plan/renew/build.ts";
 import { listRunningCommands, readHostState } from "../../src/drivers/runtime/running-commands.ts";
+import { openLocalHost } from "../../src/drivers/ssh/local-host.ts";
 import { makeAuthority } from "../../src/lab/lab-issuer.ts";
+import { runCli } from "../support/cli.ts";
 import { authorityIn, controlPlane, linesOf } from "../support/control-plane.ts";
 import { fakeLiveScan } from "../support/live-facts.ts";
 import { on } from "../support/operator.ts";
 import { renewRequest } from "../support/renew-request.ts";
-import { runCli } from "../support/cli.ts";
 import {
   changesOf,
   clusterWith,

@@ -8,6 +8,7 @@ import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { openClusterDirectory } from "../../src/daemon/cluster-directory.ts";
 import { makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
+import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { readCommands } from "../support/guides.ts";
@@ -16,7 +17,6 @@ import { kubeconfigText } from "../support/kubeconfig-text.ts";
 import { valid, years } from "../support/machine-time.ts";
 import type { MemoryCluster } from "../support/memory-cluster.ts";
 import { closeServers, https, servingPair } from "../support/tls-server.ts";
-import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 
 /** Serves objects and lists, and authorizes every request. */
 function answersOf({ objects }: MemoryCluster): RequestListener {

@@ -5,11 +5,11 @@ import { join, resolve } from "node:path";
 import { describe, expect, it } from "vitest";
 import { detectProgramName } from "../../src/cli/terminal/called-name.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { catalogPattern } from "../support/catalog-patterns.ts";
 import { runCli, builtCli } from "../support/cli.ts";
+import { controlPlane } from "../support/control-plane.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { controlPlane } from "../support/control-plane.ts";
-import { catalogPattern } from "../support/catalog-patterns.ts";
 
 const now = Date.UTC(2026, 10, 22, 16);
 

@@ -5,12 +5,12 @@ import { describe, expect, it } from "vitest";
 import { openKubeSource } from "../../src/drivers/kubernetes/client/kube-source.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { namedClusterEn } from "../../src/report/catalog/phrases/en.ts";
+import { anyText, catalogPattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { controlPlane, pki } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { expiredMaster, renewal, wholeTree } from "../support/operator.ts";
 import { treeCluster } from "../support/tree-cluster.ts";
-import { anyText, catalogPattern } from "../support/catalog-patterns.ts";
 
 const otherCluster = await controlPlane();
 

@@ -5,12 +5,13 @@ import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import type { Diagnosis } from "../../src/core/model/checks/diagnosis.ts";
-import { buildPlan } from "../../src/core/plan/renew/build.ts";
-import { listRestartSteps } from "../../src/core/plan/common/steps.ts";
 import { isSignedBy } from "../../src/core/pki/verify.ts";
+import { listRestartSteps } from "../../src/core/plan/common/steps.ts";
+import { buildPlan } from "../../src/core/plan/renew/build.ts";
 import { certificatePem, keyPem, makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { kubeletServing } from "../../src/report/catalog/phrases/en.ts";
+import { catalogPattern } from "../support/catalog-patterns.ts";
 import {
   authorityIn,
   certificateIn,
@@ -23,8 +24,8 @@ import {
   linesOf,
   pki,
 } from "../support/control-plane.ts";
-import { fakeLiveScan } from "../support/live-facts.ts";
 import { diagnosed } from "../support/diagnosis.ts";
+import { fakeLiveScan } from "../support/live-facts.ts";
 import { on } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
 import { renewRequest } from "../support/renew-request.ts";
@@ -40,7 +41,6 @@ import {
   put,
   putPair,
 } from "../support/unlisted-leaves.ts";
-import { catalogPattern } from "../support/catalog-patterns.ts";
 
 const [certificateFile, keyFile] = kubeletPair;
 

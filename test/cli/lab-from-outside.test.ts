@@ -4,10 +4,10 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
+import { catalogPattern, reasonPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { catalogPattern, reasonPattern, regex } from "../support/catalog-patterns.ts";
 
 describe.each([
   ["lab of one host", {}],

@@ -10,6 +10,7 @@ import { encodeSequence } from "../../src/core/pki/der.ts";
 import { signerFor } from "../../src/core/pki/signatures.ts";
 import { certificatePem } from "../../src/lab/lab-issuer.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import {
   authorityIn,
@@ -22,7 +23,6 @@ import {
 } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { expiredServer, kubeletPair, putPair } from "../support/unlisted-leaves.ts";
-import { regex } from "../support/catalog-patterns.ts";
 
 const daySeconds = day / 1000;
 const twoYears = `apiVersion: kubeadm.k8s.io/v1beta4

@@ -3,10 +3,10 @@ import { linkSync, mkdirSync, readlinkSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
+import { catalogPattern, multilineRegex } from "../support/catalog-patterns.ts";
 import { authorityIn, certificateIn, controlPlane } from "../support/control-plane.ts";
 import { on } from "../support/operator.ts";
 import { expiredClient, put, putPair } from "../support/unlisted-leaves.ts";
-import { catalogPattern, multilineRegex } from "../support/catalog-patterns.ts";
 
 function addUnit(root: string, name: string, [certificate, key]: readonly [string, string]): void {
   const command = `/usr/bin/${name} --tls-cert-file=/${certificate} --tls-key-file=/${key}`;

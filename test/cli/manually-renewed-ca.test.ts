@@ -4,11 +4,11 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
+import { catalogPattern, multilineRegex, reasonPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { certificateIn, controlPlane, day, findingsOf, pki } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
-import { catalogPattern, multilineRegex, reasonPattern, regex } from "../support/catalog-patterns.ts";
 
 function openssl(args: readonly string[], input = ""): string {
   return execFileSync("openssl", args, { encoding: "utf8", input, stdio: "pipe" });

@@ -1,5 +1,4 @@
 // The advice for a running node that has another address. Each node is a set of namespaces without any outside connection.
-import { builtCli, finished } from "../support/cli.ts";
 import { spawn } from "node:child_process";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { checkTarget } from "../../src/app/queries/check/check.ts";
@@ -7,6 +6,7 @@ import { openHostPlace } from "../../src/app/target/ssh-place.ts";
 import { listNewAddresses } from "../../src/core/checks/nodes/new-addresses.ts";
 import { openLocalHost } from "../../src/drivers/ssh/local-host.ts";
 import { nextStepLines } from "../../src/report/text/checks/next-step-text.ts";
+import { builtCli, finished } from "../support/cli.ts";
 import { controlPlane, day, today } from "../support/control-plane.ts";
 import { needs } from "../support/prerequisites.ts";
 import { clusterSession } from "../support/sessions.ts";

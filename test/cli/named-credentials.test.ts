@@ -3,12 +3,13 @@ import { spawnSync } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { describe, expect, it } from "vitest";
-import { buildPlan } from "../../src/core/plan/renew/build.ts";
 import { listRestartSteps } from "../../src/core/plan/common/steps.ts";
+import { buildPlan } from "../../src/core/plan/renew/build.ts";
 import { nodeLogs } from "../../src/drivers/discovery/logs/logs.ts";
 import { makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
+import { multilineRegex, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { authorityIn, certificateIn, controlPlane, linesOf } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
@@ -27,7 +28,6 @@ import {
   putPair,
   workerOf,
 } from "../support/unlisted-leaves.ts";
-import { multilineRegex, regex } from "../support/catalog-patterns.ts";
 
 const kubeconfig = "opt/watch/watch.conf";
 const pair = ["opt/watch/client.crt", "opt/watch/client.key"] as const;

@@ -1,13 +1,13 @@
 // The commands that findings, plans and errors advise work when they are run verbatim.
-import { copyFileSync, existsSync, renameSync, writeFileSync } from "node:fs";
 import { spawnSync } from "node:child_process";
+import { copyFileSync, existsSync, renameSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { describe, expect, it } from "vitest";
-import { en } from "../../src/report/catalog/en.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
-import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 
 const now = Date.UTC(2026, 10, 22, 16);
 

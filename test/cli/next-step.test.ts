@@ -1,16 +1,26 @@
 // Each state has one next step, and following it fixes the problem. The property test runs the advised
 // commands on randomly damaged clusters. test/advice-loop does that for single nodes.
 import { spawnSync } from "node:child_process";
+import { copyFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import fc from "fast-check";
 import { beforeAll, describe, expect, it } from "vitest";
 import { fileAddress } from "../../src/core/model/address.ts";
 import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
 import { nextStep } from "../../src/core/plan/next-step/next-step.ts";
-import { type NextStepJson, nextStepToJson } from "../../src/report/text/checks/next-step-text.ts";
-import { en } from "../../src/report/catalog/en.ts";
 import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { type NextStepJson, nextStepToJson } from "../../src/report/text/checks/next-step-text.ts";
+import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
+import {
+  apiserverLeaf,
+  authorityIn,
+  controlPlane,
+  edit,
+  pki,
+  replacePair,
+} from "../support/control-plane.ts";
 import {
   controlPlaneNodes,
   type Damage,
@@ -26,16 +36,6 @@ import { fixture } from "../support/fixtures.ts";
 import { wholeTree } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
 import { isExhaustive } from "../support/release-tier.ts";
-import { copyFileSync, writeFileSync } from "node:fs";
-import {
-  apiserverLeaf,
-  authorityIn,
-  controlPlane,
-  edit,
-  pki,
-  replacePair,
-} from "../support/control-plane.ts";
-import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 
 interface State {
   /** The findings that need attention, as `code node name`. */

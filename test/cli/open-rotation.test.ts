@@ -1,15 +1,15 @@
 // An open key rotation is reported by `check`, and does not delay a renewal.
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { rotationRecordName } from "../../src/core/model/plan/key-rotation.ts";
-import { encodeRotationRecord } from "../../src/core/plan/rotation/record.ts";
-import { mergeFacts } from "../../src/core/checks/merge-facts.ts";
-import { adaptToOpenRotations, openRotationFindings } from "../../src/core/checks/nodes/open-rotation.ts";
 import { gather } from "../../src/app/snapshot/gather.ts";
 import { openLocalPlace } from "../../src/app/target/local-place.ts";
+import { mergeFacts } from "../../src/core/checks/merge-facts.ts";
+import { adaptToOpenRotations, openRotationFindings } from "../../src/core/checks/nodes/open-rotation.ts";
 import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
+import { rotationRecordName } from "../../src/core/model/plan/key-rotation.ts";
 import { nextStep } from "../../src/core/plan/next-step/next-step.ts";
 import { trialPlanner } from "../../src/core/plan/next-step/trial-renewal.ts";
+import { encodeRotationRecord } from "../../src/core/plan/rotation/record.ts";
 import { renderFinding } from "../../src/report/text/checks/finding-text.ts";
 import { finding } from "../report/check-samples.ts";
 import { findingSamples } from "../report/samples.ts";

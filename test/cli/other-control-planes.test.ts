@@ -5,8 +5,9 @@ import { describe, expect, it } from "vitest";
 import { extendedKeyUsages } from "../../src/core/pki/extensions.ts";
 import { commonName, parseName } from "../../src/core/pki/names.ts";
 import { isSignedBy } from "../../src/core/pki/verify.ts";
-import { en } from "../../src/report/catalog/en.ts";
 import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { anyText, anyTime, catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { type CliResult, runCli } from "../support/cli.ts";
 import {
   apiserverLeaf,
@@ -21,9 +22,8 @@ import {
 } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
-import { snapshotTree } from "../support/tree.ts";
 import { makeUnitsMaster } from "../support/systemd-control-plane.ts";
-import { anyText, anyTime, catalogPattern, regex } from "../support/catalog-patterns.ts";
+import { snapshotTree } from "../support/tree.ts";
 
 const afterExpiry = issuedAt + 366 * day;
 

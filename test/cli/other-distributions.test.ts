@@ -1,20 +1,24 @@
 // Nodes that another tool manages are identified and listed but never written. The output shows how to renew
 // them.
-import { toolCommand } from "../../src/report/tool-command.ts";
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { probeReadOnlyNode } from "../../src/app/snapshot/probes/read-only-node.ts";
 import { nodeProofs } from "../../src/core/checks/verify/proofs.ts";
 import { verify } from "../../src/core/checks/verify/verify.ts";
+import { joinCommands } from "../../src/core/model/cluster/owner.ts";
+import { foreignText } from "../../src/core/model/reason.ts";
 import { ownedProfiles } from "../../src/core/profile/builtin-owned.ts";
+import { ownedData } from "../../src/core/profile/owned.gen.ts";
 import { ownerOf } from "../../src/core/profile/owned.ts";
 import type { Probes } from "../../src/engine/ports/live.ts";
-import { renderFindingGroups } from "../../src/report/text/checks/finding-text.ts";
-import { actionLines } from "../../src/report/text/action-text.ts";
 import { ownerProcedure } from "../../src/report/catalog/common/advice.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { zh } from "../../src/report/catalog/zh.ts";
+import { actionLines } from "../../src/report/text/action-text.ts";
+import { renderFindingGroups } from "../../src/report/text/checks/finding-text.ts";
+import { toolCommand } from "../../src/report/tool-command.ts";
+import { catalogPattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import {
   certificateIn,
@@ -26,10 +30,6 @@ import {
   servedWith,
 } from "../support/control-plane.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
-import { joinCommands } from "../../src/core/model/cluster/owner.ts";
-import { ownedData } from "../../src/core/profile/owned.gen.ts";
-import { catalogPattern } from "../support/catalog-patterns.ts";
-import { foreignText } from "../../src/core/model/reason.ts";
 
 /** One file per distribution, as found on a server or an agent. */
 const trees = {

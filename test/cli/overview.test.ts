@@ -2,23 +2,23 @@
 import { mkdirSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { type Address, fileAddress } from "../../src/core/model/address.ts";
-import { foreignText } from "../../src/core/model/reason.ts";
-import { check } from "../../src/core/checks/check.ts";
-import type { Facts } from "../../src/core/checks/facts.ts";
-import { diagnose } from "../../src/core/checks/diagnose/diagnose.ts";
 import { checkResult, withNextStep } from "../../src/app/queries/check/check-result.ts";
 import { nodeKnowledge } from "../../src/app/snapshot/node-knowledge.ts";
-import { renderOverview } from "../../src/report/text/checks/overview-text.ts";
-import { renderCheck } from "../../src/report/text/checks/check-text.ts";
-import { en } from "../../src/report/catalog/en.ts";
+import { check } from "../../src/core/checks/check.ts";
+import { diagnose } from "../../src/core/checks/diagnose/diagnose.ts";
+import type { Facts } from "../../src/core/checks/facts.ts";
+import { type Address, fileAddress } from "../../src/core/model/address.ts";
+import { foreignText } from "../../src/core/model/reason.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
 import { zh } from "../../src/report/catalog/zh.ts";
-import { factsOf, nodeAt } from "../support/control-plane.ts";
-import { runCli } from "../support/cli.ts";
-import { fixture } from "../support/fixtures.ts";
+import { renderCheck } from "../../src/report/text/checks/check-text.ts";
+import { renderOverview } from "../../src/report/text/checks/overview-text.ts";
 import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
+import { runCli } from "../support/cli.ts";
+import { factsOf, nodeAt } from "../support/control-plane.ts";
+import { fixture } from "../support/fixtures.ts";
 
 const now = Date.UTC(2026, 10, 22, 16);
 

@@ -14,6 +14,7 @@ import {
 import { join } from "node:path";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
+import { anyTime, catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import {
@@ -33,7 +34,6 @@ import {
   wholeTree,
 } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
-import { anyTime, catalogPattern, regex } from "../support/catalog-patterns.ts";
 
 const request = ["apiserver", "admin.conf", "--key-algorithm", "ECDSA-P256"];
 

@@ -15,15 +15,15 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
-import { en } from "../../src/report/catalog/en.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { anyCount, anyText, catalogPattern, reasonPattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { expiredMaster } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
-import { typeAdvice } from "../support/type-advice.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { anyCount, anyText, catalogPattern, reasonPattern } from "../support/catalog-patterns.ts";
+import { typeAdvice } from "../support/type-advice.ts";
 
 /** Returns a port on which nothing listens yet. */
 async function freePort(): Promise<number> {

@@ -2,20 +2,20 @@
 import { describe, expect, it, vi } from "vitest";
 import type { Io } from "../../src/cli/terminal/io.ts";
 import { whileReading } from "../../src/cli/terminal/status-line.ts";
+import { displayWidth } from "../../src/core/model/display-width.ts";
 import type { RunEvent } from "../../src/core/model/run/event.ts";
+import { cliEn } from "../../src/report/catalog/cli/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { cliMessages } from "../../src/report/cli-messages.ts";
 import {
   reduceStatusLine,
   formatStatusLine,
   noPhase,
   statusLineMessages,
 } from "../../src/report/text/runs/status-line.ts";
-import { cliMessages } from "../../src/report/cli-messages.ts";
-import { displayWidth } from "../../src/core/model/display-width.ts";
-import { en } from "../../src/report/catalog/en.ts";
-import { cliEn } from "../../src/report/catalog/cli/en.ts";
+import { anyCount, catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { expiredMaster, renewal } from "../support/operator.ts";
-import { anyCount, catalogPattern, regex } from "../support/catalog-patterns.ts";
 
 const redraw = "\r\u001b[K";
 

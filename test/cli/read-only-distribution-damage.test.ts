@@ -3,11 +3,11 @@ import { execFileSync } from "node:child_process";
 import { describe, expect, it } from "vitest";
 import { certificatePem, keyPem, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { day, findingsOf, today } from "../support/control-plane.ts";
 import { diagnosed } from "../support/diagnosis.ts";
 import { expired, issuePem, k3sTls, treeOf } from "../support/owned-node.ts";
-import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 
 const valid = { notBefore: today - 370 * day, notAfter: today + 300 * day };
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();

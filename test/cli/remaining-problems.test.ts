@@ -2,11 +2,11 @@
 import { copyFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { runCli, spawnCli } from "../support/cli.ts";
 import { controlPlane, pki } from "../support/control-plane.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
-import { cliEn } from "../../src/report/catalog/cli/en.ts";
 
 async function nodeWithoutEtcdKey(): Promise<string> {
   const root = await controlPlane();

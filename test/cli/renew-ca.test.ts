@@ -7,12 +7,12 @@ import { describe, expect, it } from "vitest";
 import { parseKubeconfig } from "../../src/core/formats/kubeconfig.ts";
 import { subjectKeyId } from "../../src/core/pki/extensions.ts";
 import { en } from "../../src/report/catalog/en.ts";
-import { certificatesIn, certificateIn, controlPlane, day, issuedAt, pki } from "../support/control-plane.ts";
+import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
+import { certificatesIn, certificateIn, controlPlane, day, issuedAt, pki } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 
 /** Its CAs expired five days ago, but none of the certificates that they signed has. */
 const expired = { caValiditySeconds: (5 * day) / 1000 };

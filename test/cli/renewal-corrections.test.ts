@@ -3,14 +3,15 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { certificatesIn } from "../../src/core/checks/observe.ts";
 import { parseKubeconfig } from "../../src/core/formats/kubeconfig.ts";
 import { encodeSequence } from "../../src/core/pki/der.ts";
 import { encodeExtension, extendedKeyUsages, subjectAltNames } from "../../src/core/pki/extensions.ts";
 import { formatName, parseName } from "../../src/core/pki/names.ts";
-import { certificatesIn } from "../../src/core/checks/observe.ts";
 import { kubeconfigText } from "../../src/lab/kubeconfig-text.ts";
 import { certificatePem, keyPem, type LabPair, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { catalogPattern } from "../support/catalog-patterns.ts";
 import { type CliResult, runCli } from "../support/cli.ts";
 import {
   authorityIn,
@@ -22,7 +23,6 @@ import {
   replacePair,
 } from "../support/control-plane.ts";
 import { plant, utcTime } from "../support/hostile.ts";
-import { catalogPattern } from "../support/catalog-patterns.ts";
 
 const now = Math.floor(Date.now() / 1000) * 1000;
 const issuedAt = now - 10 * day;

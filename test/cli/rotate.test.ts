@@ -11,6 +11,9 @@ import * as status from "../../src/app/operations/rotate/status.ts";
 import type { RunResult } from "../../src/app/operations/run/apply.ts";
 import * as applying from "../../src/app/operations/run/apply.ts";
 import * as runs from "../../src/app/operations/run/runs.ts";
+import * as runCopies from "../../src/app/target/run-copies.ts";
+import { closeTarget, openNode } from "../../src/app/target/target.ts";
+import { parseWorkload } from "../../src/cli/options/copies-request.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type {
   RotationRecord,
@@ -20,16 +23,13 @@ import type {
 } from "../../src/core/model/plan/key-rotation.ts";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
 import type { RunRecord } from "../../src/core/model/run/run-record.ts";
-import { closeTarget, openNode } from "../../src/app/target/target.ts";
-import * as runCopies from "../../src/app/target/run-copies.ts";
-import { parseWorkload } from "../../src/cli/options/copies-request.ts";
 import { buildMark } from "../../src/core/plan/rotation/approval.ts";
 import * as progress from "../../src/core/plan/rotation/progress.ts";
 import * as records from "../../src/core/plan/rotation/record.ts";
 import type { RunView } from "../../src/engine/journal/derive-run.ts";
 import * as engineRuns from "../../src/engine/journal/runs.ts";
-import { rotationMessages } from "../../src/report/text/plans/rotation-text.ts";
 import { renderError } from "../../src/report/text/error-text.ts";
+import { rotationMessages } from "../../src/report/text/plans/rotation-text.ts";
 import { rotationRefusalSamples } from "../report/rotation-samples.ts";
 import { type CliOptions, runCli } from "../support/cli.ts";
 import { choice, controlPlane, pki } from "../support/control-plane.ts";

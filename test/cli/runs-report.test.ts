@@ -5,11 +5,11 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { runReportEn } from "../../src/report/catalog/run-report/en.ts";
 import { runReportZh } from "../../src/report/catalog/run-report/zh.ts";
-import { freshFolder } from "../support/fixtures.ts";
+import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { certificateIn } from "../support/control-plane.ts";
+import { freshFolder } from "../support/fixtures.ts";
 import { expiredMaster, keyPieces, killedAt, on, pkiFile, renewal, runsOf } from "../support/operator.ts";
-import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 
 const hostile = "</td><script>alert(1)</script>|`x`\u202e\u001b[31m";
 

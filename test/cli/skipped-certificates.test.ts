@@ -1,11 +1,11 @@
 // The closing lines and the exit code when certificates were skipped.
 import { describe, expect, it } from "vitest";
+import { reportLeftOut } from "../../src/cli/operation/left-out.ts";
 import type { Decision, KeepReason } from "../../src/core/model/plan/decision.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
-import { reportLeftOut } from "../../src/cli/operation/left-out.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
-import { renewRequest } from "../support/renew-request.ts";
 import { catalogPattern, regex } from "../support/catalog-patterns.ts";
+import { renewRequest } from "../support/renew-request.ts";
 
 const options = { root: "/tmp/n", set: [], output: "table" };
 

@@ -5,6 +5,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { ownedProfiles } from "../../src/core/profile/builtin-owned.ts";
+import { makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { procedureCommand } from "../../src/report/commands/owner-procedure.ts";
 import { runCli } from "../support/cli.ts";
 import { day, today } from "../support/control-plane.ts";
@@ -19,7 +20,6 @@ import {
   type ShownAction,
 } from "../support/installations.ts";
 import { k3sWithExpiredCache, treeOf } from "../support/owned-node.ts";
-import { makeAuthority } from "../../src/lab/lab-issuer.ts";
 
 async function nextOf(root: string) {
   const { out } = await runCli(["check", "--root", root, "-o", "json"]);

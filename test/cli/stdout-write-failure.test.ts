@@ -4,15 +4,15 @@ import { spawnSync } from "node:child_process";
 import { closeSync, openSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { foreignText } from "../../src/core/model/reason.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { zh } from "../../src/report/catalog/zh.ts";
 import { reasonText } from "../../src/report/reason-text.ts";
+import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 import { builtCli, runCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
 import { today } from "../support/hostile.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
-import { foreignText } from "../../src/core/model/reason.ts";
 
 function intoFull(
   args: readonly string[],

@@ -1,21 +1,21 @@
 // Certificates that Go accepts and OpenSSL rejects are reported, and the advised renewal makes OpenSSL accept them.
-import { needs } from "../support/prerequisites.ts";
-import { typeAdvice } from "../support/type-advice.ts";
 import { readFileSync, writeFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { type IssueRequest, issueCertificate } from "../../src/core/pki/issue.ts";
 import {
   encodeAuthorityKeyId,
   encodeSubjectKeyId,
   extensionOids,
   subjectKeyId,
 } from "../../src/core/pki/extensions.ts";
+import { type IssueRequest, issueCertificate } from "../../src/core/pki/issue.ts";
 import { encodePem } from "../../src/core/pki/pem.ts";
 import { openssl } from "../core/pki/openssl.ts";
+import { runCli } from "../support/cli.ts";
 import { authorityIn, certificateIn, controlPlane, pki } from "../support/control-plane.ts";
 import { causes, diagnosed, follow } from "../support/diagnosis.ts";
 import { diagnosing, problemsOf } from "../support/installations.ts";
-import { runCli } from "../support/cli.ts";
+import { needs } from "../support/prerequisites.ts";
+import { typeAdvice } from "../support/type-advice.ts";
 
 const keyIds: ReadonlySet<string> = new Set([extensionOids.subjectKeyId, extensionOids.authorityKeyId]);
 

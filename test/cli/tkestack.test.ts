@@ -4,13 +4,13 @@ import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
-import { manualCommands } from "../../src/report/manual-steps.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { manualCommands } from "../../src/report/manual-steps.ts";
+import { catalogPattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { layTkestackOver, type TkestackOptions } from "../support/tkestack.ts";
-import { catalogPattern } from "../support/catalog-patterns.ts";
 
 const now = Date.parse("2026-11-22T18:00:00Z");
 

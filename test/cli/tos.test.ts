@@ -5,17 +5,17 @@ import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } fr
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { parseCertificate } from "../../src/core/pki/certificate.ts";
-import { subjectAltNames } from "../../src/core/pki/extensions.ts";
 import { derivePublicKey } from "../../src/core/pki/derive-public-key.ts";
-import { isSignedBy, keyMatches } from "../../src/core/pki/verify.ts";
+import { subjectAltNames } from "../../src/core/pki/extensions.ts";
 import { parsePem } from "../../src/core/pki/pem.ts";
-import { en } from "../../src/report/catalog/en.ts";
+import { isSignedBy, keyMatches } from "../../src/core/pki/verify.ts";
 import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { anyText, catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { anyText, catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 
 const names = ["tos1", "tos2", "tos3", "manager"] as const;
 const own = "srv/kubernetes";

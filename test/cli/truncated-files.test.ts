@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { subjectAltNames } from "../../src/core/pki/extensions.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { catalogPattern, multilineRegex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import {
   apiserverLeaf,
@@ -15,7 +16,6 @@ import {
   replacePair,
 } from "../support/control-plane.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { catalogPattern, multilineRegex } from "../support/catalog-patterns.ts";
 
 const damage = {
   empty: () => Buffer.alloc(0),

@@ -1,15 +1,15 @@
 // A result without findings names what was not checked, and the advised commands work as printed.
+import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { spawnSync } from "node:child_process";
 import { describe, expect, it } from "vitest";
-import { en } from "../../src/report/catalog/en.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 import { builtCli, runCli } from "../support/cli.ts";
 import { controlPlane } from "../support/control-plane.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { clusterWith, workerOf } from "../support/unlisted-leaves.ts";
-import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 
 describe("a control-plane node without a cluster file", () => {
   it.each([

@@ -3,13 +3,14 @@ import { linkSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync } fr
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
-import { findWorkerNodes } from "../../src/core/plan/common/arrange.ts";
-import { buildPlan } from "../../src/core/plan/renew/build.ts";
-import { listRestartSteps } from "../../src/core/plan/common/steps.ts";
 import { isSignedBy } from "../../src/core/pki/verify.ts";
+import { findWorkerNodes } from "../../src/core/plan/common/arrange.ts";
+import { listRestartSteps } from "../../src/core/plan/common/steps.ts";
+import { buildPlan } from "../../src/core/plan/renew/build.ts";
 import { makeAuthority } from "../../src/lab/lab-issuer.ts";
-import { en } from "../../src/report/catalog/en.ts";
 import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { anyText, catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import {
   authorityIn,
@@ -40,7 +41,6 @@ import {
   putPair,
   workerOf,
 } from "../support/unlisted-leaves.ts";
-import { anyText, catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 
 function livePlan({ facts, live }: FakeLiveScan): Plan {
   return buildPlan(facts, renewRequest, {

@@ -2,14 +2,15 @@
 import { cpSync, readFileSync, renameSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { buildPlan } from "../../src/core/plan/renew/build.ts";
+import { verify } from "../../src/core/checks/verify/verify.ts";
 import { decideRestarts } from "../../src/core/plan/common/restarts.ts";
 import { listRestartSteps } from "../../src/core/plan/common/steps.ts";
-import { verify } from "../../src/core/checks/verify/verify.ts";
-import { containerSelector } from "../../src/report/runbook/runbook-live.ts";
+import { buildPlan } from "../../src/core/plan/renew/build.ts";
 import { certificatePem, keyPem, makeAuthority } from "../../src/lab/lab-issuer.ts";
-import { en } from "../../src/report/catalog/en.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { containerSelector } from "../../src/report/runbook/runbook-live.ts";
+import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { authorityIn, certificateIn, controlPlane, day, pki, today } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
@@ -34,7 +35,6 @@ import {
   putPair,
   workerOf,
 } from "../support/unlisted-leaves.ts";
-import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 
 const admin = ["etc/ssl/etcd/ssl/admin-m1.pem", "etc/ssl/etcd/ssl/admin-m1-key.pem"] as const;
 const elsewhere = ["opt/job/cert.pem", "opt/job/private-key"] as const;

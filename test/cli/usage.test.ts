@@ -3,12 +3,12 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
+import { cliHelpEn } from "../../src/report/catalog/help/en.ts";
+import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
 import { ask, expectClean, pki, today } from "../support/hostile.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { cliHelpEn } from "../../src/report/catalog/help/en.ts";
-import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 
 const root = fixture("kubeadm-ecdsa-expired/m1");
 const before = snapshotTree(root, []);

@@ -1,11 +1,11 @@
 // The last line of a successful run claims only what the run verified.
 import { expect, it } from "vitest";
-import type { Io } from "../../src/cli/terminal/io.ts";
 import { reportRun } from "../../src/cli/operation/run-output.ts";
+import type { Io } from "../../src/cli/terminal/io.ts";
 import type { ServedExpectation } from "../../src/core/model/plan/live-step.ts";
 import type { RunResult } from "../../src/engine/run/run-result.ts";
-import { samplePlan } from "../report/plan-samples.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
+import { samplePlan } from "../report/plan-samples.ts";
 import { catalogPattern } from "../support/catalog-patterns.ts";
 
 function report(demands: readonly ServedExpectation[]): string {

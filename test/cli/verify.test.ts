@@ -1,19 +1,19 @@
 // `verify` against test listeners on free ports: served serials, the API write check, the cluster scan, and
 // the limits of checking files alone.
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { createServer, type Server } from "node:https";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { join } from "node:path";
+import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
+import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { certificatePem, keyPem, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { verifyEn } from "../../src/report/catalog/verify/en.ts";
+import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { apiserverLeaf, authorityIn, controlPlane, day, edit, pki, today } from "../support/control-plane.ts";
 import { freePorts, startEtcd } from "../support/etcd-server.ts";
 import { needs } from "../support/prerequisites.ts";
-import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 
 const open: { stop(): unknown }[] = [];
 afterEach(async () => {

@@ -2,19 +2,20 @@
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { preflightFiles } from "../../src/app/operations/run/file-preflight.ts";
 import { planWithoutUnwritable } from "../../src/app/operations/renew/plan.ts";
+import { preflightFiles } from "../../src/app/operations/run/file-preflight.ts";
+import { mergeFacts } from "../../src/core/checks/merge-facts.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
-import { openFileStore } from "../../src/drivers/files/store.ts";
-import { adviseError } from "../../src/report/catalog/errors/advice.ts";
-import { toolCommand } from "../../src/report/tool-command.ts";
-import { buildPlan } from "../../src/core/plan/renew/build.ts";
-import { listRestartSteps } from "../../src/core/plan/common/steps.ts";
 import { isSignedBy } from "../../src/core/pki/verify.ts";
-import { mergeFacts } from "../../src/core/checks/merge-facts.ts";
+import { listRestartSteps } from "../../src/core/plan/common/steps.ts";
+import { buildPlan } from "../../src/core/plan/renew/build.ts";
+import { openFileStore } from "../../src/drivers/files/store.ts";
 import { keyPem, type LabPair, makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { adviseError } from "../../src/report/catalog/errors/advice.ts";
+import { toolCommand } from "../../src/report/tool-command.ts";
+import { multilineRegex, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { authorityIn, certificateIn, controlPlane, day, pki, today } from "../support/control-plane.ts";
 import { fakeLiveScan, withProcess } from "../support/live-facts.ts";
@@ -31,7 +32,6 @@ import {
   putPair,
   workerOf,
 } from "../support/unlisted-leaves.ts";
-import { multilineRegex, regex } from "../support/catalog-patterns.ts";
 
 const pair = ["opt/net/tls/client.pem", "opt/net/tls/client-key.pem"] as const;
 const caCopy = "opt/net/tls/ca.pem";

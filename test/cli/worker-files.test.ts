@@ -3,16 +3,16 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { isSignedBy } from "../../src/core/pki/verify.ts";
+import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { zh } from "../../src/report/catalog/zh.ts";
-import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
 import { caTeamOf, signAll } from "../support/ca-team.ts";
+import { anyExcept, anyText, catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { certificateIn, factsOf, findingsOf, pki } from "../support/control-plane.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { treeCluster } from "../support/tree-cluster.ts";
-import { anyExcept, anyText, catalogPattern, regex } from "../support/catalog-patterns.ts";
 
 const pair = (name: string): readonly string[] => [`pki/${name}.crt`, `pki/${name}.key`];
 /** What kubespray leaves on a worker if Cilium stores its data in etcd. */

@@ -2,15 +2,16 @@
 import { cpSync, readFileSync, rmSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { buildPlan } from "../../src/core/plan/renew/build.ts";
-import { allSteps } from "../../src/core/plan/common/steps.ts";
 import { mergeFacts } from "../../src/core/checks/merge-facts.ts";
-import { fakeLiveScan } from "../support/live-facts.ts";
-import { renewRequest } from "../support/renew-request.ts";
+import { allSteps } from "../../src/core/plan/common/steps.ts";
+import { buildPlan } from "../../src/core/plan/renew/build.ts";
 import { certificatePem, type LabPair, makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { runCli } from "../support/cli.ts";
 import { authorityIn, controlPlane, pki, today } from "../support/control-plane.ts";
+import { freshFolder } from "../support/fixtures.ts";
+import { fakeLiveScan } from "../support/live-facts.ts";
 import { years } from "../support/machine-time.ts";
+import { renewRequest } from "../support/renew-request.ts";
 import { snapshotTree } from "../support/tree.ts";
 import {
   changesOf,
@@ -22,7 +23,6 @@ import {
   putPair,
   workerOf,
 } from "../support/unlisted-leaves.ts";
-import { freshFolder } from "../support/fixtures.ts";
 
 const name = "apiserver-kubelet-client";
 const pair = [`etc/kubernetes/pki/${name}.crt`, `etc/kubernetes/pki/${name}.key`] as const;

@@ -5,8 +5,8 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import type { Io } from "../../src/cli/terminal/io.ts";
 import { createProgram } from "../../src/cli/program.ts";
+import type { Io } from "../../src/cli/terminal/io.ts";
 import type { CaTeam } from "../support/ca-team.ts";
 import { signAll } from "../support/ca-team.ts";
 import { runCli } from "../support/cli.ts";
@@ -15,7 +15,6 @@ import { freshFolder } from "../support/fixtures.ts";
 import { copyOf, wholeTree } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
 import { openOnlyRun, runIn } from "./run-tool.ts";
-import { releases, releasesSince, surfaceIn, unpackRelease } from "./unpack-released.ts";
 import {
   answersTo,
   brokenPromises,
@@ -25,6 +24,7 @@ import {
   type Run,
   type Surface,
 } from "./surface.ts";
+import { releases, releasesSince, surfaceIn, unpackRelease } from "./unpack-released.ts";
 
 /**
  * The targets of the fixture's plans and outputs. Commands run in the node's directory or next to the cluster

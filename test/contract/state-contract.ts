@@ -16,8 +16,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { StateDirectory } from "../../src/engine/ports/state.ts";
 import { mount, unmount } from "../drivers/store/files-support.ts";
-import { bytesOf, failure } from "./store-contract.ts";
 import { needs } from "../support/prerequisites.ts";
+import { bytesOf, failure } from "./store-contract.ts";
 
 /** `open` may refuse an unsafe directory at once or at its first use. */
 export function describeStateDirectory(

@@ -1,10 +1,10 @@
 // A minimal store that meets the contract, with objects in a map. It shows what a new store needs, and that
 // the suite does not depend on files.
 import { fileAddress, formatAddress, type StoredAddress } from "../../src/core/model/address.ts";
-import { parseAddress } from "../../src/core/model/parse-address.ts";
 import { AppError } from "../../src/core/model/errors.ts";
-import type { StagedFile } from "../../src/core/model/run/run.ts";
+import { parseAddress } from "../../src/core/model/parse-address.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
+import type { StagedFile } from "../../src/core/model/run/run.ts";
 import type { Observation, WritableStore } from "../../src/engine/ports/store.ts";
 import { describeStore, sha256 } from "./store-contract.ts";
 

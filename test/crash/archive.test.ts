@@ -6,6 +6,7 @@ import { describe, expect, it } from "vitest";
 import { archiveFailpoints } from "../../src/engine/failpoints.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { person, unpack } from "../support/age.ts";
+import { anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 import { selectFailpoints } from "../support/crash-points.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import {
@@ -23,7 +24,6 @@ import {
   validPairs,
   wholeTree,
 } from "../support/operator.ts";
-import { anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 
 async function cutOff(at: string) {
   const [root, out, reader] = [expiredMaster(), freshFolder(), await person()];

@@ -4,13 +4,13 @@ import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { en } from "../../src/report/catalog/en.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { anyText, anyValue, messagePattern } from "../support/catalog-patterns.ts";
 import { runCli, spawnCli, type ProcessResult } from "../support/cli.ts";
 import { selectFailpoints } from "../support/crash-points.ts";
 import { fixture } from "../support/fixtures.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { anyText, anyValue, messagePattern } from "../support/catalog-patterns.ts";
 
 const names = ["m1", "m2", "m3"] as const;
 

@@ -3,8 +3,9 @@ import { readFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { en } from "../../src/report/catalog/en.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { catalogPattern } from "../support/catalog-patterns.ts";
 import { runCli, spawnCli } from "../support/cli.ts";
 import { selectFailpoints } from "../support/crash-points.ts";
 import { freshFolder } from "../support/fixtures.ts";
@@ -29,7 +30,6 @@ import {
   validPairs,
   wholeTree,
 } from "../support/operator.ts";
-import { catalogPattern } from "../support/catalog-patterns.ts";
 
 const renewed = ["apiserver", "etc/kubernetes/admin.conf", "root/.kube/config"];
 

@@ -2,15 +2,15 @@
 // nodes are consistent after a resume or rollback.
 import { beforeAll, describe, expect, it } from "vitest";
 import { liveFailpoints, rollFailpoints } from "../../src/engine/failpoints.ts";
-import { resumeRun } from "../../src/engine/run/resume-run.ts";
-import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
-import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { listRuns, unfinishedRun } from "../../src/engine/journal/runs.ts";
+import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
+import { resumeRun } from "../../src/engine/run/resume-run.ts";
+import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { selectHits } from "../support/crash-points.ts";
-import { isExhaustive } from "../support/release-tier.ts";
+import type { MemoryProcess } from "../support/memory-world.ts";
 import { expectRunning, expectWhole } from "../support/multi-node-assertions.ts";
 import { type ManyScene, manyScene } from "../support/multi-node-plans.ts";
-import type { MemoryProcess } from "../support/memory-world.ts";
+import { isExhaustive } from "../support/release-tier.ts";
 
 /** etcd members need a restart, so every process is restarted. */
 const scenes: Readonly<Record<"roll" | "outage" | "deferral", () => ManyScene>> = {

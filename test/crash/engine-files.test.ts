@@ -1,16 +1,16 @@
 // SIGKILL at every failpoint, with and without power loss: resume and rollback work, and no mismatched key
 // pair remains.
-import { beforeAll, describe, expect, it } from "vitest";
 import * as fc from "fast-check";
+import { beforeAll, describe, expect, it } from "vitest";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
-import { resumeRun } from "../../src/engine/run/resume-run.ts";
-import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
-import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { fileFailpoints } from "../../src/engine/failpoints.ts";
 import { listRuns, unfinishedRun } from "../../src/engine/journal/runs.ts";
+import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
+import { resumeRun } from "../../src/engine/run/resume-run.ts";
+import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { selectHits } from "../support/crash-points.ts";
-import { isExhaustive } from "../support/release-tier.ts";
 import { Crash, MemoryWorld, type MemoryProcess } from "../support/memory-world.ts";
+import { isExhaustive } from "../support/release-tier.ts";
 import { certificateAt, leaks, mismatches } from "../support/tiny-checks.ts";
 import { installTinyCluster, paths, planFor } from "../support/tiny-cluster.ts";
 

@@ -2,10 +2,10 @@
 // after a rollback, the old ones.
 import { beforeAll, describe, expect, it } from "vitest";
 import { liveFailpoints } from "../../src/engine/failpoints.ts";
-import { resumeRun } from "../../src/engine/run/resume-run.ts";
-import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
-import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { listRuns, unfinishedRun } from "../../src/engine/journal/runs.ts";
+import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
+import { resumeRun } from "../../src/engine/run/resume-run.ts";
+import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { selectHits } from "../support/crash-points.ts";
 import { firstCertificate } from "../support/memory-live.ts";
 import { type MemoryProcess, MemoryWorld } from "../support/memory-world.ts";

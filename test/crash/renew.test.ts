@@ -4,6 +4,8 @@ import { describe, expect, it } from "vitest";
 import { type Failpoint, fileFailpoints } from "../../src/engine/failpoints.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import type { CliResult } from "../support/cli.ts";
+import { selectFailpoints } from "../support/crash-points.ts";
+import { type CrashSnapshots, captureCrashSnapshots } from "../support/crash-snapshots.ts";
 import {
   failpointsAfterRun,
   brokenPairs,
@@ -22,8 +24,6 @@ import {
   validPairs,
   wholeTree,
 } from "../support/operator.ts";
-import { selectFailpoints } from "../support/crash-points.ts";
-import { type CrashSnapshots, captureCrashSnapshots } from "../support/crash-snapshots.ts";
 
 /** Only a rollback hits these: see test/crash/rollback.test.ts. */
 const ofRollback: readonly Failpoint[] = fileFailpoints.filter((point) => point.startsWith("rollback."));

@@ -2,6 +2,8 @@
 // change, in the middle of a key pair, or in the middle of a rollback.
 import { describe, expect, it } from "vitest";
 import { type Failpoint, fileFailpoints } from "../../src/engine/failpoints.ts";
+import { selectFailpoints } from "../support/crash-points.ts";
+import { type CrashSnapshots, captureCrashSnapshots } from "../support/crash-snapshots.ts";
 import {
   failpointsAfterRun,
   brokenPairs,
@@ -18,8 +20,6 @@ import {
   renewal,
   validPairs,
 } from "../support/operator.ts";
-import { selectFailpoints } from "../support/crash-points.ts";
-import { type CrashSnapshots, captureCrashSnapshots } from "../support/crash-snapshots.ts";
 
 /** A control-plane node on which the process was killed at the failpoint. Each is created once. */
 function copyOfWreck(failpoint: string): Promise<Master> {

@@ -2,6 +2,8 @@
 // original files.
 import { describe, expect, it } from "vitest";
 import { fileFailpoints } from "../../src/engine/failpoints.ts";
+import { selectFailpoints } from "../support/crash-points.ts";
+import { type CrashSnapshots, captureCrashSnapshots } from "../support/crash-snapshots.ts";
 import {
   brokenPairs,
   copyOf,
@@ -16,8 +18,6 @@ import {
   unfinishedBy,
   wholeTree,
 } from "../support/operator.ts";
-import { selectFailpoints } from "../support/crash-points.ts";
-import { type CrashSnapshots, captureCrashSnapshots } from "../support/crash-snapshots.ts";
 
 function renewed(): Promise<Master> {
   return masterAfter("renewal", async (root) => {

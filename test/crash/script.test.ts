@@ -5,12 +5,12 @@ import { chmodSync, existsSync, mkdtempSync, readFileSync, readdirSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { renderScript } from "../../src/report/script/render-script.ts";
 import { scriptMessages } from "../../src/report/script/messages.ts";
+import { renderScript } from "../../src/report/script/render-script.ts";
 import { runCli } from "../support/cli.ts";
-import { isExhaustive } from "../support/release-tier.ts";
 import { fixture } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
+import { isExhaustive } from "../support/release-tier.ts";
 import { planFor } from "../support/script-plan.ts";
 import { faultsOf, keysLeft, killedAfter, runScript, withText, workOf } from "../support/script-run.ts";
 import { snapshotTree } from "../support/tree.ts";

@@ -6,6 +6,8 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { failpoints } from "../../src/engine/failpoints.ts";
 import { type CaTeam, caTeamOf, signAll } from "../support/ca-team.ts";
 import { certificateIn, controlPlane, pki } from "../support/control-plane.ts";
+import { selectFailpoints } from "../support/crash-points.ts";
+import { type CrashSnapshots, captureCrashSnapshots } from "../support/crash-snapshots.ts";
 import {
   expectNoKeys,
   expectTidy,
@@ -18,8 +20,6 @@ import {
   wholeTree,
 } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
-import { selectFailpoints } from "../support/crash-points.ts";
-import { type CrashSnapshots, captureCrashSnapshots } from "../support/crash-snapshots.ts";
 
 const names = ["apiserver", "admin.conf"] as const;
 

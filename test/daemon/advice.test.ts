@@ -7,8 +7,8 @@ import { type CliResult, runCli } from "../support/cli.ts";
 import { controlPlane } from "../support/control-plane.ts";
 import { freePorts } from "../support/etcd-server.ts";
 import { freshFolder } from "../support/fixtures.ts";
-import { startServe } from "../support/serve.ts";
 import { needs } from "../support/prerequisites.ts";
+import { startServe } from "../support/serve.ts";
 import { startSshd } from "../support/sshd.ts";
 import { localShell, type Shell, typeAdvice } from "../support/type-advice.ts";
 

@@ -1,14 +1,14 @@
 // An approval starts a run only if it still holds under the cluster file as it is at that moment.
 import { expect, it } from "vitest";
-import { AppError } from "../../src/core/model/errors.ts";
 import {
   defaultRenewalPolicy,
   type RenewalPolicy,
   type WeeklyWindow,
 } from "../../src/core/model/cluster/renewal-policy.ts";
+import { AppError } from "../../src/core/model/errors.ts";
+import { foreignText } from "../../src/core/model/reason.ts";
 import type { ClusterFile } from "../../src/daemon/model/cluster-file.ts";
 import type { RunOrder } from "../../src/daemon/model/run.ts";
-import { foreignText } from "../../src/core/model/reason.ts";
 import { findNextWindow } from "../../src/daemon/policy/renewal.ts";
 import { startNow } from "../support/daemon-client.ts";
 import { hourMs, simulated, start } from "./simulated.ts";

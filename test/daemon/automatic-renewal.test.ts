@@ -1,12 +1,12 @@
 // Automatic renewals, and the failures after which they stop.
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { AppError } from "../../src/core/model/errors.ts";
 import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
 import { defaultRenewalPolicy, type RenewalPolicy } from "../../src/core/model/cluster/renewal-policy.ts";
+import { AppError } from "../../src/core/model/errors.ts";
+import { noReason } from "../../src/core/model/reason.ts";
 import type { Commands } from "../../src/daemon/commands/commands.ts";
 import { bareDigest } from "../../src/daemon/model/plan-id.ts";
-import { noReason } from "../../src/core/model/reason.ts";
 import { maxFailures } from "../../src/daemon/policy/failures.ts";
 import { isAllowedByPolicy } from "../../src/daemon/policy/renewal.ts";
 import { finding } from "../report/check-samples.ts";

@@ -1,7 +1,7 @@
 // Runs small shell scripts as child processes of the daemon.
 import { expect, it } from "vitest";
-import { readStartTime } from "../../src/daemon/commands/process-identity.ts";
 import { runTool } from "../../src/daemon/commands/child-process.ts";
+import { readStartTime } from "../../src/daemon/commands/process-identity.ts";
 
 const shell = { program: "/bin/sh", args: ["-c"] };
 const limits = { signal: new AbortController().signal, deadlineMs: 20_000, maxBytes: 1000 };

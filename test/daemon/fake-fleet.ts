@@ -3,6 +3,8 @@ import { createHash } from "node:crypto";
 import { fileAddress } from "../../src/core/model/address.ts";
 import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
 import { defaultRenewalPolicy, type RenewalPolicy } from "../../src/core/model/cluster/renewal-policy.ts";
+import { type OperationRequest, operationTraits } from "../../src/core/model/plan/operation-request.ts";
+import { noReason } from "../../src/core/model/reason.ts";
 import type { Clock } from "../../src/daemon/clock.ts";
 import type {
   Commands,
@@ -15,8 +17,9 @@ import type { ClusterFile } from "../../src/daemon/model/cluster-file.ts";
 import type { Notification } from "../../src/daemon/model/events.ts";
 import type { RunLine, RunOrder } from "../../src/daemon/model/run.ts";
 import type { ScannedCertificate, ScanResult, InClusterScan } from "../../src/daemon/model/scan-result.ts";
-import { noReason } from "../../src/core/model/reason.ts";
+import type { Requests } from "../../src/daemon/service.ts";
 import { jsonColumn } from "../../src/daemon/store/sql.ts";
+import { nextTurn } from "./manual-clock.ts";
 import {
   createFile,
   dayMs,
@@ -26,9 +29,6 @@ import {
   start,
   onlyClusters,
 } from "./simulated.ts";
-import { type OperationRequest, operationTraits } from "../../src/core/model/plan/operation-request.ts";
-import { nextTurn } from "./manual-clock.ts";
-import type { Requests } from "../../src/daemon/service.ts";
 
 export interface ClusterSpec extends Partial<RenewalPolicy> {
   readonly id: string;

@@ -1,16 +1,16 @@
 // Findings inside a cluster: how the daemon stores, shows and exports them, and that they leave renewals alone.
 import { describe, expect, it } from "vitest";
-import { fileAddress } from "../../src/core/model/address.ts";
-import { formatObjectName } from "../../src/core/model/cluster/api-object.ts";
-import type { CheckResult } from "../../src/core/model/checks/check.ts";
-import { tryParseSelector } from "../../src/core/model/cluster/labels.ts";
-import { checkInCluster } from "../../src/core/plan/repair/check-in-cluster.ts";
 import type { InClusterFacts, StoredObject } from "../../src/core/checks/in-cluster/facts.ts";
+import { fileAddress } from "../../src/core/model/address.ts";
+import type { CheckResult } from "../../src/core/model/checks/check.ts";
+import { formatObjectName } from "../../src/core/model/cluster/api-object.ts";
+import { tryParseSelector } from "../../src/core/model/cluster/labels.ts";
+import { noReason } from "../../src/core/model/reason.ts";
 import { withInCluster } from "../../src/core/plan/next-step/with-in-cluster.ts";
+import { checkInCluster } from "../../src/core/plan/repair/check-in-cluster.ts";
 import { parseScanDocument, type ScanDocument } from "../../src/daemon/commands/scan-document.ts";
 import { listFindingSamples, renderScanMetrics } from "../../src/daemon/metrics/scan-samples.ts";
 import type { ScanResult } from "../../src/daemon/model/scan-result.ts";
-import { noReason } from "../../src/core/model/reason.ts";
 import { checkToJson } from "../../src/report/json/check-json.ts";
 import { metricLines } from "../../src/report/metrics/metric-text.ts";
 import { renderPrometheus } from "../../src/report/metrics/prometheus.ts";

@@ -1,12 +1,12 @@
 // The events from which model.test.ts builds its random histories.
-import { isAppError } from "../../src/core/model/errors.ts";
 import type { RenewalPolicy } from "../../src/core/model/cluster/renewal-policy.ts";
+import { isAppError } from "../../src/core/model/errors.ts";
+import type { PlanRow } from "../../src/daemon/views/documents.ts";
 import { startNow } from "../support/daemon-client.ts";
 import { type FakeCluster, type FakeFleet, forbiddenWebhooks, planOperation } from "./fake-fleet.ts";
 import type { Oracle } from "./model-oracle.ts";
 import type { TestReceiver } from "./receivers.ts";
 import { dayMs, hourMs, minuteMs, type Simulated } from "./simulated.ts";
-import type { PlanRow } from "../../src/daemon/views/documents.ts";
 
 export const ids = ["a", "b", "c"];
 const wei = { user: "wei", role: "admin" } as const;

@@ -1,13 +1,14 @@
 // Applies seeded random sequences of events to a daemon, and checks its guarantees with the oracle of model-oracle.ts.
 // To repeat one sequence, select its seed by title. A failure lists the events that led to it.
+import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { afterAll, expect, it, beforeAll, describe, onTestFinished } from "vitest";
 import { tryParseSelector } from "../../src/core/model/cluster/labels.ts";
+import { type DatabaseServer, startDatabase } from "../support/databases.ts";
+import { needs } from "../support/prerequisites.ts";
+import { createSharedDatabase } from "../support/replicas.ts";
 import { closeServers } from "../support/tls-server.ts";
 import { listNotifications, startFleet } from "./fake-fleet.ts";
-import { createOracle, listUndelivered } from "./model-oracle.ts";
-import { configure, startReceiver } from "./receivers.ts";
-import { hourMs, minuteMs } from "./simulated.ts";
 import {
   type Choose,
   events,
@@ -17,11 +18,10 @@ import {
   windowChoices,
   type World,
 } from "./model-events.ts";
+import { createOracle, listUndelivered } from "./model-oracle.ts";
+import { configure, startReceiver } from "./receivers.ts";
 import { type SharedDatabase, sharePostgresql } from "./shared-database.ts";
-import { needs } from "../support/prerequisites.ts";
-import { type DatabaseServer, startDatabase } from "../support/databases.ts";
-import { createSharedDatabase } from "../support/replicas.ts";
-import { readFileSync } from "node:fs";
+import { hourMs, minuteMs } from "./simulated.ts";
 
 /** In these histories, a rotation succeeds after its replica was lost. */
 const lostRotationSeeds = [99, 109];

@@ -2,8 +2,8 @@
 import { expect, it } from "vitest";
 import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
 import { defaultRenewalPolicy } from "../../src/core/model/cluster/renewal-policy.ts";
-import type { ScanResult } from "../../src/daemon/model/scan-result.ts";
 import { noReason } from "../../src/core/model/reason.ts";
+import type { ScanResult } from "../../src/daemon/model/scan-result.ts";
 import { mayBeNeeded } from "../../src/daemon/policy/outage.ts";
 import { finding } from "../report/check-samples.ts";
 import { hourMs, simulated, start } from "./simulated.ts";

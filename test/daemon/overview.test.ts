@@ -1,10 +1,10 @@
 // The rows of the overview for clusters that cannot be scanned, have an interrupted run, or are due.
 import { expect, it } from "vitest";
 import { defaultRenewalPolicy } from "../../src/core/model/cluster/renewal-policy.ts";
+import { noReason } from "../../src/core/model/reason.ts";
 import type { ClusterRecord } from "../../src/daemon/model/records.ts";
 import type { ScanResult, ScannedCertificate } from "../../src/daemon/model/scan-result.ts";
 import { defaultSettings } from "../../src/daemon/model/settings.ts";
-import { noReason } from "../../src/core/model/reason.ts";
 import { type Reconciled, reconcile } from "../../src/daemon/policy/reconcile.ts";
 import { toClusterView } from "../../src/daemon/views/cluster.ts";
 import type { Overview } from "../../src/daemon/views/documents.ts";

@@ -2,12 +2,12 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { openClusterDirectory } from "../../src/daemon/cluster-directory.ts";
+import { realCommands } from "../../src/daemon/commands/real-commands.ts";
 import { localizePlanFailure } from "../../src/daemon/model/localized-text.ts";
 import { findJournalId, type RunLine, type RunOrder } from "../../src/daemon/model/run.ts";
 import { createRun, recordOutput, toRunScope } from "../../src/daemon/policy/runs.ts";
-import { openClusterDirectory } from "../../src/daemon/cluster-directory.ts";
 import { type RunDetails, toRunView } from "../../src/daemon/views/run.ts";
-import { realCommands } from "../../src/daemon/commands/real-commands.ts";
 import { serveMessages } from "../../src/report/text/checks/cluster-status-text.ts";
 import { builtCli } from "../support/cli.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";

@@ -1,7 +1,7 @@
 // The daemon keeps working if scans hang, processes cannot start or the database fails, and reports the problem.
 import { expect, it } from "vitest";
-import { AppError } from "../../src/core/model/errors.ts";
 import { defaultRenewalPolicy } from "../../src/core/model/cluster/renewal-policy.ts";
+import { AppError } from "../../src/core/model/errors.ts";
 import type { LocalizedText } from "../../src/daemon/model/localized-text.ts";
 import { startNow } from "../support/daemon-client.ts";
 import { minuteMs, onlyClusters, simulated } from "./simulated.ts";

@@ -1,7 +1,7 @@
 // The page of a run, rendered from its output.
 import { expect, it } from "vitest";
-import type { RunLine, RunOrder } from "../../src/daemon/model/run.ts";
 import type { PlanSummary } from "../../src/daemon/model/plan-summary.ts";
+import type { RunLine, RunOrder } from "../../src/daemon/model/run.ts";
 import { createRun, recordOutput, toRunScope } from "../../src/daemon/policy/runs.ts";
 import { countNodesDone, includeEarlierLines } from "../../src/daemon/views/run-table.ts";
 import { type RunDetails, toRunView } from "../../src/daemon/views/run.ts";

@@ -1,15 +1,15 @@
 // The status of clusters whose state is unknown or old, whose window is too late, or whose plan was rejected.
 import { gunzipSync } from "node:zlib";
 import { expect, it } from "vitest";
+import type { ScanResult } from "../../src/daemon/model/scan-result.ts";
+import { defaultSettings } from "../../src/daemon/model/settings.ts";
+import { syncFiles } from "../../src/daemon/policy/file-sync.ts";
+import { reconcile } from "../../src/daemon/policy/reconcile.ts";
+import { assess } from "../../src/daemon/policy/status.ts";
 import type { Service } from "../../src/daemon/service.ts";
 import { startNow } from "../support/daemon-client.ts";
 import { listNotifications, startFleet, forbiddenWebhooks } from "./fake-fleet.ts";
 import { dayMs, hourMs, minuteMs, simulated, start, createFile } from "./simulated.ts";
-import { syncFiles } from "../../src/daemon/policy/file-sync.ts";
-import { assess } from "../../src/daemon/policy/status.ts";
-import { defaultSettings } from "../../src/daemon/model/settings.ts";
-import type { ScanResult } from "../../src/daemon/model/scan-result.ts";
-import { reconcile } from "../../src/daemon/policy/reconcile.ts";
 
 const wei = { user: "wei", role: "approver" } as const;
 /** Five days after the clock starts. */

@@ -7,8 +7,8 @@ import { readCommands } from "../support/guides.ts";
 import { needs, programPath } from "../support/prerequisites.ts";
 import { startCluster } from "./cluster/cluster.ts";
 import { requireSuccess } from "./cluster/process.ts";
-import { useCluster } from "./cluster/use-cluster.ts";
 import { expectKubeadmWorks } from "./cluster/reconfigure.ts";
+import { useCluster } from "./cluster/use-cluster.ts";
 
 const program = resolve(import.meta.dirname, "../../bin/perennial");
 

@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { readCommands } from "../support/guides.ts";
 import { needs } from "../support/prerequisites.ts";
 import { type Cluster, startCluster } from "./cluster/cluster.ts";
+import { followAdvice, transcript } from "./cluster/operator.ts";
 import { expectNoRequestLost } from "./cluster/planned-change.ts";
 import {
   expectKubeadmWorks,
@@ -13,7 +14,6 @@ import {
   succeed,
 } from "./cluster/reconfigure.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
-import { followAdvice, transcript } from "./cluster/operator.ts";
 
 interface Move {
   readonly host: string;

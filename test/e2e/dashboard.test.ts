@@ -5,6 +5,7 @@ import type { Page } from "playwright-core";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { passwordHash, writeWebConfig } from "../daemon/http/server.ts";
 import { startBrowser } from "../support/browser.ts";
+import { freePorts } from "../support/etcd-server.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { startServe } from "../support/serve.ts";
@@ -12,7 +13,6 @@ import { type Cluster, startCluster } from "./cluster/cluster.ts";
 import { startCommand } from "./cluster/process.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { deployScenario } from "./cluster/webhooks.ts";
-import { freePorts } from "../support/etcd-server.ts";
 
 const users = `
 basic_auth_users: { planner: "${passwordHash}", approver: "${passwordHash}" }

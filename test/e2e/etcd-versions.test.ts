@@ -6,15 +6,15 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { fetchCondaPackage } from "../../scripts/conda.mjs";
 import { findProgram } from "../../scripts/programs.mjs";
 import { systemPorts } from "../../src/app/target/engine-ports.ts";
-import type { EtcdAccess } from "../../src/core/model/plan/live-step.ts";
 import type { MemberStatus } from "../../src/core/model/cluster/quorum.ts";
+import type { EtcdAccess } from "../../src/core/model/plan/live-step.ts";
 import { isReason } from "../../src/core/model/reason.ts";
 import { etcdAccess } from "../../src/core/plan/common/etcd-access.ts";
 import * as shell from "../../src/core/shell/shell.gen.ts";
 import { openEtcdMember } from "../../src/drivers/etcd/etcd-member.ts";
+import type { EtcdTarget } from "../../src/engine/ports/live.ts";
 import { isEtcdDenial } from "../../src/engine/steps/processes/etcd-denial.ts";
 import { withEtcdTarget } from "../../src/engine/steps/processes/etcd-target.ts";
-import type { EtcdTarget } from "../../src/engine/ports/live.ts";
 import { choice, controlPlane, nodeAt, pki } from "../support/control-plane.ts";
 import { errorOf } from "../support/errors.ts";
 import { type EtcdProcess, freePorts, startEtcd } from "../support/etcd-server.ts";

@@ -1,11 +1,11 @@
 // The objects of a DaoCloud hosted mesh. kubeadm creates the certificates; etcd and kube-apiserver share one pod.
 // istiod and ckube-remote are fakes that read the kubeconfig from the Secret and from its copy in a ConfigMap.
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { certificatesIn } from "../../src/core/checks/observe.ts";
 import type { Json } from "../../src/core/model/untrusted-json.ts";
 import { issueCertificate } from "../../src/core/pki/issue.ts";
 import { readPrivateKey } from "../../src/core/pki/keys.ts";
 import { isSignedBy } from "../../src/core/pki/verify.ts";
-import { certificatesIn } from "../../src/core/checks/observe.ts";
 import { certificatePem, newSerial } from "../../src/lab/lab-issuer.ts";
 import {
   clientContainer,

@@ -3,10 +3,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import type { Json } from "../../src/core/model/untrusted-json.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { anyText, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
+import { readCommands } from "../support/guides.ts";
 import { needs } from "../support/prerequisites.ts";
 import { typeAdvice } from "../support/type-advice.ts";
 import { startCluster } from "./cluster/cluster.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
+import { importImages } from "./hosted-images.ts";
 import {
   apiAddress,
   apiServer,
@@ -17,11 +20,8 @@ import {
   mesh,
   workloadObjects,
 } from "./hosted-mesh-objects.ts";
-import { importImages } from "./hosted-images.ts";
 import { createHostedNamespace } from "./hosted-namespace.ts";
-import { anyText, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 import { byDefault } from "./tags.ts";
-import { readCommands } from "../support/guides.ts";
 
 const hostPath = (): Json => ({
   hostPath: { path: `/var/lib/mesh-${Date.now()}`, type: "DirectoryOrCreate" },

@@ -2,6 +2,8 @@
 import { describe, expect, it } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
 import { verifyEn } from "../../src/report/catalog/verify/en.ts";
+import { anyText, anyValue, messagePattern } from "../support/catalog-patterns.ts";
+import { readCommands } from "../support/guides.ts";
 import { expiringIn } from "../support/hosted-objects.ts";
 import { type Installer, makeKarmada } from "../support/karmada.ts";
 import { needs } from "../support/prerequisites.ts";
@@ -9,9 +11,7 @@ import { startCluster } from "./cluster/cluster.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { importImages } from "./hosted-images.ts";
 import { createHostedNamespace } from "./hosted-namespace.ts";
-import { anyText, anyValue, messagePattern } from "../support/catalog-patterns.ts";
 import { byDefault } from "./tags.ts";
-import { readCommands } from "../support/guides.ts";
 
 describe("Karmada", { ...needs("cluster"), timeout: 1_200_000 }, () => {
   const getCluster = useCluster(() => startCluster({ masters: 1, workers: 0 }));

@@ -6,11 +6,11 @@ import { freshFolder } from "../support/fixtures.ts";
 import { readCommands } from "../support/guides.ts";
 import { needs } from "../support/prerequisites.ts";
 import { startServe } from "../support/serve.ts";
+import { typeAdvice } from "../support/type-advice.ts";
 import { type Cluster, startCluster } from "./cluster/cluster.ts";
 import { expectNoRequestLost, initOnM1 } from "./cluster/planned-change.ts";
 import { expectKubeadmWorks, interruptTwice, openWorkstation, succeed } from "./cluster/reconfigure.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
-import { typeAdvice } from "../support/type-advice.ts";
 
 const forgetCertificate = "rm /var/lib/kubelet/pki/kubelet-server-*.pem && systemctl restart kubelet";
 const scrapeError =

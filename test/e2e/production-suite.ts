@@ -5,8 +5,8 @@ import { enterNewDirectory, followAdvice, transcript } from "./cluster/operator.
 import { expectNoRequestLost, initOnM1 } from "./cluster/planned-change.ts";
 import { expectReplaced, storedFiles } from "./cluster/stored-files.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
-import { onAllPlatforms } from "./tags.ts";
 import { testReissuedSecret } from "./reissue-secret-case.ts";
+import { onAllPlatforms } from "./tags.ts";
 
 export interface ProductionLayout {
   readonly layout: NonNullable<ClusterOptions["layout"]>;

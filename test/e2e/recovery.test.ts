@@ -5,10 +5,10 @@ import { needs } from "../support/prerequisites.ts";
 import { startCluster } from "./cluster/cluster.ts";
 import { expectRecovery } from "./cluster/expect-recovery.ts";
 import { enterNewDirectory, followAdvice, transcript } from "./cluster/operator.ts";
+import { initOnM1 } from "./cluster/planned-change.ts";
 import { expireKubeletServing } from "./cluster/unlisted-leaves.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { onAllPlatforms } from "./tags.ts";
-import { initOnM1 } from "./cluster/planned-change.ts";
 
 describe("three control-plane nodes and a worker", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);

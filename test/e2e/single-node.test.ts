@@ -4,6 +4,7 @@ import { readFileSync, renameSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
 import { verifyEn } from "../../src/report/catalog/verify/en.ts";
+import { anyExcept } from "../support/catalog-patterns.ts";
 import type { Answer } from "../support/diagnosis.ts";
 import { needs } from "../support/prerequisites.ts";
 import { typeAdvice } from "../support/type-advice.ts";
@@ -20,7 +21,6 @@ import {
   verifyKubelets,
 } from "./cluster/unlisted-leaves.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
-import { anyExcept } from "../support/catalog-patterns.ts";
 import { byDefaultAndOnAllPlatforms, onAllPlatforms } from "./tags.ts";
 
 function storedCertificate(cluster: Cluster, file: string): X509Certificate {

@@ -1,12 +1,12 @@
 // TKEStack's runbook as one command: the nodes, tke/certs, the platform API and the ClusterCredential.
 import { describe, expect, it } from "vitest";
+import { readCommands } from "../support/guides.ts";
 import { needs } from "../support/prerequisites.ts";
 import { enterNewDirectory, followAdvice, transcript } from "./cluster/operator.ts";
 import { storedFiles } from "./cluster/stored-files.ts";
 import { startTkeStack, type TkeStack } from "./cluster/tkestack.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { byDefaultAndOnAllPlatforms, onAllPlatforms } from "./tags.ts";
-import { readCommands } from "../support/guides.ts";
 
 async function expectAllFacts(cluster: TkeStack, count: number, output = ""): Promise<void> {
   const { passed, failed } = await cluster.facts();

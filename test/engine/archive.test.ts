@@ -1,10 +1,10 @@
 // The `archive` step in memory: what it contains, when it is written, and what remains after a failure.
 import { describe, expect, it } from "vitest";
-import type { ArchiveStep, Plan } from "../../src/core/model/plan/plan.ts";
 import { AppError } from "../../src/core/model/errors.ts";
-import { checkPlan } from "../../src/engine/run/check-plan.ts";
-import type { Archives, ArchiveRequest } from "../../src/engine/ports/archives.ts";
+import type { ArchiveStep, Plan } from "../../src/core/model/plan/plan.ts";
 import { readJournal } from "../../src/engine/journal/read-journal.ts";
+import type { Archives, ArchiveRequest } from "../../src/engine/ports/archives.ts";
+import { checkPlan } from "../../src/engine/run/check-plan.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { MemoryWorld } from "../support/memory-world.ts";
 import { installTinyCluster, planFor, sealed } from "../support/tiny-cluster.ts";

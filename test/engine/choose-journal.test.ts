@@ -1,8 +1,8 @@
 // Choosing the authoritative journal of a run among several copies.
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../support/failures.ts";
 import { chooseJournal } from "../../src/engine/journal/choose-journal.ts";
 import { encodeEntries } from "../../src/engine/journal/read-journal.ts";
+import { codeOf } from "../support/failures.ts";
 
 type Known = Parameters<typeof chooseJournal<string>>[0][number];
 

@@ -6,17 +6,17 @@ import { AppError } from "../../src/core/model/errors.ts";
 import type { ArchivedCluster, ArchiveStep, Plan } from "../../src/core/model/plan/plan.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
 import { allSteps } from "../../src/core/plan/common/steps.ts";
-import { checkPlan } from "../../src/engine/run/check-plan.ts";
 import type { Failpoint } from "../../src/engine/failpoints.ts";
 import type { ArchivePart, Archives, ArchiveRequest } from "../../src/engine/ports/archives.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
 import type { CopiedFile } from "../../src/engine/ports/live.ts";
-import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
+import { checkPlan } from "../../src/engine/run/check-plan.ts";
+import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
+import { Crash } from "../support/memory-world.ts";
 import { expectRunning, expectWhole } from "../support/multi-node-assertions.ts";
 import { type ManyOptions, type ManyScene, manyScene } from "../support/multi-node-plans.ts";
-import { Crash } from "../support/memory-world.ts";
 import { sealed } from "../support/tiny-cluster.ts";
 
 const step: ArchiveStep = {

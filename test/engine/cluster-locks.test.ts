@@ -2,17 +2,17 @@
 // operator.
 import { describe, expect, it } from "vitest";
 import { isAppError } from "../../src/core/model/errors.ts";
+import { endStaleCopies } from "../../src/engine/journal/foreign-runs.ts";
 import { acquireLocks } from "../../src/engine/lock/cluster-lock.ts";
 import { readLock } from "../../src/engine/lock/lock.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
-import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
+import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
-import { endStaleCopies } from "../../src/engine/journal/foreign-runs.ts";
 import { renderError } from "../../src/report/text/error-text.ts";
+import type { MemoryProcess } from "../support/memory-world.ts";
 import { expectRunning } from "../support/multi-node-assertions.ts";
 import { type ManyScene, manyScene } from "../support/multi-node-plans.ts";
-import type { MemoryProcess } from "../support/memory-world.ts";
 import { planFor } from "../support/tiny-cluster.ts";
 
 const tokens = ({

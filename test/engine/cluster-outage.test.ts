@@ -2,16 +2,16 @@
 // controller-managers, and the state after each failure.
 import { describe, expect, it, vi } from "vitest";
 import { createCopyWriter } from "../../src/app/target/write-run-copies.ts";
-import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
-import type { RunEvent } from "../../src/core/model/run/event.ts";
 import type { ReadyCount } from "../../src/core/model/cluster/readiness.ts";
 import { makeReason } from "../../src/core/model/reason.ts";
-import { resumeRun } from "../../src/engine/run/resume-run.ts";
-import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
-import type { RunOptions } from "../../src/engine/run/run-context.ts";
-import type { RunResult } from "../../src/engine/run/run-result.ts";
-import { runPlan } from "../../src/engine/run/run-plan.ts";
+import type { RunEvent } from "../../src/core/model/run/event.ts";
+import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
 import { listRuns, readRunDetails } from "../../src/engine/journal/runs.ts";
+import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
+import { resumeRun } from "../../src/engine/run/resume-run.ts";
+import type { RunOptions } from "../../src/engine/run/run-context.ts";
+import { runPlan } from "../../src/engine/run/run-plan.ts";
+import type { RunResult } from "../../src/engine/run/run-result.ts";
 import { renderError } from "../../src/report/text/error-text.ts";
 import { expectRunning, onNodes } from "../support/multi-node-assertions.ts";
 import { type ManyOptions, type ManyScene, manyScene } from "../support/multi-node-plans.ts";

@@ -1,21 +1,21 @@
 // Rolling renewal of several control-plane nodes: one at a time through health gates, the leader last. A
 // failed node is rolled back alone, and a rollback runs in reverse order.
 import { describe, expect, it } from "vitest";
-import { AppError, isAppError } from "../../src/core/model/errors.ts";
 import type { MemberStatus } from "../../src/core/model/cluster/quorum.ts";
+import { AppError, isAppError } from "../../src/core/model/errors.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
 import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
-import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
-import type { RunResult } from "../../src/engine/run/run-result.ts";
+import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
-import { formatError } from "../../src/report/text/error-text.ts";
+import type { RunResult } from "../../src/engine/run/run-result.ts";
 import { objectionsEn } from "../../src/report/catalog/phrases/en.ts";
-import { type ManyScene, manyScene } from "../support/multi-node-plans.ts";
-import { expectRunning, nodesBegun, onNodes, storedSerial } from "../support/multi-node-assertions.ts";
-import { startOfTime } from "../support/memory-world.ts";
-import { paths } from "../support/tiny-cluster.ts";
+import { formatError } from "../../src/report/text/error-text.ts";
 import { anyExcept } from "../support/catalog-patterns.ts";
+import { startOfTime } from "../support/memory-world.ts";
+import { expectRunning, nodesBegun, onNodes, storedSerial } from "../support/multi-node-assertions.ts";
+import { type ManyScene, manyScene } from "../support/multi-node-plans.ts";
+import { paths } from "../support/tiny-cluster.ts";
 
 const run = ({ many, plan }: ManyScene): Promise<RunResult> => many.once(({ ports }) => runPlan(ports, plan));
 const resume = ({ many }: ManyScene): Promise<RunResult> =>

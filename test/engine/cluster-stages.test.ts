@@ -2,13 +2,13 @@
 import { expect, it } from "vitest";
 import { type Workload, workloadObject } from "../../src/core/model/cluster/workload.ts";
 import type { CopyStage } from "../../src/core/model/plan/stage.ts";
+import { makeReason } from "../../src/core/model/reason.ts";
 import { planStage } from "../../src/core/plan/copies/stage-plan.ts";
 import { withStages } from "../../src/core/plan/copies/stages.ts";
 import { parsePod } from "../../src/drivers/kubernetes/resources/pods.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
-import { makeReason } from "../../src/core/model/reason.ts";
 import { adviseStages } from "../../src/report/catalog/stages/advice.ts";
 import { toolCommand } from "../../src/report/tool-command.ts";
 import { manyScene } from "../support/multi-node-plans.ts";

@@ -2,11 +2,11 @@
 // the stored one.
 import { describe, expect, it } from "vitest";
 import type { EtcdAccess } from "../../src/core/model/plan/live-step.ts";
-import { withEtcd } from "../../src/engine/steps/processes/etcd-target.ts";
-import type { EtcdTarget } from "../../src/engine/ports/live.ts";
 import { deriveRun } from "../../src/engine/journal/derive-run.ts";
-import { createContext, zeroSecrets, type RunContext } from "../../src/engine/run/run-context.ts";
 import { encodeEntry, firstSum } from "../../src/engine/journal/read-journal.ts";
+import type { EtcdTarget } from "../../src/engine/ports/live.ts";
+import { createContext, zeroSecrets, type RunContext } from "../../src/engine/run/run-context.ts";
+import { withEtcd } from "../../src/engine/steps/processes/etcd-target.ts";
 import { firstCertificate } from "../support/memory-live.ts";
 import { MemoryWorld, startOfTime } from "../support/memory-world.ts";
 import { address, installTinyCluster, paths, planFor } from "../support/tiny-cluster.ts";

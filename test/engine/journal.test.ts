@@ -3,17 +3,17 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
-import type { JournalBody } from "../../src/core/model/run/run.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
+import type { JournalBody } from "../../src/core/model/run/run.ts";
 import { createIncrementalView, deriveRun } from "../../src/engine/journal/derive-run.ts";
 import { openJournal } from "../../src/engine/journal/journal.ts";
-import type { Lock } from "../../src/engine/lock/lock.ts";
 import {
   createJournalReader,
   encodeEntry,
   firstSum,
   readJournal,
 } from "../../src/engine/journal/read-journal.ts";
+import type { Lock } from "../../src/engine/lock/lock.ts";
 import { MemoryWorld, startOfTime } from "../support/memory-world.ts";
 
 const actor = new MemoryWorld().spawn().ports.processes.self();

@@ -1,7 +1,7 @@
 // Kubelet restarts in a run, a resumed run and a rollback must leave a Service an endpoint.
 import { describe, expect, it } from "vitest";
-import type { RunEvent } from "../../src/core/model/run/event.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
+import type { RunEvent } from "../../src/core/model/run/event.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";

@@ -1,20 +1,20 @@
 // A run on a live node: snapshot, writes, ordered restarts and live verification, and how each failure is
 // handled.
 import { describe, expect, it } from "vitest";
+import { summarizeRun } from "../../src/app/operations/run/run-summary.ts";
+import { AppError } from "../../src/core/model/errors.ts";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
+import { foreignText, makeReason } from "../../src/core/model/reason.ts";
 import type { RunEvent } from "../../src/core/model/run/event.ts";
+import type { Failpoint } from "../../src/engine/failpoints.ts";
 import { deriveRun } from "../../src/engine/journal/derive-run.ts";
 import { readJournal } from "../../src/engine/journal/read-journal.ts";
-import { resumeRun } from "../../src/engine/run/resume-run.ts";
-import { summarizeRun } from "../../src/app/operations/run/run-summary.ts";
 import { findLastUndoableRun, readRunDetails } from "../../src/engine/journal/runs.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
-import { runPlan } from "../../src/engine/run/run-plan.ts";
+import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import type { RunOptions } from "../../src/engine/run/run-context.ts";
-import { AppError } from "../../src/core/model/errors.ts";
-import { foreignText, makeReason } from "../../src/core/model/reason.ts";
+import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { cliMessages } from "../../src/report/cli-messages.ts";
-import type { Failpoint } from "../../src/engine/failpoints.ts";
 import type { MemoryLive } from "../support/memory-live.ts";
 import { MemoryWorld } from "../support/memory-world.ts";
 import { certificateAt, leaks } from "../support/tiny-checks.ts";

@@ -1,10 +1,10 @@
 // Repairs a webhook and approves CSRs in a cluster in memory: results, conflicts, failures and rollbacks.
 import { describe, expect, it } from "vitest";
-import { encodePlan } from "../../src/core/model/run/encode-records.ts";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
 import { type RepairStep, suspensionAnnotation } from "../../src/core/model/plan/repair.ts";
-import type { Json } from "../../src/core/model/untrusted-json.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
+import { encodePlan } from "../../src/core/model/run/encode-records.ts";
+import type { Json } from "../../src/core/model/untrusted-json.ts";
 import { readPrivateKey } from "../../src/core/pki/keys.ts";
 import { isSignedBy, keyMatches } from "../../src/core/pki/verify.ts";
 import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
@@ -12,12 +12,12 @@ import { parsePlan } from "../../src/core/plan/common/parse-plan.ts";
 import { readSecretKey } from "../../src/core/plan/repair/object-values.ts";
 import { listRepairSteps } from "../../src/core/plan/repair/to-plan.ts";
 import { toPem } from "../../src/core/plan/repair/values.ts";
+import type { Failpoint } from "../../src/engine/failpoints.ts";
+import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { checkPlan } from "../../src/engine/run/check-plan.ts";
 import { closeRun } from "../../src/engine/run/close-run.ts";
-import type { Failpoint } from "../../src/engine/failpoints.ts";
 import type { RunEvent } from "../../src/engine/run/events.ts";
 import { resumeRun } from "../../src/engine/run/resume-run.ts";
-import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { errorOf } from "../support/errors.ts";
 import { makeCa } from "../support/in-cluster-facts.ts";

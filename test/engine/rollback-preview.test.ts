@@ -1,14 +1,14 @@
 // The preview of what a rollback would restore, shown before the confirmation prompt.
 import { describe, expect, it } from "vitest";
-import { forecastRollback } from "../../src/engine/rollback/rollback-forecast.ts";
-import { runPlan } from "../../src/engine/run/run-plan.ts";
+import type { RollbackImpact } from "../../src/core/model/run/rollback-impact.ts";
 import { findLastUndoableRun, readRunDetails } from "../../src/engine/journal/runs.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
-import type { RollbackImpact } from "../../src/core/model/run/rollback-impact.ts";
+import { forecastRollback } from "../../src/engine/rollback/rollback-forecast.ts";
+import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { runCli } from "../support/cli.ts";
 import { controlPlane, day, today } from "../support/control-plane.ts";
-import { manyScene } from "../support/multi-node-plans.ts";
 import { startOfTime } from "../support/memory-world.ts";
+import { manyScene } from "../support/multi-node-plans.ts";
 import { liveScene } from "../support/tiny-live.ts";
 
 async function previewLastRollback(ports: EnginePorts): Promise<RollbackImpact> {

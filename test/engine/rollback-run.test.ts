@@ -1,15 +1,15 @@
 // Rolling back, listing and pruning runs.
 import { describe, expect, it } from "vitest";
-import { parseAddress } from "../../src/core/model/parse-address.ts";
 import { AppError } from "../../src/core/model/errors.ts";
+import { parseAddress } from "../../src/core/model/parse-address.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
 import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
 import { swapSteps } from "../../src/core/plan/common/steps.ts";
 import type { Failpoint } from "../../src/engine/failpoints.ts";
-import { resumeRun } from "../../src/engine/run/resume-run.ts";
-import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
-import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { listRuns, pruneRuns, readRunDetails, unfinishedRun } from "../../src/engine/journal/runs.ts";
+import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
+import { resumeRun } from "../../src/engine/run/resume-run.ts";
+import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { formatError } from "../../src/report/text/error-text.ts";
 import { errorOf } from "../support/errors.ts";
 import { MemoryWorld, startOfTime } from "../support/memory-world.ts";

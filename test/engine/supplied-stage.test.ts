@@ -1,17 +1,17 @@
 // Runs of rotation stages: supplied content, removals, changed manifests and pruning.
 import { beforeAll, describe, expect, it } from "vitest";
 import { summarizeRun } from "../../src/app/operations/run/run-summary.ts";
+import type { Facts, ObjectFacts } from "../../src/core/checks/facts.ts";
 import { fileAddress } from "../../src/core/model/address.ts";
 import type { RotationStage } from "../../src/core/model/plan/key-rotation.ts";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
 import { absentObject } from "../../src/core/plan/common/planned-write.ts";
 import { planSuppliedStage } from "../../src/core/plan/rotation/stage-plan.ts";
-import type { Facts, ObjectFacts } from "../../src/core/checks/facts.ts";
-import type { LiveNodePorts } from "../../src/engine/ports/live.ts";
-import { resumeRun } from "../../src/engine/run/resume-run.ts";
-import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
-import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { pruneRuns, readRunDetails, unfinishedRun } from "../../src/engine/journal/runs.ts";
+import type { LiveNodePorts } from "../../src/engine/ports/live.ts";
+import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
+import { resumeRun } from "../../src/engine/run/resume-run.ts";
+import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { controlPlane } from "../support/control-plane.ts";
 import { fakeLiveScan } from "../support/live-facts.ts";
 import { MemoryWorld, sha256 } from "../support/memory-world.ts";

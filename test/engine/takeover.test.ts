@@ -1,10 +1,10 @@
 // A run is taken over from another machine, which cannot break the lock in the first machine's own state directory.
 import { expect, it } from "vitest";
-import { acquireLocks } from "../../src/engine/lock/cluster-lock.ts";
 import type { Failpoint } from "../../src/engine/failpoints.ts";
+import { acquireLocks } from "../../src/engine/lock/cluster-lock.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
-import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
+import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { refuseIfUnfinished, runPlan } from "../../src/engine/run/run-plan.ts";
 import { MemoryWorld } from "../support/memory-world.ts";
 import { expectRunning } from "../support/multi-node-assertions.ts";

@@ -1,10 +1,10 @@
 // Fifteen reported failures of certificates inside a cluster give the right finding and advice, and no warning while healthy.
 import { dirname } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import type { InClusterFacts } from "../../src/core/checks/in-cluster/facts.ts";
 import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
 import { checkInCluster } from "../../src/core/plan/repair/check-in-cluster.ts";
-import type { InClusterFacts } from "../../src/core/checks/in-cluster/facts.ts";
 import { renderFinding } from "../../src/report/text/checks/finding-text.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { day, now } from "../support/in-cluster-facts.ts";

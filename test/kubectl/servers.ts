@@ -1,9 +1,9 @@
 // A real API server on loopback, with the proxies, gateways and identity provider that kubeconfigs may name.
+import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { createServer as createHttpServer, type RequestListener, type Server } from "node:http";
 import { createServer as createHttpsServer, request } from "node:https";
 import { connect, createServer } from "node:net";
-import { once } from "node:events";
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { text } from "node:stream/consumers";

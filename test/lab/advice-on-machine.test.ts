@@ -6,19 +6,19 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { findProgram, locateProgram } from "../../scripts/programs.mjs";
 import { parseManifest } from "../../src/core/formats/manifest.ts";
-import { openLocalHost } from "../../src/drivers/ssh/local-host.ts";
+import { openGrpc } from "../../src/drivers/network/grpc.ts";
 import { openProcesses } from "../../src/drivers/runtime/open-processes.ts";
 import { createSystemdDriver } from "../../src/drivers/runtime/systemd-unit.ts";
-import { openGrpc } from "../../src/drivers/network/grpc.ts";
+import { openLocalHost } from "../../src/drivers/ssh/local-host.ts";
 import { shellQuote } from "../../src/report/shell.ts";
 import { breaks, issuedAt } from "../support/broken-control-planes.ts";
-import { controlPlane, day, edit } from "../support/control-plane.ts";
 import { type CliResult, runCli } from "../support/cli.ts";
+import { controlPlane, day, edit } from "../support/control-plane.ts";
 import { failureOf } from "../support/errors.ts";
+import { freshFolder } from "../support/fixtures.ts";
 import { needs, programPath } from "../support/prerequisites.ts";
 import { bootMachine, type Machine } from "../support/systemd-machine.ts";
 import { localShell, typeAdvice } from "../support/type-advice.ts";
-import { freshFolder } from "../support/fixtures.ts";
 
 const kubeletLines = [
   'I1218 10:22:10.000000 846 server.go:837] "Client rotation is on, will bootstrap in background"',

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { certificatePem, keyPem, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import { verifyEn } from "../../src/report/catalog/verify/en.ts";
+import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 import { runCli, spawnCli } from "../support/cli.ts";
 import { authorityIn, day, pki, today } from "../support/control-plane.ts";
 import { withInjectedFailure } from "../support/inject-failure.ts";
 import { typeAdvice } from "../support/type-advice.ts";
-import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 
 export function describeAdvice(root: string): void {
   const live = (...words: readonly string[]) => [...words, "--root", root, "--probe"];

@@ -5,11 +5,11 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
+import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { freePorts } from "../support/etcd-server.ts";
 import { etcdUnitHost } from "../support/external-etcd.ts";
 import { needs } from "../support/prerequisites.ts";
-import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 
 const running: ChildProcess[] = [];
 

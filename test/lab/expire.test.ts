@@ -7,11 +7,11 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
 import { cliLabEn } from "../../src/report/catalog/lab/en.ts";
+import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 import { type ProcessResult, runCli, spawnCli } from "../support/cli.ts";
 import { needs } from "../support/prerequisites.ts";
 import { snapshotTree } from "../support/tree.ts";
 import { describeRuntime } from "./runtime-suite.ts";
-import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 
 const dir = join(mkdtempSync(join(tmpdir(), "ex-")), "l");
 const root = join(dir, "m1");

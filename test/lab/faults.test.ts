@@ -15,11 +15,6 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
 import { objectionsEn } from "../../src/report/catalog/phrases/en.ts";
-import { type CliResult, runCli } from "../support/cli.ts";
-import { FaultLab, masters } from "../support/fault-lab.ts";
-import { needs } from "../support/prerequisites.ts";
-import { isExhaustive } from "../support/release-tier.ts";
-import { typeAdvice } from "../support/type-advice.ts";
 import {
   anyText,
   anyValue,
@@ -27,6 +22,11 @@ import {
   messagePattern,
   unreachablePattern,
 } from "../support/catalog-patterns.ts";
+import { type CliResult, runCli } from "../support/cli.ts";
+import { FaultLab, masters } from "../support/fault-lab.ts";
+import { needs } from "../support/prerequisites.ts";
+import { isExhaustive } from "../support/release-tier.ts";
+import { typeAdvice } from "../support/type-advice.ts";
 
 const lab = new FaultLab("faults");
 const long = { timeout: 900_000 };

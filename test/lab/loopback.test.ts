@@ -1,14 +1,14 @@
 // Hosts without namespaces, on 127.0.0.0/8, with an etcd that reads its files only at startup. Also covers
 // the arguments that a multi-host lab refuses.
-import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import type { X509Certificate } from "node:crypto";
+import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { makeReason } from "../../src/core/model/reason.ts";
 import { readLab } from "../../src/lab/lab-file.ts";
 import { reasonText } from "../../src/report/reason-text.ts";
-import { makeReason } from "../../src/core/model/reason.ts";
 import { runCli } from "../support/cli.ts";
 import { forceLabDown, lab, quickLab, statusOf, stored, traces } from "../support/hosts-lab.ts";
 import { needs } from "../support/prerequisites.ts";

@@ -4,13 +4,13 @@ import { spawn } from "node:child_process";
 import { chmodSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { en } from "../../src/report/catalog/en.ts";
 import { compile } from "../../bench/compile.mjs";
 import type { Load } from "../../bench/support/load-summary.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { anyText, anyValue, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 import { FaultLab, masters } from "../support/fault-lab.ts";
 import { needs } from "../support/prerequisites.ts";
 import { isExhaustive } from "../support/release-tier.ts";
-import { anyText, anyValue, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 
 const lab = new FaultLab("members");
 const long = { timeout: 900_000 };

@@ -5,12 +5,12 @@ import { basename, dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
 import { type CaTeam, caTeamOf, signOne } from "../support/ca-team.ts";
+import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 import { type ProcessResult, spawnCli } from "../support/cli.ts";
+import { statusOf, stored } from "../support/hosts-lab.ts";
 import { withInjectedFailure } from "../support/inject-failure.ts";
 import { needs } from "../support/prerequisites.ts";
 import { typeAdvice } from "../support/type-advice.ts";
-import { statusOf, stored } from "../support/hosts-lab.ts";
-import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 
 const masters = ["m1", "m2", "m3"] as const;
 const long = 900_000;

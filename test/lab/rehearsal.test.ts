@@ -14,17 +14,17 @@ import {
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { cksum } from "../../src/core/checks/collected/collected-text.ts";
-import { inferSymlinks, toSafeNodePath } from "../../src/lab/rehearsal/node-paths.ts";
-import { runCli } from "../support/cli.ts";
+import { makeReason } from "../../src/core/model/reason.ts";
 import { makeControlPlane } from "../../src/lab/control-plane.ts";
 import { kubeadmDefaultPorts } from "../../src/lab/lab-node.ts";
+import { inferSymlinks, toSafeNodePath } from "../../src/lab/rehearsal/node-paths.ts";
 import { cliLabEn } from "../../src/report/catalog/lab/en.ts";
 import { reasonText } from "../../src/report/reason-text.ts";
+import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
+import { runCli } from "../support/cli.ts";
 import { fixture, freshFolder, unpackFixtures } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
-import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 import { check, collected, now } from "../support/rehearsal.ts";
-import { makeReason } from "../../src/core/model/reason.ts";
 
 interface Rehearsed {
   readonly root: string;

@@ -2,8 +2,8 @@
 import { readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { openLocalHost } from "../../src/drivers/ssh/local-host.ts";
 import { openProcesses } from "../../src/drivers/runtime/open-processes.ts";
+import { openLocalHost } from "../../src/drivers/ssh/local-host.ts";
 import type { NodeProcesses, ProcessInstance } from "../../src/engine/ports/node-processes.ts";
 import { openCri } from "../../src/lab/cri-client.ts";
 import { lostLogin } from "../drivers/runtime/support/expired-kube-vip.ts";

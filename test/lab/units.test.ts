@@ -4,16 +4,16 @@
 import { copyFileSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { en } from "../../src/report/catalog/en.ts";
 import { locateProgram } from "../../scripts/programs.mjs";
+import { en } from "../../src/report/catalog/en.ts";
+import { anyValue, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { edit, issuedAt } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { needs, programPath } from "../support/prerequisites.ts";
+import { makeUnitsMaster } from "../support/systemd-control-plane.ts";
 import { bootMachine, type Machine } from "../support/systemd-machine.ts";
 import { typeAdvice } from "../support/type-advice.ts";
-import { makeUnitsMaster } from "../support/systemd-control-plane.ts";
-import { anyValue, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 
 const assets = locateProgram("kubernetes") ?? "";
 const apiserver = "kube-apiserver";

@@ -5,15 +5,15 @@ import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join, resolve } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { en } from "../../src/report/catalog/en.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { cliZh } from "../../src/report/catalog/cli/zh.ts";
+import { en } from "../../src/report/catalog/en.ts";
+import { expiryWords } from "../../src/report/catalog/expiry/en.ts";
 import { cliLabEn } from "../../src/report/catalog/lab/en.ts";
 import { formatDate } from "../../src/report/time.ts";
 import { finished, type ProcessResult } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { expiryWords } from "../../src/report/catalog/expiry/en.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 let home: string;

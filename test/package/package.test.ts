@@ -4,8 +4,8 @@ import { existsSync, readFileSync, readdirSync, rmSync, statSync, symlinkSync, w
 import { createRequire } from "node:module";
 import { join, resolve } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { zh } from "../../src/report/catalog/zh.ts";
 import { bundledNode } from "../../scripts/bundled-node.mjs";
+import { zh } from "../../src/report/catalog/zh.ts";
 import { person } from "../support/age.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { buildPackages, createFakeNode, unpack } from "../support/packages.ts";

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { expireFiles } from "../../src/lab/expire.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { caTeamOf, signAll } from "../support/ca-team.ts";
+import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 import { finished, runCli } from "../support/cli.ts";
 import { day } from "../support/control-plane.ts";
 import { FaultLab, masters } from "../support/fault-lab.ts";
@@ -13,7 +14,6 @@ import { freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { bootMachine } from "../support/systemd-machine.ts";
 import { localShell, type Shell, typeAdvice } from "../support/type-advice.ts";
-import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 
 describe.sequential("advice for three control-plane nodes", needs("lab-hosts"), () => {
   let lab: FaultLab;

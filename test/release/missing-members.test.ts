@@ -3,13 +3,13 @@ import { spawn } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { en } from "../../src/report/catalog/en.ts";
 import { parse, stringify } from "yaml";
+import { en } from "../../src/report/catalog/en.ts";
+import { anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 import { finished, runCli } from "../support/cli.ts";
 import { FaultLab } from "../support/fault-lab.ts";
 import { needs } from "../support/prerequisites.ts";
 import { localShell, type Shell, typeAdvice } from "../support/type-advice.ts";
-import { anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 
 describe.sequential("one of three expired control-plane nodes", needs("lab-hosts"), () => {
   const lab = new FaultLab("missing");

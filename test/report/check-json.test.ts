@@ -1,11 +1,11 @@
 // `check -o json` has kubeadm's arrays with the same fields and order, and adds its own next to them.
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
+import { en } from "../../src/report/catalog/en.ts";
 import { checkToJson } from "../../src/report/json/check-json.ts";
 import { renderJson, renderYaml } from "../../src/report/json/data-text.ts";
-import { en } from "../../src/report/catalog/en.ts";
-import { authorityRow, certificateRow, finding, validAt, validCheck } from "./check-samples.ts";
 import { anyExcept } from "../support/catalog-patterns.ts";
+import { authorityRow, certificateRow, finding, validAt, validCheck } from "./check-samples.ts";
 
 const gone = { notBefore: null, notAfter: null } as const;
 

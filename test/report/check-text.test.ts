@@ -1,8 +1,8 @@
 // The text output of `check`: kubeadm's tables byte for byte, and the additional parts in both languages.
 import { describe, expect, it } from "vitest";
-import { renderCheck } from "../../src/report/text/checks/check-text.ts";
 import { displayWidth } from "../../src/core/model/display-width.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { renderCheck } from "../../src/report/text/checks/check-text.ts";
 import { authorityRow, certificateRow, finding, validAt, validCheck } from "./check-samples.ts";
 
 const plain = { lang: "en", wide: false, color: false } as const;

@@ -1,15 +1,15 @@
 // Every reason has a Chinese translation, so that no English remains in a Chinese sentence.
 import { describe, expect, it } from "vitest";
 import type { Obstacle } from "../../src/core/model/checks/finding.ts";
-import { AppError } from "../../src/core/model/errors.ts";
 import { decodeReason } from "../../src/core/model/decode-reason.ts";
 import { toReasonWithLine, toFailureReason } from "../../src/core/model/error-reason.ts";
-import { foreignText, makeReason } from "../../src/core/model/reason.ts";
+import { AppError } from "../../src/core/model/errors.ts";
 import type { ReasonCode } from "../../src/core/model/reason-codes.ts";
+import { foreignText, makeReason } from "../../src/core/model/reason.ts";
 import type { CertificateAnomaly } from "../../src/core/pki/certificate.ts";
-import { renderError } from "../../src/report/text/error-text.ts";
-import { renderFinding } from "../../src/report/text/checks/finding-text.ts";
 import { reasonText } from "../../src/report/reason-text.ts";
+import { renderFinding } from "../../src/report/text/checks/finding-text.ts";
+import { renderError } from "../../src/report/text/error-text.ts";
 import { reasonCodes, sampleReason } from "../support/sample-reason.ts";
 import { finding, validAt } from "./check-samples.ts";
 import { owner } from "./samples.ts";

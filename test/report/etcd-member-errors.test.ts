@@ -1,23 +1,23 @@
 // Gates and findings explain in both languages why an etcd member cannot be queried, and never show an
 // internal code.
 import { describe, expect, it } from "vitest";
-import { AppError } from "../../src/core/model/errors.ts";
-import type { MemberReading } from "../../src/core/model/cluster/quorum.ts";
-import { faultReasons } from "../../src/core/model/fault-reasons.ts";
-import { errorCodeReasons, toFailureReason } from "../../src/core/model/error-reason.ts";
-import { foreignText, makeReason, noReason } from "../../src/core/model/reason.ts";
 import { findEtcdInstability } from "../../src/core/checks/nodes/quorum.ts";
+import type { MemberReading } from "../../src/core/model/cluster/quorum.ts";
+import { errorCodeReasons, toFailureReason } from "../../src/core/model/error-reason.ts";
+import { AppError } from "../../src/core/model/errors.ts";
+import { faultReasons } from "../../src/core/model/fault-reasons.ts";
+import { foreignText, makeReason, noReason } from "../../src/core/model/reason.ts";
 import { orUnreachable } from "../../src/engine/steps/processes/members.ts";
-import { renderError } from "../../src/report/text/error-text.ts";
-import { renderFinding } from "../../src/report/text/checks/finding-text.ts";
-import { reasonText } from "../../src/report/reason-text.ts";
 import { en } from "../../src/report/catalog/en.ts";
-import { zh } from "../../src/report/catalog/zh.ts";
-import { objectionsZh } from "../../src/report/catalog/phrases/zh.ts";
 import { objectionsEn } from "../../src/report/catalog/phrases/en.ts";
+import { objectionsZh } from "../../src/report/catalog/phrases/zh.ts";
+import { zh } from "../../src/report/catalog/zh.ts";
+import { reasonText } from "../../src/report/reason-text.ts";
+import { renderFinding } from "../../src/report/text/checks/finding-text.ts";
+import { renderError } from "../../src/report/text/error-text.ts";
+import { anyExcept } from "../support/catalog-patterns.ts";
 import { finding, validAt } from "./check-samples.ts";
 import { errorSamples } from "./samples.ts";
-import { anyExcept } from "../support/catalog-patterns.ts";
 
 const endpoint = "https://127.0.0.1:2379";
 

@@ -1,8 +1,8 @@
 // The advice after a failed run. A run that was rolled back or abandoned cannot be resumed or closed.
 import { expect, it } from "vitest";
 import { reportRun } from "../../src/cli/operation/run-output.ts";
-import { encodeError } from "../../src/core/model/run/encode-records.ts";
 import { AppError, type ErrorCode } from "../../src/core/model/errors.ts";
+import { encodeError } from "../../src/core/model/run/encode-records.ts";
 import { parseRunOutput } from "../../src/daemon/commands/run-output.ts";
 import { renderEndedError } from "../../src/report/text/error-text.ts";
 import { samplePlan } from "./plan-samples.ts";

@@ -3,12 +3,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
-import { renderPlan } from "../../src/report/text/plans/plan-text.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { renderPlan } from "../../src/report/text/plans/plan-text.ts";
+import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { freshFolder, unpackFixtures } from "../support/fixtures.ts";
 import { samplePlan } from "./plan-samples.ts";
-import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 
 const now = Date.parse("2026-11-22T20:00:00Z");
 

@@ -4,8 +4,8 @@ import { addressAt } from "../../src/core/model/address.ts";
 import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { makeReason } from "../../src/core/model/reason.ts";
-import { formatError } from "../../src/report/text/error-text.ts";
 import { renderFinding, renderFindingGroups } from "../../src/report/text/checks/finding-text.ts";
+import { formatError } from "../../src/report/text/error-text.ts";
 import { finding, validAt } from "./check-samples.ts";
 import { findingSamples } from "./samples.ts";
 

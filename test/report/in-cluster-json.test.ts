@@ -1,8 +1,8 @@
 // The JSON output of a check inside the cluster stays bounded, whatever its tenants store.
 import { expect, it } from "vitest";
-import { formatObjectName } from "../../src/core/model/cluster/api-object.ts";
 import { evaluateInCluster } from "../../src/core/checks/in-cluster/evaluate.ts";
 import type { StoredObject } from "../../src/core/checks/in-cluster/facts.ts";
+import { formatObjectName } from "../../src/core/model/cluster/api-object.ts";
 import { toInClusterScan } from "../../src/daemon/commands/scan-document.ts";
 import { inClusterToJson, maxJsonCertificates } from "../../src/report/json/in-cluster-json.ts";
 import { maxInClusterRows } from "../../src/report/metrics/in-cluster-metrics.ts";

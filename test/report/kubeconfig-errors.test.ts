@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { KubeconfigFault } from "../../src/core/model/faults.ts";
 import { foreignText, noReason } from "../../src/core/model/reason.ts";
-import { formatError } from "../../src/report/text/error-text.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { formatError } from "../../src/report/text/error-text.ts";
 
 const faults = {
   malformed: "empty",

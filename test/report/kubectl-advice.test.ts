@@ -1,13 +1,13 @@
 // The kubectl commands that are advised after a refusal.
 import { describe, expect, it } from "vitest";
-import { repeatQueryCommand } from "../../src/report/commands/pods.ts";
+import { foreignText } from "../../src/core/model/reason.ts";
 import {
   apiResourcesCommand,
   lockingPodCommands,
   canICommand,
 } from "../../src/report/commands/kubectl-query.ts";
+import { repeatQueryCommand } from "../../src/report/commands/pods.ts";
 import { toolCommand } from "../../src/report/tool-command.ts";
-import { foreignText } from "../../src/core/model/reason.ts";
 
 const refused = (verb: string, path: string, ...kubectl: readonly string[]) => ({
   server: "https://10.0.0.1:6443",

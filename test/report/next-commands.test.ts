@@ -1,18 +1,18 @@
 // The next command and the machine to run it on: the last lines of a plan and of a check, and the commands of
 // findings for several nodes.
 import { describe, expect, it } from "vitest";
-import type { RestartStep } from "../../src/core/model/plan/live-step.ts";
 import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
+import type { RestartStep } from "../../src/core/model/plan/live-step.ts";
 import { noReason } from "../../src/core/model/reason.ts";
-import { renderCheck } from "../../src/report/text/checks/check-text.ts";
-import { renderFinding } from "../../src/report/text/checks/finding-text.ts";
-import { renderPlan } from "../../src/report/text/plans/plan-text.ts";
-import { finding, validAt, validCheck } from "./check-samples.ts";
-import { samplePlan } from "./plan-samples.ts";
 import { nextStep } from "../../src/core/plan/next-step/next-step.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { messagesFor } from "../../src/report/messages.ts";
+import { renderCheck } from "../../src/report/text/checks/check-text.ts";
+import { renderFinding } from "../../src/report/text/checks/finding-text.ts";
+import { renderPlan } from "../../src/report/text/plans/plan-text.ts";
 import { anyValue, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
+import { finding, validAt, validCheck } from "./check-samples.ts";
+import { samplePlan } from "./plan-samples.ts";
 
 const plain = { lang: "en", color: false, wide: false } as const;
 const masters = { at: validAt, nodes: ["m1", "m2"], root: "/", targetArgs: ["-f", "cluster.yaml"] };

@@ -1,8 +1,8 @@
 // A sample plan: apiserver with a new key, admin.conf with its existing key, and a copy that is updated with
 // it.
 import { formatAddress } from "../../src/core/model/address.ts";
-import type { Refusal } from "../../src/core/model/plan/refusal.ts";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
+import type { Refusal } from "../../src/core/model/plan/refusal.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { planSamples } from "./samples.ts";
 

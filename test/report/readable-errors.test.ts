@@ -2,14 +2,14 @@
 import { describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
 import { foreignText, makeReason } from "../../src/core/model/reason.ts";
-import { formatError, renderError } from "../../src/report/text/error-text.ts";
-import { en } from "../../src/report/catalog/en.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
+import { en } from "../../src/report/catalog/en.ts";
 import { messagesFor } from "../../src/report/messages.ts";
 import { reasonText } from "../../src/report/reason-text.ts";
+import { formatError, renderError } from "../../src/report/text/error-text.ts";
+import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
-import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 
 const state = "/var/lib/perennial";
 

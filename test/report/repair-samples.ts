@@ -1,6 +1,6 @@
 // One sample for each reason why a repair is refused. A new reason without a sample is a compile error.
-import type { Workload } from "../../src/core/model/cluster/workload.ts";
 import type { BackendAddress, CallerRef } from "../../src/core/model/cluster/in-cluster.ts";
+import type { Workload } from "../../src/core/model/cluster/workload.ts";
 import type { RepairRefusal } from "../../src/core/model/plan/repair.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
 

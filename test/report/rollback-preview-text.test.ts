@@ -1,13 +1,13 @@
 // The text that describes what a rollback would restore, and what is down afterwards.
 import { describe, expect, it } from "vitest";
-import type { RollbackImpact } from "../../src/core/model/run/rollback-impact.ts";
 import { foreignText, noReason } from "../../src/core/model/reason.ts";
+import type { RollbackImpact } from "../../src/core/model/run/rollback-impact.ts";
+import { messagesFor } from "../../src/report/messages.ts";
 import {
   rollbackRestoresExpired,
   renderDownProcesses,
   renderRollbackPreview,
 } from "../../src/report/text/runs/rollback-preview-text.ts";
-import { messagesFor } from "../../src/report/messages.ts";
 
 const ended = (node: string, name: string, day = "2025-01-01"): RollbackImpact["ended"][number] => ({
   slot: `${node}/${name}`,

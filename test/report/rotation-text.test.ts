@@ -1,11 +1,12 @@
 // The advice of a key rotation for workloads that must be named or have lost their connection.
 import { describe, expect, it } from "vitest";
 import { parseWorkload } from "../../src/cli/options/copies-request.ts";
+import { listPodDependants } from "../../src/core/checks/key-rotation/api-workloads.ts";
 import type { ErrorParams } from "../../src/core/model/errors.ts";
 import type { Dependant, RotationRecord, RotationStatus } from "../../src/core/model/plan/key-rotation.ts";
 import { makeReason } from "../../src/core/model/reason.ts";
 import { losesQuorumInDistrust, markDisconnected } from "../../src/core/plan/rotation/sequence.ts";
-import { listPodDependants } from "../../src/core/checks/key-rotation/api-workloads.ts";
+import { errorAdvisers } from "../../src/report/catalog/errors/advice.ts";
 import { nextRotationCommand } from "../../src/report/catalog/rotation/advice.ts";
 import {
   backupLines,
@@ -17,7 +18,6 @@ import {
 } from "../../src/report/text/plans/rotation-text.ts";
 import { toolCommand } from "../../src/report/tool-command.ts";
 import { credentialPod, keyPolicy, podSurvey } from "../support/key-surveys.ts";
-import { errorAdvisers } from "../../src/report/catalog/errors/advice.ts";
 
 const tool = toolCommand([], "perennial");
 const ca = { name: "ca", oldPem: "", newPem: "" } as const;

@@ -1,23 +1,23 @@
 // Plans, events, runs and inspections as text, in both languages.
 import { describe, expect, it } from "vitest";
-import { AppError } from "../../src/core/model/errors.ts";
-import type { RunEvent } from "../../src/core/model/run/event.ts";
-import type { PhaseId } from "../../src/core/model/plan/plan.ts";
-import type { InspectResult } from "../../src/core/model/pki/inspect.ts";
 import type { ReadyCount } from "../../src/core/model/cluster/readiness.ts";
-import type { RunSummary } from "../../src/core/model/run/run.ts";
+import { AppError } from "../../src/core/model/errors.ts";
+import type { InspectResult } from "../../src/core/model/pki/inspect.ts";
+import type { PhaseId } from "../../src/core/model/plan/plan.ts";
 import { makeReason } from "../../src/core/model/reason.ts";
-import { createProgress, formatProgressLine } from "../../src/report/text/runs/events-text.ts";
-import { inspectToJson, renderInspect } from "../../src/report/text/checks/inspect-text.ts";
-import { renderPlan } from "../../src/report/text/plans/plan-text.ts";
-import { reasonText } from "../../src/report/reason-text.ts";
-import { renderRun, renderRuns } from "../../src/report/text/runs/runs-text.ts";
+import type { RunEvent } from "../../src/core/model/run/event.ts";
+import type { RunSummary } from "../../src/core/model/run/run.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { zh } from "../../src/report/catalog/zh.ts";
+import { reasonText } from "../../src/report/reason-text.ts";
+import { inspectToJson, renderInspect } from "../../src/report/text/checks/inspect-text.ts";
 import { renderError } from "../../src/report/text/error-text.ts";
+import { renderPlan } from "../../src/report/text/plans/plan-text.ts";
+import { createProgress, formatProgressLine } from "../../src/report/text/runs/events-text.ts";
+import { renderRun, renderRuns } from "../../src/report/text/runs/runs-text.ts";
+import { anyValue, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 import { expiredAuthority, samplePlan } from "./plan-samples.ts";
 import { hostile } from "./samples.ts";
-import { anyValue, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 
 const at = Date.UTC(2026, 10, 22, 16);
 const issued = {

@@ -1,5 +1,4 @@
 // The runbook lists every step once, and its commands work as described on a real tree.
-import { certificatePem, keyPem } from "../../src/lab/lab-issuer.ts";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
@@ -16,25 +15,26 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
 import { allSteps } from "../../src/core/plan/common/steps.ts";
-import { renderRunbook } from "../../src/report/runbook/plan-runbook.ts";
-import { backUpCommands } from "../../src/report/runbook/runbook-files.ts";
-import { planFor } from "../support/snapshots.ts";
-import { expiredAuthority, fullPlan, objects, samplePlan } from "./plan-samples.ts";
-import { hostile } from "./samples.ts";
-import { systemProcesses } from "../../src/drivers/system/processes.ts";
 import { openStateDirectory } from "../../src/drivers/files/state-directory.ts";
+import { systemProcesses } from "../../src/drivers/system/processes.ts";
 import { acquireLock, type LockPorts } from "../../src/engine/lock/lock.ts";
 import { stepsByKind } from "../../src/engine/run/phases.ts";
+import { certificatePem, keyPem } from "../../src/lab/lab-issuer.ts";
 import { manualStagesEn } from "../../src/report/catalog/manual-steps/en.ts";
+import { renderRunbook } from "../../src/report/runbook/plan-runbook.ts";
+import { backUpCommands } from "../../src/report/runbook/runbook-files.ts";
 import { runCli } from "../support/cli.ts";
-import { fixture } from "../support/fixtures.ts";
+import { withIntermediate } from "../support/company-pki.ts";
 import { certificatesIn, controlPlane, day, pki as below } from "../support/control-plane.ts";
+import { fixture } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { quickPrograms } from "../support/quick-programs.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { nodeSession } from "../support/sessions.ts";
+import { planFor } from "../support/snapshots.ts";
 import { snapshotTree } from "../support/tree.ts";
-import { withIntermediate } from "../support/company-pki.ts";
+import { expiredAuthority, fullPlan, objects, samplePlan } from "./plan-samples.ts";
+import { hostile } from "./samples.ts";
 
 const now = Date.UTC(2026, 10, 22, 16);
 

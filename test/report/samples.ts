@@ -1,18 +1,18 @@
 // Sample parameters for every code. A new code without a sample does not compile.
 // Object.entries returns the codes as strings.
 /* oxlint-disable typescript/no-unsafe-type-assertion */
-import { backendFindingSamples } from "./backend-samples.ts";
-import { repairRefusalSamples } from "./repair-samples.ts";
+import type { FindingCode, FindingParams } from "../../src/core/model/checks/finding.ts";
+import type { Owner } from "../../src/core/model/cluster/owner.ts";
 import { configProblemCodes } from "../../src/core/model/config-problem.ts";
 import type { ErrorCode, ErrorParams } from "../../src/core/model/errors.ts";
-import type { Owner } from "../../src/core/model/cluster/owner.ts";
+import type { KeepReason, RenewReason } from "../../src/core/model/plan/decision.ts";
+import { decodeRefusal } from "../../src/core/model/plan/decode-refusal.ts";
+import type { Notice } from "../../src/core/model/plan/notice.ts";
 import type { RefusalCode } from "../../src/core/model/plan/refusal-fields.ts";
 import { type Reason, foreignText, makeReason, noReason } from "../../src/core/model/reason.ts";
-import type { FindingCode, FindingParams } from "../../src/core/model/checks/finding.ts";
-import type { KeepReason, RenewReason } from "../../src/core/model/plan/decision.ts";
-import type { Notice } from "../../src/core/model/plan/notice.ts";
+import { backendFindingSamples } from "./backend-samples.ts";
+import { repairRefusalSamples } from "./repair-samples.ts";
 import { storedFindingSamples } from "./stored-samples.ts";
-import { decodeRefusal } from "../../src/core/model/plan/decode-refusal.ts";
 
 /**
  * Text that a malicious certificate, file name or log may contain: colour, newline, bidi override, zero-width

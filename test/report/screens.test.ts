@@ -1,12 +1,12 @@
 // What an operator sees on a terminal of 100 columns and 40 lines, from the real command on a real tree.
 import { describe, expect, it } from "vitest";
-import { AppError } from "../../src/core/model/errors.ts";
-import { renderError } from "../../src/report/text/error-text.ts";
-import { flags } from "../../src/report/flags.ts";
-import { reasonText } from "../../src/report/reason-text.ts";
 import { displayWidth } from "../../src/core/model/display-width.ts";
+import { AppError } from "../../src/core/model/errors.ts";
 import { foreignText, makeReason } from "../../src/core/model/reason.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { flags } from "../../src/report/flags.ts";
+import { reasonText } from "../../src/report/reason-text.ts";
+import { renderError } from "../../src/report/text/error-text.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
 

@@ -3,21 +3,21 @@
 /* oxlint-disable typescript/no-unsafe-type-assertion */
 import { describe, expect, it } from "vitest";
 import { fileAddress } from "../../src/core/model/address.ts";
-import { decodeRefusal } from "../../src/core/model/plan/decode-refusal.ts";
-import { AppError, type ErrorCode } from "../../src/core/model/errors.ts";
 import type { AnyFinding, FindingCode } from "../../src/core/model/checks/finding.ts";
+import { AppError, type ErrorCode } from "../../src/core/model/errors.ts";
+import { decodeRefusal } from "../../src/core/model/plan/decode-refusal.ts";
 import { foreignText, makeReason } from "../../src/core/model/reason.ts";
-import { formatError, renderError, renderRefusal } from "../../src/report/text/error-text.ts";
-import { renderFinding } from "../../src/report/text/checks/finding-text.ts";
-import { renderPlan } from "../../src/report/text/plans/plan-text.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { zh } from "../../src/report/catalog/zh.ts";
 import { messagesFor } from "../../src/report/messages.ts";
 import { reasonText } from "../../src/report/reason-text.ts";
+import { renderFinding } from "../../src/report/text/checks/finding-text.ts";
+import { formatError, renderError, renderRefusal } from "../../src/report/text/error-text.ts";
+import { renderPlan } from "../../src/report/text/plans/plan-text.ts";
+import { anyExcept } from "../support/catalog-patterns.ts";
 import { finding, validAt } from "./check-samples.ts";
 import { fullPlan } from "./plan-samples.ts";
 import { errorSamples, findingSamples, hostile, refusalCodes, sampleDetail } from "./samples.ts";
-import { anyExcept } from "../support/catalog-patterns.ts";
 
 const context = { at: validAt, nodes: ["m1"], root: "/" };
 const unsafe = /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u200b-\u200f\u202a-\u202e\u{e0000}-\u{e007f}]/u;

@@ -1,9 +1,9 @@
 // The lines about the objects and workloads that a stage in the API has left as they are.
 import { expect, it } from "vitest";
 import type { Survey } from "../../src/core/model/plan/stage.ts";
+import { en } from "../../src/report/catalog/en.ts";
 import { withoutRun } from "../../src/report/catalog/stages/advice.ts";
 import { remainingLines } from "../../src/report/text/plans/stage-text.ts";
-import { en } from "../../src/report/catalog/en.ts";
 
 const at = Date.UTC(2026, 0, 2);
 const notAfter = Date.UTC(2026, 0, 1);

@@ -1,6 +1,6 @@
 // Sample parameters for the findings about a kubeconfig, its API server, Secrets and ConfigMaps.
-import type { StoredCertificate } from "../../src/core/model/checks/stored-finding.ts";
 import type { FindingParams } from "../../src/core/model/checks/finding.ts";
+import type { StoredCertificate } from "../../src/core/model/checks/stored-finding.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
 
 export function storedFindingSamples(text: string, at: number) {

@@ -1,13 +1,15 @@
 // Escaping, widths, tables, times, quoting, languages, YAML.
-import { assert, jsonValue, property } from "fast-check";
 import { execFileSync } from "node:child_process";
+import { assert, jsonValue, property } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { renderJson, renderYaml } from "../../src/report/json/data-text.ts";
+import { displayWidth } from "../../src/core/model/display-width.ts";
 import { codeBlock, codeSpan, safeMarkdown, safeText } from "../../src/report/escape.ts";
+import { renderJson, renderYaml } from "../../src/report/json/data-text.ts";
 import { chooseLanguage } from "../../src/report/language.ts";
 import { shellQuote } from "../../src/report/shell.ts";
 import { formatTable } from "../../src/report/text/table.ts";
+import { wrapText } from "../../src/report/text/wrap.ts";
 import {
   formatDate,
   formatDateIso,
@@ -16,8 +18,6 @@ import {
   spanEn,
   spanZh,
 } from "../../src/report/time.ts";
-import { displayWidth } from "../../src/core/model/display-width.ts";
-import { wrapText } from "../../src/report/text/wrap.ts";
 import { hostile } from "./samples.ts";
 
 const [second, day] = [1000, 86_400_000];

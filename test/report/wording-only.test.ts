@@ -2,16 +2,16 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { scriptCommands } from "../../src/report/commands/saved-files.ts";
+import { en } from "../../src/report/catalog/en.ts";
 import { adviseNotice } from "../../src/report/catalog/notices/advice.ts";
 import { zh } from "../../src/report/catalog/zh.ts";
+import { scriptCommands } from "../../src/report/commands/saved-files.ts";
+import { prepareForDisplay } from "../../src/report/display-data.ts";
 import { messageForCode } from "../../src/report/message-for-code.ts";
 import { toolCommand } from "../../src/report/tool-command.ts";
-import { planSamples } from "./samples.ts";
-import { en } from "../../src/report/catalog/en.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
-import { prepareForDisplay } from "../../src/report/display-data.ts";
+import { planSamples } from "./samples.ts";
 
 const placeholder = "~";
 

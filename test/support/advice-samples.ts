@@ -3,31 +3,31 @@
 /* oxlint-disable typescript/no-unsafe-type-assertion */
 import { addressAt } from "../../src/core/model/address.ts";
 import type { OtherFault, DiagnosisStep } from "../../src/core/model/checks/diagnosis.ts";
-import { AppError, type ErrorCode, type ErrorParams } from "../../src/core/model/errors.ts";
 import type { AnyFinding, FindingCode } from "../../src/core/model/checks/finding.ts";
-import type { ManualStep } from "../../src/core/model/plan/manual-step.ts";
+import { AppError, type ErrorCode, type ErrorParams } from "../../src/core/model/errors.ts";
 import { decodeRefusal } from "../../src/core/model/plan/decode-refusal.ts";
+import type { ManualStep } from "../../src/core/model/plan/manual-step.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
-import { renderError, renderRefusal } from "../../src/report/text/error-text.ts";
-import { renderFinding } from "../../src/report/text/checks/finding-text.ts";
-import type { Language } from "../../src/report/language.ts";
-import { manualCommands, manualUndo } from "../../src/report/manual-steps.ts";
-import { messagesFor } from "../../src/report/messages.ts";
-import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
+import { renewalOfDue } from "../../src/core/plan/next-step/trial-renewal.ts";
 import { stepCommand } from "../../src/report/catalog/diagnose-steps/advice.ts";
+import { otherFaultsEn } from "../../src/report/catalog/diagnose-steps/en.ts";
+import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
 import { diagnoseZh } from "../../src/report/catalog/diagnose/zh.ts";
 import { hasHostedAdvice } from "../../src/report/catalog/hosted/advice.ts";
 import { adviseNotice } from "../../src/report/catalog/notices/advice.ts";
-import { actionLines } from "../../src/report/text/action-text.ts";
-import { otherFaultsEn } from "../../src/report/catalog/diagnose-steps/en.ts";
+import { prepareForDisplay } from "../../src/report/display-data.ts";
+import type { Language } from "../../src/report/language.ts";
+import { manualCommands, manualUndo } from "../../src/report/manual-steps.ts";
 import { messageForCode } from "../../src/report/message-for-code.ts";
+import { messagesFor } from "../../src/report/messages.ts";
+import { actionLines } from "../../src/report/text/action-text.ts";
+import { renderFinding } from "../../src/report/text/checks/finding-text.ts";
+import { renderError, renderRefusal } from "../../src/report/text/error-text.ts";
 import { toolCommand } from "../../src/report/tool-command.ts";
 import { finding, validAt } from "../report/check-samples.ts";
 import { rotationRefusalSamples } from "../report/rotation-samples.ts";
 import { errorSamples, findingSamples, planSamples, refusalCodes } from "../report/samples.ts";
 import { advisedIn, headOf } from "./advised-commands.ts";
-import { renewalOfDue } from "../../src/core/plan/next-step/trial-renewal.ts";
-import { prepareForDisplay } from "../../src/report/display-data.ts";
 
 /** Additional parameters with which an error recommends different commands than its sample does. */
 const errorBranches: { readonly [C in ErrorCode]?: readonly Partial<ErrorParams[C]>[] } = {

@@ -15,9 +15,9 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { certificatePem, keyPem, makeLeaf, selfSigned, type Validity } from "../../src/lab/lab-issuer.ts";
-import { plant } from "./hostile.ts";
 import { runCli } from "./cli.ts";
 import { authorityIn, apiserverLeaf, controlPlane, day, edit, pki, replacePair } from "./control-plane.ts";
+import { plant } from "./hostile.ts";
 import { type Prerequisite } from "./prerequisites.ts";
 
 /** New certificates are valid from this machine's current time. */

@@ -1,9 +1,9 @@
 // Builds regular expressions from the message catalog, so that a test identifies a message by its key instead of its wording.
 import { faultReasons } from "../../src/core/model/fault-reasons.ts";
+import type { ReasonCode } from "../../src/core/model/reason-codes.ts";
+import { en } from "../../src/report/catalog/en.ts";
 import type { Language } from "../../src/report/language.ts";
 import { messagesFor } from "../../src/report/messages.ts";
-import { en } from "../../src/report/catalog/en.ts";
-import type { ReasonCode } from "../../src/core/model/reason-codes.ts";
 import { formatDate, formatDateIso, formatDay, formatDayIso, spanEn, spanZh } from "../../src/report/time.ts";
 
 type DeepPartial<T> = T extends object ? { readonly [K in keyof T]?: DeepPartial<T[K]> | undefined } : T;

@@ -1,12 +1,12 @@
 // A control plane whose API server has an expired certificate from an intermediate CA.
 import { appendFileSync } from "node:fs";
-import { apiserverLeaf, authorityIn, controlPlane, day, pki, replacePair } from "./control-plane.ts";
-import { certificatePem, type LabPair, makeKey } from "../../src/lab/lab-issuer.ts";
+import { parseCertificate } from "../../src/core/pki/certificate.ts";
 import { encodeBasicConstraints, encodeKeyUsage, encodeSubjectKeyId } from "../../src/core/pki/extensions.ts";
 import { computeKeyId } from "../../src/core/pki/fingerprints.ts";
-import { encodeName } from "../../src/core/pki/names.ts";
 import { issueCertificate } from "../../src/core/pki/issue.ts";
-import { parseCertificate } from "../../src/core/pki/certificate.ts";
+import { encodeName } from "../../src/core/pki/names.ts";
+import { certificatePem, type LabPair, makeKey } from "../../src/lab/lab-issuer.ts";
+import { apiserverLeaf, authorityIn, controlPlane, day, pki, replacePair } from "./control-plane.ts";
 
 const now = Math.floor(Date.now() / 1000) * 1000;
 const issuedAt = now - 10 * day;

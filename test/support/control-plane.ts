@@ -4,20 +4,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkResult } from "../../src/app/queries/check/check-result.ts";
 import { gather } from "../../src/app/snapshot/gather.ts";
-import type { ProfileChoice } from "../../src/app/target/profile-registry.ts";
-import type { Place } from "../../src/app/target/place.ts";
 import { openLocalPlace } from "../../src/app/target/local-place.ts";
+import type { Place } from "../../src/app/target/place.ts";
+import type { ProfileChoice } from "../../src/app/target/profile-registry.ts";
+import type { Facts } from "../../src/core/checks/facts.ts";
+import { parseKubeconfig } from "../../src/core/formats/kubeconfig.ts";
 import type { CheckResult } from "../../src/core/model/checks/check.ts";
 import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
 import type { ServedFacts } from "../../src/core/model/cluster/live.ts";
-import type { Facts } from "../../src/core/checks/facts.ts";
 import { parseCertificate, type Certificate } from "../../src/core/pki/certificate.ts";
 import { sha256Hex } from "../../src/core/pki/fingerprints.ts";
 import { readPrivateKey } from "../../src/core/pki/keys.ts";
 import { parsePem } from "../../src/core/pki/pem.ts";
-import { parseKubeconfig } from "../../src/core/formats/kubeconfig.ts";
 import { type ControlPlaneOptions, makeControlPlane } from "../../src/lab/control-plane.ts";
-import { copyTree } from "./fixtures.ts";
 import {
   certificatePem,
   keyPem,
@@ -26,6 +25,7 @@ import {
   makeKey,
   signLeaf,
 } from "../../src/lab/lab-issuer.ts";
+import { copyTree } from "./fixtures.ts";
 
 export const day = 86_400_000;
 /**

@@ -4,9 +4,9 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { build } from "esbuild";
 import { finished, type ProcessResult } from "./cli.ts";
-import type { Copying } from "./snapshot-ports.ts";
 import { freshFolder } from "./fixtures.ts";
 import { copyOf } from "./operator.ts";
+import type { Copying } from "./snapshot-ports.ts";
 
 export interface CrashSnapshots {
   /** The result of the process, which ran to completion. Its output includes everything that a killed one could have printed. */

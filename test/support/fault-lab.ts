@@ -1,12 +1,12 @@
 // A lab with three control-plane nodes for fault injection. It runs Perennial and etcdctl, and manipulates links and processes.
 import { type ChildProcess, execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createHash } from "node:crypto";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
 import type { Plan, Step } from "../../src/core/model/plan/plan.ts";
+import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
 import { type GrpcConnection, openGrpc } from "../../src/drivers/network/grpc.ts";
 import { encodeMessage } from "../../src/drivers/network/protobuf.ts";
 import type { HostsStatus } from "../../src/lab/hosts-status.ts";

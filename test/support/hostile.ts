@@ -3,14 +3,14 @@ import { createHash, createPrivateKey, sign } from "node:crypto";
 import { lstatSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { encodeSequence, encodeTlv } from "../../src/core/pki/der.ts";
-import { encodeBitString, encodeOctetString, encodeOid } from "../../src/core/pki/der-values.ts";
 import { parseCertificate } from "../../src/core/pki/certificate.ts";
+import { encodeBitString, encodeOctetString, encodeOid } from "../../src/core/pki/der-values.ts";
+import { encodeSequence, encodeTlv } from "../../src/core/pki/der.ts";
 import { encodePem, parsePem } from "../../src/core/pki/pem.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { zh } from "../../src/report/catalog/zh.ts";
-import { type CliOptions, type CliResult, runCli } from "./cli.ts";
 import { anyValue, messagePattern } from "./catalog-patterns.ts";
+import { type CliOptions, type CliResult, runCli } from "./cli.ts";
 
 /** The fixtures' reference time, at which `kubeadm-valid` is valid and the expired fixtures have long expired. */
 export const today = Date.parse("2026-11-22T16:00:00Z");

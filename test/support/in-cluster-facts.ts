@@ -1,17 +1,5 @@
 // Builds the facts of a cluster with webhooks, using real certificates.
 import { randomBytes } from "node:crypto";
-import type { ObjectRef } from "../../src/core/model/cluster/api-object.ts";
-import type { Workload } from "../../src/core/model/cluster/workload.ts";
-import {
-  type BackendAddress,
-  type CallerRef,
-  wholeCluster,
-} from "../../src/core/model/cluster/in-cluster.ts";
-import { foreignText } from "../../src/core/model/reason.ts";
-import { type Certificate, parseCertificate } from "../../src/core/pki/certificate.ts";
-import { sha256Hex } from "../../src/core/pki/fingerprints.ts";
-import { issueAuthority, issueLeaf } from "../../src/core/pki/issue-from-scratch.ts";
-import { asPrivateKey, type PrivateKey } from "../../src/core/pki/keys.ts";
 import type {
   AdmissionSettings,
   Backend,
@@ -21,6 +9,18 @@ import type {
   ObjectMetadata,
   StoredObject,
 } from "../../src/core/checks/in-cluster/facts.ts";
+import type { ObjectRef } from "../../src/core/model/cluster/api-object.ts";
+import {
+  type BackendAddress,
+  type CallerRef,
+  wholeCluster,
+} from "../../src/core/model/cluster/in-cluster.ts";
+import type { Workload } from "../../src/core/model/cluster/workload.ts";
+import { foreignText } from "../../src/core/model/reason.ts";
+import { type Certificate, parseCertificate } from "../../src/core/pki/certificate.ts";
+import { sha256Hex } from "../../src/core/pki/fingerprints.ts";
+import { issueAuthority, issueLeaf } from "../../src/core/pki/issue-from-scratch.ts";
+import { asPrivateKey, type PrivateKey } from "../../src/core/pki/keys.ts";
 import { newKeyPair } from "./key-pair.ts";
 
 export const now = Date.UTC(2026, 5, 1);

@@ -1,7 +1,7 @@
 // Runs the API stages of a key rotation on a real API server, and audits every request that changes something.
 import { expect } from "vitest";
-import { systemTimer } from "../../src/app/target/live.ts";
 import { withFilesOf } from "../../src/app/target/engine-ports.ts";
+import { systemTimer } from "../../src/app/target/live.ts";
 import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
 import { planWithoutFiles, withKeyStages } from "../../src/core/plan/rotation/api-stages.ts";
 import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";

@@ -1,11 +1,11 @@
 // Builds the inputs from which a key rotation selects workloads and tokens.
-import type { Workload } from "../../src/core/model/cluster/workload.ts";
-import type { KeyState, RotatedKeyName } from "../../src/core/model/plan/key-rotation.ts";
 import type {
   CredentialPod,
   KeyPolicy,
   PodSurvey,
 } from "../../src/core/checks/key-rotation/pod-credentials.ts";
+import type { Workload } from "../../src/core/model/cluster/workload.ts";
+import type { KeyState, RotatedKeyName } from "../../src/core/model/plan/key-rotation.ts";
 
 export function keyState(name: RotatedKeyName, more: Partial<KeyState> = {}): KeyState {
   return { key: { name, oldPem: "", newPem: "" }, signs: "new", trustsOld: true, trustsNew: true, ...more };

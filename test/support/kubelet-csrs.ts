@@ -1,11 +1,11 @@
 // Builds the CSRs that a kubelet sends, and variations of them.
+import type { NodeAddresses, PendingCsr } from "../../src/core/checks/in-cluster/facts.ts";
 import { createRequest } from "../../src/core/pki/csr.ts";
 import { encodeSubjectAltNames, type SanInput } from "../../src/core/pki/extensions.ts";
 import { tryParseIpAddress } from "../../src/core/pki/ip-address.ts";
 import { asPrivateKey } from "../../src/core/pki/keys.ts";
 import { encodeName, type NameInput } from "../../src/core/pki/names.ts";
 import { encodePem } from "../../src/core/pki/pem.ts";
-import type { NodeAddresses, PendingCsr } from "../../src/core/checks/in-cluster/facts.ts";
 import { now } from "./in-cluster-facts.ts";
 import { newKeyPair } from "./key-pair.ts";
 

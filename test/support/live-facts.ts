@@ -1,8 +1,8 @@
 // Fake live facts for a control plane whose processes are healthy, started after the last write, and serve the stored
 // certificates.
+import type { Facts, SlotFacts } from "../../src/core/checks/facts.ts";
 import type { LiveFacts, ProcessFacts, ServedFacts } from "../../src/core/model/cluster/live.ts";
 import type { CertificateSlot } from "../../src/core/model/pki/inventory.ts";
-import type { Facts, SlotFacts } from "../../src/core/checks/facts.ts";
 import type { Certificate } from "../../src/core/pki/certificate.ts";
 import { sha256Hex } from "../../src/core/pki/fingerprints.ts";
 import { choice, day, issuedAt, nodeAt, today } from "./control-plane.ts";

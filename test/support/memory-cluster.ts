@@ -1,8 +1,8 @@
 // An in-memory Kubernetes API. Objects are stored by path, each with a version that every write increments.
-import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 import { AppError } from "../../src/core/model/errors.ts";
-import { type Json, isObject, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { noReason } from "../../src/core/model/reason.ts";
+import { type Json, isObject, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
+import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 
 export interface MemoryCluster {
   readonly objects: Map<string, Json>;

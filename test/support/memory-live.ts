@@ -1,11 +1,11 @@
 // Simulates a running node in memory: processes and their certificates, etcd, the API, and a clock that advances only on sleep.
 import { parseKubeconfig } from "../../src/core/formats/kubeconfig.ts";
 import type { Endpoint, ServedFacts } from "../../src/core/model/cluster/live.ts";
+import type { MemberReading } from "../../src/core/model/cluster/quorum.ts";
 import { AppError } from "../../src/core/model/errors.ts";
+import { type Reason, foreignText } from "../../src/core/model/reason.ts";
 import { type Certificate, parseCertificate } from "../../src/core/pki/certificate.ts";
 import { parsePem } from "../../src/core/pki/pem.ts";
-import type { MemberReading } from "../../src/core/model/cluster/quorum.ts";
-import { type Reason, foreignText } from "../../src/core/model/reason.ts";
 import type { EtcdTarget, LeaderLease, LiveNodePorts, SavedEtcdData } from "../../src/engine/ports/live.ts";
 import type { ProcessInstance } from "../../src/engine/ports/node-processes.ts";
 import { type MemoryWorld, sha256 } from "./memory-world.ts";

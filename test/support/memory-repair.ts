@@ -1,8 +1,11 @@
 // A cluster in memory with one webhook, whose pods load their Secret when they start. It implements the port of a repair.
+import type { CsrFacts, StoredObject } from "../../src/core/checks/in-cluster/facts.ts";
+import { verifyServing } from "../../src/core/checks/in-cluster/tls-fault.ts";
+import { certificatesIn } from "../../src/core/checks/observe.ts";
 import { readPointer } from "../../src/core/codec/json-fields.ts";
 import { formatObjectName, type ObjectRef } from "../../src/core/model/cluster/api-object.ts";
-import { AppError } from "../../src/core/model/errors.ts";
 import type { RepairTarget } from "../../src/core/model/cluster/in-cluster.ts";
+import { AppError } from "../../src/core/model/errors.ts";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
 import { type Reason, foreignText, noReason } from "../../src/core/model/reason.ts";
 import type { Json } from "../../src/core/model/untrusted-json.ts";
@@ -16,9 +19,6 @@ import { decodeBase64Value, hashValue, readSecretKey } from "../../src/core/plan
 import { planRepair } from "../../src/core/plan/repair/plan-repair.ts";
 import { toRepairPlan } from "../../src/core/plan/repair/to-plan.ts";
 import { toPem } from "../../src/core/plan/repair/values.ts";
-import type { CsrFacts, StoredObject } from "../../src/core/checks/in-cluster/facts.ts";
-import { verifyServing } from "../../src/core/checks/in-cluster/tls-fault.ts";
-import { certificatesIn } from "../../src/core/checks/observe.ts";
 import { callerResources, parseCallers } from "../../src/drivers/kubernetes/in-cluster/parse-callers.ts";
 import { parsePendingCsr } from "../../src/drivers/kubernetes/in-cluster/read-csrs.ts";
 import type { ClusterApi } from "../../src/engine/ports/cluster-api.ts";

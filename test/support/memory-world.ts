@@ -3,17 +3,17 @@ import { createHash } from "node:crypto";
 import { profileOfPlan } from "../../src/app/target/profile-registry.ts";
 import { formatAddress, type StoredAddress } from "../../src/core/model/address.ts";
 import { AppError } from "../../src/core/model/errors.ts";
+import { foreignText } from "../../src/core/model/reason.ts";
+import { type Attributes, type WantedAttributes, ownerOnly } from "../../src/core/model/run/file-record.ts";
 import type { Actor, StagedFile } from "../../src/core/model/run/run.ts";
 import { asPrivateKey, type PrivateKey } from "../../src/core/pki/keys.ts";
-import type { RunEvent } from "../../src/engine/run/events.ts";
 import type { Failpoint } from "../../src/engine/failpoints.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
 import type { LiveNodePorts } from "../../src/engine/ports/live.ts";
 import type { StateDirectory } from "../../src/engine/ports/state.ts";
 import type { Observation, WritableStore } from "../../src/engine/ports/store.ts";
+import type { RunEvent } from "../../src/engine/run/events.ts";
 import { newKeyPair } from "./key-pair.ts";
-import { type Attributes, type WantedAttributes, ownerOnly } from "../../src/core/model/run/file-record.ts";
-import { foreignText } from "../../src/core/model/reason.ts";
 
 export interface MemoryFile extends Attributes {
   readonly bytes: Uint8Array;

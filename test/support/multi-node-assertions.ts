@@ -1,8 +1,8 @@
 // Assertions for tests with several nodes.
 import { expect } from "vitest";
 import { firstCertificate } from "./memory-live.ts";
-import type { ManyWorld } from "./multi-node-simulator.ts";
 import { type ManyScene, masterConsumers, presented } from "./multi-node-plans.ts";
+import type { ManyWorld } from "./multi-node-simulator.ts";
 import { leaks, mismatches } from "./tiny-checks.ts";
 
 /**

@@ -1,14 +1,14 @@
 // Three tiny control-plane nodes and optional workers, with the plan that the real planner arranges for them.
+import type { Facts } from "../../src/core/checks/facts.ts";
 import type { LiveFacts, ProcessSlot } from "../../src/core/model/cluster/live.ts";
+import type { MinReady } from "../../src/core/model/cluster/readiness.ts";
 import type { ApiAccess, RestartStep, GateMember } from "../../src/core/model/plan/live-step.ts";
 import type { ArchiveStep, Plan, Step } from "../../src/core/model/plan/plan.ts";
-import type { MinReady } from "../../src/core/model/cluster/readiness.ts";
 import { arrange, planWorkerBatches, type ClusterPlanInput } from "../../src/core/plan/common/arrange.ts";
 import { noLiveSteps } from "../../src/core/plan/common/live-steps.ts";
-import type { Facts } from "../../src/core/checks/facts.ts";
-import { ManyWorld } from "./multi-node-simulator.ts";
 import { MemoryLive } from "./memory-live.ts";
 import { type MemoryWorld, startOfTime } from "./memory-world.ts";
+import { ManyWorld } from "./multi-node-simulator.ts";
 import { installTinyCluster, paths, planFor, sealed } from "./tiny-cluster.ts";
 import { accessOf, buildRestartStep, livePlanFor } from "./tiny-live.ts";
 

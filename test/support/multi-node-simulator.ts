@@ -1,18 +1,18 @@
 // An in-memory cluster. Each node has files, a state directory and processes. The control-plane nodes form one etcd cluster, and
 // kubelets report to an API.
-import { profileOfPlan } from "../../src/app/target/profile-registry.ts";
 import { stateOfNodes, storeOfNodes } from "../../src/app/target/node-ports.ts";
+import { profileOfPlan } from "../../src/app/target/profile-registry.ts";
 import { runCopies } from "../../src/app/target/run-copies.ts";
-import { AppError } from "../../src/core/model/errors.ts";
 import type { MemberReading, MemberStatus } from "../../src/core/model/cluster/quorum.ts";
 import type { NodeReport } from "../../src/core/model/cluster/readiness.ts";
+import { AppError } from "../../src/core/model/errors.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
-import type { RunEvent } from "../../src/engine/run/events.ts";
 import type { Failpoint } from "../../src/engine/failpoints.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
 import type { ApiServer, AvailabilityRequest, LiveNodePorts } from "../../src/engine/ports/live.ts";
 import type { StateDirectory } from "../../src/engine/ports/state.ts";
 import type { WritableStore } from "../../src/engine/ports/store.ts";
+import type { RunEvent } from "../../src/engine/run/events.ts";
 import { type MemoryLive, toReason } from "./memory-live.ts";
 import { Crash, type MemoryProcess, MemoryWorld, type ProcessOptions, toolVersion } from "./memory-world.ts";
 

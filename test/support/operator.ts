@@ -1,11 +1,11 @@
 // A control-plane node in a temporary directory, with helpers to inspect its pairs, leftovers, lock and keys after a crash.
-import { X509Certificate, createPrivateKey } from "node:crypto";
 import { execFileSync } from "node:child_process";
+import { X509Certificate, createPrivateKey } from "node:crypto";
 import { existsSync, lstatSync, mkdirSync, readFileSync, readdirSync, rmSync, utimesSync } from "node:fs";
 import { basename, join } from "node:path";
 import { expect } from "vitest";
-import type { Failpoint } from "../../src/engine/failpoints.ts";
 import type { RunSummary } from "../../src/core/model/run/run.ts";
+import type { Failpoint } from "../../src/engine/failpoints.ts";
 import { type CliResult, type ProcessResult, finished, runCli, spawnCli, startCli } from "./cli.ts";
 import { fixture, freshFolder } from "./fixtures.ts";
 import { snapshotTree } from "./tree.ts";

@@ -1,9 +1,9 @@
 // Parses a Perennial command line without running it.
 import type { Command, OptionValues } from "commander";
 import { commandPath } from "../../src/cli/commands/command-parts.ts";
-import type { Io } from "../../src/cli/terminal/io.ts";
 import { translateKubeadmArgs } from "../../src/cli/options/kubeadm-syntax.ts";
 import { createProgram } from "../../src/cli/program.ts";
+import type { Io } from "../../src/cli/terminal/io.ts";
 
 export function createTestProgram(): Command {
   const ignore: Io["out"] = () => {};

@@ -2,8 +2,8 @@
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { renderAlertRules, type RulesForm } from "../../src/report/metrics/alert-rules.ts";
 import type { Language } from "../../src/report/language.ts";
+import { renderAlertRules, type RulesForm } from "../../src/report/metrics/alert-rules.ts";
 import { freshFolder } from "./fixtures.ts";
 
 /** Constant series, as `NAME{LABELS} VALUE`. Time starts at 0. */

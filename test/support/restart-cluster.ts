@@ -1,7 +1,7 @@
 // One workload in an in-memory API. While the driver sleeps, this plays its controller, the kubelet and the eviction API.
+import { countReady } from "../../src/core/checks/restart/choose-restart.ts";
 import type { ControllerKind } from "../../src/core/model/cluster/workload.ts";
 import type { Json } from "../../src/core/model/untrusted-json.ts";
-import { countReady } from "../../src/core/checks/restart/choose-restart.ts";
 import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 import { parsePod } from "../../src/drivers/kubernetes/resources/pods.ts";
 import { restartWorkload } from "../../src/drivers/kubernetes/restart/restart-workload.ts";

@@ -1,12 +1,12 @@
 // Opens sessions on file trees, as the command line does.
-import { defaultRenewalPolicy } from "../../src/core/model/cluster/renewal-policy.ts";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Place } from "../../src/app/target/place.ts";
 import { openLocalPlace } from "../../src/app/target/local-place.ts";
+import type { Place } from "../../src/app/target/place.ts";
 import { openNode, type Target, type TargetOptions } from "../../src/app/target/target.ts";
 import type { Cluster, ClusterNode, NodeRole } from "../../src/core/model/cluster/cluster.ts";
+import { defaultRenewalPolicy } from "../../src/core/model/cluster/renewal-policy.ts";
 
 const options: TargetOptions = {
   environment: {},

@@ -3,14 +3,14 @@ import { planFileNeeds, withPlanFacts, type PlanRequest } from "../../src/app/op
 import { planRenewal } from "../../src/app/operations/renew/renewal.ts";
 import { checkNeeds } from "../../src/app/queries/check/check.ts";
 import { withDiscovery, type GatherOptions, type Gathered } from "../../src/app/snapshot/gather.ts";
-import type { ProfileChoice } from "../../src/app/target/profile-registry.ts";
-import type { Snapshot } from "../../src/app/snapshot/snapshot.ts";
 import { readSnapshot } from "../../src/app/snapshot/read-snapshot.ts";
+import type { Snapshot } from "../../src/app/snapshot/snapshot.ts";
 import type { ReadableNode } from "../../src/app/target/place.ts";
+import type { ProfileChoice } from "../../src/app/target/profile-registry.ts";
 import type { Target } from "../../src/app/target/target.ts";
+import type { Facts } from "../../src/core/checks/facts.ts";
 import type { LiveInventory } from "../../src/core/model/cluster/live.ts";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
-import type { Facts } from "../../src/core/checks/facts.ts";
 import { discoverLive } from "../../src/drivers/discovery/processes/live.ts";
 
 export async function planFor(target: Target, request: PlanRequest): Promise<Plan> {

@@ -2,6 +2,7 @@
 // machine's programs read-only, and have only the test's units, no devices, no external network and no permission to set the
 // clock.
 import { spawn, spawnSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import {
   existsSync,
   mkdirSync,
@@ -11,7 +12,6 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { randomUUID } from "node:crypto";
 import { dirname, join } from "node:path";
 import { expect, vi } from "vitest";
 import { builtCli, type CliResult, finished } from "./cli.ts";

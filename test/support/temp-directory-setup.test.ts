@@ -8,8 +8,8 @@ import { mount } from "../drivers/store/files-support.ts";
 import { builtCli } from "./cli.ts";
 import { controlPlane } from "./control-plane.ts";
 import { fixture } from "./fixtures.ts";
-import { removeFolder, setup } from "./temp-directory-setup.ts";
 import { needs } from "./prerequisites.ts";
+import { removeFolder, setup } from "./temp-directory-setup.ts";
 import { useDisk } from "./use-disk.ts";
 
 useDisk();

@@ -1,10 +1,11 @@
 // A one-node control plane that is small enough for thousands of runs: two CAs, pairs, a kept key, a combined file and
 // kubeconfigs.
 import { fileAddress, formatAddress } from "../../src/core/model/address.ts";
-import type { Guard, Plan, Step, StageStep } from "../../src/core/model/plan/plan.ts";
 import type { IssueStep, Template } from "../../src/core/model/plan/certificate-step.ts";
-import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
+import type { Guard, Plan, Step, StageStep } from "../../src/core/model/plan/plan.ts";
 import { parseCertificate } from "../../src/core/pki/certificate.ts";
+import { encodeOid } from "../../src/core/pki/der-values.ts";
+import { encodeSequence, encodeTlv, tags } from "../../src/core/pki/der.ts";
 import {
   encodeAuthorityKeyId,
   encodeBasicConstraints,
@@ -17,11 +18,10 @@ import { computeKeyId } from "../../src/core/pki/fingerprints.ts";
 import { issueCertificate } from "../../src/core/pki/issue.ts";
 import { asPrivateKey, encodePrivateKey, type PrivateKey } from "../../src/core/pki/keys.ts";
 import { encodePem } from "../../src/core/pki/pem.ts";
-import { encodeSequence, encodeTlv, tags } from "../../src/core/pki/der.ts";
-import { encodeOid } from "../../src/core/pki/der-values.ts";
+import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
+import { newKeyPair } from "./key-pair.ts";
 import { sha256, startOfTime, toolVersion, type MemoryFile, type MemoryWorld } from "./memory-world.ts";
 import { renewRequest } from "./renew-request.ts";
-import { newKeyPair } from "./key-pair.ts";
 
 const dayMs = 86_400_000;
 export const pki = "/etc/kubernetes/pki";

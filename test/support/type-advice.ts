@@ -4,21 +4,21 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, vi } from "vitest";
 import type { OtherFault, DiagnosisStep } from "../../src/core/model/checks/diagnosis.ts";
-import type { ErrorCode } from "../../src/core/model/errors.ts";
 import type { FindingCode } from "../../src/core/model/checks/finding.ts";
-import type { Notice } from "../../src/core/model/plan/notice.ts";
+import type { ErrorCode } from "../../src/core/model/errors.ts";
 import type { ManualStep } from "../../src/core/model/plan/manual-step.ts";
+import type { Notice } from "../../src/core/model/plan/notice.ts";
 import type { RefusalCode } from "../../src/core/model/plan/refusal-fields.ts";
-import { manualCommands, manualUndo } from "../../src/report/manual-steps.ts";
+import type { Action } from "../../src/report/catalog/action.ts";
 import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { errorAdvisers } from "../../src/report/catalog/errors/advice.ts";
+import { refusalAdvisers } from "../../src/report/catalog/refusals/advice.ts";
+import { manualCommands, manualUndo } from "../../src/report/manual-steps.ts";
+import { actionLine } from "../../src/report/text/action-text.ts";
 import { advisedIn, headOf } from "./advised-commands.ts";
 import { builtCli, type CliOptions, type CliResult, finished, runCli } from "./cli.ts";
 import { freshFolder } from "./fixtures.ts";
-import { refusalAdvisers } from "../../src/report/catalog/refusals/advice.ts";
-import type { Action } from "../../src/report/catalog/action.ts";
-import { actionLine } from "../../src/report/text/action-text.ts";
-import { errorAdvisers } from "../../src/report/catalog/errors/advice.ts";
 
 export type Adviser =
   | `error ${ErrorCode}`

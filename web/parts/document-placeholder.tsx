@@ -2,8 +2,8 @@
 import type { JSX } from "preact";
 import type { Problem } from "../../src/daemon/views/documents.ts";
 import { linkTo, usePage } from "../page.ts";
-import { Title } from "./title.tsx";
 import { ProblemMessage } from "./problem-message.tsx";
+import { Title } from "./title.tsx";
 
 export function DocumentPlaceholder({
   title,

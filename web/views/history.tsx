@@ -2,13 +2,13 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { HistoryEntry, HistoryPage } from "../../src/daemon/views/documents.ts";
-import { linkTo, useDocument, usePage } from "../page.ts";
-import { Icon, shapes } from "../parts/icon.tsx";
-import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
-import { Title } from "../parts/title.tsx";
-import { ProblemMessage } from "../parts/problem-message.tsx";
-import { useAction } from "../parts/use-action.ts";
 import type { Address } from "../address.ts";
+import { linkTo, useDocument, usePage } from "../page.ts";
+import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
+import { Icon, shapes } from "../parts/icon.tsx";
+import { ProblemMessage } from "../parts/problem-message.tsx";
+import { Title } from "../parts/title.tsx";
+import { useAction } from "../parts/use-action.ts";
 import { prefix } from "../prefix.ts";
 
 export function History({ cluster, user }: Pick<Address, "cluster" | "user">): JSX.Element {

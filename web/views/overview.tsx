@@ -8,8 +8,8 @@ import { Choice } from "../parts/choice.tsx";
 import { Command } from "../parts/command.tsx";
 import { formatLabels } from "../parts/labels.tsx";
 import { Legend } from "../parts/legend.tsx";
-import { Title } from "../parts/title.tsx";
 import { ProblemMessage } from "../parts/problem-message.tsx";
+import { Title } from "../parts/title.tsx";
 import { countBetween } from "../timeline.ts";
 
 export function Overview(): JSX.Element {

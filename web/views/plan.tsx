@@ -3,13 +3,13 @@ import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
 import type { PlanView } from "../../src/daemon/views/documents.ts";
 import { addressWith, linkTo, useDocument, usePage } from "../page.ts";
+import { Dependants } from "../parts/dependants.tsx";
 import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { ProblemMessage } from "../parts/problem-message.tsx";
 import { RecommendedActions } from "../parts/recommended-actions.tsx";
 import { Phrases, Title } from "../parts/title.tsx";
 import { PlanAnswerForm } from "./plan-answer.tsx";
-import { Dependants } from "../parts/dependants.tsx";
 
 export function Plan({ id }: { readonly id: string }): JSX.Element {
   const page = usePage();

@@ -3,16 +3,16 @@ import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { CellState, RunView } from "../../src/daemon/views/documents.ts";
 import { addressWith, linkTo, useDocument, usePage } from "../page.ts";
-import { Icon, type Shape, type Tone } from "../parts/icon.tsx";
+import { ButtonWithCommand } from "../parts/button-with-command.tsx";
+import { Dependants } from "../parts/dependants.tsx";
 import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
+import { Icon, type Shape, type Tone } from "../parts/icon.tsx";
+import { ProblemMessage } from "../parts/problem-message.tsx";
 import { RecommendedActions } from "../parts/recommended-actions.tsx";
 import { Resume } from "../parts/row-action.tsx";
 import { Title } from "../parts/title.tsx";
-import { ProblemMessage } from "../parts/problem-message.tsx";
 import { useAction } from "../parts/use-action.ts";
 import { useNow } from "../parts/use-now.ts";
-import { ButtonWithCommand } from "../parts/button-with-command.tsx";
-import { Dependants } from "../parts/dependants.tsx";
 
 export function Run({ id }: { readonly id: string }): JSX.Element {
   const page = usePage();

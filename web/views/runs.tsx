@@ -2,8 +2,8 @@
 import type { JSX } from "preact";
 import type { RunRow } from "../../src/daemon/views/documents.ts";
 import { linkTo, useDocument, usePage } from "../page.ts";
-import { Icon, type Shape, type Tone } from "../parts/icon.tsx";
 import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
+import { Icon, type Shape, type Tone } from "../parts/icon.tsx";
 import { Title } from "../parts/title.tsx";
 
 const shapes: Record<RunRow["state"], readonly [Shape, Tone]> = {

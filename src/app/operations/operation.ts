@@ -2,8 +2,8 @@
 import type { Plan } from "../../core/model/plan/plan.ts";
 import type { RunOptions } from "../../engine/run/run-context.ts";
 import type { RunResult } from "../../engine/run/run-result.ts";
-import type { RecentReads } from "../target/engine-ports.ts";
 import type { OperationRun } from "../snapshot/stored-runs.ts";
+import type { RecentReads } from "../target/engine-ports.ts";
 
 export interface PlannedRun<Preview = never> {
   readonly type: "plan";

@@ -2,11 +2,11 @@
 import type { RunId } from "../../core/model/run/run-state.ts";
 import { checkSignal } from "../../engine/run/run-context.ts";
 import type { RunResult } from "../../engine/run/run-result.ts";
-import { applyPlan, type ApplyOptions } from "./run/apply.ts";
-import { resume, type ResumeOptions, rollback } from "./run/runs.ts";
+import type { OperationRun } from "../snapshot/stored-runs.ts";
 import type { Target } from "../target/target.ts";
 import type { ExecutedRun, Next, Operation, PlannedRun } from "./operation.ts";
-import type { OperationRun } from "../snapshot/stored-runs.ts";
+import { applyPlan, type ApplyOptions } from "./run/apply.ts";
+import { resume, type ResumeOptions, rollback } from "./run/runs.ts";
 
 export interface Interrupted extends OperationRun {
   /** The run that the operator named, or null for the unfinished one. */

@@ -3,11 +3,11 @@ import type { Plan } from "../../core/model/plan/plan.ts";
 import type { RunView } from "../../engine/journal/derive-run.ts";
 import type { RunOptions } from "../../engine/run/run-context.ts";
 import type { RunResult } from "../../engine/run/run-result.ts";
-import type { ResumeOptions } from "./run/runs.ts";
+import type { OperationRun } from "../snapshot/stored-runs.ts";
 import type { Target } from "../target/target.ts";
 import type { Operation } from "./operation.ts";
 import { type Interrupted, type OperationControls, runOperation } from "./run-operation.ts";
-import type { OperationRun } from "../snapshot/stored-runs.ts";
+import type { ResumeOptions } from "./run/runs.ts";
 
 /**
  * Applies `plan` after its approval, or resumes or rolls back its run if `view` is given. Returns null if another operator has

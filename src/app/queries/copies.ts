@@ -1,18 +1,18 @@
 // Implements `copies`: finds where a certificate, its key or a CA is stored, on nodes and in the Kubernetes API.
 import { existsSync } from "node:fs";
+import type { Facts } from "../../core/checks/facts.ts";
+import { inspect } from "../../core/checks/inspect/inspect.ts";
 import { formatAddress, type Address } from "../../core/model/address.ts";
 import type { KubeconfigSelection } from "../../core/model/cluster/cluster.ts";
-import type { CopiesResult, CopyLocation } from "../../core/model/pki/copies.ts";
-import { AppError } from "../../core/model/errors.ts";
-import type { InspectedItem } from "../../core/model/pki/inspect.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
-import { inspect } from "../../core/checks/inspect/inspect.ts";
-import type { Facts } from "../../core/checks/facts.ts";
+import { AppError } from "../../core/model/errors.ts";
+import type { CopiesResult, CopyLocation } from "../../core/model/pki/copies.ts";
+import type { InspectedItem } from "../../core/model/pki/inspect.ts";
 import { publicKeyFingerprint, sha256Hex } from "../../core/pki/fingerprints.ts";
 import { readPemValues } from "../snapshot/api/pem-values.ts";
 import { inspectFile } from "../snapshot/inspect.ts";
-import type { Needs, NodeSnapshot, Snapshot } from "../snapshot/snapshot.ts";
 import { withSnapshot } from "../snapshot/read-snapshot.ts";
+import type { Needs, NodeSnapshot, Snapshot } from "../snapshot/snapshot.ts";
 import type { Target } from "../target/target.ts";
 
 /** A public key to search for, and the hash of its certificate if one was named. */

@@ -1,13 +1,12 @@
 // Implements `init`: drafts a cluster file from the information about the cluster that is available on one node.
-import type { ClusterDraft, ClusterSource, DraftNode } from "../../core/model/cluster/cluster-draft.ts";
-import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { NextStep } from "../../core/model/checks/next-step.ts";
-import { foreignText, makeReason } from "../../core/model/reason.ts";
+import type { ClusterDraft, ClusterSource, DraftNode } from "../../core/model/cluster/cluster-draft.ts";
 import type { NodeRole } from "../../core/model/cluster/cluster.ts";
-
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import { foreignText, makeReason } from "../../core/model/reason.ts";
 import { type ClusterNodes, findClusterNodes } from "../snapshot/cluster-nodes.ts";
-import type { Needs } from "../snapshot/snapshot.ts";
 import { withSnapshot } from "../snapshot/read-snapshot.ts";
+import type { Needs } from "../snapshot/snapshot.ts";
 import type { Place } from "../target/place.ts";
 import { type Target, singlePlace } from "../target/target.ts";
 import { checkNeeds, checkSnapshot } from "./check/check.ts";

@@ -1,16 +1,16 @@
 // Implements the overview: a check, and the causes that can be diagnosed without logs.
-import type { CheckResult } from "../../core/model/checks/check.ts";
-import type { Diagnosis } from "../../core/model/checks/diagnosis.ts";
 import { diagnose } from "../../core/checks/diagnose/diagnose.ts";
 import { correctUnaffected } from "../../core/checks/diagnose/impact.ts";
 import { memberCountBeyondNode } from "../../core/checks/nodes/several-members.ts";
+import type { CheckResult } from "../../core/model/checks/check.ts";
+import type { Diagnosis } from "../../core/model/checks/diagnosis.ts";
 import { nodeKnowledge } from "../snapshot/node-knowledge.ts";
 import { searchPeers } from "../snapshot/peers.ts";
-import type { Snapshot } from "../snapshot/snapshot.ts";
 import { withSnapshot } from "../snapshot/read-snapshot.ts";
+import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Target } from "../target/target.ts";
-import { checkNeeds, checkSnapshot, withSelectedCluster } from "./check/check.ts";
 import type { CheckRequest } from "./check/check-result.ts";
+import { checkNeeds, checkSnapshot, withSelectedCluster } from "./check/check.ts";
 
 export interface Overview {
   readonly controlPlaneSlots: ReadonlySet<string>;

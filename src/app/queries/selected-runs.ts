@@ -1,14 +1,14 @@
 // Reads the runs of a node together with the repairs of another cluster that its kubeconfig selects.
-import { distinctBy } from "../../core/model/distinct.ts";
 import type { AnyFinding } from "../../core/model/checks/finding.ts";
+import { distinctBy } from "../../core/model/distinct.ts";
 import type { RunSummary } from "../../core/model/run/run.ts";
-import { readClusterRunStates } from "../snapshot/run-states.ts";
-import { type Target, findOtherCluster } from "../target/target.ts";
-import { listRunSummaries } from "../operations/run/runs.ts";
-import { evaluateRuns } from "./check/run-findings.ts";
-import { findRuns, runPlaces } from "../target/run-copies.ts";
 import { readRunDetails } from "../../engine/journal/runs.ts";
 import { summarizeRun } from "../operations/run/run-summary.ts";
+import { listRunSummaries } from "../operations/run/runs.ts";
+import { readClusterRunStates } from "../snapshot/run-states.ts";
+import { findRuns, runPlaces } from "../target/run-copies.ts";
+import { type Target, findOtherCluster } from "../target/target.ts";
+import { evaluateRuns } from "./check/run-findings.ts";
 
 /** Lists the runs of the target and of the other cluster that its kubeconfig selects, newest first. */
 export async function listSelectedRuns(target: Target): Promise<readonly RunSummary[]> {

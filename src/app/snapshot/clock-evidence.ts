@@ -1,12 +1,12 @@
 // Collects evidence of the current time before a renewal, from the nodes' files, journals and other machines.
-import { formatAddress, type NodeName, type StoredAddress } from "../../core/model/address.ts";
-import { parseAddress } from "../../core/model/parse-address.ts";
-import type { ClockWitness } from "../../core/model/cluster/clock.ts";
-import type { Refusal } from "../../core/model/plan/refusal.ts";
-import { attempt, isAppError } from "../../core/model/errors.ts";
-import type { Plan } from "../../core/model/plan/plan.ts";
-import { parseKubeconfig } from "../../core/formats/kubeconfig.ts";
 import type { Facts } from "../../core/checks/facts.ts";
+import { parseKubeconfig } from "../../core/formats/kubeconfig.ts";
+import { formatAddress, type NodeName, type StoredAddress } from "../../core/model/address.ts";
+import type { ClockWitness } from "../../core/model/cluster/clock.ts";
+import { attempt, isAppError } from "../../core/model/errors.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
+import type { Plan } from "../../core/model/plan/plan.ts";
+import type { Refusal } from "../../core/model/plan/refusal.ts";
 import { checkClockWitnesses } from "../../core/plan/common/clock-refusals.ts";
 import {
   type NewestChange,
@@ -15,10 +15,10 @@ import {
 } from "../../drivers/discovery/files/newest-change.ts";
 import { systemClock } from "../../drivers/system/system-ports.ts";
 import { newestEntry, type ReadableState } from "../../engine/journal/runs.ts";
+import type { FileReader } from "../../engine/ports/store.ts";
 import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 import type { Place } from "../target/place.ts";
 import { mainState, placeOfNode, type Target } from "../target/target.ts";
-import type { FileReader } from "../../engine/ports/store.ts";
 import { remembered } from "./run-records.ts";
 
 /**

@@ -1,5 +1,7 @@
 // Detects periods without any recorded activity on this machine, which mean that it was off or that its clock was set forward.
+import type { Facts } from "../../core/checks/facts.ts";
 import type { ClockWitness } from "../../core/model/cluster/clock.ts";
+import { isExpired } from "../../core/model/pki/validity.ts";
 import {
   hardwareClock,
   hardwareClockPath,
@@ -7,11 +9,9 @@ import {
   machineStart,
 } from "../../drivers/discovery/processes/machine-start.ts";
 import { systemClock } from "../../drivers/system/system-ports.ts";
-import type { Facts } from "../../core/checks/facts.ts";
-import { isExpired } from "../../core/model/pki/validity.ts";
-import { newestFile, type ClockSource, toClockSource } from "./clock-evidence.ts";
 import type { Place } from "../target/place.ts";
 import type { Target } from "../target/target.ts";
+import { newestFile, type ClockSource, toClockSource } from "./clock-evidence.ts";
 
 /**
  * Returns `facts` with any evidence that the system clock jumped forward, if a single node is checked and one of its certificates

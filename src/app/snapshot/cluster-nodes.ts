@@ -1,9 +1,9 @@
 // Finds the other nodes of a cluster from one node: from the running etcd and API server, or from etcd's database when they are
 // down.
-import { parseAddress } from "../../core/model/parse-address.ts";
+import type { ObservationResult } from "../../core/model/checks/verification.ts";
 import type { ClusterDraft, SourcedValue, ClusterSource } from "../../core/model/cluster/cluster-draft.ts";
 import type { RegisteredNode } from "../../core/model/cluster/registered-node.ts";
-import type { ObservationResult } from "../../core/model/checks/verification.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import { etcdAccess } from "../../core/plan/common/etcd-access.ts";
 import { findReadinessApis } from "../../core/plan/common/readiness.ts";
 import {
@@ -11,10 +11,10 @@ import {
   parseUrlHost,
   discoverClusterHints,
 } from "../../drivers/discovery/cluster-hints.ts";
-import { listRegisteredNodes } from "../../drivers/kubernetes/probes/node-reports.ts";
 import { type ListedMember, listEtcdMembers } from "../../drivers/etcd/etcd-members.ts";
 import { readStoredMembers } from "../../drivers/etcd/stored-members.ts";
 import { readStoredNodes } from "../../drivers/etcd/stored-nodes.ts";
+import { listRegisteredNodes } from "../../drivers/kubernetes/probes/node-reports.ts";
 import { withEtcdTarget } from "../../engine/steps/processes/etcd-target.ts";
 import { systemPorts } from "../target/engine-ports.ts";
 import type { NodeSnapshot } from "./snapshot.ts";

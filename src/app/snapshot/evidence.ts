@@ -1,8 +1,8 @@
 // Reads the evidence that only certain findings call for, so that the check of a healthy node stays fast.
+import { mayExplainOutage } from "../../core/checks/nodes/api-outage.ts";
 import type { AnyFinding } from "../../core/model/checks/finding.ts";
 import type { Peers } from "../../core/model/checks/next-step.ts";
 import type { ApiOutage } from "../../core/model/checks/outage.ts";
-import { mayExplainOutage } from "../../core/checks/nodes/api-outage.ts";
 import { isThisMachine } from "../target/place.ts";
 import type { Snapshot } from "./snapshot.ts";
 

@@ -1,7 +1,29 @@
 // Reads one node: selects its profile, finds its certificate files, and parses them.
 import { hostname } from "node:os";
+import type { Facts } from "../../core/checks/facts.ts";
+import { objectsOfSlot, observe } from "../../core/checks/observe.ts";
+import { type Address, fileAddress, formatAddress } from "../../core/model/address.ts";
+import type { LiveInventory } from "../../core/model/cluster/live.ts";
 import type { ProfileRef } from "../../core/model/cluster/profile-ref.ts";
+import { AppError, attempt, isAppError } from "../../core/model/errors.ts";
+import { type Inventory, type NodeInventory, isIssued } from "../../core/model/pki/inventory.ts";
+import { type Profile, resolveParams, substitute } from "../../core/profile/profile.ts";
+import { listDetectionFiles } from "../../core/profile/recognition.ts";
 import { referenceTo, type ResolvedProfile } from "../../core/profile/resolve.ts";
+import type { discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
+import { expectedByPatterns, expectedReads } from "../../drivers/discovery/expected-reads.ts";
+import type { FoundOwner } from "../../drivers/discovery/files/owned.ts";
+import { applyLayout } from "../../drivers/discovery/layout.ts";
+import {
+  discoverNodeName,
+  discoverConfiguredNodeNames,
+  readHostnameFile,
+} from "../../drivers/discovery/node-name.ts";
+import { discoverNode, nodeMatchesProfile } from "../../drivers/discovery/node.ts";
+import { cronDirectories } from "../../drivers/discovery/processes/cron-jobs.ts";
+import type { discoverLive } from "../../drivers/discovery/processes/live.ts";
+import type { NodeView } from "../../engine/ports/node-view.ts";
+import type { ReadableNode } from "../target/place.ts";
 import {
   fallbackProfile,
   findProfile,
@@ -11,31 +33,9 @@ import {
   type RegisteredProfile,
   type ProfileChoice,
 } from "../target/profile-registry.ts";
-import { type Address, fileAddress, formatAddress } from "../../core/model/address.ts";
-import { AppError, attempt, isAppError } from "../../core/model/errors.ts";
-import { type Inventory, type NodeInventory, isIssued } from "../../core/model/pki/inventory.ts";
-import type { LiveInventory } from "../../core/model/cluster/live.ts";
-import type { Facts } from "../../core/checks/facts.ts";
-import { objectsOfSlot, observe } from "../../core/checks/observe.ts";
-import { type Profile, resolveParams, substitute } from "../../core/profile/profile.ts";
-import { listDetectionFiles } from "../../core/profile/recognition.ts";
-import type { discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
-import type { discoverLive } from "../../drivers/discovery/processes/live.ts";
-import { cronDirectories } from "../../drivers/discovery/processes/cron-jobs.ts";
-import { expectedByPatterns, expectedReads } from "../../drivers/discovery/expected-reads.ts";
-import { applyLayout } from "../../drivers/discovery/layout.ts";
-import {
-  discoverNodeName,
-  discoverConfiguredNodeNames,
-  readHostnameFile,
-} from "../../drivers/discovery/node-name.ts";
-import { discoverNode, nodeMatchesProfile } from "../../drivers/discovery/node.ts";
-import type { FoundOwner } from "../../drivers/discovery/files/owned.ts";
-import type { NodeView } from "../../engine/ports/node-view.ts";
 import { type FileCache, openFileCache, unnamed } from "./file-cache.ts";
 import { type CachingView, openNodeView } from "./node-view.ts";
 import { expectedRecordPaths, withOpenRotation } from "./open-rotation.ts";
-import type { ReadableNode } from "../target/place.ts";
 
 export interface Gathered {
   readonly facts: Facts;

@@ -1,8 +1,8 @@
 // Reads a hosted control plane together with the capabilities of the cluster that hosts it.
 import { readCronJobVersion } from "../../drivers/kubernetes/resources/jobs.ts";
 import type { HostedConnection } from "../target/api-place.ts";
-import type { Needs, Snapshot } from "./snapshot.ts";
 import { withSnapshot } from "./read-snapshot.ts";
+import type { Needs, Snapshot } from "./snapshot.ts";
 
 export interface HostedSnapshot extends Snapshot {
   /** The API version in which the hosting cluster serves CronJobs. */

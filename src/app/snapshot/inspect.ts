@@ -1,11 +1,11 @@
 // Implements `inspect`: describes a file, standard input, or the certificates that a listener presents.
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
+import { inspect, inspectHandshake } from "../../core/checks/inspect/inspect.ts";
 import { fileAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { InspectResult } from "../../core/model/pki/inspect.ts";
 import { makeReason } from "../../core/model/reason.ts";
-import { inspect, inspectHandshake } from "../../core/checks/inspect/inspect.ts";
 import { openFileStore } from "../../drivers/files/store.ts";
 import type { ListingStore } from "../../engine/ports/store.ts";
 import type { CollectedNode } from "../target/collected-node.ts";

@@ -1,19 +1,31 @@
 // Reads the part of a snapshot that is not in the nodes' files: processes, listeners, etcd, clocks and the inputs of a plan.
+import type { Facts, SuppliedAuthorityKey, ObjectReading } from "../../core/checks/facts.ts";
+import { readKeyAt } from "../../core/checks/observe.ts";
+import { isAtLeast } from "../../core/checks/restart/reloads.ts";
+import { readValidityPeriod } from "../../core/formats/kubeadm-config.ts";
+import { type Address, formatAddress, resolveAddress } from "../../core/model/address.ts";
 import { hasHealthyApiServer } from "../../core/model/cluster/live.ts";
 import type { MemberReading } from "../../core/model/cluster/quorum.ts";
+import { AppError } from "../../core/model/errors.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
+import type { ConfiguredValidity } from "../../core/model/plan/lifetime.ts";
+import { makeReason } from "../../core/model/reason.ts";
 import { etcdAccess } from "../../core/plan/common/etcd-access.ts";
 import type { SignedInput } from "../../core/plan/external-ca/match-signed-certificates.ts";
-import type { Facts, SuppliedAuthorityKey, ObjectReading } from "../../core/checks/facts.ts";
 import { discoverLive } from "../../drivers/discovery/processes/live.ts";
 import { systemClock } from "../../drivers/system/system-ports.ts";
+import type { Observation } from "../../engine/ports/store.ts";
 import { withEtcdTarget } from "../../engine/steps/processes/etcd-target.ts";
 import { orUnreachable } from "../../engine/steps/processes/members.ts";
 import { allInOrder, inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 import { buildReaders, systemPorts } from "../target/engine-ports.ts";
 import { hasOnlyExpiredCertificates, readLiveFacts, refuseUnknownProcesses } from "../target/live.ts";
+import { readSignedFile } from "../target/routed-store.ts";
 import { pendingStates } from "../target/target.ts";
+import { openAdminAccess } from "./api/admin-access.ts";
 import { collectClockEvidence, toClockSource } from "./clock-evidence.ts";
 import { withClockGaps } from "./clock-gaps.ts";
+import { toObjectFacts, unreadableReason } from "./node-view.ts";
 import { probeOutsideMembers } from "./probes/outside-members.ts";
 import { readSignedCertificates } from "./signed-certificates.ts";
 import {
@@ -26,18 +38,6 @@ import {
   type LiveNeeds,
   type LiveState,
 } from "./snapshot.ts";
-import { type Address, formatAddress, resolveAddress } from "../../core/model/address.ts";
-import { parseAddress } from "../../core/model/parse-address.ts";
-import { AppError } from "../../core/model/errors.ts";
-import { makeReason } from "../../core/model/reason.ts";
-import { readKeyAt } from "../../core/checks/observe.ts";
-import type { Observation } from "../../engine/ports/store.ts";
-import { toObjectFacts, unreadableReason } from "./node-view.ts";
-import { readSignedFile } from "../target/routed-store.ts";
-import { readValidityPeriod } from "../../core/formats/kubeadm-config.ts";
-import type { ConfiguredValidity } from "../../core/model/plan/lifetime.ts";
-import { isAtLeast } from "../../core/checks/restart/reloads.ts";
-import { openAdminAccess } from "./api/admin-access.ts";
 
 /** Adds the processes that a node's configuration describes, without contacting them. */
 export async function withProcesses(

@@ -1,5 +1,4 @@
 // Reads the logs of a node, or the log files that the operator names, and tallies the symptoms in them.
-import type { Symptom } from "../../core/model/checks/diagnosis.ts";
 import { componentOfFile } from "../../core/checks/diagnose/component-of-file.ts";
 import type { NodeKnowledge } from "../../core/checks/diagnose/knowledge.ts";
 import type { LogSource } from "../../core/checks/diagnose/log-lines.ts";
@@ -7,11 +6,12 @@ import { createLogReader } from "../../core/checks/diagnose/log-reader.ts";
 import type { LocalTime } from "../../core/checks/diagnose/log-times.ts";
 import { recogniseLine } from "../../core/checks/diagnose/symptoms.ts";
 import { type Tally, createTally } from "../../core/checks/diagnose/tally.ts";
+import type { Symptom } from "../../core/model/checks/diagnosis.ts";
+import { type Reason, isSystemCode } from "../../core/model/reason.ts";
 import { readLogFile } from "../../drivers/discovery/logs/logs-files.ts";
 import { readJournal } from "../../drivers/discovery/logs/logs-journal.ts";
 import { nodeLogs } from "../../drivers/discovery/logs/logs.ts";
 import { type TextReadResult, readText } from "../../drivers/files/text-input.ts";
-import { type Reason, isSystemCode } from "../../core/model/reason.ts";
 import { type CollectedNode, isCollected } from "../target/collected-node.ts";
 import { type ReadableNode, isThisMachine } from "../target/place.ts";
 

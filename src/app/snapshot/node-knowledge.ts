@@ -1,13 +1,13 @@
 // Assembles the input of a diagnosis other than logs: the node's facts, its findings and its most recently changed file.
-import type { CheckResult } from "../../core/model/checks/check.ts";
-import type { Facts, ObjectFacts } from "../../core/checks/facts.ts";
 import type { NodeKnowledge } from "../../core/checks/diagnose/knowledge.ts";
+import type { Facts, ObjectFacts } from "../../core/checks/facts.ts";
+import type { CheckResult } from "../../core/model/checks/check.ts";
+import { type NewestChange, newestChange } from "../../drivers/discovery/files/newest-change.ts";
 import {
   componentStarts,
   listeningPorts,
   ownAddresses,
 } from "../../drivers/discovery/processes/local-processes.ts";
-import { type NewestChange, newestChange } from "../../drivers/discovery/files/newest-change.ts";
 import { isCollected } from "../target/collected-node.ts";
 import { type ReadableNode, isThisMachine } from "../target/place.ts";
 

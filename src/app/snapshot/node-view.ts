@@ -1,13 +1,13 @@
 // A view of a node's file cache that returns read errors as values. It holds no contents, because the cache zeroes them.
-import { type Address, addressAt, formatAddress, resolveAddress } from "../../core/model/address.ts";
-import { isAppError } from "../../core/model/errors.ts";
 import type { ObjectReading, Readings } from "../../core/checks/facts.ts";
+import { type Address, addressAt, formatAddress, resolveAddress } from "../../core/model/address.ts";
 import type { RunningCommand } from "../../core/model/cluster/processes.ts";
+import { isAppError } from "../../core/model/errors.ts";
+import { describeIrregularFile } from "../../core/model/file-type-reason.ts";
 import { type Reason, makeReason } from "../../core/model/reason.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import type { ListingStore, PresentObject } from "../../engine/ports/store.ts";
 import type { ReadableNode } from "../target/place.ts";
-import { describeIrregularFile } from "../../core/model/file-type-reason.ts";
 
 export interface CachingView extends NodeView {
   /** Returns the files that have been read, keyed by `formatAddress`. */

@@ -1,9 +1,9 @@
 // Reads the file that marks an unfinished key rotation on a node.
+import type { Facts } from "../../core/checks/facts.ts";
 import { formatAddress } from "../../core/model/address.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { NodeInventory } from "../../core/model/pki/inventory.ts";
 import { findRecordPath, listRecordAddresses } from "../../core/plan/rotation/locations.ts";
-import type { Facts } from "../../core/checks/facts.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 
 /** Predicts the record's path, so that it can be prefetched from a remote node together with the certificates. */

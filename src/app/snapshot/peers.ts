@@ -1,12 +1,12 @@
 // Finds evidence that other nodes have to be renewed together with the one that was read.
-import { sharedCapabilities } from "../../core/model/cluster/capabilities.ts";
-import type { AnyFinding } from "../../core/model/checks/finding.ts";
-import type { Peers } from "../../core/model/checks/next-step.ts";
 import {
   isLikelyClusterWide,
   mayHaveUnknownPeers,
   memberCountBeyondNode,
 } from "../../core/checks/nodes/several-members.ts";
+import type { AnyFinding } from "../../core/model/checks/finding.ts";
+import type { Peers } from "../../core/model/checks/next-step.ts";
+import { sharedCapabilities } from "../../core/model/cluster/capabilities.ts";
 import { discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
 import { readStoredNodes } from "../../drivers/etcd/stored-nodes.ts";
 import type { NodeSnapshot } from "./snapshot.ts";

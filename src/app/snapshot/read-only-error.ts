@@ -1,6 +1,6 @@
 // Narrows the refusal to renew a read-only distribution to the certificates that the operator named.
-import { AppError, isAppError } from "../../core/model/errors.ts";
 import { chooseProceduresByName } from "../../core/checks/owner-procedures.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { GatherOptions, NodeDiscovery } from "./gather.ts";
 
 /** Returns the node's `not-kubeadm` error with the procedures for the named certificates, because the usual one may omit them. */

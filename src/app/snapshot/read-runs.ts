@@ -1,11 +1,11 @@
 // Reads the runs of a target from its main state directory and from the records of its nodes.
-import { join, resolve } from "node:path";
 import { lstatSync } from "node:fs";
-import type { ReadableState } from "../../engine/journal/runs.ts";
+import { join, resolve } from "node:path";
 import { clusterStateSubdirectory, nodeStateDirectory } from "../../core/model/run/state-paths.ts";
+import type { ReadableState } from "../../engine/journal/runs.ts";
 import { type Target, mainState } from "../target/target.ts";
-import type { RunGroupState } from "./run-states.ts";
 import { type NodeRunRecords, openOrDeferError, remembered } from "./run-records.ts";
+import type { RunGroupState } from "./run-states.ts";
 
 /** Opens the target's state directory for one snapshot. If it is on one of the nodes, the reads of that node are reused. */
 export function openMainState(target: Target, nodes: readonly NodeRunRecords[]): ReadableState {

@@ -1,15 +1,17 @@
 // Reads what a command needs to know about its target, once and in parallel (ADR 0035).
 import type { Facts } from "../../core/checks/facts.ts";
+import type { FileReader } from "../../engine/ports/store.ts";
 import { allInOrder, inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 import { type Place, isThisMachine } from "../target/place.ts";
 import { type Target, requireNodes, openTargetFiles } from "../target/target.ts";
 import { withClockGaps } from "./clock-gaps.ts";
-import { identifyNode } from "./gather.ts";
-import { listTemporaries } from "./leftover-files.ts";
 import type { FileCache } from "./file-cache.ts";
-import type { FileReader } from "../../engine/ports/store.ts";
-import { readRunRecords } from "./run-records.ts";
+import { identifyNode } from "./gather.ts";
+import { readIssuedUsers } from "./issued-users.ts";
+import { listTemporaries } from "./leftover-files.ts";
+import { withLostAddresses } from "./lost-addresses.ts";
 import { openMainState, readRuns } from "./read-runs.ts";
+import { readRunRecords } from "./run-records.ts";
 import {
   type Needs,
   type NodeSnapshot,
@@ -18,8 +20,6 @@ import {
   mergeNodes,
   type LiveState,
 } from "./snapshot.ts";
-import { readIssuedUsers } from "./issued-users.ts";
-import { withLostAddresses } from "./lost-addresses.ts";
 
 /** Returns the state of a target. Unless `afterRead` is `keep`, no file contents stay in memory. @throws the errors of {@link withSnapshot} */
 export function readSnapshot(target: Target, needs: Needs): Promise<Snapshot> {

@@ -1,15 +1,15 @@
 // Reads and caches a node's run records while its connection is open, so that they can be evaluated after it is closed.
 // Reads, below the node's var/lib/perennial: runs/*/journal.jsonl, clusters/NAME/runs/*/journal.jsonl, lock/*
+import type { NodeName } from "../../core/model/address.ts";
 import { AppError, isAppError, orError } from "../../core/model/errors.ts";
 import { getOrCompute } from "../../core/model/memoize.ts";
-import { type LivenessCheck, checkHolderLocally } from "../../drivers/system/processes.ts";
-import type { ProcessLiveness } from "../../engine/ports/state.ts";
-import type { LockRecord } from "../../engine/lock/lock.ts";
-import type { ReadableState } from "../../engine/journal/runs.ts";
-import { clusterStateSubdirectory, nodeStateDirectory } from "../../core/model/run/state-paths.ts";
 import { makeReason, noReason } from "../../core/model/reason.ts";
+import { clusterStateSubdirectory, nodeStateDirectory } from "../../core/model/run/state-paths.ts";
+import { type LivenessCheck, checkHolderLocally } from "../../drivers/system/processes.ts";
+import type { ReadableState } from "../../engine/journal/runs.ts";
+import type { LockRecord } from "../../engine/lock/lock.ts";
+import type { ProcessLiveness } from "../../engine/ports/state.ts";
 import type { Place } from "../target/place.ts";
-import type { NodeName } from "../../core/model/address.ts";
 
 /** A lock that has not been released, and whether its holder is still running. */
 export interface HeldLock {

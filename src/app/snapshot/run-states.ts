@@ -1,20 +1,14 @@
 // Derives the state of runs from their journals and locks. This module is loaded only if runs exist.
-import { type AppError, isAppError, orError } from "../../core/model/errors.ts";
-import type { NodeTarget } from "../../core/model/cluster/cluster.ts";
-import { hasTouchedNothing, isOpen } from "../../engine/journal/derive-run.ts";
 import type { RunInterval } from "../../core/checks/diagnose/knowledge.ts";
-import { stateSubdirectory, readRunDetails, type ReadableState } from "../../engine/journal/runs.ts";
+import type { NodeTarget } from "../../core/model/cluster/cluster.ts";
+import { type AppError, isAppError, orError } from "../../core/model/errors.ts";
 import { clusterStateSubdirectory } from "../../core/model/run/state-paths.ts";
 import { hasLiveSteps } from "../../core/plan/common/steps.ts";
-import { systemClock } from "../../drivers/system/system-ports.ts";
-import {
-  heldLock,
-  type HeldLock,
-  type NodeRunRecords,
-  type CachedRunRecords,
-  readRunRecords,
-} from "./run-records.ts";
 import { checkHolderLocally } from "../../drivers/system/processes.ts";
+import { systemClock } from "../../drivers/system/system-ports.ts";
+import { hasTouchedNothing, isOpen } from "../../engine/journal/derive-run.ts";
+import { stateSubdirectory, readRunDetails, type ReadableState } from "../../engine/journal/runs.ts";
+import { formatReach } from "../target/format-reach.ts";
 import {
   type FoundRun,
   findOpenRun,
@@ -23,7 +17,13 @@ import {
   surveyRuns,
 } from "../target/run-copies.ts";
 import { type Target, singlePlace } from "../target/target.ts";
-import { formatReach } from "../target/format-reach.ts";
+import {
+  heldLock,
+  type HeldLock,
+  type NodeRunRecords,
+  type CachedRunRecords,
+  readRunRecords,
+} from "./run-records.ts";
 
 interface RunGroup {
   /** The state directories that may hold journals of the same runs. */

@@ -1,20 +1,20 @@
 // Reads what a reconfiguration needs in addition to the snapshot of a renewal.
 import type { CsrFacts } from "../../core/checks/in-cluster/facts.ts";
+import { tryParseEndpoint } from "../../core/formats/hosts.ts";
 import type { NodeName } from "../../core/model/address.ts";
-import type { SnapshotWithFacts, Snapshot } from "./snapshot.ts";
-import { type ReconfigurationInput, refuseReconfiguration } from "../../core/plan/reconfigure/input.ts";
+import { hasHealthyApiServer } from "../../core/model/cluster/live.ts";
 import type { RegisteredNode } from "../../core/model/cluster/registered-node.ts";
+import { distinct } from "../../core/model/distinct.ts";
+import { isAppError, orError } from "../../core/model/errors.ts";
+import { findReadinessApis } from "../../core/plan/common/readiness.ts";
+import { type ReconfigurationInput, refuseReconfiguration } from "../../core/plan/reconfigure/input.ts";
 import { discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
 import { discoverSettings } from "../../drivers/discovery/files/settings.ts";
-import { findReadinessApis } from "../../core/plan/common/readiness.ts";
-import { hasHealthyApiServer } from "../../core/model/cluster/live.ts";
-import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
-import { isAppError, orError } from "../../core/model/errors.ts";
-import { readClusterNames } from "../../drivers/kubernetes/in-cluster/read-csrs.ts";
 import { readStoredNodes } from "../../drivers/etcd/stored-nodes.ts";
-import { tryParseEndpoint } from "../../core/formats/hosts.ts";
+import { readClusterNames } from "../../drivers/kubernetes/in-cluster/read-csrs.ts";
+import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 import { tryServers } from "../target/cluster-apis.ts";
-import { distinct } from "../../core/model/distinct.ts";
+import type { SnapshotWithFacts, Snapshot } from "./snapshot.ts";
 
 /** @throws AppError `reconfiguration-refused` unless the nodes are running machines */
 export async function readSettings(

@@ -1,20 +1,20 @@
 // Reads the certificates that an external CA has signed, and the pending keys that they may belong to, for a plan.
 import { resolve } from "node:path";
 import { fileAddress, formatAddress, type NodeName, type StoredAddress } from "../../core/model/address.ts";
-import { parseAddress } from "../../core/model/parse-address.ts";
 import { AppError } from "../../core/model/errors.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import { type Reason, makeReason } from "../../core/model/reason.ts";
-import { parseSignedFile } from "../../core/plan/external-ca/signed-certificate-file.ts";
 import type {
   SignedCertificateFile,
   SignedInput,
   PendingFacts,
 } from "../../core/plan/external-ca/match-signed-certificates.ts";
+import { parseSignedFile } from "../../core/plan/external-ca/signed-certificate-file.ts";
 import { openFileStore } from "../../drivers/files/store.ts";
-import { readPending, type PendingKey, type PendingState } from "../../engine/steps/files/pending-keys.ts";
 import type { Observation } from "../../engine/ports/store.ts";
-import { toObjectFacts, unreadableReason } from "./node-view.ts";
+import { readPending, type PendingKey, type PendingState } from "../../engine/steps/files/pending-keys.ts";
 import { readSignedFile } from "../target/routed-store.ts";
+import { toObjectFacts, unreadableReason } from "./node-view.ts";
 
 /** A directory with more files is assumed to be the wrong one. */
 const maxFiles = 1000;

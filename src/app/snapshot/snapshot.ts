@@ -1,23 +1,23 @@
 // Defines the snapshot of a target and what a command can request in it (ADR 0035), and combines the results of the nodes.
-import type { NodeName } from "../../core/model/address.ts";
-import { AppError, isAppError } from "../../core/model/errors.ts";
-import type { LiveFacts, CommandsByProcess } from "../../core/model/cluster/live.ts";
+import type { IssuedUser } from "../../core/checks/certificates/issued-users.ts";
 import type { Facts, SuppliedAuthorityKey } from "../../core/checks/facts.ts";
 import { mergeFacts } from "../../core/checks/merge-facts.ts";
+import type { NodeName } from "../../core/model/address.ts";
+import type { LiveFacts, CommandsByProcess } from "../../core/model/cluster/live.ts";
+import type { MemberReading, OutsideMember } from "../../core/model/cluster/quorum.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import type { ConfiguredValidity } from "../../core/model/plan/lifetime.ts";
+import type { SignedInput } from "../../core/plan/external-ca/match-signed-certificates.ts";
 import type { ReadableState } from "../../engine/journal/runs.ts";
 import type { LiveNodePorts } from "../../engine/ports/live.ts";
+import type { FileReader } from "../../engine/ports/store.ts";
+import type { RecentReads } from "../target/engine-ports.ts";
 import type { Place } from "../target/place.ts";
 import type { Target } from "../target/target.ts";
 import type { GatherOptions, NodeDiscovery } from "./gather.ts";
 import type { TemporaryOfRun } from "./leftover-files.ts";
-import type { FileReader } from "../../engine/ports/store.ts";
 import type { NodeRunRecords } from "./run-records.ts";
 import type { RunGroupState } from "./run-states.ts";
-import type { ConfiguredValidity } from "../../core/model/plan/lifetime.ts";
-import type { MemberReading, OutsideMember } from "../../core/model/cluster/quorum.ts";
-import type { SignedInput } from "../../core/plan/external-ca/match-signed-certificates.ts";
-import type { RecentReads } from "../target/engine-ports.ts";
-import type { IssuedUser } from "../../core/checks/certificates/issued-users.ts";
 
 /** What to read in addition to the certificate files. */
 export interface Needs extends GatherOptions {

@@ -1,16 +1,16 @@
 // Reads from the stored runs which CAs a cluster has had, and when its API objects were updated.
+import type { TrustHistory } from "../../core/checks/verify/pod-trust.ts";
 import { formatObjectName, isSameObject } from "../../core/model/cluster/api-object.ts";
 import { distinctBy } from "../../core/model/distinct.ts";
 import { isAppError, orError } from "../../core/model/errors.ts";
 import { clusterStateSubdirectory } from "../../core/model/run/state-paths.ts";
-import type { TrustHistory } from "../../core/checks/verify/pod-trust.ts";
 import type { RunView } from "../../engine/journal/derive-run.ts";
 import { stateSubdirectory } from "../../engine/journal/runs.ts";
 import { stageOutcomes } from "../../engine/stages/outcomes.ts";
-import type { Snapshot } from "./snapshot.ts";
-import { listRunViews } from "./stored-runs.ts";
 import { readRunPlan } from "../target/run-copies.ts";
 import { remembered } from "./run-records.ts";
+import type { Snapshot } from "./snapshot.ts";
+import { listRunViews } from "./stored-runs.ts";
 
 /** Skips unreadable runs, which `check` reports. */
 export async function readTrustHistory({ target, state, nodes }: Snapshot): Promise<TrustHistory> {

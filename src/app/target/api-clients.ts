@@ -1,9 +1,9 @@
 // Reads a node's client certificates, for health checks of servers that reject anonymous requests.
+import { parseKubeconfig } from "../../core/formats/kubeconfig.ts";
 import type { Address } from "../../core/model/address.ts";
+import type { LiveInventory } from "../../core/model/cluster/live.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { Holder } from "../../core/model/pki/inventory.ts";
-import type { LiveInventory } from "../../core/model/cluster/live.ts";
-import { parseKubeconfig } from "../../core/formats/kubeconfig.ts";
 import type { ClientPair, ClientPairs } from "../../drivers/network/probes.ts";
 import type { Store, FileReader } from "../../engine/ports/store.ts";
 

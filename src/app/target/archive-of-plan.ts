@@ -2,8 +2,8 @@
 import type { Plan } from "../../core/model/plan/plan.ts";
 import { archiveSteps } from "../../core/plan/common/steps.ts";
 import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
-import type { Store } from "../../engine/ports/store.ts";
 import type { Failpoints } from "../../engine/ports/environment.ts";
+import type { Store } from "../../engine/ports/store.ts";
 
 export async function archivesOfPlan(
   plan: Plan,

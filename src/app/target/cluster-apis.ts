@@ -1,11 +1,11 @@
 // Connects the stages that update API objects to the cluster's API server, through a node, and to that of its management cluster.
-import { parseAddress } from "../../core/model/parse-address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import type { ApiAccess } from "../../core/model/plan/live-step.ts";
 import type { ApiPlace } from "../../core/model/plan/stage.ts";
-import type { ClusterApiOptions } from "../../drivers/kubernetes/cluster-api.ts";
 import type { KubeRequestOptions, KubeClient } from "../../drivers/kubernetes/client/client.ts";
 import { openKubeClient } from "../../drivers/kubernetes/client/open-kube-client.ts";
+import type { ClusterApiOptions } from "../../drivers/kubernetes/cluster-api.ts";
 import type { ShareLists } from "../../drivers/kubernetes/shared-lists.ts";
 import { failpointsFromEnvironment, systemClock } from "../../drivers/system/system-ports.ts";
 import type { ClusterApi, ClusterApis } from "../../engine/ports/cluster-api.ts";

@@ -3,7 +3,13 @@ import type { Stats } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
+import type { Cluster, NodeConnection } from "../../core/model/cluster/cluster.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import { makeReason } from "../../core/model/reason.ts";
+import { stringOrEmpty } from "../../core/model/untrusted-json.ts";
+import { parseClusterFile } from "../../core/profile/cluster-file.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
+import { listAuthorityNames, type ProfileNames } from "../../core/profile/profile-names.ts";
 import { orUnreadable, peekConfigFile, readConfigFile } from "./config-file.ts";
 import {
   apiProfileIds,
@@ -14,12 +20,6 @@ import {
   renewableIds,
   renewableProfile,
 } from "./profile-registry.ts";
-import type { Cluster, NodeConnection } from "../../core/model/cluster/cluster.ts";
-import { AppError, isAppError } from "../../core/model/errors.ts";
-import { makeReason } from "../../core/model/reason.ts";
-import { stringOrEmpty } from "../../core/model/untrusted-json.ts";
-import { listAuthorityNames, type ProfileNames } from "../../core/profile/profile-names.ts";
-import { parseClusterFile } from "../../core/profile/cluster-file.ts";
 
 export { readSecretSetting } from "../../drivers/files/secret-file.ts";
 

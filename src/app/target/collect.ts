@@ -4,11 +4,11 @@ import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
-import { openLocalHost } from "../../drivers/ssh/local-host.ts";
+import { collectScript } from "../../core/shell/shell.gen.ts";
 import { createCommandRunner } from "../../drivers/runtime/commands.ts";
+import { openLocalHost } from "../../drivers/ssh/local-host.ts";
 import type { Host } from "../../drivers/system/host.ts";
 import { quote } from "../../drivers/system/quote.ts";
-import { collectScript } from "../../core/shell/shell.gen.ts";
 
 export { collectScript };
 

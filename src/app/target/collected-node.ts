@@ -1,14 +1,14 @@
 // Represents the output of `perennial collect` as a readable node.
 import { resolve } from "node:path";
 import { Readable } from "node:stream";
+import { type CollectedNodeData, parseCollected } from "../../core/checks/collected/collected.ts";
+import { formHeadBytes, detectTextForm } from "../../core/formats/text-form.ts";
 import { fileAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { makeReason } from "../../core/model/reason.ts";
-import { type CollectedNodeData, parseCollected } from "../../core/checks/collected/collected.ts";
-import { formHeadBytes, detectTextForm } from "../../core/formats/text-form.ts";
-import { readText } from "../../drivers/files/text-input.ts";
 import { openFactsStore } from "../../drivers/files/facts-store.ts";
 import { openFileStore } from "../../drivers/files/store.ts";
+import { readText } from "../../drivers/files/text-input.ts";
 import type { ReadableNode } from "./place.ts";
 
 export interface CollectedNode extends ReadableNode {

@@ -1,8 +1,8 @@
 // Reads the text of a configuration file: a cluster file, a profile file, or a file of the daemon.
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
-import { decodeTextFile } from "../../core/formats/text-form.ts";
 import { type KeyLookup, peekKeys } from "../../core/config/config-document.ts";
+import { decodeTextFile } from "../../core/formats/text-form.ts";
 import { defaultBounds } from "../../core/formats/yaml/yaml-bounds.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { foreignText, makeReason } from "../../core/model/reason.ts";

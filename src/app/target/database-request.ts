@@ -1,9 +1,9 @@
 // Turns the login in a node's properties file into a connection request: the servers, the credentials and the CA.
 import { readFile } from "node:fs/promises";
 import { posix } from "node:path";
-import { fileAddress } from "../../core/model/address.ts";
 import { type DatabaseLogin, parseMysqlSocket } from "../../core/formats/database-access.ts";
 import { withVerification } from "../../core/formats/jdbc-url.ts";
+import { fileAddress } from "../../core/model/address.ts";
 import { foreignText, makeReason } from "../../core/model/reason.ts";
 import { encodePem, parsePem } from "../../core/pki/pem.ts";
 import type { DatabaseRequest, DatabaseServer } from "../../drivers/sql/connect.ts";

@@ -1,12 +1,11 @@
 // Builds the interfaces (ports) that the engine needs for a run, from the real drivers.
-import { profileOfPlan, type ProfileChoice } from "./profile-registry.ts";
 import type { NodeName } from "../../core/model/address.ts";
-import { parseAddress } from "../../core/model/parse-address.ts";
-import { AppError } from "../../core/model/errors.ts";
 import type { LiveInventory } from "../../core/model/cluster/live.ts";
+import { AppError } from "../../core/model/errors.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
-import { clusterStateSubdirectory } from "../../core/model/run/state-paths.ts";
 import { makeReason } from "../../core/model/reason.ts";
+import { clusterStateSubdirectory } from "../../core/model/run/state-paths.ts";
 import { withPlannedProcesses } from "../../core/plan/common/planned-processes.ts";
 import { commandsInPlan, hasLiveSteps, nodesOfStage, listLockedNodes } from "../../core/plan/common/steps.ts";
 import { systemProcesses } from "../../drivers/system/processes.ts";
@@ -16,19 +15,20 @@ import {
   systemRandomness,
   threadPoolKeyGenerator,
 } from "../../drivers/system/system-ports.ts";
-import type { EtcdPorts } from "../../engine/steps/processes/etcd-target.ts";
-import { plannedEtcdMembers } from "../../engine/steps/processes/members.ts";
 import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
 import type { LiveNodePorts } from "../../engine/ports/live.ts";
-import { archivesOfPlan } from "./archive-of-plan.ts";
-import { gatherLiveInventory } from "../snapshot/gather.ts";
+import type { EtcdPorts } from "../../engine/steps/processes/etcd-target.ts";
+import { plannedEtcdMembers } from "../../engine/steps/processes/members.ts";
 import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
+import { gatherLiveInventory } from "../snapshot/gather.ts";
+import { toolVersion } from "../version.ts";
+import { archivesOfPlan } from "./archive-of-plan.ts";
 import { stateOfNodes, storeOfNodes } from "./node-ports.ts";
 import type { Place, PlaceStore } from "./place.ts";
+import { profileOfPlan, type ProfileChoice } from "./profile-registry.ts";
 import { type Readers, localReaders, readersOfNodes, routedStore } from "./routed-store.ts";
 import { runCopies } from "./run-copies.ts";
 import { listWorkers, mainState, placeOfNode, type Target, singlePlace } from "./target.ts";
-import { toolVersion } from "../version.ts";
 
 /** What a run need not find out again if it starts right after its snapshot. No guard compares these values. */
 export interface RecentReads {

@@ -1,12 +1,12 @@
 // Follows a Job until it ends, streaming the logs of its pods and returning the result of the last one.
+import type { Pod } from "../../core/model/cluster/pod.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Json } from "../../core/model/untrusted-json.ts";
 import type { KubeClient } from "../../drivers/kubernetes/client/client.ts";
-import type { Timer } from "../../engine/ports/live.ts";
+import { parseAnyObject } from "../../drivers/kubernetes/resources/any-object.ts";
 import { type Job, readJob } from "../../drivers/kubernetes/resources/jobs.ts";
 import { readPodLog, listPods, podPath } from "../../drivers/kubernetes/resources/pods.ts";
-import { parseAnyObject } from "../../drivers/kubernetes/resources/any-object.ts";
-import type { Pod } from "../../core/model/cluster/pod.ts";
+import type { Timer } from "../../engine/ports/live.ts";
 
 export interface FollowOptions {
   readonly timer: Timer;

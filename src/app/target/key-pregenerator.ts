@@ -1,12 +1,12 @@
 // Generates keys in advance, while nodes are read, the operator reads the plan, or an earlier stage restarts processes. The keys
 // stay in memory, and are discarded unless a step requests them.
+import { type Facts, isSlotExpired, type SlotFacts } from "../../core/checks/facts.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import { isIssued } from "../../core/model/pki/inventory.ts";
 import type { Plan, RenewRequest } from "../../core/model/plan/plan.ts";
 import { formatKeySpec, parseKeySpec, type PrivateKey, readKeySpec } from "../../core/pki/keys.ts";
 import { keepsKey } from "../../core/plan/common/preserved-properties.ts";
 import { issueSteps } from "../../core/plan/common/steps.ts";
-import { type Facts, isSlotExpired, type SlotFacts } from "../../core/checks/facts.ts";
 import { threadPoolKeyGenerator } from "../../drivers/system/system-ports.ts";
 import type { KeyGenerator } from "../../engine/ports/environment.ts";
 

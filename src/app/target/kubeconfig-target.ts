@@ -1,19 +1,19 @@
 // Opens a target for the cluster of a kubeconfig. It includes this machine only if that is a node of the same cluster.
 import { join, resolve } from "node:path";
-import type { ClusterAccess } from "../../core/formats/cluster-access.ts";
-import type { KubeconfigSelection } from "../../core/model/cluster/cluster.ts";
-import { isAppError } from "../../core/model/errors.ts";
-import type { SkippedNodes, NamedCluster } from "../../core/model/cluster/named-cluster.ts";
-import type { Certificate } from "../../core/pki/certificate.ts";
-import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type { Facts } from "../../core/checks/facts.ts";
 import { compareWithNodes } from "../../core/checks/nodes/named-cluster.ts";
 import { certificatesIn } from "../../core/checks/observe.ts";
 import { isForbidden } from "../../core/checks/unreadable.ts";
+import type { ClusterAccess } from "../../core/formats/cluster-access.ts";
+import type { KubeconfigSelection } from "../../core/model/cluster/cluster.ts";
+import type { SkippedNodes, NamedCluster } from "../../core/model/cluster/named-cluster.ts";
+import { isAppError } from "../../core/model/errors.ts";
+import type { Certificate } from "../../core/pki/certificate.ts";
+import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { kubeSource, openKubeSource } from "../../drivers/kubernetes/client/kube-source.ts";
 import { readPem } from "../../drivers/kubernetes/client/kubeconfig-files.ts";
-import { identifyNode } from "../snapshot/gather.ts";
 import type { FileCache } from "../snapshot/file-cache.ts";
+import { identifyNode } from "../snapshot/gather.ts";
 import { readSnapshot } from "../snapshot/read-snapshot.ts";
 import {
   type Target,

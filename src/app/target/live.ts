@@ -2,8 +2,6 @@
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
-import { AppError, isAppError } from "../../core/model/errors.ts";
-import { isExpired } from "../../core/model/pki/validity.ts";
 import type { Facts } from "../../core/checks/facts.ts";
 import type {
   CommandsByProcess,
@@ -13,16 +11,18 @@ import type {
   ProcessSlot,
   ServedFacts,
 } from "../../core/model/cluster/live.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import { isExpired } from "../../core/model/pki/validity.ts";
 import { foreignText, makeReason } from "../../core/model/reason.ts";
-import { openApiServer } from "../../drivers/kubernetes/probes/api-server.ts";
 import { openEtcdMember } from "../../drivers/etcd/etcd-member.ts";
+import { openApiServer } from "../../drivers/kubernetes/probes/api-server.ts";
+import { openNodeNetwork } from "../../drivers/network/node-network.ts";
 import { type ClientPairs, openProbes } from "../../drivers/network/probes.ts";
-import { openLocalHost } from "../../drivers/ssh/local-host.ts";
 import { type ProcessConsumer, openProcesses } from "../../drivers/runtime/open-processes.ts";
+import { openLocalHost } from "../../drivers/ssh/local-host.ts";
 import type { LiveNodePorts, Probes, Timer } from "../../engine/ports/live.ts";
 import type { NodeProcesses } from "../../engine/ports/node-processes.ts";
 import type { LiveChoice } from "./place.ts";
-import { openNodeNetwork } from "../../drivers/network/node-network.ts";
 
 export const systemTimer: Timer = {
   elapsedMs: () => performance.now(),

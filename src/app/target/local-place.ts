@@ -3,14 +3,14 @@ import { join, resolve } from "node:path";
 import type { NodeName } from "../../core/model/address.ts";
 import type { ClusterNode } from "../../core/model/cluster/cluster.ts";
 import { nodeStateDirectory } from "../../core/model/run/state-paths.ts";
-import { listRunningCommands } from "../../drivers/runtime/running-commands.ts";
 import { localFileRanges } from "../../drivers/files/file-range.ts";
 import { openStateDirectory } from "../../drivers/files/state-directory.ts";
-import { failpointsFromEnvironment } from "../../drivers/system/system-ports.ts";
 import { openFileStore } from "../../drivers/files/store.ts";
-import { withDatabases } from "./with-databases.ts";
-import type { PlaceStore, Place, PlaceOptions } from "./place.ts";
 import { readLocalNetwork } from "../../drivers/network/network-facts.ts";
+import { listRunningCommands } from "../../drivers/runtime/running-commands.ts";
+import { failpointsFromEnvironment } from "../../drivers/system/system-ports.ts";
+import type { PlaceStore, Place, PlaceOptions } from "./place.ts";
+import { withDatabases } from "./with-databases.ts";
 
 export interface LocalPlaceOptions extends PlaceOptions {
   /** The directory that contains the node's files. `/` means that the node is this machine. */

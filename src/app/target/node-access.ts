@@ -1,6 +1,6 @@
 // Describes how the operator reaches a node without Perennial, for advice.
-import type { Cluster } from "../../core/model/cluster/cluster.ts";
 import type { NodeAccess, NodeFile } from "../../core/model/checks/next-step.ts";
+import type { Cluster } from "../../core/model/cluster/cluster.ts";
 import { manualSshArguments } from "../../drivers/ssh/ssh-arguments.ts";
 
 /** Adds to a file the SSH arguments or the root directory of its node. */

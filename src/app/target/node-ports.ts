@@ -1,13 +1,13 @@
 // Combines the stores and state directories of several nodes. Each address is routed to its node, where its backup also stays.
 import type { NodeName } from "../../core/model/address.ts";
-import { parseAddress } from "../../core/model/parse-address.ts";
 import { groupBy } from "../../core/model/group-by.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import type { StagedFile } from "../../core/model/run/run.ts";
-import { commitGroups } from "../../engine/steps/files/commit-groups.ts";
-import { encodeFileName } from "../../engine/steps/files/pending-keys.ts";
 import type { StateDirectory } from "../../engine/ports/state.ts";
 import type { WritableStore } from "../../engine/ports/store.ts";
 import { mapInParallel } from "../../engine/run/batches.ts";
+import { commitGroups } from "../../engine/steps/files/commit-groups.ts";
+import { encodeFileName } from "../../engine/steps/files/pending-keys.ts";
 
 /**
  * Combines the stores of several nodes into one store that forwards each call to the node named in the address.

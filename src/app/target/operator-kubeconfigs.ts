@@ -17,8 +17,8 @@ import { readBoundedFile, readPem } from "../../drivers/kubernetes/client/kubeco
 import { connectKubeClient } from "../../drivers/kubernetes/client/open-kube-client.ts";
 import { withKubeconfigLock, withReplacement } from "../../drivers/kubernetes/client/replace-kubeconfig.ts";
 import { errnoOf } from "../../drivers/system/errno.ts";
-import type { Target } from "./target.ts";
 import { failpointsFromEnvironment } from "../../drivers/system/system-ports.ts";
+import type { Target } from "./target.ts";
 
 /** Reads the files that kubectl would merge. @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable` */
 export function readOperatorKubeconfigs(

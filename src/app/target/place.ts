@@ -1,19 +1,18 @@
 // Defines `Place`, the interface to a node's files, state directory and processes, whether the node is local or remote.
-import type { Capabilities } from "../../core/model/cluster/capabilities.ts";
 import type { NodeName } from "../../core/model/address.ts";
+import type { Capabilities } from "../../core/model/cluster/capabilities.ts";
 import type { ClusterNode } from "../../core/model/cluster/cluster.ts";
 import type { CommandsByProcess, LiveInventory } from "../../core/model/cluster/live.ts";
+import type { NetworkFacts } from "../../core/model/cluster/moved-node.ts";
 import type { RunningCommand } from "../../core/model/cluster/processes.ts";
-import { type RuntimeName, runtimeNames } from "../../drivers/runtime/pod-runtime.ts";
-import type { Dial } from "../../drivers/network/dial.ts";
-import type { LivenessCheck } from "../../drivers/system/processes.ts";
 import type { PodLog } from "../../drivers/kubernetes/pod-logs.ts";
+import type { Dial } from "../../drivers/network/dial.ts";
+import { type RuntimeName, runtimeNames } from "../../drivers/runtime/pod-runtime.ts";
+import type { LivenessCheck } from "../../drivers/system/processes.ts";
 import type { LiveNodePorts } from "../../engine/ports/live.ts";
 import type { Processes, StateDirectory } from "../../engine/ports/state.ts";
 import type { ListingStore, PreflightStore, WritableStore, FileReader } from "../../engine/ports/store.ts";
-
 import type { CollectRequest } from "./collect.ts";
-import type { NetworkFacts } from "../../core/model/cluster/moved-node.ts";
 
 export { runtimeNames };
 

@@ -2,8 +2,8 @@
 // own.
 import { createHash } from "node:crypto";
 import { dirname, resolve } from "node:path";
-import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { ConfigProblem } from "../../core/model/config-problem.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { ProfileSource } from "../../core/profile/extend.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
 import { parseProfileFile } from "../../core/profile/profile-file.ts";

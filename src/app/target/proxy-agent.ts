@@ -1,8 +1,8 @@
 // Selects the agent for an outgoing request from the proxy variables of the environment.
 import type { Agent } from "node:https";
+import { agentOver } from "../../drivers/kubernetes/client/agent.ts";
 import type { Environment } from "../../drivers/kubernetes/client/kube-source.ts";
 import { dialThroughProxy, proxyFromEnvironment } from "../../drivers/kubernetes/client/proxy.ts";
-import { agentOver } from "../../drivers/kubernetes/client/agent.ts";
 
 /**
  * Returns a new agent that tunnels through HTTPS_PROXY, or null if `url` is reached directly. The caller destroys the agent.

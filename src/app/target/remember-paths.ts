@@ -2,8 +2,8 @@
 import type { Plan } from "../../core/model/plan/plan.ts";
 import { parseRemembered, rememberedName } from "../../drivers/discovery/files/remembered-paths.ts";
 import { pathOnNode } from "../../drivers/discovery/files/requested-files.ts";
-import type { Target } from "./target.ts";
 import { listAffectedNodes, resolvePlaces } from "./engine-ports.ts";
+import type { Target } from "./target.ts";
 
 export async function rememberPaths(target: Target, plan: Plan): Promise<void> {
   const names = plan.request.names.filter((name) => name.includes("/") && !name.includes("\n"));

@@ -1,17 +1,17 @@
 // Probes the listeners and restarts the processes of a remote node through its SSH connection.
 import { posix } from "node:path";
 import type { CommandsByProcess, LiveInventory } from "../../core/model/cluster/live.ts";
-import { openApiServer } from "../../drivers/kubernetes/probes/api-server.ts";
 import { openEtcdMember } from "../../drivers/etcd/etcd-member.ts";
-import { type ClientPairs, openProbes } from "../../drivers/network/probes.ts";
 import { remoteColdCopy, remoteCopyReader, remoteSize } from "../../drivers/etcd/remote-cold-copy.ts";
-import { openProcesses } from "../../drivers/runtime/open-processes.ts";
+import { openApiServer } from "../../drivers/kubernetes/probes/api-server.ts";
 import { dialThrough } from "../../drivers/network/dial.ts";
+import { openNodeNetwork } from "../../drivers/network/node-network.ts";
+import { type ClientPairs, openProbes } from "../../drivers/network/probes.ts";
+import { openProcesses } from "../../drivers/runtime/open-processes.ts";
 import type { Host } from "../../drivers/system/host.ts";
 import type { LiveNodePorts } from "../../engine/ports/live.ts";
 import { toDriverConsumer, isMoveUnsafe, systemTimer } from "./live.ts";
 import type { LiveChoice } from "./place.ts";
-import { openNodeNetwork } from "../../drivers/network/node-network.ts";
 
 /** The shorter probe timeout for expired processes. It allows for the network round trip. */
 const shortProbeTimeoutMs = 1500;

@@ -2,10 +2,10 @@
 import { posix } from "node:path";
 import { fileAddress, type NodeName, type StoredAddress } from "../../core/model/address.ts";
 import { isAppError } from "../../core/model/errors.ts";
-import { writeCsrFile } from "../../drivers/files/csr-directory.ts";
-import type { Observation, ReadOptions, WritableStore } from "../../engine/ports/store.ts";
-import { openFileStore } from "../../drivers/files/store.ts";
 import { nodeStateDirectory } from "../../core/model/run/state-paths.ts";
+import { writeCsrFile } from "../../drivers/files/csr-directory.ts";
+import { openFileStore } from "../../drivers/files/store.ts";
+import type { Observation, ReadOptions, WritableStore } from "../../engine/ports/store.ts";
 import { encodeFileName } from "../../engine/steps/files/pending-keys.ts";
 import type { Target } from "./target.ts";
 

@@ -4,19 +4,19 @@
 import type { NodeName } from "../../core/model/address.ts";
 import { AppError, attempt, isAppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
-import type { Actor, JournalEntry } from "../../core/model/run/run.ts";
 import type { RunId } from "../../core/model/run/run-state.ts";
+import type { Actor, JournalEntry } from "../../core/model/run/run.ts";
+import { clusterStateSubdirectory } from "../../core/model/run/state-paths.ts";
 import { chooseJournal, type KnownJournal } from "../../engine/journal/choose-journal.ts";
 import { deriveRun, isOpen, type RunView } from "../../engine/journal/derive-run.ts";
-import { journalFile, runDirectory } from "../../engine/journal/journal.ts";
-import type { AdoptedRun, RunCopies } from "../../engine/ports/engine-ports.ts";
-import type { StateDirectory } from "../../engine/ports/state.ts";
 import { isSummary } from "../../engine/journal/journal-summary.ts";
+import { journalFile, runDirectory } from "../../engine/journal/journal.ts";
 import { createJournalReader, encodeEntries, type readJournal } from "../../engine/journal/read-journal.ts";
 import { isRunId, type ReadableState, runTimestamp, readRunDetails } from "../../engine/journal/runs.ts";
-import { clusterStateSubdirectory } from "../../core/model/run/state-paths.ts";
-import { createCopyWriter } from "./write-run-copies.ts";
+import type { AdoptedRun, RunCopies } from "../../engine/ports/engine-ports.ts";
+import type { StateDirectory } from "../../engine/ports/state.ts";
 import { mainState, type Target } from "./target.ts";
+import { createCopyWriter } from "./write-run-copies.ts";
 
 /** A state directory that contains runs. `node` is null for the directory on the operator's machine. */
 export interface RunPlace {

@@ -1,19 +1,19 @@
 // Implements `Place` for a node that is reached over SSH.
 import { posix } from "node:path";
 import type { ClusterNode } from "../../core/model/cluster/cluster.ts";
-import { openSshHost, type OpenSshHostOptions } from "../../drivers/ssh/open-ssh-host.ts";
-import { type HostState, readHostState } from "../../drivers/runtime/running-commands.ts";
-import { dialThrough } from "../../drivers/network/dial.ts";
+import { nodeStateDirectory } from "../../core/model/run/state-paths.ts";
 import { remoteFileRanges } from "../../drivers/files/file-range.ts";
-import type { Host } from "../../drivers/system/host.ts";
-import { lockDirectory } from "../../engine/lock/lock.ts";
+import { dialThrough } from "../../drivers/network/dial.ts";
+import { type HostState, readHostState } from "../../drivers/runtime/running-commands.ts";
 import { remoteFacts } from "../../drivers/ssh/files/facts.ts";
-import { checkRemoteLiveness } from "../../drivers/ssh/process-liveness.ts";
 import { openRemoteStateDirectory } from "../../drivers/ssh/files/state-directory.ts";
 import { openRemoteFileStore } from "../../drivers/ssh/files/store.ts";
-import { readApiClients } from "./api-clients.ts";
+import { openSshHost, type OpenSshHostOptions } from "../../drivers/ssh/open-ssh-host.ts";
+import { checkRemoteLiveness } from "../../drivers/ssh/process-liveness.ts";
+import type { Host } from "../../drivers/system/host.ts";
 import { checkHolderLocally } from "../../drivers/system/processes.ts";
-import { nodeStateDirectory } from "../../core/model/run/state-paths.ts";
+import { lockDirectory } from "../../engine/lock/lock.ts";
+import { readApiClients } from "./api-clients.ts";
 import type { Place, PlaceOptions, PlaceStore } from "./place.ts";
 import { openRemoteLive } from "./remote-live.ts";
 import { withDatabases } from "./with-databases.ts";

@@ -1,10 +1,10 @@
 // Checks the free space in the state directory before a run, because a journal that cannot be written stops the run midway.
-import { parseAddress } from "../../core/model/parse-address.ts";
 import { AppError } from "../../core/model/errors.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
 import { lockStateSpace, estimateStateSpace, type StateSpace } from "../../core/plan/common/state-space.ts";
-import { diskSpaceAt, type DiskSpace } from "../../drivers/files/disk-space.ts";
 import { nodesOfSteps, snapshotSteps } from "../../core/plan/common/steps.ts";
+import { diskSpaceAt, type DiskSpace } from "../../drivers/files/disk-space.ts";
 import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
 import type { Store } from "../../engine/ports/store.ts";
 import type { Target } from "./target.ts";

@@ -3,23 +3,23 @@ import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import type { NodeName } from "../../core/model/address.ts";
 import type { Cluster, ClusterNode, KubeconfigSelection } from "../../core/model/cluster/cluster.ts";
-import { AppError } from "../../core/model/errors.ts";
 import type { NamedCluster, SkippedNodes } from "../../core/model/cluster/named-cluster.ts";
+import { AppError } from "../../core/model/errors.ts";
+import { makeReason } from "../../core/model/reason.ts";
 import {
   clusterStateDirectory,
   clusterStateSubdirectory,
   nodeStateDirectory,
 } from "../../core/model/run/state-paths.ts";
-import { makeReason } from "../../core/model/reason.ts";
 import { openStateDirectory } from "../../drivers/files/state-directory.ts";
 import { failpointsFromEnvironment } from "../../drivers/system/system-ports.ts";
 import type { StateDirectory } from "../../engine/ports/state.ts";
-import type { ProfileChoice } from "./profile-registry.ts";
 import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
-import type { KubeSession } from "./kube-session.ts";
 import { type FileCache, openFileCache } from "../snapshot/file-cache.ts";
-import type { LiveChoice, Place, PlaceOptions, ReadableNode } from "./place.ts";
+import type { KubeSession } from "./kube-session.ts";
 import { openLocalPlace } from "./local-place.ts";
+import type { LiveChoice, Place, PlaceOptions, ReadableNode } from "./place.ts";
+import type { ProfileChoice } from "./profile-registry.ts";
 
 export type Target = SingleNodeTarget | ClusterTarget | HostedTarget | KubeconfigTarget;
 

@@ -1,14 +1,14 @@
 // A node's store, extended to the rows of the databases whose connection settings are in its files.
-import { fileAddress, resolveAddress, type StoredAddress } from "../../core/model/address.ts";
-import { parseAddress } from "../../core/model/parse-address.ts";
 import { parseDatabaseLogin } from "../../core/formats/database-access.ts";
+import { fileAddress, resolveAddress, type StoredAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
-import type { StagedFile } from "../../core/model/run/run.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import { foreignText, makeReason } from "../../core/model/reason.ts";
+import type { StagedFile } from "../../core/model/run/run.ts";
 import type { Dial } from "../../drivers/network/dial.ts";
 import type { RowStore } from "../../drivers/sql/store.ts";
-import { commitGroups } from "../../engine/steps/files/commit-groups.ts";
 import type { CommitReport } from "../../engine/ports/store.ts";
+import { commitGroups } from "../../engine/steps/files/commit-groups.ts";
 import type { PlaceStore } from "./place.ts";
 
 export interface DatabaseStoreOptions {

@@ -1,13 +1,5 @@
 // Defines the commands that change nothing on a node: check, inspect, copies, verify, diagnose, collect and init.
 import type { Command } from "commander";
-import { type CommandContext, alwaysVerbose, liveCommand, output, verboseAsWide } from "./command-parts.ts";
-import type { CheckOptions } from "./check/check.ts";
-import type { CollectOptions } from "./collect/collect.ts";
-import type { CopiesOptions } from "./copies/copies.ts";
-import type { DiagnoseOptions } from "./diagnose/diagnose.ts";
-import type { InitOptions } from "./init/init.ts";
-import type { InspectOptions } from "./inspect/inspect.ts";
-import type { VerifyOptions } from "./verify/verify.ts";
 import {
   addClusterOption,
   addLiveOptions,
@@ -16,6 +8,14 @@ import {
   collect,
   defaultWithin,
 } from "../options/options.ts";
+import type { CheckOptions } from "./check/check.ts";
+import type { CollectOptions } from "./collect/collect.ts";
+import { type CommandContext, alwaysVerbose, liveCommand, output, verboseAsWide } from "./command-parts.ts";
+import type { CopiesOptions } from "./copies/copies.ts";
+import type { DiagnoseOptions } from "./diagnose/diagnose.ts";
+import type { InitOptions } from "./init/init.ts";
+import type { InspectOptions } from "./inspect/inspect.ts";
+import type { VerifyOptions } from "./verify/verify.ts";
 
 export function addCheckAndInspect(program: Command, { io, messages: words, done }: CommandContext): void {
   const check = addNodeOptions(program.command("check").description(words.commands.check), words);

@@ -1,8 +1,8 @@
 // Shared helpers and types for defining commands.
 import { type Command, Option, type OptionValues } from "commander";
 import type { cliMessages } from "../../report/cli-messages.ts";
-import type { Io } from "../terminal/io.ts";
 import { addLiveOptions, addNodeOptions, addRenewOptions, addRunOptions } from "../options/options.ts";
+import type { Io } from "../terminal/io.ts";
 
 /** A function that runs one command line, like `main`, and returns its exit code. */
 export type CommandRunner = (args: readonly string[], io: Io) => Promise<number>;

@@ -1,13 +1,13 @@
 // Prints the reminder that API objects still contain the old cluster CA certificate, after a run that did not update them.
-import type { Plan } from "../../core/model/plan/plan.ts";
 import { planCapabilities } from "../../core/model/cluster/profile-ref.ts";
-import { runningTool } from "../../report/commands/stages.ts";
-import { afterCaRenewalZh } from "../../report/catalog/runs/zh.ts";
+import type { Plan } from "../../core/model/plan/plan.ts";
 import { afterCaRenewalEn } from "../../report/catalog/runs/en.ts";
+import { afterCaRenewalZh } from "../../report/catalog/runs/zh.ts";
+import { runningTool } from "../../report/commands/stages.ts";
 import { formatTimestamp } from "../../report/time.ts";
+import { type NodeOptions, nodeArguments } from "../options/options.ts";
 import type { Io } from "../terminal/io.ts";
 import type { PrintNext } from "./next-step-last.ts";
-import { type NodeOptions, nodeArguments } from "../options/options.ts";
 
 /**
  * Prints a reminder that Kubernetes API objects still contain the old CA certificate, with the command to run next.

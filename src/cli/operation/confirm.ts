@@ -5,8 +5,8 @@ import { issueSteps, stageSteps } from "../../core/plan/common/steps.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { safeText } from "../../report/escape.ts";
 import { messagesFor } from "../../report/messages.ts";
-import { hasReconstructedSans, reconstructedSlots } from "../../report/text/plans/reconstructed.ts";
 import { shellQuote } from "../../report/shell.ts";
+import { hasReconstructedSans, reconstructedSlots } from "../../report/text/plans/reconstructed.ts";
 import { wrapText } from "../../report/text/wrap.ts";
 import type { Io } from "../terminal/io.ts";
 

@@ -1,27 +1,27 @@
 // Reports, at the end of a command, the certificates that need renewal but that its plan could not renew.
-import { encodeDecision } from "../../core/model/run/encode-records.ts";
+import { isForbidden } from "../../core/checks/unreadable.ts";
 import type { AppError } from "../../core/model/errors.ts";
-import { hasReason } from "../../core/model/reason.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
+import { hasReason } from "../../core/model/reason.ts";
+import { encodeDecision } from "../../core/model/run/encode-records.ts";
 import {
   type SkippedCertificate,
   findSkippedCertificates,
 } from "../../core/plan/renew/skipped-certificates.ts";
-import { isForbidden } from "../../core/checks/unreadable.ts";
-import { cliMessages } from "../../report/cli-messages.ts";
-import { renderError } from "../../report/text/error-text.ts";
-import { flags } from "../../report/flags.ts";
-import { safeText } from "../../report/escape.ts";
-import { sudoCommand, toolCommand } from "../../report/tool-command.ts";
-import { renewCasCommand } from "../../report/commands/ca-renewal.ts";
-import { actionLines } from "../../report/text/action-text.ts";
 import { renewUntraced } from "../../report/catalog/obstacles/advice.ts";
-import { renderReasons } from "../../report/text/plans/plan-text.ts";
-import { commandLine } from "../options/command-line.ts";
-import { exitCodes } from "../exit-codes.ts";
-import type { Io } from "../terminal/io.ts";
+import { cliMessages } from "../../report/cli-messages.ts";
+import { renewCasCommand } from "../../report/commands/ca-renewal.ts";
+import { safeText } from "../../report/escape.ts";
+import { flags } from "../../report/flags.ts";
 import { messagesFor } from "../../report/messages.ts";
+import { actionLines } from "../../report/text/action-text.ts";
+import { renderError } from "../../report/text/error-text.ts";
+import { renderReasons } from "../../report/text/plans/plan-text.ts";
+import { sudoCommand, toolCommand } from "../../report/tool-command.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { commandLine } from "../options/command-line.ts";
 import { type NodeOptions, nodeArguments } from "../options/options.ts";
+import type { Io } from "../terminal/io.ts";
 
 type PlanDecisions = Pick<Plan, "decisions" | "request" | "notices">;
 

@@ -1,7 +1,7 @@
 // Parses the value of `--break-lock-of`.
 import { AppError } from "../../core/model/errors.ts";
-import type { Actor } from "../../core/model/run/run.ts";
 import { foreignText } from "../../core/model/reason.ts";
+import type { Actor } from "../../core/model/run/run.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 
 export function parseLockHolder(text: string): Pick<Actor, "host" | "pid"> {

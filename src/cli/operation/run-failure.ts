@@ -2,15 +2,15 @@
 import type { RunResult } from "../../app/operations/run/apply.ts";
 import { type AppError, type ErrorCode, isAppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
-import { hintLines } from "../../report/text/action-text.ts";
 import type { Action } from "../../report/catalog/action.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
-import { formatError, renderEndedError, renderError } from "../../report/text/error-text.ts";
 import { safeText } from "../../report/escape.ts";
+import { hintLines } from "../../report/text/action-text.ts";
+import { formatError, renderEndedError, renderError } from "../../report/text/error-text.ts";
 import { operationText } from "../../report/text/plans/operation-text.ts";
 import { toolCommand } from "../../report/tool-command.ts";
-import { commandLine } from "../options/command-line.ts";
 import { exitCodeOfError, exitCodeOfSignal, exitCodes } from "../exit-codes.ts";
+import { commandLine } from "../options/command-line.ts";
 import type { Io } from "../terminal/io.ts";
 
 interface FailureContext {

@@ -1,36 +1,36 @@
 // Prints the progress and the result of renew, apply, resume and rollback, and chooses their exit code.
-import { encodeError } from "../../core/model/run/encode-records.ts";
-import { allSteps } from "../../core/plan/common/steps.ts";
 import { checkWindow, type RunOptions, type RunResult } from "../../app/operations/run/apply.ts";
 import type { Target } from "../../app/target/target.ts";
-import type { RunEvent } from "../../core/model/run/event.ts";
-import type { Plan } from "../../core/model/plan/plan.ts";
-import { clusterStateDirectory } from "../../core/model/run/state-paths.ts";
+import { planCapabilities } from "../../core/model/cluster/profile-ref.ts";
 import { type AppError, isAppError } from "../../core/model/errors.ts";
+import type { Plan } from "../../core/model/plan/plan.ts";
+import { encodeError } from "../../core/model/run/encode-records.ts";
+import type { RunEvent } from "../../core/model/run/event.ts";
+import { clusterStateDirectory } from "../../core/model/run/state-paths.ts";
+import { remainingManualSteps } from "../../core/plan/common/manual.ts";
+import { allSteps } from "../../core/plan/common/steps.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
-import { renderClosedError } from "../../report/text/error-text.ts";
-import { formatProgressLine, type ProgressLine } from "../../report/text/runs/events-text.ts";
-import { leftBehindLines } from "../../report/text/plans/left-behind-text.ts";
+import { safeText } from "../../report/escape.ts";
 import { manualObject } from "../../report/manual-steps.ts";
 import { messagesFor } from "../../report/messages.ts";
+import { localizeActions } from "../../report/text/action-text.ts";
+import { renderClosedError } from "../../report/text/error-text.ts";
+import { leftBehindLines } from "../../report/text/plans/left-behind-text.ts";
 import { operationText } from "../../report/text/plans/operation-text.ts";
 import { replacesExpired } from "../../report/text/plans/plan-summary.ts";
+import { formatProgressLine, type ProgressLine } from "../../report/text/runs/events-text.ts";
 import { createShortProgress } from "../../report/text/runs/short-progress.ts";
-import { safeText } from "../../report/escape.ts";
-import { reportOldCaCopies } from "./after-ca-renewal.ts";
+import { exitCodes } from "../exit-codes.ts";
 import { commandLine } from "../options/command-line.ts";
 import { parseWindow } from "../options/durations.ts";
-import { exitCodes } from "../exit-codes.ts";
-import type { Io } from "../terminal/io.ts";
-import { parseLockHolder } from "./lock-holder.ts";
-import { openStatusLine } from "../terminal/status-line.ts";
-import type { PrintNext } from "./next-step-last.ts";
 import { type NodeOptions, nodeArguments, nodeArgumentsIn } from "../options/options.ts";
-import { remainingManualSteps } from "../../core/plan/common/manual.ts";
-import { approveCopies, reportStages } from "./stage-output.ts";
+import type { Io } from "../terminal/io.ts";
+import { openStatusLine } from "../terminal/status-line.ts";
+import { reportOldCaCopies } from "./after-ca-renewal.ts";
+import { parseLockHolder } from "./lock-holder.ts";
+import type { PrintNext } from "./next-step-last.ts";
 import { reportFailure } from "./run-failure.ts";
-import { localizeActions } from "../../report/text/action-text.ts";
-import { planCapabilities } from "../../core/model/cluster/profile-ref.ts";
+import { approveCopies, reportStages } from "./stage-output.ts";
 
 export interface RunCommandOptions {
   /** The unparsed value of `--window`. */

@@ -1,13 +1,14 @@
 // The prompts and reports of `resume` and `rollback` for an operation that has one plan.
-import { resumeSinglePlan, rollBackSinglePlan } from "../../app/operations/single-plan.ts";
+import type { RunResult } from "../../app/operations/run/apply.ts";
 import { readRunRecord, type Resumed, rollbackOutlook } from "../../app/operations/run/runs.ts";
+import { resumeSinglePlan, rollBackSinglePlan } from "../../app/operations/single-plan.ts";
 import { findOperationKind, type Plan } from "../../core/model/plan/plan.ts";
 import type { RollbackImpact } from "../../core/model/run/rollback-impact.ts";
-import type { RunResult } from "../../app/operations/run/apply.ts";
-import { renewCasCommand } from "../../report/commands/ca-renewal.ts";
-import { cliMessages } from "../../report/cli-messages.ts";
-import { safeText } from "../../report/escape.ts";
 import { wordForExpired } from "../../report/catalog/message-parts.ts";
+import { cliMessages } from "../../report/cli-messages.ts";
+import { renewCasCommand } from "../../report/commands/ca-renewal.ts";
+import { safeText } from "../../report/escape.ts";
+import { messagesFor } from "../../report/messages.ts";
 import { operationText } from "../../report/text/plans/operation-text.ts";
 import {
   renderDownProcesses,
@@ -15,18 +16,17 @@ import {
   rollbackRestoresExpired,
 } from "../../report/text/runs/rollback-preview-text.ts";
 import { toolCommand } from "../../report/tool-command.ts";
-import { commandLine } from "../options/command-line.ts";
-import { confirm } from "./confirm.ts";
+import type { OperationCommands, StoredRunOptions } from "../commands/runs/operations.ts";
 import { exitCodes } from "../exit-codes.ts";
-import type { Io } from "../terminal/io.ts";
-import { reportLeftOut } from "./left-out.ts";
+import { commandLine } from "../options/command-line.ts";
 import { parseMinReadyOption } from "../options/min-ready.ts";
 import { nodeArguments } from "../options/options.ts";
+import type { Io } from "../terminal/io.ts";
+import { confirm } from "./confirm.ts";
+import { reportLeftOut } from "./left-out.ts";
 import { reportRemainingProblems } from "./remaining-problems.ts";
 import { reportUnfinishedRollback } from "./run-failure.ts";
 import { reportRun, runResultToJson, runWithProgress } from "./run-output.ts";
-import type { OperationCommands, StoredRunOptions } from "../commands/runs/operations.ts";
-import { messagesFor } from "../../report/messages.ts";
 
 export const singlePlanCommands: OperationCommands = {
   async resume(stored, call) {

@@ -1,8 +1,8 @@
 // Prompts during the API stages of a run, and prints their results at the end.
 import type { StageOutcome, StaleCopy } from "../../core/model/plan/stage.ts";
-import { localizeActions } from "../../report/text/action-text.ts";
 import { adviseStages, isIncomplete } from "../../report/catalog/stages/advice.ts";
 import { messagesFor } from "../../report/messages.ts";
+import { localizeActions } from "../../report/text/action-text.ts";
 import {
   approvalLines,
   remainingLines,
@@ -11,9 +11,9 @@ import {
 } from "../../report/text/plans/stage-text.ts";
 import { toolCommand } from "../../report/tool-command.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { type NodeOptions, nodeArguments } from "../options/options.ts";
 import type { Io } from "../terminal/io.ts";
 import type { PrintNext } from "./next-step-last.ts";
-import { type NodeOptions, nodeArguments } from "../options/options.ts";
 
 /**
  * Lists outdated certificate copies in the Kubernetes API and prompts for approval to update them, unless `--yes` was given.

@@ -2,8 +2,8 @@
 import { type ObjectName, tryParseObjectName } from "../../core/model/cluster/api-object.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { RenewRequest } from "../../core/model/plan/plan.ts";
-import { foreignText, makeReason } from "../../core/model/reason.ts";
 import { copiesModes } from "../../core/model/plan/stage.ts";
+import { foreignText, makeReason } from "../../core/model/reason.ts";
 import { flags } from "../../report/flags.ts";
 import type { RenewOptions } from "./options.ts";
 

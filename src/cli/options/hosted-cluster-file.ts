@@ -1,7 +1,7 @@
 // Expands the cluster file of a hosted control plane into the equivalent options, so that commands need only one code path.
 import { clusterFileArguments, readClusterFile } from "../../app/target/cluster-files.ts";
-import type { Cluster } from "../../core/model/cluster/cluster.ts";
 import { peekConfigFile } from "../../app/target/config-file.ts";
+import type { Cluster } from "../../core/model/cluster/cluster.ts";
 import type { Io } from "../terminal/io.ts";
 import { warnOfUnsafeSettings } from "./unsafe-settings.ts";
 

@@ -1,9 +1,9 @@
 // The options of `check` and `verify` that narrow the check inside the cluster.
 import type { InClusterRequest } from "../../app/snapshot/api/in-cluster.ts";
 import type { Target } from "../../app/target/target.ts";
+import { namespacePattern } from "../../core/config/config-values.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
-import { namespacePattern } from "../../core/config/config-values.ts";
 import { safeText } from "../../report/escape.ts";
 import { flags } from "../../report/flags.ts";
 import { messagesFor } from "../../report/messages.ts";

@@ -1,11 +1,11 @@
 // Handles `--kubeconfig` and `--context`. Every command uses these options, rejects them, or warns that it does not use them.
-import { AppError } from "../../core/model/errors.ts";
 import type { NamedCluster } from "../../core/model/cluster/named-cluster.ts";
+import { AppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
+import { namedClusterEn } from "../../report/catalog/phrases/en.ts";
+import { namedClusterZh } from "../../report/catalog/phrases/zh.ts";
 import { safeData, safeText } from "../../report/escape.ts";
 import { flags } from "../../report/flags.ts";
-import { namedClusterZh } from "../../report/catalog/phrases/zh.ts";
-import { namedClusterEn } from "../../report/catalog/phrases/en.ts";
 import type { Io } from "../terminal/io.ts";
 import { clusterCommands, type NodeOptions } from "./options.ts";
 

@@ -1,9 +1,9 @@
 // Defines the options that several commands share. They are interpreted in requests.ts, which loads much more code.
 import type { Command } from "commander";
+import { defaultWithinMs } from "../../core/model/duration.ts";
 import type { CliMessages } from "../../report/cli-messages.ts";
 import { flags } from "../../report/flags.ts";
 import { addOptionAliases } from "./option-aliases.ts";
-import { defaultWithinMs } from "../../core/model/duration.ts";
 
 export interface NodeOptions {
   readonly root: string;

@@ -3,18 +3,18 @@ import { resolve } from "node:path";
 import type { CollectedNode } from "../../app/target/collected-node.ts";
 import { type LiveChoice, runtimeNames } from "../../app/target/place.ts";
 import type { ProfileChoice } from "../../app/target/profile-registry.ts";
-import { cliMessages } from "../../report/cli-messages.ts";
 import { fileAddress, formatAddress, type StoredAddress } from "../../core/model/address.ts";
+import type { CommandsByProcess } from "../../core/model/cluster/live.ts";
 import { AppError } from "../../core/model/errors.ts";
-import { foreignText, makeReason } from "../../core/model/reason.ts";
 import { type ArchiveChoice, type RenewRequest, defaultValiditySeconds } from "../../core/model/plan/plan.ts";
+import { foreignText, makeReason } from "../../core/model/reason.ts";
 import { tryParseIpAddress } from "../../core/pki/ip-address.ts";
+import { cliMessages } from "../../report/cli-messages.ts";
 import { flags } from "../../report/flags.ts";
+import type { Io } from "../terminal/io.ts";
 import { parseCopiesRequest } from "./copies-request.ts";
 import { parseDuration } from "./durations.ts";
-import type { Io } from "../terminal/io.ts";
 import { defaultWithin, type NodeOptions, type RenewOptions } from "./options.ts";
-import type { CommandsByProcess } from "../../core/model/cluster/live.ts";
 
 /** Loads the node that `--facts FILE` describes; `-` is stdin. @throws AppError `usage`, `input-unreadable`, `facts-damaged` */
 export async function loadFactsNode(

@@ -1,22 +1,22 @@
 // Turns the options of a command into its targets, and prints the results of a query for each of them.
 import { openTarget } from "../../app/target/open-target.ts";
 import { closeTarget, type Passwords, type Target } from "../../app/target/target.ts";
+import { toolVersion } from "../../app/version.ts";
 import type { CheckResult } from "../../core/model/checks/check.ts";
 import type { Cluster } from "../../core/model/cluster/cluster.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
-import { type ClusterPart, clustersToJson, renderClusters } from "../../report/text/checks/clusters.ts";
 import { renderJson, renderYaml } from "../../report/json/data-text.ts";
-import { toolVersion } from "../../app/version.ts";
-import { isKubectlPlugin } from "../terminal/called-name.ts";
+import { type ClusterPart, clustersToJson, renderClusters } from "../../report/text/checks/clusters.ts";
 import { exitCodeOfError, exitCodes } from "../exit-codes.ts";
+import { isKubectlPlugin } from "../terminal/called-name.ts";
 import type { Io } from "../terminal/io.ts";
-import { warnOfUnsafeSettings } from "./unsafe-settings.ts";
 import { getKubeSession } from "./kube-session.ts";
 import { refuseOverriddenFlags, warnOfOtherCluster } from "./named-cluster.ts";
 import { type NodeOptions, nodeArguments } from "./options.ts";
 import { parseLiveChoice, parseProfileChoice } from "./requests.ts";
+import { warnOfUnsafeSettings } from "./unsafe-settings.ts";
 
 /**
  * Opens the target, runs `action` and closes the target. It has no nodes if a kubeconfig selects the cluster and this machine is

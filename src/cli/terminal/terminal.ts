@@ -1,12 +1,12 @@
 // Implements `Io` for the real terminal.
-import { existsSync } from "node:fs";
 import { setMaxListeners } from "node:events";
+import { existsSync } from "node:fs";
 import { fstatSync, writeSync } from "node:fs";
+import { defaultClusterFile, setHasClusterFile } from "../../report/commands/cluster-file.ts";
 import { chooseLanguage, type Language } from "../../report/language.ts";
+import { defaultProgramName, repeatLanguage, setProgramName } from "../../report/program-name.ts";
 import { detectProgramName } from "./called-name.ts";
 import type { Io } from "./io.ts";
-import { defaultClusterFile, setHasClusterFile } from "../../report/commands/cluster-file.ts";
-import { defaultProgramName, repeatLanguage, setProgramName } from "../../report/program-name.ts";
 
 /**
  * Creates the `Io` of this process. It uses getters, because accessing process.stdin or process.stdout loads Node's terminal and

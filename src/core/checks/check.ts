@@ -1,26 +1,26 @@
 // Runs all checks on the facts and returns every finding, most severe first. Reads neither the clock nor any file.
 import { fileAddress, formatAddress } from "../model/address.ts";
 import type { AnyFinding, Severity } from "../model/checks/finding.ts";
+import type { LostAddress } from "../model/cluster/moved-node.ts";
 import type { DiscoveryNote, NodeInventory } from "../model/pki/inventory.ts";
+import type { Reason } from "../model/reason.ts";
 import { isSamePublicKey } from "../pki/public-keys.ts";
 import { checkAuthority } from "./certificates/authority-checks.ts";
 import { checkSlot, externallyManaged } from "./certificates/certificate-checks.ts";
-import { clockFindings } from "./nodes/clock-ahead.ts";
-import { checkCoverage } from "./nodes/coverage-checks.ts";
-import type { CheckOptions } from "./readable-slot.ts";
+import { formerAddresses } from "./certificates/kubeconfig-checks.ts";
+import { fileFindings, objectFindings } from "./certificates/object-checks.ts";
+import { withSigningKeyFindings } from "./certificates/signing-key.ts";
 import type { Facts, KeyPairFacts, Stored } from "./facts.ts";
 import { createFindingFactory } from "./finding-factory.ts";
-import { formerAddresses } from "./certificates/kubeconfig-checks.ts";
+import { clockFindings } from "./nodes/clock-ahead.ts";
+import { checkCoverage } from "./nodes/coverage-checks.ts";
 import { oldAuthorityFindings } from "./nodes/missed-rotation.ts";
 import { nodeDifferences } from "./nodes/node-differences.ts";
-import { fileFindings, objectFindings } from "./certificates/object-checks.ts";
-import { isForbidden, isPermissionFinding } from "./unreadable.ts";
 import { adaptToOpenRotations, missingChangeFindings, openRotationFindings } from "./nodes/open-rotation.ts";
 import { platformFindings, managerFindings } from "./nodes/platform-checks.ts";
-import { withSigningKeyFindings } from "./certificates/signing-key.ts";
-import type { Reason } from "../model/reason.ts";
-import type { LostAddress } from "../model/cluster/moved-node.ts";
 import { checkRejectedKubelets } from "./nodes/rejected-kubelets.ts";
+import type { CheckOptions } from "./readable-slot.ts";
+import { isForbidden, isPermissionFinding } from "./unreadable.ts";
 
 declare module "../model/checks/finding.ts" {
   interface FindingParams {

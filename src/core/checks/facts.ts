@@ -1,8 +1,7 @@
 // Defines `Facts`, the parsed state of the nodes at one point in time. Checks and plans are pure functions of this state.
-import { memoize } from "../model/memoize.ts";
-import type { Profile } from "../profile/profile.ts";
-import type { ClockWitness } from "../model/cluster/clock.ts";
 import type { Address, NodeName } from "../model/address.ts";
+import type { ClockWitness } from "../model/cluster/clock.ts";
+import { memoize } from "../model/memoize.ts";
 import type {
   AuthoritySlot,
   CertificateSlot,
@@ -12,14 +11,15 @@ import type {
   SlotId,
   ExpectedSan,
 } from "../model/pki/inventory.ts";
+import { isExpired } from "../model/pki/validity.ts";
 import type { RotationRecord } from "../model/plan/key-rotation.ts";
 import type { ConfiguredValidity } from "../model/plan/lifetime.ts";
-import { isExpired } from "../model/pki/validity.ts";
-import type { Certificate } from "../pki/certificate.ts";
-import type { KeySpec } from "../pki/keys.ts";
-import { equalBytes } from "../pki/der.ts";
-import type { HardLinks, Permissions } from "../model/run/file-record.ts";
 import type { Reason } from "../model/reason.ts";
+import type { HardLinks, Permissions } from "../model/run/file-record.ts";
+import type { Certificate } from "../pki/certificate.ts";
+import { equalBytes } from "../pki/der.ts";
+import type { KeySpec } from "../pki/keys.ts";
+import type { Profile } from "../profile/profile.ts";
 
 /** The raw result of reading one file or Secret. `Readings` maps formatted addresses to values of this type. */
 export type ObjectReading =

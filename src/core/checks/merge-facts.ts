@@ -1,7 +1,7 @@
 // Merges the facts of several nodes into the facts of their cluster.
 import { adoptAcrossNodes } from "./certificates/adoption.ts";
-import { relateInstallerFiles } from "./nodes/etcd-installer-files.ts";
 import type { Facts, RecreationSources } from "./facts.ts";
+import { relateInstallerFiles } from "./nodes/etcd-installer-files.ts";
 import { withSharedNames } from "./nodes/shared-certificates.ts";
 
 /**

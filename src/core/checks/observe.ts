@@ -1,19 +1,19 @@
 // Parses the files that were read from a node into `Facts`. Pure. Read and parse errors are recorded in the result and never thrown.
-import { toReasonWithLine } from "../model/error-reason.ts";
-import { type Reason, foreignText, makeReason, noReason } from "../model/reason.ts";
+import { readCachedCertificate } from "../formats/cached-secret.ts";
+import { type Kubeconfig, type KubeconfigSource, parseKubeconfig } from "../formats/kubeconfig.ts";
+import { hasJsonField } from "../formats/yaml/json-fields.ts";
 import { type Address, fileAddress, formatAddress } from "../model/address.ts";
+import { toReasonWithLine } from "../model/error-reason.ts";
 import { AppError, assertNever, attempt, isAppError } from "../model/errors.ts";
 import type { AuthoritySlot, CertificateSlot, Inventory, KeyPairSlot } from "../model/pki/inventory.ts";
-import { hasJsonField } from "../formats/yaml/json-fields.ts";
-import { type Kubeconfig, type KubeconfigSource, parseKubeconfig } from "../formats/kubeconfig.ts";
+import { type Reason, foreignText, makeReason, noReason } from "../model/reason.ts";
 import { type Certificate, parseCertificate } from "../pki/certificate.ts";
 import { derivePublicKey } from "../pki/derive-public-key.ts";
-import { readKeySpec } from "../pki/keys.ts";
-import { isSamePublicKey } from "../pki/public-keys.ts";
 import { authorityIdentity } from "../pki/fingerprints.ts";
+import { readKeySpec } from "../pki/keys.ts";
 import { type PemFile, parsePem } from "../pki/pem.ts";
+import { isSamePublicKey } from "../pki/public-keys.ts";
 import { withIntermediate } from "./certificates/intermediate.ts";
-import { readCachedCertificate } from "../formats/cached-secret.ts";
 import { parseCollectedKey } from "./collected/collected-key.ts";
 import type {
   AuthorityFacts,

@@ -1,6 +1,12 @@
 // Finds what prevents renewing a certificate by name, so that no advice suggests a renewal that would be refused.
-import { findKubeletBootstrap } from "../model/cluster/installation.ts";
 import type { Obstacle } from "../model/checks/finding.ts";
+import { findKubeletBootstrap } from "../model/cluster/installation.ts";
+import { isExpired } from "../model/pki/validity.ts";
+import { adoptUntraced } from "./certificates/adoption.ts";
+import { hasMatchingKey } from "./certificates/issuer-checks.ts";
+import { isKubeletServer } from "./certificates/kubelet-serving.ts";
+import { findUnreadableOriginal, findOriginalSlot } from "./certificates/originals.ts";
+import { isRenamed } from "./certificates/renamed-authority.ts";
 import {
   type AuthorityFacts,
   type Facts,
@@ -10,14 +16,8 @@ import {
   isExternallyManaged,
   workerFlag,
 } from "./facts.ts";
-import { adoptUntraced } from "./certificates/adoption.ts";
-import { hasMatchingKey } from "./certificates/issuer-checks.ts";
-import { isKubeletServer } from "./certificates/kubelet-serving.ts";
-import { isForbidden } from "./unreadable.ts";
-import { findUnreadableOriginal, findOriginalSlot } from "./certificates/originals.ts";
 import { chooseProcedures } from "./owner-procedures.ts";
-import { isRenamed } from "./certificates/renamed-authority.ts";
-import { isExpired } from "../model/pki/validity.ts";
+import { isForbidden } from "./unreadable.ts";
 
 /**
  * Returns the reason why `renew NAME` would not renew a certificate, or null if there is none. Defects in the

@@ -1,6 +1,6 @@
 // Detects files that the current user has no permission to read, which says nothing about the node's health. Pure.
-import type { ReasonCode } from "../model/reason-codes.ts";
 import type { AnyFinding, Finding } from "../model/checks/finding.ts";
+import type { ReasonCode } from "../model/reason-codes.ts";
 import { type Reason, listNestedReasons } from "../model/reason.ts";
 
 /**

@@ -1,10 +1,10 @@
 // Lists, builds and reads back the certificates and keys that a plan writes to a file or Secret, in any supported file format.
+import { withJsonFields } from "../formats/yaml/json-fields.ts";
 import type { SlotId } from "../model/pki/inventory.ts";
 import type { Anchor, Content } from "../model/plan/plan.ts";
 import { makeReason } from "../model/reason.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import { derivePublicKey } from "../pki/derive-public-key.ts";
-import { withJsonFields } from "../formats/yaml/json-fields.ts";
 import { anchorBlocks, withAnchors } from "./anchors.ts";
 import {
   type Codec,

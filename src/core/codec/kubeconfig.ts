@@ -1,14 +1,14 @@
 // Reads and writes the PEM embedded in a kubeconfig's users and clusters. An existing file is edited in place, so that comments and
 // other entries are preserved.
+import { encodeBase64 } from "../formats/base64.ts";
+import { type KubeconfigSource, type KubeconfigUser, parseKubeconfig } from "../formats/kubeconfig.ts";
+import { spliceKubeconfig, type UserEdit } from "../formats/yaml/splice.ts";
 import { attempt, isAppError } from "../model/errors.ts";
 import { makeReason } from "../model/reason.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import { equalBytes } from "../pki/der.ts";
 import { readPrivateKey } from "../pki/keys.ts";
 import { isSamePublicKey } from "../pki/public-keys.ts";
-import { encodeBase64 } from "../formats/base64.ts";
-import { type KubeconfigSource, type KubeconfigUser, parseKubeconfig } from "../formats/kubeconfig.ts";
-import { spliceKubeconfig, type UserEdit } from "../formats/yaml/splice.ts";
 import { type Codec, type ContentOf, type IssuedMaterial, stepFailedError, type Sources } from "./codec.ts";
 import { certificateAt, extractCertificatePem, chainPem, withKey, withLeaf } from "./pem.ts";
 

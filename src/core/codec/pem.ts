@@ -1,12 +1,12 @@
 // The PEM codec. A write preserves comments, intermediates, `EC PARAMETERS` of the same curve, line endings and a missing final
 // newline. It removes openssl's description of a replaced block. A kept key is unchanged.
+import { makeReason } from "../model/reason.ts";
 import { type Certificate, parseCertificate } from "../pki/certificate.ts";
 import { concatBytes } from "../pki/der.ts";
 import { readPrivateKey } from "../pki/keys.ts";
 import { encodePem, parsePem, replacePemBlocks, type PemBlock } from "../pki/pem.ts";
 import { type Codec, type ContentOf, type IssuedMaterial, stepFailedError } from "./codec.ts";
 import { withDescription } from "./described-block.ts";
-import { makeReason } from "../model/reason.ts";
 
 export const pem: Codec<ContentOf<"pem-certificate" | "pem-key" | "pem-combined">> = {
   name: "pem",

@@ -1,12 +1,12 @@
 // Resolves the server and credentials from one or more kubeconfigs, merged as client-go does (clientcmd/loader.go).
+import { toReasonWithLine } from "../model/error-reason.ts";
 import { AppError, attempt, isAppError } from "../model/errors.ts";
 import type { KubeconfigFault, KubeconfigWarning } from "../model/faults.ts";
-import { toReasonWithLine } from "../model/error-reason.ts";
 import { type Reason, foreignText, makeReason } from "../model/reason.ts";
-import { booleanField, mapField, mapsField, textField, stringListField } from "./yaml/fields.ts";
-import { emptyMap, readNamedEntries, type KubeconfigSource, readSource } from "./kubeconfig.ts";
 import { type KubeconfigFile, parseKubeconfigInput } from "./kubeconfig-input.ts";
+import { emptyMap, readNamedEntries, type KubeconfigSource, readSource } from "./kubeconfig.ts";
 import type { OidcTokens } from "./oidc-tokens.ts";
+import { booleanField, mapField, mapsField, textField, stringListField } from "./yaml/fields.ts";
 import { yamlToJson } from "./yaml/yaml-to-json.ts";
 import { child, type YamlMap } from "./yaml/yaml-tree.ts";
 

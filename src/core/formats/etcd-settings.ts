@@ -1,11 +1,11 @@
 // Reads etcd's settings from flags, `ETCD_...` variables or a configuration file, and normalises them to flag names.
 // Rules: etcd-io/etcd server/etcdmain/config.go and server/embed/config.go (configYAML).
-import { malformed, mapField, asMap } from "./yaml/fields.ts";
-import type { Environment } from "./service-unit.ts";
+import { makeReason } from "../model/reason.ts";
 import { readFlags } from "./command-line.ts";
+import type { Environment } from "./service-unit.ts";
+import { malformed, mapField, asMap } from "./yaml/fields.ts";
 import { decodeYaml, parseYaml } from "./yaml/yaml-source.ts";
 import { child, type YamlMap } from "./yaml/yaml-tree.ts";
-import { makeReason } from "../model/reason.ts";
 
 /** A setting's value, and the field that sets it: `--cert-file`, `ETCD_CERT_FILE`, `client-transport-security.cert-file`. */
 export interface EtcdSetting {

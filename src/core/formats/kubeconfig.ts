@@ -1,6 +1,6 @@
 // Parses a kubeconfig: its contexts, the users' client certificates, and the CA of each cluster.
-import { type Reason, foreignText, makeReason } from "../model/reason.ts";
 import { AppError } from "../model/errors.ts";
+import { type Reason, foreignText, makeReason } from "../model/reason.ts";
 import { decodeBase64 } from "./base64.ts";
 import { decodeYaml, parseYaml } from "./yaml/yaml-source.ts";
 import { child } from "./yaml/yaml-tree.ts";

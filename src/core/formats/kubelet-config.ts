@@ -1,9 +1,9 @@
 // Reads the kubelet's configuration file, and the flags it gets from systemd and kubeadm.
-import { asMap, booleanField, malformed, mapField, textField } from "./yaml/fields.ts";
+import { makeReason } from "../model/reason.ts";
 import { readFlags, splitWords } from "./command-line.ts";
+import { asMap, booleanField, malformed, mapField, textField } from "./yaml/fields.ts";
 import { decodeYaml, parseYaml } from "./yaml/yaml-source.ts";
 import { child, type YamlMap } from "./yaml/yaml-tree.ts";
-import { makeReason } from "../model/reason.ts";
 
 /**
  * The settings read from a KubeletConfiguration file. A field is absent if the file does not set it, because the kubelet's

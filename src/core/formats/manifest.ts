@@ -1,4 +1,6 @@
 // Parses static pod manifests: the containers, their flags, and the node paths of their files.
+import { makeReason } from "../model/reason.ts";
+import { readFlags, unwrapShell } from "./command-line.ts";
 import {
   asMap,
   booleanField,
@@ -8,11 +10,9 @@ import {
   textField,
   stringListField,
 } from "./yaml/fields.ts";
-import { readFlags, unwrapShell } from "./command-line.ts";
 import { decodeYaml, parseYaml } from "./yaml/yaml-source.ts";
 import { child, toInteger } from "./yaml/yaml-tree.ts";
 import type { YamlMap } from "./yaml/yaml-tree.ts";
-import { makeReason } from "../model/reason.ts";
 
 export interface StaticPod {
   readonly name: string;

@@ -1,8 +1,8 @@
 // Parses a systemd service: the unit, its drop-ins and environment files, and the resulting command line.
 // Rules: systemd.syntax(7), systemd.service(5) "Command lines", systemd.exec(5) "Environment".
-import { malformed } from "./yaml/fields.ts";
-import { splitWords, unwrapShell } from "./command-line.ts";
 import { makeReason } from "../model/reason.ts";
+import { splitWords, unwrapShell } from "./command-line.ts";
+import { malformed } from "./yaml/fields.ts";
 
 export interface ServiceUnit {
   /** The value of `ExecStart=`. */

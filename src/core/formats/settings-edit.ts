@@ -1,10 +1,10 @@
 // Applies a `SettingsEdit` to the text of a manifest, a kubeconfig, or a configuration of the kubelet, kube-proxy or kubeadm.
-import type { AddressChange, Replacement, SettingsEdit } from "../model/plan/reconfiguration.ts";
-import { decodeYaml } from "./yaml/yaml-source.ts";
-import { editScalars, setTopLevelField } from "./yaml/edit-scalars.ts";
 import { hostPort } from "../model/cluster/live.ts";
-import { parseKubeletFlags } from "./kubelet-config.ts";
+import type { AddressChange, Replacement, SettingsEdit } from "../model/plan/reconfiguration.ts";
 import { replaceHosts, toEndpointHost, tryParseEndpoint } from "./hosts.ts";
+import { parseKubeletFlags } from "./kubelet-config.ts";
+import { editScalars, setTopLevelField } from "./yaml/edit-scalars.ts";
+import { decodeYaml } from "./yaml/yaml-source.ts";
 
 /**
  * The flags and fields that say where a component listens or connects. An address in any other value, such as an image or the issuer

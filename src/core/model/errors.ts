@@ -1,6 +1,13 @@
 // The error type and its closed set of codes, each with typed parameters. `report` turns them into localised messages. Parameters
 // must never contain prose or key material.
 import type { StoredCapabilities } from "./cluster/capabilities.ts";
+import type { SupervisorRef } from "./cluster/live.ts";
+import type { MoveAdvice } from "./cluster/moved-node.ts";
+import type { NamedCluster } from "./cluster/named-cluster.ts";
+import type { Owner } from "./cluster/owner.ts";
+import type { EtcdClient, EtcdGateProblem } from "./cluster/quorum.ts";
+import type { UnreadyNode } from "./cluster/readiness.ts";
+import type { ConfigProblem } from "./config-problem.ts";
 import type {
   ArchiveProblem,
   EndpointFault,
@@ -18,22 +25,15 @@ import type {
   NodeFailureOutcome,
   AccessRefusal,
 } from "./faults.ts";
-import type { SupervisorRef } from "./cluster/live.ts";
-import type { Owner } from "./cluster/owner.ts";
 import type { RotationRefusal } from "./plan/key-rotation.ts";
-import type { RepairRefusalErrors } from "./repair-errors.ts";
+import type { LifetimeSource } from "./plan/lifetime.ts";
+import type { RefusalWithError } from "./plan/refusal-fields.ts";
+import type { ReissueRefusal } from "./plan/reissue.ts";
 import type { Reason } from "./reason.ts";
-import type { ConfigProblem } from "./config-problem.ts";
-import type { EtcdClient, EtcdGateProblem } from "./cluster/quorum.ts";
-import type { UnreadyNode } from "./cluster/readiness.ts";
+import type { ReconfigurationRefusal } from "./reconfiguration-refusal.ts";
+import type { RepairRefusalErrors } from "./repair-errors.ts";
 import type { RunState } from "./run/run-state.ts";
 import type { UnsupportedFormat } from "./unreadable-input.ts";
-import type { NamedCluster } from "./cluster/named-cluster.ts";
-import type { LifetimeSource } from "./plan/lifetime.ts";
-import type { ReissueRefusal } from "./plan/reissue.ts";
-import type { RefusalWithError } from "./plan/refusal-fields.ts";
-import type { ReconfigurationRefusal } from "./reconfiguration-refusal.ts";
-import type { MoveAdvice } from "./cluster/moved-node.ts";
 
 export interface ManualSshArgs {
   /** The `ssh` arguments with which the operator can connect to the host in the same way. */

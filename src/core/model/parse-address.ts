@@ -1,6 +1,6 @@
 // Parses the addresses in plans and journals. This is separate from address.ts because the parameters of errors depend on that module.
-import { AppError } from "./errors.ts";
 import { type StoredAddress, tryParseAddress } from "./address.ts";
+import { AppError } from "./errors.ts";
 import { makeReason } from "./reason.ts";
 
 /** Parses the output of `formatAddress`; throws `value-invalid`. */

@@ -1,7 +1,17 @@
 // Parses X.509 certificates (RFC 5280 section 4.1) into views of their DER, which is fast and preserves the exact bytes.
-import { type Reason, makeReason } from "../model/reason.ts";
 import type { KeyObject } from "node:crypto";
 import { AppError, isAppError } from "../model/errors.ts";
+import { type Reason, makeReason } from "../model/reason.ts";
+import { decodeTime, isDerTime } from "./der-time.ts";
+import {
+  checkBitString,
+  decodeBitString,
+  decodeBoolean,
+  decodeOid,
+  decodeSmallInteger,
+  integerFromBytes,
+  readIntegerBytes,
+} from "./der-values.ts";
 import {
   bytesOf,
   checkDer,
@@ -13,20 +23,10 @@ import {
   tags,
   type Tlv,
 } from "./der.ts";
-import { decodeTime, isDerTime } from "./der-time.ts";
-import {
-  checkBitString,
-  decodeBitString,
-  decodeBoolean,
-  decodeOid,
-  decodeSmallInteger,
-  integerFromBytes,
-  readIntegerBytes,
-} from "./der-values.ts";
 import { checkExtensionValue, neverCritical } from "./extension-values.ts";
+import { nameStringFaults, parseName } from "./names.ts";
 import type { PemBlock } from "./pem.ts";
 import { readPublicKey } from "./public-keys.ts";
-import { nameStringFaults, parseName } from "./names.ts";
 
 export interface Extension {
   readonly oid: string;

@@ -3,7 +3,14 @@ import { createPublicKey } from "node:crypto";
 import { AppError, isAppError } from "../model/errors.ts";
 import { makeReason } from "../model/reason.ts";
 import { checkName, checkSpki, readExtension, type Extension } from "./certificate.ts";
-import { readPublicKey } from "./public-keys.ts";
+import {
+  decodeBitString,
+  decodeInteger,
+  decodeOid,
+  encodeBitString,
+  encodeInteger,
+  encodeOid,
+} from "./der-values.ts";
 import {
   bytesOf,
   checkDer,
@@ -17,15 +24,8 @@ import {
   tags,
   type Tlv,
 } from "./der.ts";
-import {
-  decodeBitString,
-  decodeInteger,
-  decodeOid,
-  encodeBitString,
-  encodeInteger,
-  encodeOid,
-} from "./der-values.ts";
 import type { PrivateKey } from "./keys.ts";
+import { readPublicKey } from "./public-keys.ts";
 import { isSignedByKey, signerFor } from "./signatures.ts";
 
 export interface CertificationRequest {

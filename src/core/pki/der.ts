@@ -1,6 +1,6 @@
 // Reads and writes strict DER (X.690). Readers return offsets and views, and do not copy.
-import { type Reason, makeReason } from "../model/reason.ts";
 import { AppError } from "../model/errors.ts";
+import { type Reason, makeReason } from "../model/reason.ts";
 
 /** The position of one DER tag-length-value, as offsets into the byte array that contains it. `tag` is the raw identifier octet. */
 export interface Tlv {

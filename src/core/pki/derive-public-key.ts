@@ -3,6 +3,7 @@
 import { createECDH } from "node:crypto";
 import { AppError, isAppError } from "../model/errors.ts";
 import { makeReason } from "../model/reason.ts";
+import { integerFromBytes, readIntegerBytes, encodeBitString, encodeOid } from "./der-values.ts";
 import {
   bytesOf,
   contentOf,
@@ -13,7 +14,6 @@ import {
   type Tlv,
   equalBytes,
 } from "./der.ts";
-import { integerFromBytes, readIntegerBytes, encodeBitString, encodeOid } from "./der-values.ts";
 import { type KeySpec, readKeySpec, readPrivateKey } from "./keys.ts";
 import { type PemFile, parsePem, type PemBlock } from "./pem.ts";
 import { wrapRsaPublicKey, keyAlgorithms } from "./public-keys.ts";

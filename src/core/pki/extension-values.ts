@@ -2,6 +2,13 @@
 import { isAppError } from "../model/errors.ts";
 import { makeReason } from "../model/reason.ts";
 import {
+  decodeBitString,
+  decodeBoolean,
+  decodeOctetString,
+  decodeOid,
+  decodeSmallInteger,
+} from "./der-values.ts";
+import {
   bytesOf,
   contentOf,
   derMalformed,
@@ -12,13 +19,6 @@ import {
   tags,
   type Tlv,
 } from "./der.ts";
-import {
-  decodeBitString,
-  decodeBoolean,
-  decodeOctetString,
-  decodeOid,
-  decodeSmallInteger,
-} from "./der-values.ts";
 import { formatIpAddress } from "./ip-address.ts";
 import { formatName, parseName } from "./names.ts";
 

@@ -1,9 +1,9 @@
 // Reads the known extensions of a certificate, and encodes complete extensions.
-import { type Reason, makeReason } from "../model/reason.ts";
 import { AppError, assertNever } from "../model/errors.ts";
+import { type Reason, makeReason } from "../model/reason.ts";
 import { findExtension, type Certificate, type Extension } from "./certificate.ts";
-import { encodeSequence, encodeTlv } from "./der.ts";
 import { encodeBitString, encodeBoolean, encodeInteger, encodeOctetString, encodeOid } from "./der-values.ts";
+import { encodeSequence, encodeTlv } from "./der.ts";
 import {
   decodeAuthorityKeyId,
   decodeBasicConstraints,

@@ -1,8 +1,8 @@
 // Hashes that identify certificates, keys and CAs.
 import { hash } from "node:crypto";
-import { derMalformed, readChildren, readWhole, tags } from "./der.ts";
-import { decodeBitString } from "./der-values.ts";
 import { makeReason } from "../model/reason.ts";
+import { decodeBitString } from "./der-values.ts";
+import { derMalformed, readChildren, readWhole, tags } from "./der.ts";
 
 /** Returns the SHA-256 hash as 64 lower-case hex digits. */
 export function sha256Hex(bytes: Uint8Array): string {

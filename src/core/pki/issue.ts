@@ -1,16 +1,16 @@
 // Issues and renews certificates (RFC 5280 section 4.1). A renewal copies every field that need not change byte for byte.
-import { type Reason, makeReason } from "../model/reason.ts";
 import { createPublicKey } from "node:crypto";
 import { AppError } from "../model/errors.ts";
+import { type Reason, makeReason } from "../model/reason.ts";
 import { parseCertificate, type Certificate } from "./certificate.ts";
-import { encodeSequence, encodeTlv, equalBytes } from "./der.ts";
 import { encodeTime } from "./der-time.ts";
 import { encodeBitString, encodeInteger, encodeUnsignedInteger } from "./der-values.ts";
+import { encodeSequence, encodeTlv, equalBytes } from "./der.ts";
 import { basicConstraints, keyUsage, subjectKeyId, type SanEntry, type SanInput } from "./extensions.ts";
 import { computeKeyId } from "./fingerprints.ts";
 import { type PrivateKey } from "./keys.ts";
-import { isSamePublicKey } from "./public-keys.ts";
 import { repairNameStrings } from "./names.ts";
+import { isSamePublicKey } from "./public-keys.ts";
 import {
   toGeneralNameDer,
   type IssuerIdentity,

@@ -3,6 +3,14 @@ import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import { AppError, assertNever } from "../model/errors.ts";
 import { foreignText, makeReason } from "../model/reason.ts";
 import {
+  decodeBitString,
+  decodeOid,
+  encodeInteger,
+  encodeOctetString,
+  encodeOid,
+  readIntegerBytes,
+} from "./der-values.ts";
+import {
   checkDer,
   derMalformed,
   encodeSequence,
@@ -12,14 +20,6 @@ import {
   tags,
   type Tlv,
 } from "./der.ts";
-import {
-  decodeBitString,
-  decodeOid,
-  encodeInteger,
-  encodeOctetString,
-  encodeOid,
-  readIntegerBytes,
-} from "./der-values.ts";
 import { parsePem, type PemBlock } from "./pem.ts";
 import { keyAlgorithms, namedCurves, exportSpki } from "./public-keys.ts";
 

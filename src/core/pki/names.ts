@@ -1,5 +1,8 @@
 // Reads and writes distinguished names (RFC 5280 section 4.1.2.4), with every string type seen in practice.
 import { AppError } from "../model/errors.ts";
+import { utf8 } from "../model/file-name-encoding.ts";
+import { makeReason } from "../model/reason.ts";
+import { decodeOid, encodeOid } from "./der-values.ts";
 import {
   contentOf,
   derMalformed,
@@ -11,9 +14,6 @@ import {
   tags,
   type Tlv,
 } from "./der.ts";
-import { decodeOid, encodeOid } from "./der-values.ts";
-import { utf8 } from "../model/file-name-encoding.ts";
-import { makeReason } from "../model/reason.ts";
 
 export interface NameAttribute {
   readonly oid: string;

@@ -1,8 +1,8 @@
 // Converts public keys to and from SubjectPublicKeyInfo (RFC 5280 section 4.1). OpenSSL 3 searches all its encoders and decoders
 // for each one, which takes a quarter of a millisecond, so RSA keys are exchanged with it as bare PKCS#1.
 import { createPublicKey, type KeyObject } from "node:crypto";
-import { encodeSequence, encodeTlv, equalBytes, expectTag, readChildren, readWhole, tags } from "./der.ts";
 import { decodeBitString, decodeOid, encodeBitString, encodeOid } from "./der-values.ts";
+import { encodeSequence, encodeTlv, equalBytes, expectTag, readChildren, readWhole, tags } from "./der.ts";
 
 export const keyAlgorithms = {
   rsa: "1.2.840.113549.1.1.1",

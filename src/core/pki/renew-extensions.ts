@@ -1,7 +1,7 @@
 // Builds the extensions of a renewed certificate, copying the old ones byte for byte where nothing has to change.
 import { findExtension, type Certificate, type Extension } from "./certificate.ts";
-import { encodeSequence, encodeTlv, equalBytes, readChildren, readWhole, tags } from "./der.ts";
 import { encodeOctetString } from "./der-values.ts";
+import { encodeSequence, encodeTlv, equalBytes, readChildren, readWhole, tags } from "./der.ts";
 import { neverCritical } from "./extension-values.ts";
 import {
   authorityKeyId,

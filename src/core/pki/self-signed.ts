@@ -1,6 +1,6 @@
 // Renews a self-signed leaf certificate.
-import { encodeUnsignedInteger } from "./der-values.ts";
 import type { Certificate } from "./certificate.ts";
+import { encodeUnsignedInteger } from "./der-values.ts";
 import type { SanInput } from "./extensions.ts";
 import { computeKeyId } from "./fingerprints.ts";
 import { checkPositive, issueCertificate } from "./issue.ts";

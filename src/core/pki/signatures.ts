@@ -2,8 +2,8 @@
 import { sign, verify, X509Certificate, type KeyObject } from "node:crypto";
 import { assertNever } from "../model/errors.ts";
 import type { Certificate } from "./certificate.ts";
-import { encodeSequence, encodeTlv, tags } from "./der.ts";
 import { encodeOid } from "./der-values.ts";
+import { encodeSequence, encodeTlv, tags } from "./der.ts";
 import type { PrivateKey } from "./keys.ts";
 
 type Hash = "sha1" | "sha224" | "sha256" | "sha384" | "sha512" | "md5";

@@ -1,12 +1,12 @@
 // Verifies certificate chains. Issuers are matched by signature, never by name alone, because two CAs may share a subject.
 import { sign, verify } from "node:crypto";
+import { isExpired, isNotYetValid } from "../model/pki/validity.ts";
 import { findExtension, type Certificate } from "./certificate.ts";
 import { equalBytes } from "./der.ts";
 import { authorityKeyId, basicConstraints, extensionOids, keyUsage, subjectKeyId } from "./extensions.ts";
 import { type PrivateKey } from "./keys.ts";
 import { isSamePublicKey } from "./public-keys.ts";
 import { isSignedByKey } from "./signatures.ts";
-import { isExpired, isNotYetValid } from "../model/pki/validity.ts";
 
 export type ChainFault =
   | "no-path"

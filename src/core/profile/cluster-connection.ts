@@ -1,7 +1,6 @@
 // Parses how a node in cluster.yaml is accessed: `local: true`, `root: DIR`, or `ssh:` as a mapping or USER@HOST:PORT. The
 // default is SSH to the node's address.
 import * as v from "valibot";
-import type { NodeConnection } from "../model/cluster/cluster.ts";
 import {
   type ConfigSchema,
   type FieldValues,
@@ -17,6 +16,7 @@ import {
   text,
 } from "../config/config-schema.ts";
 import { isHost, resolveConfigPath, resolveOptionalPath } from "../config/config-values.ts";
+import type { NodeConnection } from "../model/cluster/cluster.ts";
 
 /** Checks a remote user name. A leading dash is rejected, because ssh would read it as an option. */
 const isUser = (value: string): boolean => /^[A-Za-z0-9_][A-Za-z0-9._\\@+-]{0,127}\$?$/.test(value);

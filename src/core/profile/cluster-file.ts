@@ -1,14 +1,5 @@
 // Parses cluster.yaml. The build puts this module, with the schema library, into a separate bundle that is loaded on first use.
 import * as v from "valibot";
-import { objectExample, tryParseObjectName } from "../model/cluster/api-object.ts";
-import type { Cluster, ClusterNode, NodeRole } from "../model/cluster/cluster.ts";
-import { tryParseDuration } from "../model/duration.ts";
-import { AppError } from "../model/errors.ts";
-import { isLabelKey, isLabelValue, selectorExample, tryParseSelector } from "../model/cluster/labels.ts";
-import { defaultRenewalPolicy, minLifetimeSeconds } from "../model/cluster/renewal-policy.ts";
-import { type ConnectionContext, connectionFields, sshDefaults, toConnection } from "./cluster-connection.ts";
-import { renewalPolicy } from "./cluster-renewal-policy.ts";
-import { findNodeConflicts } from "./cluster-rules.ts";
 import {
   type ConfigSchema,
   type FieldValues,
@@ -37,11 +28,20 @@ import {
   resolveConfigPath,
   resolveOptionalPath,
 } from "../config/config-values.ts";
-import { isProfilePath } from "./is-profile-path.ts";
 import { type DataProblem, isSet, valueAt, type DataPath, unlessOneOf } from "../config/data-problem.ts";
 import { parseConfig } from "../config/parse-config.ts";
-import type { ProfileNames } from "./profile-names.ts";
+import { objectExample, tryParseObjectName } from "../model/cluster/api-object.ts";
+import type { Cluster, ClusterNode, NodeRole } from "../model/cluster/cluster.ts";
+import { isLabelKey, isLabelValue, selectorExample, tryParseSelector } from "../model/cluster/labels.ts";
+import { defaultRenewalPolicy, minLifetimeSeconds } from "../model/cluster/renewal-policy.ts";
+import { tryParseDuration } from "../model/duration.ts";
+import { AppError } from "../model/errors.ts";
 import { arrayOrEmpty, objectOrEmpty } from "../model/untrusted-json.ts";
+import { type ConnectionContext, connectionFields, sshDefaults, toConnection } from "./cluster-connection.ts";
+import { renewalPolicy } from "./cluster-renewal-policy.ts";
+import { findNodeConflicts } from "./cluster-rules.ts";
+import { isProfilePath } from "./is-profile-path.ts";
+import type { ProfileNames } from "./profile-names.ts";
 import { findZoneMeanings } from "./time-zones.ts";
 
 export interface KnownProfiles {

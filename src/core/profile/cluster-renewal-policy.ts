@@ -13,13 +13,13 @@ import {
   problem,
   text,
 } from "../config/config-schema.ts";
-import { tryParseDurationMs } from "../model/duration.ts";
 import {
   defaultRenewalPolicy,
   minLifetimeSeconds,
   type RenewalPolicy,
   type WeeklyWindow,
 } from "../model/cluster/renewal-policy.ts";
+import { tryParseDurationMs } from "../model/duration.ts";
 import { isZone } from "./time-zones.ts";
 
 /** The days of the week, indexed like the result of `Date.getDay`. */

@@ -1,7 +1,7 @@
 // Implements `extends`, with which a profile specifies only its differences from another.
 import { AppError } from "../model/errors.ts";
-import { isObject } from "../model/untrusted-json.ts";
 import { makeReason } from "../model/reason.ts";
+import { isObject } from "../model/untrusted-json.ts";
 
 /** The data of a profile.yaml file, before it is merged with the profile that it extends. */
 export type ProfileSource = Readonly<Record<string, unknown>>;

@@ -1,9 +1,9 @@
 // The checks of a profile that a schema cannot express: references between its parts, parameters, and consumers.
-import { attempt, isAppError } from "../model/errors.ts";
-import { isObject } from "../model/untrusted-json.ts";
+import { type DataPath, type DataProblem, unlessOneOf } from "../config/data-problem.ts";
 import type { ConfigProblemCode } from "../model/config-problem.ts";
 import { distinct } from "../model/distinct.ts";
-import { type DataPath, type DataProblem, unlessOneOf } from "../config/data-problem.ts";
+import { attempt, isAppError } from "../model/errors.ts";
+import { isObject } from "../model/untrusted-json.ts";
 import {
   componentOrder,
   type DeclaredConsumer,

@@ -1,8 +1,8 @@
 // The profile type, which describes one distribution as data. Its only template syntax is `{param}`.
-import type { DeclaredConsumer } from "./declared-consumer.ts";
+import type { JsonField } from "../formats/yaml/json-fields.ts";
 import { AppError } from "../model/errors.ts";
 import { makeReason } from "../model/reason.ts";
-import type { JsonField } from "../formats/yaml/json-fields.ts";
+import type { DeclaredConsumer } from "./declared-consumer.ts";
 import type { DetectionRule } from "./recognition.ts";
 
 export interface FlagSource {

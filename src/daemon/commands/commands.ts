@@ -1,14 +1,14 @@
 // The work that the daemon delegates to the command line. The real implementation starts processes; the simulation does not.
 import type { AppError } from "../../core/model/errors.ts";
+import type { OperationRequest } from "../../core/model/plan/operation-request.ts";
+import type { RunSummary } from "../../core/model/run/run.ts";
 import type { Language } from "../../report/language.ts";
 import type { ClusterFile } from "../model/cluster-file.ts";
 import type { LocalizedText } from "../model/localized-text.ts";
 import type { PlanSummary } from "../model/plan-summary.ts";
+import type { Proposal } from "../model/proposal.ts";
 import type { RunLine, RunOrder, RunProcess } from "../model/run.ts";
 import type { ScanResult } from "../model/scan-result.ts";
-import type { OperationRequest } from "../../core/model/plan/operation-request.ts";
-import type { Proposal } from "../model/proposal.ts";
-import type { RunSummary } from "../../core/model/run/run.ts";
 
 export type ScanOutcome =
   | { readonly scan: ScanResult }

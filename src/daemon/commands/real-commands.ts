@@ -1,14 +1,15 @@
 // Runs scans in worker processes, plans as child processes of the daemon, and renewals as processes that outlive it.
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { decodeError, decodePlan } from "../../core/model/plan/decode-refusal.ts";
-import type { StoredError, StoredPlan } from "../../core/model/run/encode-records.ts";
 import { AppError, attempt, codedError } from "../../core/model/errors.ts";
+import { decodeError, decodePlan } from "../../core/model/plan/decode-refusal.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
+import type { StoredError, StoredPlan } from "../../core/model/run/encode-records.ts";
 import { clusterStateDirectory } from "../../core/model/run/state-paths.ts";
 import { objectOrEmpty, tryParseJsonBytes } from "../../core/model/untrusted-json.ts";
 import { parsePlan } from "../../core/plan/common/parse-plan.ts";
 import { hasChanges } from "../../core/plan/common/steps.ts";
+import { toOperationArguments } from "../../report/commands/operation-arguments.ts";
 import { serveMessages } from "../../report/text/checks/cluster-status-text.ts";
 import { renderFinding } from "../../report/text/checks/finding-text.ts";
 import { renderPlan } from "../../report/text/plans/plan-text.ts";
@@ -23,7 +24,6 @@ import type { Commands, PlanOutcome, ScanOutcome, Journal, ProposalOutcome } fro
 import { createRunProcesses } from "./run-processes.ts";
 import { parseScanDocument, type ScanDocument } from "./scan-document.ts";
 import { createWorkerPool } from "./worker-pool.ts";
-import { toOperationArguments } from "../../report/commands/operation-arguments.ts";
 
 /* oxlint-disable typescript/no-unsafe-type-assertion -- The child process is this program, whose JSON output is tested. */
 

@@ -1,18 +1,18 @@
 // Reads the JSON lines that a run writes to its output file.
 import { closeSync, existsSync, fstatSync, openSync, readFileSync, readSync, statSync } from "node:fs";
 import { StringDecoder } from "node:string_decoder";
-import { decodeError } from "../../core/model/plan/decode-refusal.ts";
-import type { StoredError } from "../../core/model/run/encode-records.ts";
 import type { AppError } from "../../core/model/errors.ts";
-import type { RunEvent } from "../../core/model/run/event.ts";
-import type { StageOutcome } from "../../core/model/plan/stage.ts";
-import { renderEndedError, renderError } from "../../report/text/error-text.ts";
-import { localize } from "../model/localized-text.ts";
-import type { RunLine, RunResultLine } from "../model/run.ts";
-import { decodeRunLine } from "../model/decode-records.ts";
+import { decodeError } from "../../core/model/plan/decode-refusal.ts";
 import type { Dependant, RotationStage } from "../../core/model/plan/key-rotation.ts";
+import type { StageOutcome } from "../../core/model/plan/stage.ts";
+import type { StoredError } from "../../core/model/run/encode-records.ts";
+import type { RunEvent } from "../../core/model/run/event.ts";
+import { renderEndedError, renderError } from "../../report/text/error-text.ts";
 import { rotationMessages, stageLine } from "../../report/text/plans/rotation-text.ts";
+import { decodeRunLine } from "../model/decode-records.ts";
+import { localize } from "../model/localized-text.ts";
 import type { ShownDependant } from "../model/proposal.ts";
+import type { RunLine, RunResultLine } from "../model/run.ts";
 
 type OutputLine = { readonly at?: number } & (
   | RunEvent

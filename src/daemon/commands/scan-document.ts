@@ -1,17 +1,17 @@
 // Converts the output of `verify -o json` or `check -o json` to a scan result.
 import { resolveAddress, type StoredAddress } from "../../core/model/address.ts";
-import { decodeCapabilities, type StoredCapabilities } from "../../core/model/cluster/capabilities.ts";
 import type { StoredState } from "../../core/model/checks/check.ts";
-import { decodeReasons } from "../../core/model/decode-reason.ts";
 import type { AnyFinding, Finding, Severity } from "../../core/model/checks/finding.ts";
-import type { Management } from "../../core/model/pki/inventory.ts";
 import type { VerificationResult } from "../../core/model/checks/verification.ts";
-import type { InClusterJson } from "../../report/json/in-cluster-json.ts";
-import type { NextStepJson } from "../../report/text/checks/next-step-text.ts";
-import { isEmbedded } from "../../report/metrics/prometheus.ts";
-import { internScan, type ScanResult, type InClusterScan } from "../model/scan-result.ts";
-import { summarizeInCluster } from "../../report/metrics/in-cluster-metrics.ts";
+import { decodeCapabilities, type StoredCapabilities } from "../../core/model/cluster/capabilities.ts";
+import { decodeReasons } from "../../core/model/decode-reason.ts";
 import { groupBy } from "../../core/model/group-by.ts";
+import type { Management } from "../../core/model/pki/inventory.ts";
+import type { InClusterJson } from "../../report/json/in-cluster-json.ts";
+import { summarizeInCluster } from "../../report/metrics/in-cluster-metrics.ts";
+import { isEmbedded } from "../../report/metrics/prometheus.ts";
+import type { NextStepJson } from "../../report/text/checks/next-step-text.ts";
+import { internScan, type ScanResult, type InClusterScan } from "../model/scan-result.ts";
 
 /** The parts of `verify -o json` that are read; docs/reference/json.md describes them. */
 export interface ScanDocument {

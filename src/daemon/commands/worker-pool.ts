@@ -1,6 +1,7 @@
 // Runs scans in long-lived worker processes. A worker runs one command at a time, so a cluster that makes it hang or crash
 // affects no other scan. The number of workers follows the number of concurrent scans.
 import { type ChildProcess, spawn } from "node:child_process";
+import { workerCommand, type WorkerReply, type WorkerRequest } from "../../app/worker-protocol.ts";
 import {
   lowerPriority,
   type ProcessResult,
@@ -10,7 +11,6 @@ import {
   type Tool,
   toolEnvironment,
 } from "./child-process.ts";
-import { workerCommand, type WorkerReply, type WorkerRequest } from "../../app/worker-protocol.ts";
 import { readStartTime } from "./process-identity.ts";
 
 export interface WorkerLimits {

@@ -6,11 +6,11 @@ import { findHighestRole, restrictBindings } from "./bindings.ts";
 import { createCredentialStore } from "./credential-store.ts";
 import { type Identity, listBindings, type Principal, toFileIdentity } from "./identity.ts";
 import { assertLocalRequest } from "./loopback.ts";
+import { createRateLimiter } from "./rate-limit.ts";
 import { refusal } from "./refusal.ts";
 import { generateSecret, hashSecret } from "./secrets.ts";
 import { createTokens, type TokenDetails, type Tokens } from "./tokens.ts";
 import { hasAuthentication, type WebConfig, type WebUser } from "./web-config.ts";
-import { createRateLimiter } from "./rate-limit.ts";
 
 export interface Access {
   /** Runs before anything else for every request. @throws AppError `request-refused` */

@@ -3,11 +3,11 @@ import type { Context } from "hono";
 import type { ContentfulStatusCode } from "hono/utils/http-status";
 import { type ErrorCode, isAppError } from "../../core/model/errors.ts";
 import type { RequestFault } from "../../core/model/faults.ts";
+import { localizeActions } from "../../report/text/action-text.ts";
 import { renderError } from "../../report/text/error-text.ts";
 import type { Problem } from "../views/documents.ts";
-import { getLanguage, type Env } from "./route.ts";
 import { isFromBrowser } from "./access.ts";
-import { localizeActions } from "../../report/text/action-text.ts";
+import { getLanguage, type Env } from "./route.ts";
 
 const refused: Readonly<Record<RequestFault, ContentfulStatusCode>> = {
   "not-signed-in": 401,

@@ -1,8 +1,8 @@
 // Identities, as they are stored with sessions and tokens. Their roles are looked up in the web config for every request.
+import type { User } from "../views/documents.ts";
 import type { Binding } from "./bindings.ts";
 import { hashSecret } from "./secrets.ts";
 import { hasAuthentication, type WebConfig, type WebUser } from "./web-config.ts";
-import type { User } from "../views/documents.ts";
 
 export type Identity =
   /** The account that runs a daemon without users. */

@@ -4,8 +4,8 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createSecureServer, type Server as SecureServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { getRequestListener } from "@hono/node-server";
-import { AppError } from "../../core/model/errors.ts";
 import { urlHost } from "../../core/model/cluster/live.ts";
+import { AppError } from "../../core/model/errors.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import { machineClock, repeat } from "../clock.ts";
 import { errorFields, type Log } from "../log.ts";

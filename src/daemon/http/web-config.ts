@@ -1,7 +1,5 @@
 // Parses the web config file: the format of Prometheus' exporter-toolkit, extended with roles and single sign-on.
 import * as v from "valibot";
-import { AppError } from "../../core/model/errors.ts";
-import { isObject, objectOrEmpty } from "../../core/model/untrusted-json.ts";
 import {
   type ConfigSchema,
   dictionary,
@@ -23,6 +21,8 @@ import {
 import { resolveConfigPath } from "../../core/config/config-values.ts";
 import { type DataProblem, isSet, valueAt } from "../../core/config/data-problem.ts";
 import { parseConfig } from "../../core/config/parse-config.ts";
+import { AppError } from "../../core/model/errors.ts";
+import { isObject, objectOrEmpty } from "../../core/model/untrusted-json.ts";
 import { type Binding, roles } from "./bindings.ts";
 import { isLoopbackName } from "./loopback.ts";
 

@@ -1,13 +1,13 @@
 // Reads this replica's cluster files, and stores what has changed in them.
-import { type AppError, isAppError } from "../../core/model/errors.ts";
 import { formatSelector, matchesSelector } from "../../core/model/cluster/labels.ts";
+import { type AppError, isAppError } from "../../core/model/errors.ts";
 import type { Clock } from "../clock.ts";
 import type { Log } from "../log.ts";
 import { type ClusterFile, type ClusterSource, isParsed, hashFile } from "../model/cluster-file.ts";
 import type { ClusterRecord } from "../model/records.ts";
 import type { DaemonSettings } from "../model/settings.ts";
-import type { FleetStore } from "../store/fleet-store.ts";
 import { syncFiles } from "../policy/file-sync.ts";
+import type { FleetStore } from "../store/fleet-store.ts";
 import { createAnnouncer } from "../store/replicas.ts";
 
 export interface FileWatcher {

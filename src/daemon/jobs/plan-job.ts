@@ -2,12 +2,12 @@
 import { AppError, errorMessage, isAppError } from "../../core/model/errors.ts";
 import type { PlanOutcome } from "../commands/commands.ts";
 import { planId } from "../model/plan-id.ts";
+import { findPendingOperation, recordProposal } from "../policy/operations.ts";
 import { findNameConflict, needsPlan, recordPlanOutcome } from "../policy/planning.ts";
 import { buildPlanRequest } from "../policy/renewal.ts";
 import { assess } from "../policy/status.ts";
 import { savePlanDocument } from "../store/plans.ts";
 import { type JobContext, writeWithRetry } from "./context.ts";
-import { findPendingOperation, recordProposal } from "../policy/operations.ts";
 
 export async function handlePlanJob(context: JobContext, id: string, signal: AbortSignal): Promise<void> {
   const { store, files, commands, clock } = context;

@@ -4,18 +4,18 @@
 // If the replica dies, the job moves to another one, which waits for the heartbeat and otherwise follows the journal.
 import { isAppError } from "../../core/model/errors.ts";
 import { sleep } from "../clock.ts";
+import type { Journal } from "../commands/commands.ts";
 import { toErrorLine } from "../commands/run-output.ts";
 import { planId } from "../model/plan-id.ts";
 import { type ClusterRecord, findActiveRun, type RunRecord } from "../model/records.ts";
 import { createRunId, type RunLine, findTraits } from "../model/run.ts";
+import { isStillWorking } from "../policy/journals.ts";
 import { findNameConflict } from "../policy/planning.ts";
 import { findQueuedRun, recordLostRun } from "../policy/runs.ts";
 import { claimRun, runDueAt } from "../policy/start.ts";
 import { loadPlanDocument } from "../store/plans.ts";
 import type { JobContext } from "./context.ts";
 import { heartbeatMs, type RunReporter } from "./run-reporter.ts";
-import { isStillWorking } from "../policy/journals.ts";
-import type { Journal } from "../commands/commands.ts";
 
 /** A run is lost after this many missed heartbeats. That leaves its replica time to restart. */
 const maxMissedHeartbeats = 5;

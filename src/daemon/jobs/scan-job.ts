@@ -2,9 +2,9 @@
 import type { ScanOutcome } from "../commands/commands.ts";
 import { localizeError } from "../model/localized-text.ts";
 import type { ClusterRecord } from "../model/records.ts";
+import { needsJournals } from "../policy/journals.ts";
 import { recordScan, scanDueAt } from "../policy/scans.ts";
 import { type JobContext, writeWithRetry } from "./context.ts";
-import { needsJournals } from "../policy/journals.ts";
 
 /** A scan that takes longer than this moves to the queue of slow clusters if other clusters are waiting. */
 export const slowScanMs = 30_000;

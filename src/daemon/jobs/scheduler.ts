@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 import { logFailure } from "../log-failure.ts";
 import { type ClusterRecord, findOpenPlan } from "../model/records.ts";
 import { earliest } from "../policy/findings.ts";
+import { findPendingOperation } from "../policy/operations.ts";
 import { scanDueAt } from "../policy/scans.ts";
 import { runDueAt } from "../policy/start.ts";
 import { computeHolds } from "../policy/waves.ts";
@@ -14,7 +15,6 @@ import type { JobEngine, QueueOptions } from "./queue.ts";
 import { handleRunJob, handleWatchJob, silentRunAt } from "./run-job.ts";
 import type { RunReporter } from "./run-reporter.ts";
 import { chooseScanQueue, handleScanJob, type ScanQueue } from "./scan-job.ts";
-import { findPendingOperation } from "../policy/operations.ts";
 
 export interface Scheduler {
   readonly close: () => Promise<void>;

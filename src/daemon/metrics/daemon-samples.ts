@@ -2,6 +2,7 @@
 import { toolVersion } from "../../app/version.ts";
 import { inSeconds, type Samples } from "../../report/metrics/metric-text.ts";
 import { shellQuote } from "../../report/shell.ts";
+import { isParsed } from "../model/cluster-file.ts";
 import { getPlanId } from "../model/plan-id.ts";
 import { type ClusterRecord, findOpenPlan } from "../model/records.ts";
 import { earliest } from "../policy/findings.ts";
@@ -10,7 +11,6 @@ import { scanDueAt } from "../policy/scans.ts";
 import { listBlockingRuns } from "../policy/waves.ts";
 import { findLatestStart } from "../views/plan.ts";
 import { toSourceLabels } from "./scan-samples.ts";
-import { isParsed } from "../model/cluster-file.ts";
 
 /** Returns the samples that change only with the record or its assessment. */
 export function listClusterSamples({ record, assessment }: Reconciled): Samples {

@@ -1,9 +1,9 @@
 // The parts of a cluster file that the daemon uses.
+import { createHash } from "node:crypto";
 import type { ClusterLabels } from "../../core/model/cluster/labels.ts";
 import type { RenewalPolicy } from "../../core/model/cluster/renewal-policy.ts";
-import type { LocalizedText } from "./localized-text.ts";
-import { createHash } from "node:crypto";
 import { memoize } from "../../core/model/memoize.ts";
+import type { LocalizedText } from "./localized-text.ts";
 
 export interface ClusterFile {
   /** The file name without its extension. The `name` field is no id, because kubeadm names every cluster `kubernetes`. */

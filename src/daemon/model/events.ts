@@ -1,10 +1,10 @@
 // The events that a change of state produces: entries for the audit history, and notifications.
 import type { ClusterLabels } from "../../core/model/cluster/labels.ts";
+import type { OperationRequest } from "../../core/model/plan/operation-request.ts";
 import type { ClusterStatusReason } from "../../report/catalog/serve/cluster-status.ts";
 import type { ClusterRow, ClusterStatus, RunRow } from "../views/documents.ts";
 import type { Localized, LocalizedText } from "./localized-text.ts";
 import type { NotifiedStatus, Urgency } from "./records.ts";
-import type { OperationRequest } from "../../core/model/plan/operation-request.ts";
 
 export type UserRequest = "look" | "plan" | "stop" | "undo" | "resume" | "reopen" | "continue";
 

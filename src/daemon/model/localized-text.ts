@@ -1,6 +1,6 @@
 // Text that is stored in both languages, because each reader chooses the language later.
-import { renderError, renderPlanFailure } from "../../report/text/error-text.ts";
 import type { Language } from "../../report/language.ts";
+import { renderError, renderPlanFailure } from "../../report/text/error-text.ts";
 import { inLocalTime } from "../../report/time.ts";
 
 export type Localized<T> = Readonly<Record<Language, T>>;

@@ -1,17 +1,17 @@
 // The stored summary of a plan: the facts that an approver needs, and the steps of each node for the progress table.
 // Release 0.1 stored the same fields, so they keep their names.
+import { listContentParts } from "../../core/codec/content.ts";
 import { planCapabilities } from "../../core/model/cluster/profile-ref.ts";
 import { parseAddress } from "../../core/model/parse-address.ts";
 import type { PhaseId, Plan, Step } from "../../core/model/plan/plan.ts";
 import type { Stage } from "../../core/model/plan/stage.ts";
+import { clusterStateDirectory } from "../../core/model/run/state-paths.ts";
 import { listDeferredPhases } from "../../core/plan/common/defer-certificates.ts";
 import { allSteps, isAuthorityStep, issueSteps } from "../../core/plan/common/steps.ts";
 import type { Language } from "../../report/language.ts";
 import { messagesFor } from "../../report/messages.ts";
-import { stagePlanLines } from "../../report/text/plans/stage-text.ts";
 import { describePhase } from "../../report/steps.ts";
-import { clusterStateDirectory } from "../../core/model/run/state-paths.ts";
-import { listContentParts } from "../../core/codec/content.ts";
+import { stagePlanLines } from "../../report/text/plans/stage-text.ts";
 import type { ProposedOperation } from "./proposal.ts";
 
 /** A column of the table of a run. */

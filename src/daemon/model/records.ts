@@ -1,14 +1,14 @@
 // The stored state of a cluster. Every change is a pure function from one record to the next (see ../policy).
 // Timestamps are in ms since the epoch.
 import type { CodedError } from "../../core/model/errors.ts";
+import type { OperationRequest } from "../../core/model/plan/operation-request.ts";
+import type { StoredError } from "../../core/model/run/encode-records.ts";
 import type { ClusterStatus, PlanState } from "../views/documents.ts";
 import type { ClusterFile } from "./cluster-file.ts";
 import type { LocalizedText } from "./localized-text.ts";
 import type { PlanSummary } from "./plan-summary.ts";
 import type { RunOrder, RunProcess, RunState } from "./run.ts";
 import type { ScanResult } from "./scan-result.ts";
-import type { OperationRequest } from "../../core/model/plan/operation-request.ts";
-import type { StoredError } from "../../core/model/run/encode-records.ts";
 
 export interface ClusterRecord {
   readonly file: ClusterFile;

@@ -1,15 +1,15 @@
 // A run as the daemon starts and observes it. Timestamps are in ms since the epoch.
-import type { RunEvent } from "../../core/model/run/event.ts";
-import type { StageOutcome } from "../../core/model/plan/stage.ts";
-import type { Action } from "../../report/catalog/action.ts";
-import type { TimeWindow } from "../policy/windows.ts";
-import type { RunRow } from "../views/documents.ts";
-import type { Localized, LocalizedText } from "./localized-text.ts";
 import {
   type OperationRequest,
   type OperationTraits,
   operationTraits,
 } from "../../core/model/plan/operation-request.ts";
+import type { StageOutcome } from "../../core/model/plan/stage.ts";
+import type { RunEvent } from "../../core/model/run/event.ts";
+import type { Action } from "../../report/catalog/action.ts";
+import type { TimeWindow } from "../policy/windows.ts";
+import type { RunRow } from "../views/documents.ts";
+import type { Localized, LocalizedText } from "./localized-text.ts";
 import type { ShownDependant } from "./proposal.ts";
 
 /** Identifies the process of a run as the lock on the nodes does. */

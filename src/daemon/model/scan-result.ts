@@ -1,10 +1,10 @@
 // The result of scanning a cluster. Timestamps are in ms since the epoch.
-import type { Capabilities } from "../../core/model/cluster/capabilities.ts";
 import type { StoredState } from "../../core/model/checks/check.ts";
 import type { AnyFinding, Severity } from "../../core/model/checks/finding.ts";
+import type { Capabilities } from "../../core/model/cluster/capabilities.ts";
 import type { Management } from "../../core/model/pki/inventory.ts";
-import type { FindingContext } from "../../report/text/checks/finding-text.ts";
 import type { InClusterSummary } from "../../report/metrics/in-cluster-metrics.ts";
+import type { FindingContext } from "../../report/text/checks/finding-text.ts";
 import type { NextStepJson } from "../../report/text/checks/next-step-text.ts";
 
 /** A certificate at one location. Its dates are null if it could not be read. */

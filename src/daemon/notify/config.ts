@@ -3,11 +3,6 @@ import { readFileSync } from "node:fs";
 import * as v from "valibot";
 import { readSecretSetting } from "../../app/target/cluster-files.ts";
 import { readConfigFile } from "../../app/target/config-file.ts";
-import { AppError } from "../../core/model/errors.ts";
-import type { LabelSelector } from "../../core/model/cluster/labels.ts";
-import { hideMissingPath } from "../../core/model/secret-path.ts";
-import { arrayOrEmpty } from "../../core/model/untrusted-json.ts";
-import { foreignText } from "../../core/model/reason.ts";
 import {
   filePath,
   labelSelector,
@@ -19,6 +14,11 @@ import {
 import { resolveConfigPath, resolveOptionalPath } from "../../core/config/config-values.ts";
 import { type DataProblem, findDuplicates, valueAt } from "../../core/config/data-problem.ts";
 import { parseConfig } from "../../core/config/parse-config.ts";
+import type { LabelSelector } from "../../core/model/cluster/labels.ts";
+import { AppError } from "../../core/model/errors.ts";
+import { foreignText } from "../../core/model/reason.ts";
+import { hideMissingPath } from "../../core/model/secret-path.ts";
+import { arrayOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { Language } from "../../report/language.ts";
 import { type Severity, severities } from "./message.ts";
 

@@ -6,6 +6,7 @@ import { localize } from "../model/localized-text.ts";
 import type { ClusterRecord } from "../model/records.ts";
 import { assess } from "../policy/status.ts";
 import type { FleetTransaction } from "../store/fleet-store.ts";
+import { revisionTable } from "../store/migrations.ts";
 import { addToOutbox } from "../store/outbox.ts";
 import {
   deleteReceiversUnseenSince,
@@ -20,7 +21,6 @@ import { jsonColumn, type Sql } from "../store/sql.ts";
 import { toClusterRow } from "../views/overview.ts";
 import type { Receiver } from "./config.ts";
 import { acceptsSeverity, type OpenAlert, route } from "./routing.ts";
-import { revisionTable } from "../store/migrations.ts";
 
 /** The number of notifications that one transaction routes for a receiver, so that other writes do not wait for long. */
 const batchSize = 200;

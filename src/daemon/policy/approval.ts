@@ -1,5 +1,7 @@
 // Decides whether a plan is approved. An approval is always checked against the current cluster file and scan.
 import type { RenewalPolicy } from "../../core/model/cluster/renewal-policy.ts";
+import { kubeletWaitMs } from "../../core/model/pki/kubelet-csr.ts";
+import type { ClusterFile } from "../model/cluster-file.ts";
 import {
   type ClusterRecord,
   type Decision,
@@ -15,8 +17,6 @@ import { needsPlan } from "./planning.ts";
 import { findNextWindow, isAllowedByPolicy } from "./renewal.ts";
 import type { Assessment } from "./status.ts";
 import { listWindows, type TimeWindow } from "./windows.ts";
-import type { ClusterFile } from "../model/cluster-file.ts";
-import { kubeletWaitMs } from "../../core/model/pki/kubelet-csr.ts";
 
 /** The user name under which the daemon acts. */
 export const daemonUser = "perennial";

@@ -1,5 +1,6 @@
 // Records the plans of the operations that users or the daemon request.
 import { AppError } from "../../core/model/errors.ts";
+import { encodeError } from "../../core/model/run/encode-records.ts";
 import type { ProposalOutcome } from "../commands/commands.ts";
 import { getPlanId } from "../model/plan-id.ts";
 import { summarizeOperation } from "../model/plan-summary.ts";
@@ -12,7 +13,6 @@ import {
   type PlanRecord,
 } from "../model/records.ts";
 import { undecided } from "./approval.ts";
-import { encodeError } from "../../core/model/run/encode-records.ts";
 
 /** How long a request for a plan waits for the result. */
 export const planTimeoutMs = 11 * 60_000;

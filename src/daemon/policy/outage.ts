@@ -1,6 +1,6 @@
 // Decides whether expired certificates have taken a control plane down. Pure.
-import type { AnyFinding } from "../../core/model/checks/finding.ts";
 import { isKubeletServer } from "../../core/checks/certificates/kubelet-serving.ts";
+import type { AnyFinding } from "../../core/model/checks/finding.ts";
 import type { ScanResult, ScannedCertificate } from "../model/scan-result.ts";
 
 const components: readonly string[] = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];

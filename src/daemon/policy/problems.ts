@@ -1,8 +1,10 @@
 // Ranks the findings of a scan, and returns the one that decides the cluster's status.
-import { distinct } from "../../core/model/distinct.ts";
 import type { AnyFinding, FindingCode } from "../../core/model/checks/finding.ts";
+import { distinct } from "../../core/model/distinct.ts";
 import { findRemedies } from "../../core/plan/copies/remedies.ts";
 import type { ClusterStatusDetail, ClusterStatusReason } from "../../report/catalog/serve/cluster-status.ts";
+import { replacesCertificate } from "../model/plan-summary.ts";
+import { type ClusterRecord, findOpenPlan } from "../model/records.ts";
 import type { ScannedCertificate, ScanResult } from "../model/scan-result.ts";
 import {
   type DatedCertificate,
@@ -16,8 +18,6 @@ import {
 } from "./findings.ts";
 import { isAboutNodeAgent, mayBeNeeded, servesExpired } from "./outage.ts";
 import { isDue } from "./renewal.ts";
-import { type ClusterRecord, findOpenPlan } from "../model/records.ts";
-import { replacesCertificate } from "../model/plan-summary.ts";
 
 export interface Problem {
   readonly reason: ClusterStatusReason;

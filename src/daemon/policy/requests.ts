@@ -1,6 +1,11 @@
 // The changes that users request. Each function throws AppError `not-now` if the state of the cluster does not allow it.
 import { AppError } from "../../core/model/errors.ts";
 import type { RequestConflict } from "../../core/model/faults.ts";
+import {
+  type OperationName,
+  type OperationRequest,
+  operationTraits,
+} from "../../core/model/plan/operation-request.ts";
 import { getPlanId } from "../model/plan-id.ts";
 import {
   type ClusterRecord,
@@ -11,6 +16,7 @@ import {
   listPlans,
   updatePlan,
 } from "../model/records.ts";
+import { findTraits } from "../model/run.ts";
 import type { ApprovalRequest, PlanState, Role } from "../views/documents.ts";
 import {
   listOfferedWindows,
@@ -20,15 +26,9 @@ import {
   undecided,
 } from "./approval.ts";
 import { findResumableRun, findUnfinishedRun, listFindings } from "./findings.ts";
+import { findPendingOperation } from "./operations.ts";
 import { canRollBack, type NewRun, queueApply, queueResume, queueRollback } from "./runs.ts";
 import { listBlockingRuns } from "./waves.ts";
-import {
-  type OperationName,
-  type OperationRequest,
-  operationTraits,
-} from "../../core/model/plan/operation-request.ts";
-import { findPendingOperation } from "./operations.ts";
-import { findTraits } from "../model/run.ts";
 
 export interface RequestContext extends NewRun {
   /** The name of the user. */

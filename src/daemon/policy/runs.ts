@@ -1,5 +1,6 @@
 // The life cycle of a run: queued, claimed by a replica, reporting its output, and ended or lost.
 import { isIncomplete } from "../../report/catalog/stages/advice.ts";
+import type { Journal } from "../commands/commands.ts";
 import { bareDigest } from "../model/plan-id.ts";
 import { isApiOnly, type PlanSummary } from "../model/plan-summary.ts";
 import {
@@ -26,9 +27,8 @@ import {
 } from "../model/run.ts";
 import { daemonUser, startNowMs, undecided } from "./approval.ts";
 import { countFailures, maxFailures } from "./failures.ts";
-import { requestScan } from "./scans.ts";
 import { closePlanOfRun, hasFinalState, recordJournals } from "./journals.ts";
-import type { Journal } from "../commands/commands.ts";
+import { requestScan } from "./scans.ts";
 
 /** The number of runs that are kept for each cluster. The history keeps the outcome of older ones. */
 export const maxRuns = 20;

@@ -1,5 +1,6 @@
 // Schedules the scans of a cluster, and records their results.
 import type { ScanOutcome, Journal } from "../commands/commands.ts";
+import { isParsed } from "../model/cluster-file.ts";
 import {
   type ClusterRecord,
   findActiveRun,
@@ -13,12 +14,11 @@ import type { ScanResult } from "../model/scan-result.ts";
 import type { TransitionContext } from "../model/settings.ts";
 import { earliest, keepUnreachableNodes, listUnreachableNodes, listFindings } from "./findings.ts";
 import { findFirstInClusterExpiry } from "./in-cluster.ts";
+import { recordJournals } from "./journals.ts";
+import { csrScanIntervalMs, requestCsrApproval } from "./kubelet-csrs.ts";
 import { withdrawUnneededPlan } from "./planning.ts";
 import { findOutage } from "./problems.ts";
 import { assess } from "./status.ts";
-import { isParsed } from "../model/cluster-file.ts";
-import { recordJournals } from "./journals.ts";
-import { csrScanIntervalMs, requestCsrApproval } from "./kubelet-csrs.ts";
 
 const minuteMs = 60_000;
 /** The interval for a cluster that is down or locked, if the configured one is longer. */

@@ -2,6 +2,7 @@
 import { type ClusterRecord, findActiveRun, updateLatestRun } from "../model/records.ts";
 import type { TransitionContext } from "../model/settings.ts";
 import { isInVerifiedOutage, startNowMs } from "./approval.ts";
+import { earliest } from "./findings.ts";
 import { reconcile } from "./reconcile.ts";
 import { findNextWindow } from "./renewal.ts";
 import {
@@ -14,7 +15,6 @@ import {
 } from "./runs.ts";
 import { computeHolds } from "./waves.ts";
 import type { TimeWindow } from "./windows.ts";
-import { earliest } from "./findings.ts";
 
 /** Returns when the cluster needs a replica to start or watch a run, or null if it does not. */
 export function runDueAt(record: ClusterRecord, now: number): number | null {

@@ -1,6 +1,7 @@
 // Derives a cluster's status from its record. The dashboard, the metrics and the notifications all use this one result.
 import type { ClusterStatusDetail, ClusterStatusReason } from "../../report/catalog/serve/cluster-status.ts";
 import { shellQuote } from "../../report/shell.ts";
+import { getPlanId } from "../model/plan-id.ts";
 import {
   type ClusterRecord,
   findActiveRun,
@@ -9,7 +10,6 @@ import {
   type Urgency,
   type RunRecord,
 } from "../model/records.ts";
-import { getPlanId } from "../model/plan-id.ts";
 import type { ScanResult } from "../model/scan-result.ts";
 import type { DaemonSettings, TransitionContext } from "../model/settings.ts";
 import type { ClusterAction, ClusterStatus } from "../views/documents.ts";

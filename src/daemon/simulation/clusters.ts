@@ -1,12 +1,12 @@
 // Simulates a fleet for `perennial serve --simulate`, tests and benchmarks. The same seed gives the same clusters.
 import { setTimeout as sleep } from "node:timers/promises";
-import { AppError } from "../../core/model/errors.ts";
 import { defaultRenewalPolicy } from "../../core/model/cluster/renewal-policy.ts";
+import { AppError } from "../../core/model/errors.ts";
+import { foreignText } from "../../core/model/reason.ts";
 import type { Clock } from "../clock.ts";
 import type { Commands, ScanOutcome } from "../commands/commands.ts";
 import type { ClusterFile, ClusterSource } from "../model/cluster-file.ts";
 import { localizeError } from "../model/localized-text.ts";
-import { foreignText } from "../../core/model/reason.ts";
 import { createCluster, examples, type SimulatedCluster } from "./fleet.ts";
 import { simulateRuns } from "./runs.ts";
 import { type ScanContext, simulateScan } from "./scan.ts";

@@ -1,8 +1,8 @@
 // Creates the plans of simulated clusters.
 import { createHash } from "node:crypto";
 import type { PhaseId } from "../../core/model/plan/plan.ts";
-import { serveMessages } from "../../report/text/checks/cluster-status-text.ts";
 import type { Language } from "../../report/language.ts";
+import { serveMessages } from "../../report/text/checks/cluster-status-text.ts";
 import type { PlanRequest } from "../commands/commands.ts";
 import { localize } from "../model/localized-text.ts";
 import { columns, type PlanSummary, type RunColumn } from "../model/plan-summary.ts";

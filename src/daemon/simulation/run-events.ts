@@ -1,7 +1,7 @@
 // The events that a real run would report for a simulated plan.
 import { createHash } from "node:crypto";
-import type { RunEvent } from "../../core/model/run/event.ts";
 import type { PhaseId, Step } from "../../core/model/plan/plan.ts";
+import type { RunEvent } from "../../core/model/run/event.ts";
 import type { PlanSummary, RunColumn } from "../model/plan-summary.ts";
 
 const stepKinds: Readonly<Record<RunColumn, Step["kind"]>> = {

@@ -1,4 +1,5 @@
 // Simulates the commands that plan and run. A run reports one event at a time, and then changes its cluster.
+import { distinctBy } from "../../core/model/distinct.ts";
 import type { RunEvent } from "../../core/model/run/event.ts";
 import type { Clock } from "../clock.ts";
 import type { Commands, Journal } from "../commands/commands.ts";
@@ -8,7 +9,6 @@ import type { RunLine, RunOrder } from "../model/run.ts";
 import type { ScanResult } from "../model/scan-result.ts";
 import { renderSimulatedPlan, simulatePlan } from "./plans.ts";
 import { listApplyEvents, listRollbackEvents } from "./run-events.ts";
-import { distinctBy } from "../../core/model/distinct.ts";
 
 export interface SimulatedRunsOptions {
   readonly clock: Clock;

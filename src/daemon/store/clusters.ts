@@ -1,5 +1,6 @@
 // Maps cluster records to the tables `clusters`, `scans`, `plans`, `approvals` and `runs`.
 import { groupBy } from "../../core/model/group-by.ts";
+import { decodeScan } from "../model/decode-records.ts";
 import { getPlanId } from "../model/plan-id.ts";
 import {
   type ClusterRecord,
@@ -13,7 +14,6 @@ import { internScan, type ScanResult } from "../model/scan-result.ts";
 import { savePlan, selectPlans } from "./plans.ts";
 import { saveRuns } from "./runs.ts";
 import { jsonColumn, type Sql, upsert } from "./sql.ts";
-import { decodeScan } from "../model/decode-records.ts";
 
 /** Release 0.2 stored neither of the optional fields. */
 interface ClusterBody extends Omit<ClusterRecord, "scan" | "plan" | "runs" | "operationPlans" | "rejection"> {

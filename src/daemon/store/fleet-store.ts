@@ -13,8 +13,8 @@ import { listHistoryEvents, listNotifications } from "../views/events.ts";
 import { loadChangedClusters, saveCluster } from "./clusters.ts";
 import type { Database } from "./database.ts";
 import { insertHistory } from "./history.ts";
-import type { Sql } from "./sql.ts";
 import { revisionTable } from "./migrations.ts";
+import type { Sql } from "./sql.ts";
 
 export interface FleetTransaction extends TransitionContext {
   readonly sql: Sql;

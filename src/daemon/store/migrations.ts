@@ -1,7 +1,7 @@
 // The database schema, as a list of migrations. A released migration is never edited.
 import { AppError } from "../../core/model/errors.ts";
-import { type Sql, jsonColumn } from "./sql.ts";
 import type { RunRecord } from "../model/records.ts";
+import { type Sql, jsonColumn } from "./sql.ts";
 
 const migrations: readonly (readonly string[])[] = [
   [

@@ -1,9 +1,9 @@
 // Reads and writes the tables `runs` and `run_lines`.
+import { decodeRunLine } from "../model/decode-records.ts";
 import { planId } from "../model/plan-id.ts";
 import type { RunRecord } from "../model/records.ts";
 import type { RunLine } from "../model/run.ts";
 import { jsonColumn, type Sql } from "./sql.ts";
-import { decodeRunLine } from "../model/decode-records.ts";
 
 /** Stores the differences between two lists of a cluster's runs, which are sorted newest first. */
 export async function saveRuns(

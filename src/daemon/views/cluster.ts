@@ -1,21 +1,23 @@
 // Renders the details of a cluster. Certificates that are equal on several nodes share a line.
 import type { AnyFinding } from "../../core/model/checks/finding.ts";
 import type { RenewalPolicy } from "../../core/model/cluster/renewal-policy.ts";
-import { inLocalTime } from "../../report/time.ts";
-import { renderFindingGroups } from "../../report/text/checks/finding-text.ts";
+import { groupBy } from "../../core/model/group-by.ts";
 import type { Language } from "../../report/language.ts";
+import { localizeActions } from "../../report/text/action-text.ts";
 import { serveMessages } from "../../report/text/checks/cluster-status-text.ts";
+import { renderFindingGroups } from "../../report/text/checks/finding-text.ts";
+import { inLocalTime } from "../../report/time.ts";
 import { toolCommand } from "../../report/tool-command.ts";
+import type { ClusterRecord } from "../model/records.ts";
 import {
   toFindingContext,
   type ScanResult,
   type ScannedCertificate,
   type ServedCertificate,
 } from "../model/scan-result.ts";
-import { groupBy } from "../../core/model/group-by.ts";
+import { isAutomaticRenewalPaused } from "../policy/approval.ts";
 import type { Reconciled } from "../policy/reconcile.ts";
-import { toInClusterView } from "./in-cluster.ts";
-import { toClusterRow } from "./overview.ts";
+import { hasAutomaticRenewal } from "../policy/renewal.ts";
 import type {
   ClusterView,
   ShownAuthority,
@@ -24,10 +26,8 @@ import type {
   StoredLine,
   UsedLine,
 } from "./documents.ts";
-import { localizeActions } from "../../report/text/action-text.ts";
-import type { ClusterRecord } from "../model/records.ts";
-import { hasAutomaticRenewal } from "../policy/renewal.ts";
-import { isAutomaticRenewalPaused } from "../policy/approval.ts";
+import { toInClusterView } from "./in-cluster.ts";
+import { toClusterRow } from "./overview.ts";
 
 export function toClusterView(source: Reconciled, now: number, lang: Language): ClusterView {
   const { targetArgs, path, isScanOnly } = source.record.file;

@@ -1,11 +1,12 @@
 // Compares a cluster's record before and after a change, and returns the history entries and notifications for the change.
-import { distinct } from "../../core/model/distinct.ts";
 import type { AnyFinding } from "../../core/model/checks/finding.ts";
+import { distinct } from "../../core/model/distinct.ts";
+import { groupBy } from "../../core/model/group-by.ts";
+import type { Language } from "../../report/language.ts";
 import { serveMessages, statusHeadline } from "../../report/text/checks/cluster-status-text.ts";
 import { renderFindingGroups } from "../../report/text/checks/finding-text.ts";
-import type { Language } from "../../report/language.ts";
 import { inLocalTime } from "../../report/time.ts";
-import { groupBy } from "../../core/model/group-by.ts";
+import { toolCommand } from "../../report/tool-command.ts";
 import type { HistoryBody, HistoryEvent, Notification, RunFailure } from "../model/events.ts";
 import { type LocalizedText, localize } from "../model/localized-text.ts";
 import {
@@ -16,13 +17,12 @@ import {
   isOpenPlan,
 } from "../model/records.ts";
 import type { ScanResult } from "../model/scan-result.ts";
+import { needsJournals } from "../policy/journals.ts";
+import { findExpired, findExpiring, findOtherProblem, findOutage } from "../policy/problems.ts";
 import type { Reconciled } from "../policy/reconcile.ts";
 import { toClusterRow } from "./overview.ts";
 import { planTitle } from "./plan.ts";
 import { toRunRow } from "./run-row.ts";
-import { toolCommand } from "../../report/tool-command.ts";
-import { findExpired, findExpiring, findOtherProblem, findOutage } from "../policy/problems.ts";
-import { needsJournals } from "../policy/journals.ts";
 
 export interface RecordChange extends Reconciled {
   readonly before: ClusterRecord;

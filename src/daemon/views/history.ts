@@ -1,6 +1,6 @@
 // Renders stored history events.
-import { serveMessages, statusHeadline } from "../../report/text/checks/cluster-status-text.ts";
 import type { Language } from "../../report/language.ts";
+import { serveMessages, statusHeadline } from "../../report/text/checks/cluster-status-text.ts";
 import type { HistoryBody, StoredHistoryEvent } from "../model/events.ts";
 import { toLegacyStatus } from "../model/legacy-status.ts";
 import type { HistoryEntry } from "./documents.ts";

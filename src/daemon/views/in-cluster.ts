@@ -1,17 +1,17 @@
 // Renders the problems, webhooks and aggregated APIs inside a cluster.
-import { distinct } from "../../core/model/distinct.ts";
 import {
   formatBackend,
   formatRepairTarget,
   repairTargetFor,
   callerStatuses,
 } from "../../core/model/cluster/in-cluster.ts";
+import { distinct } from "../../core/model/distinct.ts";
+import { groupBy } from "../../core/model/group-by.ts";
 import type { Action } from "../../report/catalog/action.ts";
+import type { Language } from "../../report/language.ts";
 import { serveMessages } from "../../report/text/checks/cluster-status-text.ts";
 import { renderFindingGroups } from "../../report/text/checks/finding-text.ts";
-import type { Language } from "../../report/language.ts";
 import { inLocalTime } from "../../report/time.ts";
-import { groupBy } from "../../core/model/group-by.ts";
 import { type InClusterScan, toFindingContext } from "../model/scan-result.ts";
 import { earliest } from "../policy/findings.ts";
 import { findWorstInCluster } from "../policy/in-cluster.ts";

@@ -1,14 +1,14 @@
 // Renders the overview: one row for each cluster, and a headline for all of them.
 import { builtinTitle } from "../../app/target/profile-registry.ts";
+import type { Language } from "../../report/language.ts";
+import { messagesFor } from "../../report/messages.ts";
+import { shellQuote } from "../../report/shell.ts";
+import { placeText } from "../../report/text/action-text.ts";
 import {
   serveMessages,
   statusDetailText,
   statusHeadline,
 } from "../../report/text/checks/cluster-status-text.ts";
-import type { Language } from "../../report/language.ts";
-import { shellQuote } from "../../report/shell.ts";
-import { placeText } from "../../report/text/action-text.ts";
-import { messagesFor } from "../../report/messages.ts";
 import { toolCommand } from "../../report/tool-command.ts";
 import { toLegacyStatus } from "../model/legacy-status.ts";
 import { listPlans } from "../model/records.ts";

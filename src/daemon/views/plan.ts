@@ -1,27 +1,27 @@
 // Renders a plan and its approval or rejection.
+import { distinct } from "../../core/model/distinct.ts";
+import { operationTraits } from "../../core/model/plan/operation-request.ts";
 import type { PhaseId } from "../../core/model/plan/plan.ts";
+import { requestFromExternalCa } from "../../report/catalog/common/advice.ts";
+import { toOperationArguments } from "../../report/commands/operation-arguments.ts";
 import type { Language } from "../../report/language.ts";
 import { messagesFor } from "../../report/messages.ts";
-import { serveMessages, statusDetailText } from "../../report/text/checks/cluster-status-text.ts";
 import { shellQuote } from "../../report/shell.ts";
-import { toPlanArguments } from "../policy/renewal.ts";
+import { localizeActions } from "../../report/text/action-text.ts";
+import { serveMessages, statusDetailText } from "../../report/text/checks/cluster-status-text.ts";
 import { toolCommand } from "../../report/tool-command.ts";
-import { isApiOnly, type PlanSummary, replacesCertificate } from "../model/plan-summary.ts";
 import { getPlanId } from "../model/plan-id.ts";
+import { isApiOnly, type PlanSummary, replacesCertificate } from "../model/plan-summary.ts";
+import type { ProposedOperation } from "../model/proposal.ts";
 import { type PlanRecord, findOpenPlan } from "../model/records.ts";
 import type { ScanResult, ScannedCertificate } from "../model/scan-result.ts";
+import { listValidApprovals } from "../policy/approval.ts";
 import { earliest, hasSingleApiServer, listReported } from "../policy/findings.ts";
 import { mayBeNeeded } from "../policy/outage.ts";
 import { findOutage, listExpiredLeaves } from "../policy/problems.ts";
-import type { PlanRow, PlanView, StartOption } from "./documents.ts";
+import { toPlanArguments } from "../policy/renewal.ts";
 import type { TimeWindow } from "../policy/windows.ts";
-import { distinct } from "../../core/model/distinct.ts";
-import { localizeActions } from "../../report/text/action-text.ts";
-import { requestFromExternalCa } from "../../report/catalog/common/advice.ts";
-import { listValidApprovals } from "../policy/approval.ts";
-import type { ProposedOperation } from "../model/proposal.ts";
-import { operationTraits } from "../../core/model/plan/operation-request.ts";
-import { toOperationArguments } from "../../report/commands/operation-arguments.ts";
+import type { PlanRow, PlanView, StartOption } from "./documents.ts";
 
 /** The time that a run is given to finish before the first expiry. */
 const marginMs = 30 * 60_000;

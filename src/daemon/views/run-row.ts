@@ -1,6 +1,6 @@
 // Renders a run as a row of the list of runs.
-import { serveMessages } from "../../report/text/checks/cluster-status-text.ts";
 import type { Language } from "../../report/language.ts";
+import { serveMessages } from "../../report/text/checks/cluster-status-text.ts";
 import type { ClusterRecord, RunRecord } from "../model/records.ts";
 import { findSuccessor } from "../policy/runs.ts";
 import type { RunRow } from "./documents.ts";

@@ -1,8 +1,8 @@
 // Derives a run's progress from its output: the table of nodes and phases, etcd's quorum, and the verified certificates.
 import { distinct } from "../../core/model/distinct.ts";
 import type { RunEvent } from "../../core/model/run/event.ts";
-import { serveMessages } from "../../report/text/checks/cluster-status-text.ts";
 import type { Language } from "../../report/language.ts";
+import { serveMessages } from "../../report/text/checks/cluster-status-text.ts";
 import { columns, type PlanSummary, type RunColumn } from "../model/plan-summary.ts";
 import type { RunLine } from "../model/run.ts";
 import type { RunView } from "./documents.ts";

@@ -1,19 +1,20 @@
 // Renders the page of a run from its record and its output.
 import { clusterStateDirectory } from "../../core/model/run/state-paths.ts";
-import { actionLines, localizeActions } from "../../report/text/action-text.ts";
 import { adviseStages } from "../../report/catalog/stages/advice.ts";
-import { serveMessages } from "../../report/text/checks/cluster-status-text.ts";
-import { createProgress } from "../../report/text/runs/events-text.ts";
 import type { Language } from "../../report/language.ts";
 import { messagesFor } from "../../report/messages.ts";
-import { phaseName } from "../../report/text/runs/phase-name.ts";
+import { actionLines, localizeActions } from "../../report/text/action-text.ts";
+import { serveMessages } from "../../report/text/checks/cluster-status-text.ts";
 import { unhandledItemLines } from "../../report/text/plans/stage-text.ts";
+import { createProgress } from "../../report/text/runs/events-text.ts";
+import { phaseName } from "../../report/text/runs/phase-name.ts";
 import { inLocalTime } from "../../report/time.ts";
 import { toolCommand } from "../../report/tool-command.ts";
 import { planId } from "../model/plan-id.ts";
 import type { PlanSummary } from "../model/plan-summary.ts";
 import type { ClusterRecord, RunRecord } from "../model/records.ts";
 import { listStageOutcomes, findDependants, findTraits } from "../model/run.ts";
+import { hasFinalState } from "../policy/journals.ts";
 import { canRollBack, findJournalToUndo } from "../policy/runs.ts";
 import type { RunView } from "./documents.ts";
 import { toRunRow } from "./run-row.ts";
@@ -26,7 +27,6 @@ import {
   listVerifications,
   type RunOutput,
 } from "./run-table.ts";
-import { hasFinalState } from "../policy/journals.ts";
 
 export interface RunDetails {
   readonly record: Pick<ClusterRecord, "runs">;

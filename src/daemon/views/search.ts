@@ -1,6 +1,6 @@
 // Finds certificates by name, subject, SAN, serial or fingerprint.
-import type { ScannedCertificate } from "../model/scan-result.ts";
 import type { ClusterRecord } from "../model/records.ts";
+import type { ScannedCertificate } from "../model/scan-result.ts";
 import type { SearchHit } from "./documents.ts";
 
 const maxHits = 50;

@@ -3,11 +3,11 @@ import { createHash } from "node:crypto";
 import { type BigIntStats, constants } from "node:fs";
 import { lstat, open, readdir } from "node:fs/promises";
 import { join, posix } from "node:path";
+import { tarEnd, type TarEntry, tarHeader, tarPadding } from "../../core/codec/tar.ts";
 import { AppError, assertNever } from "../../core/model/errors.ts";
 import { foreignText, makeReason } from "../../core/model/reason.ts";
 import type { ArchivePart, ArchiveRequest } from "../../engine/ports/archives.ts";
 import { errnoOf } from "../system/errno.ts";
-import { tarEnd, type TarEntry, tarHeader, tarPadding } from "../../core/codec/tar.ts";
 
 const { O_NOFOLLOW, O_RDONLY } = constants;
 

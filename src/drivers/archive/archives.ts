@@ -4,15 +4,15 @@ import { createHash } from "node:crypto";
 import { constants, linkSync, renameSync, rmSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { tarSize } from "../../core/codec/tar.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { ArchiveRequest, Archives, WrittenArchive } from "../../engine/ports/archives.ts";
 import type { Failpoints } from "../../engine/ports/environment.ts";
 import { writeFailed } from "../files/directory-handles.ts";
-import { errnoOf } from "../system/errno.ts";
 import { withWriteErrors, hit, removeQuietly, temporaryName } from "../files/temporary-file.ts";
+import { errnoOf } from "../system/errno.ts";
 import { encryptStream, type EncryptedStream } from "./age.ts";
 import { readFileChunks, listArchiveEntries, streamTar } from "./archive-entries.ts";
-import { tarSize } from "../../core/codec/tar.ts";
 import { checkArchiveDestination, lstatIfExists, throwDestinationError, assertFreeSpace } from "./target.ts";
 
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = constants;

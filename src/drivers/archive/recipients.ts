@@ -1,8 +1,8 @@
 // Reads and validates age recipients. Each argument is a public key (`age1...`) or a file with one key per line.
 import { readFileSync, statSync } from "node:fs";
+import { decodeTextFile as decoded } from "../../core/formats/text-form.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { RecipientProblem } from "../../core/model/faults.ts";
-import { decodeTextFile as decoded } from "../../core/formats/text-form.ts";
 import { errnoOf } from "../system/errno.ts";
 import { loadAge } from "./age.ts";
 

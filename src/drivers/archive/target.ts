@@ -4,8 +4,8 @@ import { basename, dirname, join, resolve } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import type { ArchiveProblem } from "../../core/model/faults.ts";
 import type { ArchiveChoice } from "../../core/model/plan/plan.ts";
-import { errnoOf } from "../system/errno.ts";
 import { diskSpaceAt } from "../files/disk-space.ts";
+import { errnoOf } from "../system/errno.ts";
 
 export type ArchiveDestination = Pick<ArchiveChoice, "directory" | "name">;
 

@@ -1,16 +1,16 @@
 // Finds the IP addresses on which the etcd member and the kubelet of a node depend.
+import { isLoopback } from "../../core/checks/certificates/former-addresses.ts";
+import { toCanonicalIp, toEndpointHost } from "../../core/formats/hosts.ts";
+import { type StaticPod, resolveHostPath } from "../../core/formats/manifest.ts";
+import type { BoundAddress } from "../../core/model/cluster/moved-node.ts";
+import { distinctBy, distinct } from "../../core/model/distinct.ts";
+import { attempt, isAppError } from "../../core/model/errors.ts";
+import type { Consumer } from "../../core/model/pki/inventory.ts";
+import { subjectAltNames } from "../../core/pki/extensions.ts";
 import { type Discovery, flagValue, expandPathTemplate } from "./context.ts";
+import { readCertificateFile } from "./files/find-issuer.ts";
 import type { KubeletSettings } from "./files/kubelet-files.ts";
 import { requestsCertificate } from "./files/kubelet-serving.ts";
-import type { BoundAddress } from "../../core/model/cluster/moved-node.ts";
-import { toCanonicalIp, toEndpointHost } from "../../core/formats/hosts.ts";
-import { distinctBy, distinct } from "../../core/model/distinct.ts";
-import { isLoopback } from "../../core/checks/certificates/former-addresses.ts";
-import type { Consumer } from "../../core/model/pki/inventory.ts";
-import { type StaticPod, resolveHostPath } from "../../core/formats/manifest.ts";
-import { subjectAltNames } from "../../core/pki/extensions.ts";
-import { readCertificateFile } from "./files/find-issuer.ts";
-import { attempt, isAppError } from "../../core/model/errors.ts";
 
 export async function listBoundAddresses(
   discovery: Discovery,

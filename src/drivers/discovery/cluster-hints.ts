@@ -1,14 +1,14 @@
 // Discovers a cluster from the files of one node: its name, the node's address, the etcd members and the API server URLs.
-import { isAppError } from "../../core/model/errors.ts";
-import type { SourcedValue } from "../../core/model/cluster/cluster-draft.ts";
 import { parseKubeconfig } from "../../core/formats/kubeconfig.ts";
+import type { SourcedValue } from "../../core/model/cluster/cluster-draft.ts";
+import { isAppError } from "../../core/model/errors.ts";
 import type { Profile } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { type Discovery, flagValue, expandPathTemplate, findFlagOrigin } from "./context.ts";
-import { readPods } from "./processes/static-pods.ts";
-import { type EtcdDatabase, etcdDatabase } from "./processes/etcd-membership.ts";
 import { sansFromUrl } from "./files/expected-names.ts";
+import { type EtcdDatabase, etcdDatabase } from "./processes/etcd-membership.ts";
 import { missingManifests, withRestoredManifests } from "./processes/missing-manifests.ts";
+import { readPods } from "./processes/static-pods.ts";
 
 export interface ClusterHints {
   /** The cluster's name in the kubeconfigs. */

@@ -1,6 +1,6 @@
 // The state shared by the discovery functions (profile, parameters, static pods and notes), and helpers to read flags from it.
-import type { DiscoveryNote, Origin } from "../../core/model/pki/inventory.ts";
 import { type StaticPod, resolveHostPath } from "../../core/formats/manifest.ts";
+import type { DiscoveryNote, Origin } from "../../core/model/pki/inventory.ts";
 import { type FlagSource, type Profile, substitute } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 

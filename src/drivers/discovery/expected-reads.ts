@@ -1,22 +1,22 @@
 // Predicts the files and directories that discovery will read, so that they can be prefetched from remote nodes in few round
 // trips.
 import { posix } from "node:path";
+import { rotationRecordPath } from "../../core/model/plan/key-rotation.ts";
 import type { Profile } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { snapArguments } from "./processes/all-processes.ts";
-import { dockerContainersDirectory, enabledUnits, unitsToRead } from "./processes/commands.ts";
 import { expandPathTemplate } from "./context.ts";
-import { cronDirectories, cronFiles, crontabs } from "./processes/cron-jobs.ts";
 import { packagedFlags } from "./files/kubelet-files.ts";
-import { etcdData } from "./processes/missing-manifests.ts";
-import { expandPattern } from "./files/patterns.ts";
-import { listUnitPaths, unitDirectories } from "./processes/unit-files.ts";
+import { listDirectoryOrEmpty } from "./files/list-directory-or-empty.ts";
 import { networkPluginDirectories } from "./files/network-plugin-slots.ts";
-import { rotationRecordPath } from "../../core/model/plan/key-rotation.ts";
-import { containerdTasks } from "./processes/pod-containers.ts";
+import { expandPattern } from "./files/patterns.ts";
 import { rememberedFile, rememberedPaths } from "./files/remembered-paths.ts";
 import { certificateTrees } from "./files/untraced-leaves.ts";
-import { listDirectoryOrEmpty } from "./files/list-directory-or-empty.ts";
+import { snapArguments } from "./processes/all-processes.ts";
+import { dockerContainersDirectory, enabledUnits, unitsToRead } from "./processes/commands.ts";
+import { cronDirectories, cronFiles, crontabs } from "./processes/cron-jobs.ts";
+import { etcdData } from "./processes/missing-manifests.ts";
+import { containerdTasks } from "./processes/pod-containers.ts";
+import { listUnitPaths, unitDirectories } from "./processes/unit-files.ts";
 
 export interface ExpectedReads {
   readonly files: readonly string[];

@@ -1,8 +1,10 @@
 // Determines how a node was installed and how its kubelet is configured.
-import { attempt, isAppError } from "../../core/model/errors.ts";
-import type { Installation, KubeletSetup } from "../../core/model/cluster/installation.ts";
 import { currentUser, parseKubeconfig } from "../../core/formats/kubeconfig.ts";
+import type { Installation, KubeletSetup } from "../../core/model/cluster/installation.ts";
+import { attempt, isAppError } from "../../core/model/errors.ts";
+import type { Consumer } from "../../core/model/pki/inventory.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
+import { listBoundAddresses } from "./bound-addresses.ts";
 import type { Discovery } from "./context.ts";
 import {
   defaultKubeletUnit,
@@ -11,8 +13,6 @@ import {
   runtimeEndpointOf,
 } from "./files/kubelet-files.ts";
 import { requestsCertificate } from "./files/kubelet-serving.ts";
-import type { Consumer } from "../../core/model/pki/inventory.ts";
-import { listBoundAddresses } from "./bound-addresses.ts";
 
 export async function discoverInstallation(
   discovery: Discovery,

@@ -1,8 +1,8 @@
 // Determines a node's name in the cluster from its own files. Implements the discovery function `node-name`.
 import { posix } from "node:path";
-import { attempt, isAppError } from "../../core/model/errors.ts";
 import { currentUser, type KubeconfigSource, parseKubeconfig } from "../../core/formats/kubeconfig.ts";
 import { parseManifest } from "../../core/formats/manifest.ts";
+import { attempt, isAppError } from "../../core/model/errors.ts";
 import { parseCertificate } from "../../core/pki/certificate.ts";
 import { commonName, parseName } from "../../core/pki/names.ts";
 import { parsePem } from "../../core/pki/pem.ts";

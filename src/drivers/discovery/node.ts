@@ -1,7 +1,8 @@
 // Builds the `NodeInventory` of one node from its profile, manifests, kubelet configuration and kubeconfigs.
-import { discoverInstallation } from "./installation.ts";
 import { posix } from "node:path";
+import { type StaticPod, resolveHostPath, imageVersion } from "../../core/formats/manifest.ts";
 import { addressAt, fileAddress } from "../../core/model/address.ts";
+import type { ConfiguredProcess } from "../../core/model/cluster/processes.ts";
 import {
   type AuthoritySlot,
   type CertificateSlot,
@@ -10,13 +11,18 @@ import {
   type MissingManifest,
   type NodeInventory,
 } from "../../core/model/pki/inventory.ts";
-import type { ConfiguredProcess } from "../../core/model/cluster/processes.ts";
-import { type StaticPod, resolveHostPath, imageVersion } from "../../core/formats/manifest.ts";
 import type { CertificateDescription, Profile } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { type Discovery, flagPath, flagValue, isFlagged, expandPathTemplate } from "./context.ts";
-import { readPods } from "./processes/static-pods.ts";
-import { discoverEtcdUnit } from "./processes/etcd-unit.ts";
+import { adoptInUse } from "./files/adopt.ts";
+import { findEtcdPeerAuthority } from "./files/authority-files.ts";
+import {
+  authoritySlot,
+  certificateSlot,
+  keyPairSlot,
+  scanUnlistedCertificates,
+} from "./files/described-slots.ts";
+import { findIssuerName } from "./files/find-issuer.ts";
 import { discoverKubeconfigs } from "./files/kubeconfigs.ts";
 import {
   overrideDefaultParams,
@@ -27,40 +33,34 @@ import {
   readKubelet,
   runtimeEndpointOf,
 } from "./files/kubelet-files.ts";
-import {
-  authoritySlot,
-  certificateSlot,
-  keyPairSlot,
-  scanUnlistedCertificates,
-} from "./files/described-slots.ts";
-import { findIssuerName } from "./files/find-issuer.ts";
-import { discoverAllProcesses, snapArguments, type ProcessSources } from "./processes/all-processes.ts";
-import { etcdMembership } from "./processes/etcd-membership.ts";
-import { detectEtcdTopology } from "./processes/etcd-topology.ts";
-import { adoptInUse } from "./files/adopt.ts";
 import { kubeletServing } from "./files/kubelet-serving.ts";
-import { findNamedSlots, withReaders } from "./processes/readers.ts";
-import { findMountingPods, podConsumers } from "./processes/mounting-pods.ts";
-import { matchRequested, requestedSlots } from "./files/requested-files.ts";
-import { rememberedPaths } from "./files/remembered-paths.ts";
-import { withUntracedLeaves } from "./files/untraced-leaves.ts";
+import { namedSlots } from "./files/named-slots.ts";
 import {
   isInPluginDirectory,
   networkPluginSlots,
   withPluginAuthority,
 } from "./files/network-plugin-slots.ts";
-import { namedSlots } from "./files/named-slots.ts";
-import { findEtcdPeerAuthority } from "./files/authority-files.ts";
+import { expandPattern, firstPresent } from "./files/patterns.ts";
+import { rememberedPaths } from "./files/remembered-paths.ts";
+import { matchRequested, requestedSlots } from "./files/requested-files.ts";
+import { withUntracedLeaves } from "./files/untraced-leaves.ts";
+import { isWorkerByFiles, withoutAbsentAuthorities, workerClients, isWorker } from "./files/worker-files.ts";
+import { discoverInstallation } from "./installation.ts";
+import { discoverPlatform } from "./platform.ts";
+import { discoverAllProcesses, snapArguments, type ProcessSources } from "./processes/all-processes.ts";
+import { etcdMembership } from "./processes/etcd-membership.ts";
+import { detectEtcdTopology } from "./processes/etcd-topology.ts";
+import { discoverEtcdUnit } from "./processes/etcd-unit.ts";
+import { findMountingPods, podConsumers } from "./processes/mounting-pods.ts";
+import { findNamedSlots, withReaders } from "./processes/readers.ts";
+import { readPods } from "./processes/static-pods.ts";
 import {
   selectNodeAuthorities,
   selectNodeCertificates,
   hasControlPlane,
   isEtcdRunByUnit,
 } from "./profile-parts.ts";
-import { discoverPlatform } from "./platform.ts";
-import { expandPattern, firstPresent } from "./files/patterns.ts";
 import { findIdentifyingFile } from "./recognize.ts";
-import { isWorkerByFiles, withoutAbsentAuthorities, workerClients, isWorker } from "./files/worker-files.ts";
 
 /**
  * Checks whether a profile (the description of a Kubernetes distribution) matches the node. The node must satisfy the profile's detection

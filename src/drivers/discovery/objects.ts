@@ -1,8 +1,10 @@
 // Builds a `NodeInventory` for a hosted control plane (one that runs in the pods of another cluster) from its profile, workloads
 // and Secrets.
 import { posix } from "node:path";
-import { hostedControlPlane } from "../../core/model/cluster/capabilities.ts";
+import { resolveHostPath, imageVersion } from "../../core/formats/manifest.ts";
 import { addressAt } from "../../core/model/address.ts";
+import { hostedControlPlane } from "../../core/model/cluster/capabilities.ts";
+import type { ConfiguredProcess } from "../../core/model/cluster/processes.ts";
 import type {
   AuthoritySlot,
   CertificateSlot,
@@ -10,26 +12,24 @@ import type {
   NodeInventory,
   SlotId,
 } from "../../core/model/pki/inventory.ts";
-import type { ConfiguredProcess } from "../../core/model/cluster/processes.ts";
-import { resolveHostPath, imageVersion } from "../../core/formats/manifest.ts";
 import type { CertificateDescription, Profile } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { listPodCommands } from "./processes/commands.ts";
 import { type Discovery, flagPath, type ProcessDefinition } from "./context.ts";
-import { readPods } from "./processes/static-pods.ts";
 import {
   authoritySlot,
   certificateSlot,
   keyPairSlot,
   scanUnlistedCertificates,
 } from "./files/described-slots.ts";
-import { detectEtcdTopology } from "./processes/etcd-topology.ts";
-import { discoverKubeconfigs } from "./files/kubeconfigs.ts";
 import { findIssuerName } from "./files/find-issuer.ts";
+import { discoverKubeconfigs } from "./files/kubeconfigs.ts";
 import { namedSlots } from "./files/named-slots.ts";
-import { selectNodeAuthorities, selectNodeCertificates } from "./profile-parts.ts";
 import { pemCopies } from "./files/pem-copies.ts";
+import { listPodCommands } from "./processes/commands.ts";
+import { detectEtcdTopology } from "./processes/etcd-topology.ts";
 import { resolveProcessFiles } from "./processes/processes.ts";
+import { readPods } from "./processes/static-pods.ts";
+import { selectNodeAuthorities, selectNodeCertificates } from "./profile-parts.ts";
 
 export async function discoverObjects(
   view: NodeView,

@@ -1,11 +1,11 @@
 // Implements the discovery function `tkestack`: finds the node's TKEStack cluster, whether its version is supported, and the
 // platform's token kubeconfigs. Sources: tkestack/tke pkg/platform/provider/baremetal/{constants,cluster,phases}, tags v1.0.0 to
 // v1.9.2.
+import { currentUser, type Kubeconfig, parseKubeconfig } from "../../core/formats/kubeconfig.ts";
 import type { PlatformSkipReason, PlatformFacts, PlatformRole } from "../../core/model/cluster/platform.ts";
+import { isAppError } from "../../core/model/errors.ts";
 import type { ApiCopy } from "../../core/model/pki/inventory.ts";
 import type { CertificateSlot } from "../../core/model/pki/inventory.ts";
-import { isAppError } from "../../core/model/errors.ts";
-import { currentUser, type Kubeconfig, parseKubeconfig } from "../../core/formats/kubeconfig.ts";
 import { type Discovery, expandPathTemplate } from "./context.ts";
 import { expandPattern } from "./files/patterns.ts";
 

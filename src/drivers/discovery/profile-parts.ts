@@ -1,10 +1,10 @@
 // Determines which parts of a profile apply to a node: control plane, etcd or worker.
 import type { AuthoritySlot, CertificateSlot } from "../../core/model/pki/inventory.ts";
 import type { AuthorityDescription, CertificateDescription } from "../../core/profile/profile.ts";
-import { isNamedByFlag } from "./files/authority-files.ts";
 import { type Discovery, isFlagged } from "./context.ts";
-import type { EtcdTopology } from "./processes/etcd-topology.ts";
+import { isNamedByFlag } from "./files/authority-files.ts";
 import { hasSignedAny } from "./files/kubeconfigs.ts";
+import type { EtcdTopology } from "./processes/etcd-topology.ts";
 
 /**
  * Checks whether etcd runs as a systemd unit although the profile expects static pods. kubeadm did not set up such an etcd, so

@@ -1,7 +1,7 @@
 // Checks whether a node has the files that identify a profile.
+import { hasReason } from "../../core/model/reason.ts";
 import { normalizeDetectionRule, type DetectionRule } from "../../core/profile/recognition.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { hasReason } from "../../core/model/reason.ts";
 
 /**
  * Checks whether a node matches a profile's detection rule. Returns the path of the matching file (the first existing file in the

@@ -4,8 +4,8 @@ import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import { foreignText, makeReason } from "../../core/model/reason.ts";
-import { errnoOf } from "../system/errno.ts";
 import { decodeMessage } from "../network/protobuf.ts";
+import { errnoOf } from "../system/errno.ts";
 
 export interface ColdFile {
   /** The current path of the file. */

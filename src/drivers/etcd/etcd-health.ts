@@ -1,6 +1,6 @@
 // Queries etcd's /health endpoint. The result is used only for liveness, never to decide whether there is quorum.
-import { requestHttp, type HttpRequest } from "../network/http-request.ts";
 import type { GrpcTarget } from "../network/grpc-connect.ts";
+import { requestHttp, type HttpRequest } from "../network/http-request.ts";
 
 export interface EtcdHealth {
   readonly through: "/health";

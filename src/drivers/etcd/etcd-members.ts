@@ -1,7 +1,7 @@
 // Lists the members of an etcd cluster, as reported by the node's own member.
-import { isAppError } from "../../core/model/errors.ts";
 import type { ObservationResult } from "../../core/model/checks/verification.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
+import { isAppError } from "../../core/model/errors.ts";
 import type { EtcdTarget } from "../../engine/ports/live.ts";
 import { requestHedged } from "./etcd-endpoints.ts";
 import { readDeadlineMs } from "./etcd-member.ts";

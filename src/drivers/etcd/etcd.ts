@@ -1,11 +1,15 @@
 // A client for one etcd member. Uses gRPC and falls back to the JSON gateway if gRPC is blocked.
+import { createHash } from "node:crypto";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { SnapshotFault } from "../../core/model/faults.ts";
 import { type Reason, makeReason } from "../../core/model/reason.ts";
 import type { Dial } from "../network/dial.ts";
-import { openGrpc, type GrpcConnection, type GrpcMethod, type GrpcTarget } from "../network/grpc.ts";
 import { grpcStatus } from "../network/grpc-status.ts";
+import { openGrpc, type GrpcConnection, type GrpcMethod, type GrpcTarget } from "../network/grpc.ts";
 import { decodeMessage, encodeMessage, type ProtoField } from "../network/protobuf.ts";
+import { readBoltHead, boltHeadBytes } from "./bolt-meta.ts";
+import { requestGateway, gatewayPrefixes, type GatewayPrefix } from "./etcd-gateway.ts";
+import { fetchEtcdHealth, type EtcdHealth } from "./etcd-health.ts";
 import {
   protoReader,
   readAlarms,
@@ -18,11 +22,7 @@ import {
   type EtcdMember,
   type EtcdStatus,
 } from "./etcd-responses.ts";
-import { requestGateway, gatewayPrefixes, type GatewayPrefix } from "./etcd-gateway.ts";
-import { fetchEtcdHealth, type EtcdHealth } from "./etcd-health.ts";
 import { type V2KeysResult, fetchV2Keys } from "./etcd-v2-keys.ts";
-import { createHash } from "node:crypto";
-import { readBoltHead, boltHeadBytes } from "./bolt-meta.ts";
 
 export type { EtcdAlarm, EtcdHeader, EtcdMember, EtcdStatus } from "./etcd-responses.ts";
 export type { EtcdHealth } from "./etcd-health.ts";

@@ -4,9 +4,9 @@ import { createHash } from "node:crypto";
 import { posix } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import { type Reason, foreignText, makeReason } from "../../core/model/reason.ts";
+import { coldCopy, coldList } from "../../core/shell/shell.gen.ts";
 import type { EtcdMember, SavedEtcdData } from "../../engine/ports/live.ts";
 import type { Host } from "../system/host.ts";
-import { coldCopy, coldList } from "../../core/shell/shell.gen.ts";
 import { assign, quote, minifyShell } from "../system/quote.ts";
 import { detectV2Keys } from "./etcd-cold-copy.ts";
 

@@ -1,12 +1,12 @@
 // Reads etcd's membership from its database. Unlike `--initial-cluster`, it includes members that joined later. Reading it needs
 // no quorum.
+import type { StoredMember } from "../../core/model/pki/inventory.ts";
 import {
   arrayOrEmpty,
   tryParseJsonBytes,
   objectOrEmpty,
   stringOrEmpty,
 } from "../../core/model/untrusted-json.ts";
-import type { StoredMember } from "../../core/model/pki/inventory.ts";
 import { queryBolt, type ReadRange } from "./bolt-reader.ts";
 
 /**

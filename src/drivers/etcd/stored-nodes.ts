@@ -1,11 +1,11 @@
 // Reads Kubernetes Node objects from etcd's database, to list the nodes while the API is down.
-import { attempt, isAppError } from "../../core/model/errors.ts";
-import { tryParseJsonBytes, objectOrEmpty } from "../../core/model/untrusted-json.ts";
 import {
   type RegisteredNode,
   registeredNode,
   registeredNodeFromJson,
 } from "../../core/model/cluster/registered-node.ts";
+import { attempt, isAppError } from "../../core/model/errors.ts";
+import { tryParseJsonBytes, objectOrEmpty } from "../../core/model/untrusted-json.ts";
 import { decodeMessage, type ProtoMessage } from "../network/protobuf.ts";
 import { queryBolt, type ReadRange } from "./bolt-reader.ts";
 

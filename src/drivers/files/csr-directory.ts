@@ -15,8 +15,8 @@ import { constants } from "node:fs";
 import { join, resolve } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
-import { isRequestLabel } from "../../core/plan/external-ca/parse-pending.ts";
 import { parsePem } from "../../core/pki/pem.ts";
+import { isRequestLabel } from "../../core/plan/external-ca/parse-pending.ts";
 import { errnoOf } from "../system/errno.ts";
 
 /** An existing file that is larger than this is not a CSR. */

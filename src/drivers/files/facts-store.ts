@@ -1,10 +1,10 @@
 // A read-only store of a node's files, as printed by `perennial collect` (store contract, clause 9).
 import { posix } from "node:path";
+import type { CollectedNodeData, CollectedFile } from "../../core/checks/collected/collected.ts";
 import { formatAddress, type StoredAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { type Reason, makeReason } from "../../core/model/reason.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
-import type { CollectedNodeData, CollectedFile } from "../../core/checks/collected/collected.ts";
 import type { ListingStore, Observation, PresentObject } from "../../engine/ports/store.ts";
 import { defaultTrees } from "./node-files.ts";
 

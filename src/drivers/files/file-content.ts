@@ -2,11 +2,11 @@
 import { closeSync, fstatSync, readdirSync, type Stats } from "node:fs";
 import { join } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
+import type { Attributes, HardLinks } from "../../core/model/run/file-record.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { childPath, fileType, openForReading, nullOnSystemError, readUpTo } from "./directory-handles.ts";
 import type { CachedLabels } from "./file-labels.ts";
 import type { DirectoryEntry } from "./node-walk.ts";
-import type { Attributes, HardLinks } from "../../core/model/run/file-record.ts";
 
 const defaultLimitBytes = 1024 * 1024;
 

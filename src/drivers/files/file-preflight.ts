@@ -12,8 +12,8 @@ import {
 } from "node:fs";
 import { AppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
-import { childPath } from "./directory-handles.ts";
 import { errnoOf } from "../system/errno.ts";
+import { childPath } from "./directory-handles.ts";
 import type { Target } from "./file-target.ts";
 import { withWriteErrors } from "./temporary-file.ts";
 

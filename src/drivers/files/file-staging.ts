@@ -1,19 +1,19 @@
 // Stages a local file: writes its new bytes and attributes to `.perennial-RUN-TOKEN-NAME` next to it, and syncs them.
 import { closeSync } from "node:fs";
 import type { StoredAddress } from "../../core/model/address.ts";
+import { matchesWantedAttributes, ownerOnly } from "../../core/model/run/file-record.ts";
 import type { StagedFile } from "../../core/model/run/run.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type { StageOptions } from "../../engine/ports/store.ts";
 import { childPath, openForReading } from "./directory-handles.ts";
-import { withReadErrors } from "./read-errors.ts";
 import { statsToAttributes } from "./file-content.ts";
 import type { Labels } from "./file-labels.ts";
 import { failForMissingDirectory, type FileStoreContext } from "./file-replacing.ts";
 import { expectLive, withTarget, type Target } from "./file-target.ts";
 import { createMissingDirectory } from "./missing-directory.ts";
 import { joinNodePath } from "./node-walk.ts";
+import { withReadErrors } from "./read-errors.ts";
 import { temporaryName, writeTemporary } from "./temporary-file.ts";
-import { matchesWantedAttributes, ownerOnly } from "../../core/model/run/file-record.ts";
 
 /** Writes the new content of a local file to a temporary file in the same directory. Implements `WritableStore.stage`. */
 export async function stageFile(

@@ -3,14 +3,14 @@ import { closeSync, linkSync, lstatSync, renameSync, unlinkSync, type Stats } fr
 import { posix } from "node:path";
 import type { StoredAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
-import type { StagedFile } from "../../core/model/run/run.ts";
 import { foreignText, makeReason } from "../../core/model/reason.ts";
-import { childPath, fileType } from "./directory-handles.ts";
+import type { StagedFile } from "../../core/model/run/run.ts";
 import { errnoOf } from "../system/errno.ts";
-import { withReadErrors } from "./read-errors.ts";
+import { childPath, fileType } from "./directory-handles.ts";
 import type { FileContent } from "./file-content.ts";
 import type { NodeFiles } from "./node-files.ts";
 import { joinNodePath, type DirectoryEntry } from "./node-walk.ts";
+import { withReadErrors } from "./read-errors.ts";
 import { withWriteErrors, removeQuietly, tokenOfTemporary } from "./temporary-file.ts";
 
 /** Larger than any staged file. It only guards against a temporary file that another process has enlarged. */

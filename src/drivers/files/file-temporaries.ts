@@ -5,11 +5,11 @@ import { posix } from "node:path";
 import type { StoredAddress } from "../../core/model/address.ts";
 import type { StagedFile } from "../../core/model/run/run.ts";
 import { childPath, syncDirectory } from "./directory-handles.ts";
-import { withReadErrors } from "./read-errors.ts";
 import { failForMissingDirectory, unlinkIfThere, type FileStoreContext } from "./file-replacing.ts";
 import { nameOfTemporary, verifyTemporary } from "./file-target.ts";
 import type { NodeFiles } from "./node-files.ts";
 import { joinNodePath, type DirectoryEntry } from "./node-walk.ts";
+import { withReadErrors } from "./read-errors.ts";
 import { withWriteErrors, tokenOfTemporary, withToken } from "./temporary-file.ts";
 
 /**

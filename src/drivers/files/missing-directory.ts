@@ -3,12 +3,12 @@
 import { chmodSync, closeSync, fstatSync, mkdirSync } from "node:fs";
 import { posix } from "node:path";
 import { formatAddress, type StoredAddress } from "../../core/model/address.ts";
-import { childPath, syncDirectory } from "./directory-handles.ts";
 import { errnoOf } from "../system/errno.ts";
-import { withReadErrors } from "./read-errors.ts";
+import { childPath, syncDirectory } from "./directory-handles.ts";
 import type { FileStoreContext } from "./file-replacing.ts";
 import type { NodeFiles } from "./node-files.ts";
 import type { DirectoryEntry } from "./node-walk.ts";
+import { withReadErrors } from "./read-errors.ts";
 import { withWriteErrors } from "./temporary-file.ts";
 
 /**

@@ -10,12 +10,12 @@ import {
 } from "node:fs";
 import { posix } from "node:path";
 import { formatAddress, type StoredAddress } from "../../core/model/address.ts";
-import type { Observation, ReadOptions } from "../../engine/ports/store.ts";
-import { childPath } from "./directory-handles.ts";
-import { errnoOf } from "../system/errno.ts";
-import { readAt, type FileContent } from "./file-content.ts";
-import { withReadErrors } from "./read-errors.ts";
 import { decodeFileName } from "../../core/model/file-name-encoding.ts";
+import type { Permissions } from "../../core/model/run/file-record.ts";
+import type { Observation, ReadOptions } from "../../engine/ports/store.ts";
+import { errnoOf } from "../system/errno.ts";
+import { childPath } from "./directory-handles.ts";
+import { readAt, type FileContent } from "./file-content.ts";
 import type { CachedLabels } from "./file-labels.ts";
 import {
   statDescriptor,
@@ -29,7 +29,7 @@ import {
   type DirectoryEntry,
   type Root,
 } from "./node-walk.ts";
-import type { Permissions } from "../../core/model/run/file-record.ts";
+import { withReadErrors } from "./read-errors.ts";
 
 /**
  * The directories that usually hold certificates, keys and kubeconfigs. Perennial writes through a symlink only if the target is

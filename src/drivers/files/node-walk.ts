@@ -10,8 +10,8 @@ import {
 } from "node:fs";
 import { AppError } from "../../core/model/errors.ts";
 import { makeReason } from "../../core/model/reason.ts";
-import { childPath, errnoError, openDirectory, openNamedDirectory } from "./directory-handles.ts";
 import { errnoOf } from "../system/errno.ts";
+import { childPath, errnoError, openDirectory, openNamedDirectory } from "./directory-handles.ts";
 
 /** The same limit as in Linux (MAXSYMLINKS). */
 const maxLinks = 40;

@@ -3,8 +3,8 @@ import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { decodeTextFile } from "../../core/formats/text-form.ts";
 import { AppError } from "../../core/model/errors.ts";
-import { hideMissingPath, type SecretSetting } from "../../core/model/secret-path.ts";
 import { foreignText } from "../../core/model/reason.ts";
+import { hideMissingPath, type SecretSetting } from "../../core/model/secret-path.ts";
 import { isPodGroup } from "./pod-group.ts";
 
 /**

@@ -15,8 +15,8 @@ import { posix } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import type { StateFault } from "../../core/model/faults.ts";
 import { type Reason, foreignText, makeReason } from "../../core/model/reason.ts";
-import { childPath, openDirectory } from "./directory-handles.ts";
 import { errnoOf } from "../system/errno.ts";
+import { childPath, openDirectory } from "./directory-handles.ts";
 import { isPodGroup } from "./pod-group.ts";
 import { withWriteErrors } from "./temporary-file.ts";
 

@@ -14,8 +14,9 @@ import {
   openSync,
 } from "node:fs";
 import { posix } from "node:path";
-import type { StateDirectory } from "../../engine/ports/state.ts";
+import type { Permissions } from "../../core/model/run/file-record.ts";
 import type { Failpoints } from "../../engine/ports/environment.ts";
+import type { StateDirectory } from "../../engine/ports/state.ts";
 import { errnoOf } from "../system/errno.ts";
 import { systemLabels, type Labels } from "./file-labels.ts";
 import { restrictStateDirectory, makeState, openState } from "./state-base.ts";
@@ -30,7 +31,6 @@ import {
   type State,
 } from "./state-entries.ts";
 import { withWriteErrors, hit, removeQuietly, writeTemporary, writeFully } from "./temporary-file.ts";
-import type { Permissions } from "../../core/model/run/file-record.ts";
 
 export interface StateDirectoryOptions {
   readonly failpoints?: Failpoints;

@@ -4,8 +4,8 @@ import { posix } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
 import type { Failpoints } from "../../engine/ports/environment.ts";
-import { childPath, openForReading, readUpTo, syncDirectory } from "./directory-handles.ts";
 import { errnoOf } from "../system/errno.ts";
+import { childPath, openForReading, readUpTo, syncDirectory } from "./directory-handles.ts";
 import type { Labels } from "./file-labels.ts";
 import { mkdirOnce, syncPath, type StateBase } from "./state-base.ts";
 

@@ -1,12 +1,13 @@
 // Stores files on the local node. A file is never written in place: the new content goes to `.perennial-RUN-TOKEN-NAME` next to
 // the target, in the directory that was checked, and is then renamed over it. The rename breaks hard links (other names keep the
 // old content) and loses POSIX ACLs if getfattr is not installed.
-import { posix } from "node:path";
 import { fsyncSync, unlinkSync, linkSync, lstatSync, renameSync, symlinkSync } from "node:fs";
+import { posix } from "node:path";
 import type { StoredAddress } from "../../core/model/address.ts";
-import { parseAddress } from "../../core/model/parse-address.ts";
 import { isAppError, AppError } from "../../core/model/errors.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import type { StagedFile } from "../../core/model/run/run.ts";
+import type { Failpoints } from "../../engine/ports/environment.ts";
 import type {
   CommitOptions,
   ListingStore,
@@ -15,7 +16,6 @@ import type {
   WritableStore,
   LinkOptions,
 } from "../../engine/ports/store.ts";
-import type { Failpoints } from "../../engine/ports/environment.ts";
 import { childPath, syncDirectory } from "./directory-handles.ts";
 import { cacheLabels, systemLabels, type Labels } from "./file-labels.ts";
 import { preflightFile } from "./file-preflight.ts";

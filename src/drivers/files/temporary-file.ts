@@ -16,8 +16,8 @@ import { foreignText } from "../../core/model/reason.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type { Failpoint } from "../../engine/failpoints.ts";
 import type { Failpoints } from "../../engine/ports/environment.ts";
-import { openForReading, readUpTo } from "./directory-handles.ts";
 import { errnoOf } from "../system/errno.ts";
+import { openForReading, readUpTo } from "./directory-handles.ts";
 
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = constants;
 

@@ -1,13 +1,13 @@
 // Decodes a byte stream into text incrementally. Detects the encoding, decompresses gzip, and identifies non-text formats.
 import { Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
-import type { UnsupportedFormat } from "../../core/model/unreadable-input.ts";
 import {
   type StreamingTextDecoder,
   createTextDecoder,
   formHeadBytes,
   detectTextForm,
 } from "../../core/formats/text-form.ts";
+import type { UnsupportedFormat } from "../../core/model/unreadable-input.ts";
 
 export type TextReadResult =
   | { readonly state: "read" }

@@ -1,8 +1,8 @@
 // Connects to ports inside pods. A target's host is the name of a workload.
 import { isRunning } from "../../core/model/cluster/pod.ts";
 import { controllerKinds } from "../../core/model/cluster/workload.ts";
-import { AppError, isAppError } from "../../core/model/errors.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
 import { type Reason, makeReason } from "../../core/model/reason.ts";
 import type { Dial } from "../network/dial.ts";
 import type { KubeClient } from "./client/client.ts";

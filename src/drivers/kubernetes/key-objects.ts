@@ -1,7 +1,7 @@
 // Reads the Kubernetes API objects that a key rotation tracks: published CAs, token Secrets, and its timeline.
-import { isAppError } from "../../core/model/errors.ts";
-import type { DataObjectKind } from "../../core/model/cluster/hosted-path.ts";
 import { isDiscoverySigned } from "../../core/checks/key-rotation/api-tokens.ts";
+import type { DataObjectKind } from "../../core/model/cluster/hosted-path.ts";
+import { isAppError } from "../../core/model/errors.ts";
 import type { KeyObjects, PublishedObject, TokenSecret } from "../../engine/ports/key-objects.ts";
 import type { KubeClient, KubeRequestOptions } from "./client/client.ts";
 import { metadataOnly } from "./pod-inputs.ts";

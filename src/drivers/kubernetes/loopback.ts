@@ -1,16 +1,16 @@
 // Reads when the in-memory certificates of aggregated API servers expire. k8s.io/apiserver creates one at start-up for calls to
 // itself.
+import { resolveTargetPort } from "../../core/model/cluster/pod.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import { parseCertificate } from "../../core/pki/certificate.ts";
-import { anyCertificate, readPresentedChain } from "../network/presented-chain.ts";
 import { tlsOver } from "../network/dial.ts";
-import type { KubeRequestOptions, KubeClient } from "./client/client.ts";
+import { anyCertificate, readPresentedChain } from "../network/presented-chain.ts";
 import { timeoutSignal } from "../system/timeout-signal.ts";
+import type { KubeRequestOptions, KubeClient } from "./client/client.ts";
 import { listApiServices } from "./resources/api-services.ts";
 import { listPods, mainStart } from "./resources/pods.ts";
 import { formatLabelSelector } from "./resources/schema.ts";
 import { readService } from "./resources/services.ts";
-import { resolveTargetPort } from "../../core/model/cluster/pod.ts";
 
 const serverName = "apiserver-loopback-client";
 const handshakeMs = 5000;

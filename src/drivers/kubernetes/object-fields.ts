@@ -1,4 +1,5 @@
 // Extracts the fields that may hold PEM data from an API object, and determines which tool manages the object.
+import { findOperator } from "../../core/checks/in-cluster/object-pattern.ts";
 import { pemMarks } from "../../core/codec/object-field.ts";
 import type {
   ApiObject,
@@ -15,9 +16,8 @@ import {
   objectOrEmpty,
   stringOrEmpty,
 } from "../../core/model/untrusted-json.ts";
-import { findOperator } from "../../core/checks/in-cluster/object-pattern.ts";
-import { findLastWrite, parseDataObject } from "./resources/data-objects.ts";
 import { parseDefinition } from "./resources/custom-resource-definitions.ts";
+import { findLastWrite, parseDataObject } from "./resources/data-objects.ts";
 
 export function toApiObject(kind: Pick<ObjectRef, "group" | "version" | "resource">, item: Json): ApiObject {
   const { metadata: rawMetadata, status: _status, ...content } = item;

@@ -7,14 +7,14 @@ import {
 } from "../../core/model/cluster/api-object.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
-import type { Json } from "../../core/model/untrusted-json.ts";
 import type { UncheckedItem } from "../../core/model/plan/stage.ts";
 import { makeReason } from "../../core/model/reason.ts";
+import type { Json } from "../../core/model/untrusted-json.ts";
 import type { ObjectApi, ObjectQuery } from "../../engine/ports/cluster-api.ts";
+import { timeoutSignal } from "../system/timeout-signal.ts";
 import type { KubeRequestOptions, KubeClient } from "./client/client.ts";
 import { patchIfUnchanged } from "./conditional-write.ts";
 import { toApiObject, isOwn } from "./object-fields.ts";
-import { timeoutSignal } from "../system/timeout-signal.ts";
 import { parseApiGroup } from "./resources/discovery.ts";
 
 /** Large pages save round trips, but each page is held in memory twice: as text and as parsed objects. */

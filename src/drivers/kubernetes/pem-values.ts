@@ -1,6 +1,5 @@
 // Finds every value in a cluster's API that holds PEM or a kubeconfig: Secrets, ConfigMaps, and the CA bundles of webhooks,
 // aggregated APIs and conversion webhooks.
-import { isAppError } from "../../core/model/errors.ts";
 import { decodeField } from "../../core/codec/object-field.ts";
 import {
   type ApiObject,
@@ -8,6 +7,7 @@ import {
   formatObjectName,
 } from "../../core/model/cluster/api-object.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
+import { isAppError } from "../../core/model/errors.ts";
 import type { Reason } from "../../core/model/reason.ts";
 import type { KubeClient } from "./client/client.ts";
 import { toApiObject } from "./object-fields.ts";

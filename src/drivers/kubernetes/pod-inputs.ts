@@ -1,16 +1,16 @@
 // Determines which Secrets and ConfigMaps each pod loads, and when the pod loaded the cluster's CA certificate.
-import type { PublishedCa } from "../../core/model/pki/ca-copies.ts";
+import { hasDowntime } from "../../core/checks/restart/restart-gap.ts";
 import type { Controller } from "../../core/model/cluster/controller.ts";
 import type { Pod } from "../../core/model/cluster/pod.ts";
 import { type ControllerKind, controllerKinds, formatWorkload } from "../../core/model/cluster/workload.ts";
+import type { PublishedCa } from "../../core/model/pki/ca-copies.ts";
 import { isObject, type Json } from "../../core/model/untrusted-json.ts";
-import { hasDowntime } from "../../core/checks/restart/restart-gap.ts";
 import { type KubeRequestOptions, type KubeClient, refusalStatus } from "./client/client.ts";
+import { parseDataObject } from "./resources/data-objects.ts";
 import { listPods, rootCa } from "./resources/pods.ts";
 import { readAll } from "./resources/read-all.ts";
-import { parseController } from "./resources/workloads.ts";
-import { parseDataObject } from "./resources/data-objects.ts";
 import { parseTime } from "./resources/schema.ts";
+import { parseController } from "./resources/workloads.ts";
 
 /** Makes the API server leave out the contents of the objects in a list. */
 export const metadataOnly =

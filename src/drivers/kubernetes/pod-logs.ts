@@ -1,7 +1,7 @@
 // Reads the latest log lines of workloads' containers, including the previous instance of a restarted container.
-import { isAppError } from "../../core/model/errors.ts";
-import type { Pod } from "../../core/model/cluster/pod.ts";
 import { parseHostedPath } from "../../core/model/cluster/hosted-path.ts";
+import type { Pod } from "../../core/model/cluster/pod.ts";
+import { isAppError } from "../../core/model/errors.ts";
 import type { KubeClient } from "./client/client.ts";
 import { podPath } from "./resources/pods.ts";
 import { listSelectedPods, readController, toWorkloadName } from "./resources/workloads.ts";

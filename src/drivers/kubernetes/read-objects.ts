@@ -1,7 +1,7 @@
 // Reads cluster objects with few requests. Reads in the same turn of the event loop are shared, and lists are cached.
 import type { ObjectPath } from "../../core/model/cluster/hosted-path.ts";
-import type { Json } from "../../core/model/untrusted-json.ts";
 import { isAppError } from "../../core/model/errors.ts";
+import type { Json } from "../../core/model/untrusted-json.ts";
 import type { KubeClient } from "./client/client.ts";
 import { collectionApiPath, objectApiPath } from "./paths.ts";
 import { type DataObject, parseDataObject } from "./resources/data-objects.ts";

@@ -1,9 +1,9 @@
 // Makes API servers open new connections to a backend. They cache one client for each `caBundle`, compared byte by byte, so a
 // comment at the end of the bundle gives them a new client that trusts the same CAs (k8s.io/apiserver pkg/util/webhook/client.go).
 import { readPointer } from "../../core/codec/json-fields.ts";
-import { isAppError } from "../../core/model/errors.ts";
-import { distinctBy } from "../../core/model/distinct.ts";
 import type { CallerRef } from "../../core/model/cluster/in-cluster.ts";
+import { distinctBy } from "../../core/model/distinct.ts";
+import { isAppError } from "../../core/model/errors.ts";
 import { findBundlePointer } from "../../core/plan/repair/caller-bundle.ts";
 import type { KubeClient } from "./client/client.ts";
 import { objectPath } from "./objects.ts";

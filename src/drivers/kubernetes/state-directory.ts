@@ -6,10 +6,10 @@
 import { gunzipSync, gzipSync } from "node:zlib";
 import { formatHostedPath } from "../../core/model/cluster/hosted-path.ts";
 import type { StateDirectory } from "../../engine/ports/state.ts";
-import type { KubeClient } from "./client/client.ts";
-import { type DataObjectName, updateValues, type Values } from "./write-values.ts";
 import { batchCalls } from "../system/batch-calls.ts";
+import type { KubeClient } from "./client/client.ts";
 import { type DataObject, decodeDataValue, listDataKeys, readDataObject } from "./resources/data-objects.ts";
+import { type DataObjectName, updateValues, type Values } from "./write-values.ts";
 
 export interface KubeStateOptions {
   readonly client: KubeClient;

@@ -2,7 +2,6 @@
 // live value is as expected, tests the write with a dry run, and saves the new bytes in the staging Secret under the key
 // `TOKEN.HASH`. Committing checks the value again, calls the fence, patches each object on condition that its version is
 // unchanged, and removes the staged keys.
-import { encodeCapabilities } from "../../core/model/cluster/capabilities.ts";
 import {
   dataResources,
   formatAddress,
@@ -10,8 +9,7 @@ import {
   type StoredAddress,
   workloadResources,
 } from "../../core/model/address.ts";
-import { parseAddress } from "../../core/model/parse-address.ts";
-import { AppError, isAppError } from "../../core/model/errors.ts";
+import { encodeCapabilities } from "../../core/model/cluster/capabilities.ts";
 import {
   type ObjectPath,
   formatHostedPath,
@@ -19,10 +17,12 @@ import {
   isWorkload,
   parseHostedPath,
 } from "../../core/model/cluster/hosted-path.ts";
-import { isObject } from "../../core/model/untrusted-json.ts";
-import type { StagedFile } from "../../core/model/run/run.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import { type Reason, foreignText, makeReason, noReason } from "../../core/model/reason.ts";
+import type { StagedFile } from "../../core/model/run/run.ts";
+import { isObject } from "../../core/model/untrusted-json.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type {
   CommitAllOptions,
@@ -35,15 +35,15 @@ import type {
   StageOptions,
   WritableStore,
 } from "../../engine/ports/store.ts";
+import { batchCalls } from "../system/batch-calls.ts";
 import { type Committed, createCommitMethods } from "../system/commits.ts";
 import type { KubeClient } from "./client/client.ts";
+import { isOwn } from "./object-fields.ts";
 import { objectApiPath } from "./paths.ts";
 import { buildWorkloadPod } from "./pod-of-workload.ts";
 import { type ObjectReader, openObjectReader, type HostedObject } from "./read-objects.ts";
-import { type DataObjectName, updateValues, type Values, writeValues } from "./write-values.ts";
-import { batchCalls } from "../system/batch-calls.ts";
-import { isOwn } from "./object-fields.ts";
 import { type DataObject, decodeDataValue, listDataKeys, readDataObject } from "./resources/data-objects.ts";
+import { type DataObjectName, updateValues, type Values, writeValues } from "./write-values.ts";
 
 export interface ClusterStoreOptions {
   readonly client: KubeClient;

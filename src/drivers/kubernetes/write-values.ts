@@ -1,7 +1,7 @@
 // Atomically writes keys of a Secret or ConfigMap, provided that it has not changed since it was read.
-import { isAppError } from "../../core/model/errors.ts";
 import type { DataObjectKind } from "../../core/model/cluster/hosted-path.ts";
 import { ownLabels } from "../../core/model/cluster/labels.ts";
+import { isAppError } from "../../core/model/errors.ts";
 import type { KubeClient, KubeWriteOptions } from "./client/client.ts";
 import { patchIfUnchanged } from "./conditional-write.ts";
 import { collectionApiPath, objectApiPath } from "./paths.ts";

@@ -4,14 +4,14 @@ import { request } from "node:https";
 import { connect } from "node:net";
 import { Duplex } from "node:stream";
 import type { SecureContext } from "node:tls";
-import type { Endpoint } from "../../core/model/cluster/live.ts";
-import { foreignText } from "../../core/model/reason.ts";
 import { parseRequestedCaNames } from "../../core/checks/key-rotation/probe-handshake.ts";
 import type { ListenerResponse } from "../../core/checks/key-rotation/probe-results.ts";
 import type { CertificateTest } from "../../core/checks/key-rotation/probe-targets.ts";
+import type { Endpoint } from "../../core/model/cluster/live.ts";
+import { foreignText } from "../../core/model/reason.ts";
+import { timeoutSignal } from "../system/timeout-signal.ts";
 import { type Dial, tlsOver } from "./dial.ts";
 import { anyCertificate } from "./presented-chain.ts";
-import { timeoutSignal } from "../system/timeout-signal.ts";
 import { buildConnectionOptions, sendHttpRequest } from "./probes.ts";
 import { describeRequestError } from "./request-error.ts";
 

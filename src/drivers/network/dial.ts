@@ -2,9 +2,9 @@
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect, type ConnectionOptions, type TLSSocket } from "node:tls";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { EndpointFault } from "../../core/model/faults.ts";
-import { toFailureReason } from "../../core/model/error-reason.ts";
 import { type Reason, foreignText } from "../../core/model/reason.ts";
 import type { Host, StreamTarget } from "../system/host.ts";
 

@@ -2,6 +2,7 @@
 import { constants } from "node:http2";
 import { AppError } from "../../core/model/errors.ts";
 import { type Reason, foreignText, makeReason } from "../../core/model/reason.ts";
+import { timeoutSignal } from "../system/timeout-signal.ts";
 import { type CallTimer, startCallTimer } from "./call-timer.ts";
 import type { Dial } from "./dial.ts";
 import {
@@ -24,7 +25,6 @@ import {
 } from "./grpc-connect.ts";
 import { readFrames } from "./grpc-frames.ts";
 import { grpcStatus, statusOfHeaders, httpFault, statusOfReset } from "./grpc-status.ts";
-import { timeoutSignal } from "../system/timeout-signal.ts";
 
 export type { GrpcMethod } from "./grpc-call.ts";
 export type { GrpcTarget } from "./grpc-connect.ts";

@@ -2,11 +2,11 @@
 import { request, type IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { AppError } from "../../core/model/errors.ts";
-import { readLimitedBody } from "./read-body.ts";
+import { TimeoutError } from "../system/timeout-error.ts";
+import { timeoutSignal } from "../system/timeout-signal.ts";
 import type { Dial } from "./dial.ts";
 import { formatAuthorityHeader, connectSocket, type GrpcTarget, unreachable } from "./grpc-connect.ts";
-import { timeoutSignal } from "../system/timeout-signal.ts";
-import { TimeoutError } from "../system/timeout-error.ts";
+import { readLimitedBody } from "./read-body.ts";
 
 export interface HttpRequest {
   readonly method: "GET" | "POST";

@@ -1,10 +1,10 @@
 // Redirects the outgoing connections of a node with iptables.
 import { AppError } from "../../core/model/errors.ts";
-import type { Host, ShellResult } from "../system/host.ts";
-import type { NodeNetwork } from "../../engine/ports/live.ts";
 import type { Redirect } from "../../core/model/plan/reconfiguration.ts";
 import { foreignText } from "../../core/model/reason.ts";
 import { singleQuote } from "../../core/model/single-quote.ts";
+import type { NodeNetwork } from "../../engine/ports/live.ts";
+import type { Host, ShellResult } from "../system/host.ts";
 
 export function openNodeNetwork(host: Host): NodeNetwork {
   const execute = (lines: readonly string[]): Promise<ShellResult> =>

@@ -7,6 +7,7 @@ import {
   type RequestOptions,
 } from "node:http";
 import { request as requestTls } from "node:https";
+import type { Duplex } from "node:stream";
 import {
   connect,
   type ConnectionOptions,
@@ -14,7 +15,6 @@ import {
   type SecureContext,
   type TLSSocket,
 } from "node:tls";
-import type { Duplex } from "node:stream";
 import type { Endpoint, ServedFacts } from "../../core/model/cluster/live.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { type Reason, makeReason } from "../../core/model/reason.ts";
@@ -22,9 +22,9 @@ import { type Certificate, parseCertificate } from "../../core/pki/certificate.t
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { formatName, parseName } from "../../core/pki/names.ts";
 import type { Probes } from "../../engine/ports/live.ts";
-import { anyCertificate, readPresentedChain } from "./presented-chain.ts";
-import { type Dial, tlsOver } from "./dial.ts";
 import { timeoutSignal } from "../system/timeout-signal.ts";
+import { type Dial, tlsOver } from "./dial.ts";
+import { anyCertificate, readPresentedChain } from "./presented-chain.ts";
 import { describeRequestError } from "./request-error.ts";
 
 const defaultDeadlineMs = 3000;

@@ -1,11 +1,11 @@
 // Fetches the certificate chain that a listener presents. Performs a TLS handshake and sends no request.
 import { isIP } from "node:net";
 import { connect } from "node:tls";
-import { AppError } from "../../core/model/errors.ts";
 import type { Endpoint } from "../../core/model/cluster/live.ts";
-import { anyCertificate, readPresentedChain } from "./presented-chain.ts";
-import { unreachable } from "./grpc-connect.ts";
+import { AppError } from "../../core/model/errors.ts";
 import { TimeoutError } from "../system/timeout-error.ts";
+import { unreachable } from "./grpc-connect.ts";
+import { anyCertificate, readPresentedChain } from "./presented-chain.ts";
 
 const defaultDeadlineMs = 5000;
 

@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
+import { toCommandFailureReason, type CommandResult, type RunCommand } from "./commands.ts";
 import { parseCrictl, parseCtr, parseInspect, parseTasks } from "./parse-listings.ts";
 import { ofNamespace, podLabels, systemNamespace, type PodListing, type PodRuntime } from "./pod-runtime.ts";
-import { toCommandFailureReason, type CommandResult, type RunCommand } from "./commands.ts";
 
 export type CommandLineName = "crictl" | "docker" | "nerdctl" | "ctr";
 

@@ -1,8 +1,8 @@
 // Runs programs and operator-supplied command lines on a node, with a timeout and the C locale. Arguments are passed verbatim.
 // The output of a command line goes to a log file (0600) on the node.
 import { basename } from "node:path";
-import { type Reason, foreignText, makeReason } from "../../core/model/reason.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
+import { type Reason, foreignText, makeReason } from "../../core/model/reason.ts";
 import { plainEnvironment, runLine } from "../../core/shell/shell.gen.ts";
 import type { Host, ShellOptions, ShellResult } from "../system/host.ts";
 import { assign, quote, minifyShell } from "../system/quote.ts";

@@ -1,10 +1,10 @@
 // Controls a container runtime through the CRI: gRPC over a Unix socket, as the kubelet does.
-import { AppError, isAppError } from "../../core/model/errors.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
 import { foreignText, makeReason } from "../../core/model/reason.ts";
 import type { Dial } from "../network/dial.ts";
-import { type GrpcConnection, openGrpc } from "../network/grpc.ts";
 import { grpcStatus } from "../network/grpc-status.ts";
+import { type GrpcConnection, openGrpc } from "../network/grpc.ts";
 import { shareConnection } from "../network/shared-grpc.ts";
 import {
   idRequest,

@@ -1,13 +1,15 @@
 // Implements `NodeProcesses` for a local or remote node. Inspects the node's container runtimes, systemd and /proc to choose a
 // driver for each consumer.
 import { posix } from "node:path";
-import { AppError } from "../../core/model/errors.ts";
 import type { CommandsByProcess, ProcessCommands } from "../../core/model/cluster/live.ts";
+import { AppError } from "../../core/model/errors.ts";
 import { foreignText, makeReason } from "../../core/model/reason.ts";
+import { nodePrograms } from "../../core/shell/shell.gen.ts";
 import type { NodeProcesses } from "../../engine/ports/node-processes.ts";
-import { parseBootTime } from "../system/boot-time.ts";
 import { dialThrough } from "../network/dial.ts";
+import { parseBootTime } from "../system/boot-time.ts";
 import type { Host } from "../system/host.ts";
+import { assign, quote, minifyShell } from "../system/quote.ts";
 import { createCommandRunner } from "./commands.ts";
 import type { ConsumerDriver } from "./consumer-driver.ts";
 import { restoreManifest } from "./manifest-restart.ts";
@@ -19,8 +21,6 @@ import { openRuntimeChoice, type RuntimeChoice } from "./runtime-choice.ts";
 import { createStaticPodDriver } from "./static-pods.ts";
 import { hasUnit, createSystemdDriver } from "./systemd-unit.ts";
 import { createUserCommandDriver } from "./user-commands.ts";
-import { nodePrograms } from "../../core/shell/shell.gen.ts";
-import { assign, quote, minifyShell } from "../system/quote.ts";
 
 /** Describes how to find a process that loads certificates: by its static pod, container, systemd unit or flags. */
 export interface ProcessConsumer {

@@ -1,6 +1,8 @@
 // Parses the output of crictl, docker, nerdctl and ctr into pod listings. Ignores unknown fields; invalid JSON is
 // `command-failed`.
 import { AppError } from "../../core/model/errors.ts";
+import { makeReason } from "../../core/model/reason.ts";
+import { type Json, arrayOrEmpty, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import {
   isSandbox,
   podLabels,
@@ -9,8 +11,6 @@ import {
   type Labels,
   type PodListing,
 } from "./pod-runtime.ts";
-import { type Json, arrayOrEmpty, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
-import { makeReason } from "../../core/model/reason.ts";
 
 /** Parses `crictl ps -a -o json` and `crictl pods -o json`, which print CRI messages in protobuf's JSON format. */
 export function parseCrictl(ps: string, pods: string): PodListing {

@@ -1,8 +1,8 @@
 // Controls a consumer that has no supervisor: finds it in /proc by name, stops it with signals and starts it again in the same
 // way. Whenever the process is seen running, a launch script is saved in the node's work directory, next to its log. The script
 // has mode 0700 and never leaves the node, because the environment can hold secrets.
-import { AppError } from "../../core/model/errors.ts";
 import type { Startability } from "../../core/model/cluster/live.ts";
+import { AppError } from "../../core/model/errors.ts";
 import { type Reason, foreignText, makeReason } from "../../core/model/reason.ts";
 import { common, plainProcess as functions } from "../../core/shell/shell.gen.ts";
 import type { ProcessInstance, StopOptions } from "../../engine/ports/node-processes.ts";

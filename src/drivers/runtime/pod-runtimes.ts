@@ -1,12 +1,12 @@
 // Finds the container runtimes that may be on a node, in the order in which they are tried.
 import { join } from "node:path";
-import { type Reason, makeReason } from "../../core/model/reason.ts";
 import { distinct } from "../../core/model/distinct.ts";
+import { type Reason, makeReason } from "../../core/model/reason.ts";
 import type { Dial } from "../network/dial.ts";
 import { commandLineRuntime, type CommandLineName } from "./command-line-runtimes.ts";
+import type { RunCommand } from "./commands.ts";
 import { criRuntime } from "./cri-runtime.ts";
 import { runtimeNames, type PodRuntime, type RuntimeName } from "./pod-runtime.ts";
-import type { RunCommand } from "./commands.ts";
 
 /** The CRI sockets to try if the kubelet does not specify one. */
 const defaultCriSockets: readonly string[] = [

@@ -3,15 +3,15 @@
 import { readdirSync, readlinkSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { parseRunning } from "../../core/formats/running-commands.ts";
-import { AppError } from "../../core/model/errors.ts";
+import type { NetworkFacts } from "../../core/model/cluster/moved-node.ts";
 import type { RunningCommand } from "../../core/model/cluster/processes.ts";
+import { AppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
 import { running } from "../../core/shell/shell.gen.ts";
-import type { Host } from "../system/host.ts";
-import { minifyShell } from "../system/quote.ts";
-import { readOrEmpty } from "../system/processes.ts";
 import { networkScript, parseNetwork } from "../network/network-facts.ts";
-import type { NetworkFacts } from "../../core/model/cluster/moved-node.ts";
+import type { Host } from "../system/host.ts";
+import { readOrEmpty } from "../system/processes.ts";
+import { minifyShell } from "../system/quote.ts";
 
 /** Matches a command line that may name a certificate, a kubeconfig or a configuration file. `grep -E` uses it too. */
 const fileOption = "cert|kubeconfig|[.](crt|cer|pem|conf|cfg|ya?ml|toml|ini|json)";

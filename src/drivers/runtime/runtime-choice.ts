@@ -1,6 +1,6 @@
 // Determines which container runtime the kubelet uses. Several are often installed, but only one runs the pods.
-import { AppError } from "../../core/model/errors.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
+import { AppError } from "../../core/model/errors.ts";
 import { type Reason, makeReason } from "../../core/model/reason.ts";
 import { batchCalls } from "../system/batch-calls.ts";
 import type { PodListing, PodRuntime } from "./pod-runtime.ts";

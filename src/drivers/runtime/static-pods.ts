@@ -1,13 +1,13 @@
 // Controls a consumer that runs as a static pod. Finds, stops and removes its containers through the container runtime, and
 // restarts it by moving its manifest (manifest-restart.ts).
-import { AppError } from "../../core/model/errors.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
+import { AppError } from "../../core/model/errors.ts";
 import { type Reason, makeReason, noReason } from "../../core/model/reason.ts";
 import type { ProcessInstance, StopOptions } from "../../engine/ports/node-processes.ts";
 import { newestFirst, waitUntil, type ConsumerDriver } from "./consumer-driver.ts";
 import { restartByMovingManifest, type ManifestRestartOptions } from "./manifest-restart.ts";
-import type { PodContainer, PodListing, PodRuntime } from "./pod-runtime.ts";
 import { formatProcessId, findRunningProcesses, type ProcLocation } from "./plain-process.ts";
+import type { PodContainer, PodListing, PodRuntime } from "./pod-runtime.ts";
 import type { RuntimeChoice } from "./runtime-choice.ts";
 
 export interface StaticPodOptions {

@@ -1,8 +1,8 @@
 // Controls a consumer that runs as a systemd unit, such as the kubelet or an etcd without a manifest, through systemctl.
 import { AppError } from "../../core/model/errors.ts";
 import { type Reason, foreignText, makeReason } from "../../core/model/reason.ts";
-import type { ConsumerDriver, ConsumerObservation } from "./consumer-driver.ts";
 import { toCommandFailureReason, type CommandResult, type RunCommand } from "./commands.ts";
+import type { ConsumerDriver, ConsumerObservation } from "./consumer-driver.ts";
 
 export interface SystemdOptions {
   readonly consumer: string;

@@ -1,13 +1,13 @@
 // Controls a consumer with user-defined stop, start and status commands, and falls back to the default driver for those that are
 // not defined. The output of the commands is logged in the work directory.
 import { join } from "node:path";
-import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { ProcessCommands } from "../../core/model/cluster/live.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
 import { type Reason, makeReason } from "../../core/model/reason.ts";
 import type { StopOptions } from "../../engine/ports/node-processes.ts";
-import { waitUntil, type ConsumerDriver, type ConsumerObservation } from "./consumer-driver.ts";
 import { type CommandResult, toCommandFailureReason, runShellLine, createCommandRunner } from "./commands.ts";
+import { waitUntil, type ConsumerDriver, type ConsumerObservation } from "./consumer-driver.ts";
 import { formatProcessId, findRunningProcesses, type ProcLocation } from "./plain-process.ts";
 
 export interface UserCommandOptions {

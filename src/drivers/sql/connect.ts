@@ -1,7 +1,7 @@
 // Connects to a database the way its JDBC driver would: the first writable host, with the TLS fallback of the mode.
-import { isAppError } from "../../core/model/errors.ts";
 import type { TlsMode } from "../../core/formats/jdbc-url.ts";
 import { hostPort } from "../../core/model/cluster/live.ts";
+import { isAppError } from "../../core/model/errors.ts";
 import { type Reason, foreignText, joinReasons, makeReason, noReason } from "../../core/model/reason.ts";
 import { dialFailure } from "../network/dial.ts";
 import { type ConnectOptions, type Database, SqlError, textOfFirstValue } from "./database.ts";

@@ -1,7 +1,7 @@
 // The database interface that the row store needs: statements with exact byte values, and the differences between SQL dialects.
+import { ReasonError, type Reason, mapReasonText } from "../../core/model/reason.ts";
 import type { Dial } from "../network/dial.ts";
 import type { StreamTarget } from "../system/host.ts";
-import { ReasonError, type Reason, mapReasonText } from "../../core/model/reason.ts";
 
 /** A part of a statement: SQL text, or a value that the driver encodes or binds. */
 export type StatementPart = string | { readonly value: Uint8Array; readonly as: "bytes" | "text" };

@@ -1,5 +1,7 @@
 // The driver for MariaDB and MySQL. Values are sent as hexadecimal literals, which mean the same in every SQL mode.
 import type { Connection } from "mysql2";
+import { foreignText, makeReason } from "../../core/model/reason.ts";
+import { timeoutSignal } from "../system/timeout-signal.ts";
 import {
   type SqlResult,
   bytesOfRow,
@@ -11,8 +13,6 @@ import {
   type SqlFault,
   statementMs,
 } from "./database.ts";
-import { foreignText, makeReason } from "../../core/model/reason.ts";
-import { timeoutSignal } from "../system/timeout-signal.ts";
 
 const name = (identifier: string): string => `\`${identifier.replaceAll("`", "``")}\``;
 const read = (column: string, isText: boolean): string =>

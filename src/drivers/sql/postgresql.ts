@@ -1,6 +1,8 @@
 // The driver for PostgreSQL. Values are sent as parameters, because the server logs the text of a failed statement.
 import type { Duplex } from "node:stream";
 import type { Client } from "pg";
+import { foreignText, makeReason } from "../../core/model/reason.ts";
+import { timeoutSignal } from "../system/timeout-signal.ts";
 import {
   type SqlResult,
   bytesOfRow,
@@ -12,8 +14,6 @@ import {
   type SqlFault,
   statementMs,
 } from "./database.ts";
-import { foreignText, makeReason } from "../../core/model/reason.ts";
-import { timeoutSignal } from "../system/timeout-signal.ts";
 
 const name = (identifier: string): string => `"${identifier.replaceAll('"', '""')}"`;
 

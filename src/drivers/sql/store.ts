@@ -9,10 +9,10 @@ import {
   type RowName,
   type StoredAddress,
 } from "../../core/model/address.ts";
-import { parseAddress } from "../../core/model/parse-address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import type { StagedFile } from "../../core/model/run/run.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import { type Reason, foreignText, makeReason, noReason } from "../../core/model/reason.ts";
+import type { StagedFile } from "../../core/model/run/run.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type {
   CommitAllOptions,
@@ -22,8 +22,8 @@ import type {
   StageOptions,
   WritableStore,
 } from "../../engine/ports/store.ts";
-import { type Committed, createCommitMethods } from "../system/commits.ts";
 import { dialFailure } from "../network/dial.ts";
+import { type Committed, createCommitMethods } from "../system/commits.ts";
 import {
   type Columns,
   readTableColumns,

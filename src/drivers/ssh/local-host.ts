@@ -4,13 +4,13 @@ import { randomBytes } from "node:crypto";
 import { connect } from "node:net";
 import { unreachable } from "../network/grpc-connect.ts";
 import type { Host } from "../system/host.ts";
-import { createPooledHost } from "./pooled-host.ts";
+import { sendSignal } from "../system/processes.ts";
 import type { FrameShell } from "./frame-shell.ts";
 import { openFrameShell, OpeningFailed } from "./open-frame-shell.ts";
+import { createPooledHost } from "./pooled-host.ts";
 import { createShellPool } from "./shell-pool.ts";
 import { toShellError } from "./ssh-errors.ts";
 import { waitForConnect, plainTarget } from "./streams.ts";
-import { sendSignal } from "../system/processes.ts";
 
 export interface LocalHostOptions {
   readonly name: string;

@@ -3,12 +3,12 @@
 // until `close`. Leaves nothing on the remote machine except what the scripts write.
 import { join } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import type { Host, StreamTarget } from "../system/host.ts";
 import { readSecretSetting } from "../files/secret-file.ts";
+import type { Host, StreamTarget } from "../system/host.ts";
 import type { FrameShell } from "./frame-shell.ts";
+import { generateMarkerToken } from "./local-host.ts";
 import { openFrameShell, OpeningFailed } from "./open-frame-shell.ts";
 import { createPooledHost } from "./pooled-host.ts";
-import { generateMarkerToken } from "./local-host.ts";
 import { startSsh, type SshProgram } from "./run-ssh.ts";
 import { createRuntimeDirectory, type RuntimeDirectory } from "./runtime-directory.ts";
 import { createShellPool } from "./shell-pool.ts";

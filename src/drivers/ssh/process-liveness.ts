@@ -1,8 +1,8 @@
 // Checks on a remote host whether the holder of a lock is still running there.
 import type { Actor } from "../../core/model/run/run.ts";
-import type { Host } from "../system/host.ts";
 import { answers, processLife } from "../../core/shell/shell.gen.ts";
 import type { ProcessLiveness } from "../../engine/ports/state.ts";
+import type { Host } from "../system/host.ts";
 import { determineLiveness } from "../system/processes.ts";
 import { minifyShell } from "../system/quote.ts";
 import { decodeScriptField } from "./parse-responses.ts";

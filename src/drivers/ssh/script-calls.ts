@@ -1,7 +1,7 @@
 // Calls functions of a remote script, and converts responses that are not results to errors.
-import { scriptResponseToError, type ScriptErrorContext } from "./response-errors.ts";
 import { assign, quote } from "../system/quote.ts";
 import type { ScriptResponse } from "./parse-responses.ts";
+import { scriptResponseToError, type ScriptErrorContext } from "./response-errors.ts";
 import type { ScriptQueue, Task } from "./script-queue.ts";
 
 export interface ScriptCall extends ScriptErrorContext {

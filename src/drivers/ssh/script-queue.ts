@@ -1,8 +1,8 @@
 // Batches the tasks for a host from one turn of the event loop into one script, and runs one script at a time. A script consists
 // of a prelude of functions and one subshell per task. parse-responses.ts describes its output.
 import type { Host } from "../system/host.ts";
-import { parseScriptResponses, type ScriptResponse } from "./parse-responses.ts";
 import { assign, quote } from "../system/quote.ts";
+import { parseScriptResponses, type ScriptResponse } from "./parse-responses.ts";
 
 export interface Task {
   /** Assignments and one call of a function in the prelude. */

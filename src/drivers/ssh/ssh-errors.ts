@@ -3,9 +3,9 @@
 import { AppError } from "../../core/model/errors.ts";
 import type { HostFault } from "../../core/model/faults.ts";
 import { foreignText, makeReason, noReason } from "../../core/model/reason.ts";
+import type { OpeningFailed, ShellStartFailure } from "./open-frame-shell.ts";
 import { firstPrintableLine } from "./pooled-host.ts";
 import type { SshLog } from "./ssh-log.ts";
-import type { OpeningFailed, ShellStartFailure } from "./open-frame-shell.ts";
 
 const faults: readonly (readonly [RegExp, HostFault])[] = [
   [/Could not resolve hostname|Name or service not known|nodename nor servname/i, "no-such-host"],

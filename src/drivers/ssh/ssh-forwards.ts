@@ -6,16 +6,16 @@ import { AppError } from "../../core/model/errors.ts";
 import type { EndpointFault } from "../../core/model/faults.ts";
 import { foreignText } from "../../core/model/reason.ts";
 import { formatGrpcEndpoint } from "../network/grpc-connect.ts";
+import { batchCalls } from "../system/batch-calls.ts";
 import type { StreamTarget } from "../system/host.ts";
+import { awaitWithTimeout } from "./await-with-timeout.ts";
 import { firstPrintableLine } from "./pooled-host.ts";
 import { runSshCommand, type SshProgram } from "./run-ssh.ts";
 import { forwardArguments, type SshConnectionConfig, type Forward } from "./ssh-arguments.ts";
 import { requestForwards } from "./ssh-control.ts";
-import type { SshMaster } from "./ssh-master.ts";
-import { awaitWithTimeout } from "./await-with-timeout.ts";
 import type { ChannelOutcome } from "./ssh-log.ts";
+import type { SshMaster } from "./ssh-master.ts";
 import { waitForConnect, plainTarget } from "./streams.ts";
-import { batchCalls } from "../system/batch-calls.ts";
 
 export interface Forwards {
   connect(target: StreamTarget, signal: AbortSignal | undefined): Promise<Socket>;

@@ -1,10 +1,13 @@
 // Starts and stops the SSH master connection that all shells and forwards to a host share. Uses the user's SSH configuration,
 // agent and known hosts, and creates its socket in the runtime directory.
-import { join } from "node:path";
-import { writeFileSync } from "node:fs";
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import { foreignText, makeReason } from "../../core/model/reason.ts";
+import { singleQuote } from "../../core/model/single-quote.ts";
+import { sendSignal } from "../system/processes.ts";
+import { awaitWithTimeout } from "./await-with-timeout.ts";
 import { firstPrintableLine } from "./pooled-host.ts";
 import { runSshCommand, sshMissingError, startSsh, type SshProgram } from "./run-ssh.ts";
 import {
@@ -16,9 +19,6 @@ import {
 import { requestExit } from "./ssh-control.ts";
 import { toLoginError } from "./ssh-errors.ts";
 import { readSshLog, type SshLog } from "./ssh-log.ts";
-import { awaitWithTimeout } from "./await-with-timeout.ts";
-import { sendSignal } from "../system/processes.ts";
-import { singleQuote } from "../../core/model/single-quote.ts";
 
 export interface SshMaster {
   readonly log: SshLog;

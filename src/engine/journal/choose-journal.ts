@@ -1,8 +1,8 @@
 // Selects the authoritative copy of a run's journal, without I/O. Copies on nodes can lag behind, and two operators may have
 // resumed from the same entry.
 import { AppError } from "../../core/model/errors.ts";
-import type { JournalEntry } from "../../core/model/run/run.ts";
 import { makeReason } from "../../core/model/reason.ts";
+import type { JournalEntry } from "../../core/model/run/run.ts";
 
 export interface KnownJournal<T> {
   /** Where the journal was found. */

@@ -1,4 +1,9 @@
 // Derives the state of a run from its journal entries, without I/O. No other module folds entries into state.
+import { assertNever } from "../../core/model/errors.ts";
+import type { SlotId } from "../../core/model/pki/inventory.ts";
+import type { StagePlan } from "../../core/model/plan/plan.ts";
+import type { Stage } from "../../core/model/plan/stage.ts";
+import type { RunId, RunState } from "../../core/model/run/run-state.ts";
 import type {
   Actor,
   Archive,
@@ -9,11 +14,6 @@ import type {
   Snapshot,
   StagedFile,
 } from "../../core/model/run/run.ts";
-import type { RunId, RunState } from "../../core/model/run/run-state.ts";
-import type { SlotId } from "../../core/model/pki/inventory.ts";
-import type { StagePlan } from "../../core/model/plan/plan.ts";
-import type { Stage } from "../../core/model/plan/stage.ts";
-import { assertNever } from "../../core/model/errors.ts";
 
 export interface StepRecord {
   readonly intent: boolean;

@@ -6,11 +6,11 @@
 // - clusters/NAME/runs/: copies of cluster runs. A copy is ignored if the local state directory has the same run.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { RunId } from "../../core/model/run/run-state.ts";
+import type { EnginePorts, LockPlace } from "../ports/engine-ports.ts";
+import { mapInParallel } from "../run/batches.ts";
 import { hasTouchedNothing, isOpen, type RunView } from "./derive-run.ts";
 import { summarizeJournal } from "./journal-summary.ts";
 import { journalFile, runDirectory } from "./journal.ts";
-import type { EnginePorts, LockPlace } from "../ports/engine-ports.ts";
-import { mapInParallel } from "../run/batches.ts";
 import { stateSubdirectory, listRuns, readEntries, type ReadableState, unfinishedRun } from "./runs.ts";
 
 interface RunLocation {

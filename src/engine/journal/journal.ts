@@ -1,10 +1,10 @@
 // The journal of one run, open for appending: each entry is on disk before the call resolves.
-import type { JournalBody, JournalEntry } from "../../core/model/run/run.ts";
 import type { RunId } from "../../core/model/run/run-state.ts";
-import { createIncrementalView, type RunView } from "./derive-run.ts";
+import type { JournalBody, JournalEntry } from "../../core/model/run/run.ts";
 import type { Lock } from "../lock/lock.ts";
-import type { StateDirectory } from "../ports/state.ts";
 import type { Clock, Failpoints } from "../ports/environment.ts";
+import type { StateDirectory } from "../ports/state.ts";
+import { createIncrementalView, type RunView } from "./derive-run.ts";
 import { encodeEntries, readJournal } from "./read-journal.ts";
 
 export interface Journal {

@@ -1,9 +1,9 @@
 // Encodes and parses journal.jsonl, a checksum chain. A crash may have truncated a line, and a stale writer may have forked the
 // chain.
-import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { AppError } from "../../core/model/errors.ts";
-import type { JournalBody, JournalEntry } from "../../core/model/run/run.ts";
 import { makeReason } from "../../core/model/reason.ts";
+import type { JournalBody, JournalEntry } from "../../core/model/run/run.ts";
+import { sha256Hex } from "../../core/pki/fingerprints.ts";
 
 export interface JournalContents {
   readonly entries: readonly JournalEntry[];

@@ -1,21 +1,21 @@
 // Lists, reads and prunes the runs of a state directory, and finds the unfinished one.
-import { decodePlan } from "../../core/model/plan/decode-refusal.ts";
-import type { StoredPlan } from "../../core/model/run/encode-records.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
+import { decodePlan } from "../../core/model/plan/decode-refusal.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
-import type { JournalEntry } from "../../core/model/run/run.ts";
+import { makeReason } from "../../core/model/reason.ts";
+import type { StoredPlan } from "../../core/model/run/encode-records.ts";
 import type { RunId } from "../../core/model/run/run-state.ts";
+import type { JournalEntry } from "../../core/model/run/run.ts";
+import { isObject, tryParseJsonBytes, objectOrEmpty } from "../../core/model/untrusted-json.ts";
 import { isIntact } from "../../core/plan/common/digest.ts";
 import { findRetainedRuns, type RunWithPlan } from "../../core/plan/rotation/retained-runs.ts";
+import { withLock } from "../lock/with-lock.ts";
+import type { EnginePorts } from "../ports/engine-ports.ts";
+import type { StateDirectory } from "../ports/state.ts";
 import { deriveRun, isOpen, type RunView } from "./derive-run.ts";
 import { isSummary } from "./journal-summary.ts";
 import { journalFile, runDirectory } from "./journal.ts";
-import type { EnginePorts } from "../ports/engine-ports.ts";
-import type { StateDirectory } from "../ports/state.ts";
 import { readJournal } from "./read-journal.ts";
-import { withLock } from "../lock/with-lock.ts";
-import { isObject, tryParseJsonBytes, objectOrEmpty } from "../../core/model/untrusted-json.ts";
-import { makeReason } from "../../core/model/reason.ts";
 
 /** The read-only part of a state directory, which is enough to inspect runs. */
 export type ReadableState = Pick<StateDirectory, "path" | "read" | "list">;

@@ -2,9 +2,9 @@
 import type { NodeName } from "../../core/model/address.ts";
 import { parseAddress } from "../../core/model/parse-address.ts";
 import { swapSteps } from "../../core/plan/common/steps.ts";
-import type { RunView } from "./derive-run.ts";
-import { revisionOf } from "../steps/files/revision.ts";
 import type { RunContext } from "../run/run-context.ts";
+import { revisionOf } from "../steps/files/revision.ts";
+import type { RunView } from "./derive-run.ts";
 
 /**
  * Returns the nodes whose processes may have loaded the files that the run wrote, in case the journal does not record all changes.

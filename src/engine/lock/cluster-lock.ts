@@ -7,6 +7,8 @@
 // A process never waits while it holds a claim, so two processes cannot deadlock.
 import type { NodeName } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
+import type { EnginePorts, LockPlace } from "../ports/engine-ports.ts";
+import { mapInParallel } from "../run/batches.ts";
 import {
   acquireLock,
   type Lock,
@@ -15,8 +17,6 @@ import {
   newestToken,
   checkLockFree,
 } from "./lock.ts";
-import type { EnginePorts, LockPlace } from "../ports/engine-ports.ts";
-import { mapInParallel } from "../run/batches.ts";
 
 /** Each failed attempt means that another claimant made progress. */
 const maxAttempts = 20;

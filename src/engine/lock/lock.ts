@@ -15,11 +15,11 @@
 // higher one and withdraws. Renaming claims over one fixed file would be unsafe: a claimant that pauses before its rename could
 // later move another process's claim of the same name.
 import type { NodeName } from "../../core/model/address.ts";
-import type { Actor } from "../../core/model/run/run.ts";
 import { AppError } from "../../core/model/errors.ts";
-import type { Processes, StateDirectory } from "../ports/state.ts";
-import type { Clock, Failpoints } from "../ports/environment.ts";
+import type { Actor } from "../../core/model/run/run.ts";
 import { tryParseJsonBytes } from "../../core/model/untrusted-json.ts";
+import type { Clock, Failpoints } from "../ports/environment.ts";
+import type { Processes, StateDirectory } from "../ports/state.ts";
 
 export interface LockPorts {
   readonly state: StateDirectory;

@@ -1,9 +1,9 @@
 // Holds the lock for the duration of one operation.
+import type { EnginePorts } from "../ports/engine-ports.ts";
 import type { RunEvent } from "../run/events.ts";
+import { asAppError } from "../run/run-result.ts";
 import { acquireLocks } from "./cluster-lock.ts";
 import type { Lock, LockRequest } from "./lock.ts";
-import type { EnginePorts } from "../ports/engine-ports.ts";
-import { asAppError } from "../run/run-result.ts";
 
 /**
  * Runs `work` while holding the lock. A failure to release the lock is reported but not thrown, because the next process will

@@ -1,7 +1,7 @@
 // The interface for writing an encrypted copy of a run's backup. The private keys that decrypt it need not be on this machine.
-import type { Archive } from "../../core/model/run/run.ts";
-import type { RunId } from "../../core/model/run/run-state.ts";
 import type { Permissions, WantedAttributes } from "../../core/model/run/file-record.ts";
+import type { RunId } from "../../core/model/run/run-state.ts";
+import type { Archive } from "../../core/model/run/run.ts";
 
 /**
  * Writes encrypted archives. An archive is a tar file (POSIX.1-2001 ustar, with pax records for values that do not fit) in the

@@ -1,16 +1,16 @@
 // The interface through which every run reads and changes a Kubernetes API.
+import type { CallResult, CsrFacts, Served } from "../../core/checks/in-cluster/facts.ts";
 import type { ApiObject, CustomResource, ObjectRef } from "../../core/model/cluster/api-object.ts";
-import type { PublishedCa } from "../../core/model/pki/ca-copies.ts";
-import type { Workload } from "../../core/model/cluster/workload.ts";
 import type { BackendAddress, CallerRef } from "../../core/model/cluster/in-cluster.ts";
-import type { Reason } from "../../core/model/reason.ts";
+import type { Pod } from "../../core/model/cluster/pod.ts";
+import type { Workload } from "../../core/model/cluster/workload.ts";
+import type { PublishedCa } from "../../core/model/pki/ca-copies.ts";
 import type { ApiPlace, ObjectSelector, UncheckedItem } from "../../core/model/plan/stage.ts";
+import type { Reason } from "../../core/model/reason.ts";
 import type { Json } from "../../core/model/untrusted-json.ts";
 import type { RequiredAccess } from "../../core/plan/repair/required-access.ts";
-import type { CallResult, CsrFacts, Served } from "../../core/checks/in-cluster/facts.ts";
 import type { KeyObjects } from "./key-objects.ts";
 import type { Timer } from "./live.ts";
-import type { Pod } from "../../core/model/cluster/pod.ts";
 
 export interface ObjectQuery extends ObjectSelector {
   /** A field selector that the API server evaluates. */

@@ -1,15 +1,15 @@
 // All interfaces (ports) through which the engine performs I/O. The engine never checks which implementation it is using.
-import type { Profile } from "../../core/profile/profile.ts";
+import type { NodeName } from "../../core/model/address.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
+import type { RunId } from "../../core/model/run/run-state.ts";
+import type { Actor } from "../../core/model/run/run.ts";
+import type { Profile } from "../../core/profile/profile.ts";
 import type { Archives } from "./archives.ts";
 import type { ClusterApis, ClusterApi } from "./cluster-api.ts";
+import type { RunEventSink, Clock, Failpoints, KeyGenerator, Randomness } from "./environment.ts";
 import type { LiveNodes } from "./live.ts";
-import type { NodeName } from "../../core/model/address.ts";
-import type { Actor } from "../../core/model/run/run.ts";
-import type { RunId } from "../../core/model/run/run-state.ts";
 import type { StateDirectory, Processes } from "./state.ts";
 import type { WritableStore } from "./store.ts";
-import type { RunEventSink, Clock, Failpoints, KeyGenerator, Randomness } from "./environment.ts";
 
 export interface EnginePorts {
   /** The store for every address in the plan. To use several stores, pass one that delegates to them. */

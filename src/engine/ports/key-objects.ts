@@ -1,9 +1,9 @@
 // The interfaces through which a run of a key rotation reads the keys on the nodes, and their traces in the Kubernetes API.
+import type { KeyPolicy, TokenState } from "../../core/checks/key-rotation/pod-credentials.ts";
 import type { Field, ObjectRef } from "../../core/model/cluster/api-object.ts";
 import type { RotatedKeyName } from "../../core/model/plan/key-rotation.ts";
 import type { PrivateKey } from "../../core/pki/keys.ts";
 import type { KeyAge } from "../../core/plan/rotation/bundle.ts";
-import type { KeyPolicy, TokenState } from "../../core/checks/key-rotation/pod-credentials.ts";
 
 /** The state of a rotation after a run has changed its files. */
 export interface RotatedKeys {

@@ -1,14 +1,14 @@
 // The engine's interfaces to a running node: its processes, served certificates, etcd member and API server. Runs that only change
 // files do not use them.
-import type { Availability } from "../../core/model/cluster/availability.ts";
 import type { NodeName } from "../../core/model/address.ts";
+import type { Availability } from "../../core/model/cluster/availability.ts";
 import type { Endpoint, ServedFacts } from "../../core/model/cluster/live.ts";
 import type { MemberReading } from "../../core/model/cluster/quorum.ts";
 import type { NodeReport } from "../../core/model/cluster/readiness.ts";
-import type { Snapshot } from "../../core/model/run/run.ts";
-import type { Reason } from "../../core/model/reason.ts";
-import type { NodeProcesses } from "./node-processes.ts";
 import type { Redirect } from "../../core/model/plan/reconfiguration.ts";
+import type { Reason } from "../../core/model/reason.ts";
+import type { Snapshot } from "../../core/model/run/run.ts";
+import type { NodeProcesses } from "./node-processes.ts";
 
 /**
  * Returns the interfaces for accessing the processes and services of a running node.

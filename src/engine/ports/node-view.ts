@@ -1,8 +1,8 @@
 // The interface through which discovery reads a node's files. Each file is read once and cached, so that the checks and the plan
 // see the same content.
-import type { Capabilities } from "../../core/model/cluster/capabilities.ts";
 import type { ObjectReading } from "../../core/checks/facts.ts";
 import type { NodeName } from "../../core/model/address.ts";
+import type { Capabilities } from "../../core/model/cluster/capabilities.ts";
 import type { RunningCommand } from "../../core/model/cluster/processes.ts";
 import type { Reason } from "../../core/model/reason.ts";
 import type { ReadFileRange } from "./store.ts";

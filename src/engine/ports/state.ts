@@ -1,6 +1,6 @@
 // The interface to the state directory, which holds the lock, journals, backups and saved plans.
-import type { Actor } from "../../core/model/run/run.ts";
 import type { Permissions, WantedAttributes } from "../../core/model/run/file-record.ts";
+import type { Actor } from "../../core/model/run/run.ts";
 
 /**
  * The files below the node's `var/lib/perennial` (or `--state-dir`). Paths are relative and use `/`. Directories are created with

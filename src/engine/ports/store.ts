@@ -1,13 +1,13 @@
 // The interface to the storage of certificates, keys and kubeconfigs. The same contract tests run against every implementation.
 import type { NodeName, StoredAddress } from "../../core/model/address.ts";
 import type { AppError } from "../../core/model/errors.ts";
-import type { StagedFile } from "../../core/model/run/run.ts";
 import type {
   Attributes,
   HardLinks,
   Permissions,
   WantedAttributes,
 } from "../../core/model/run/file-record.ts";
+import type { StagedFile } from "../../core/model/run/run.ts";
 
 /** A file or other stored object that exists, with its content and attributes. These are enough to restore it after a write. */
 export interface PresentObject {

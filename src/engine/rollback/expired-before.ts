@@ -1,11 +1,12 @@
 // Determines which certificates would be expired after a rollback.
+import { extractCertificates } from "../../core/codec/content.ts";
 import type { NodeName } from "../../core/model/address.ts";
-import { parseAddress } from "../../core/model/parse-address.ts";
 import { splitIntoBatches } from "../../core/model/batches.ts";
-import type { ExpiredBackupCertificate } from "../../core/model/run/rollback-impact.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import type { SlotId } from "../../core/model/pki/inventory.ts";
-import type { Plan, StageStep } from "../../core/model/plan/plan.ts";
 import { isExpired } from "../../core/model/pki/validity.ts";
+import type { Plan, StageStep } from "../../core/model/plan/plan.ts";
+import type { ExpiredBackupCertificate } from "../../core/model/run/rollback-impact.ts";
 import {
   allSteps,
   isAuthorityStep,
@@ -15,11 +16,10 @@ import {
 } from "../../core/plan/common/steps.ts";
 import type { RunView } from "../journal/derive-run.ts";
 import { mapInParallel } from "../run/batches.ts";
+import { type RunContext, currentRunView, type StoredRun } from "../run/run-context.ts";
 import { listHooks } from "../run/step-hooks.ts";
 import { plannedEtcdMembers } from "../steps/processes/members.ts";
-import { type RunContext, currentRunView, type StoredRun } from "../run/run-context.ts";
 import { readBackupFile } from "./undo-swaps.ts";
-import { extractCertificates } from "../../core/codec/content.ts";
 
 /** Concurrent reads from one node share a round trip. */
 const maxConcurrentReads = 64;

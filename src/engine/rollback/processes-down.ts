@@ -1,12 +1,12 @@
 // Checks the health of every process in the plan after a rollback has restored the old files.
+import { sortByRestartOrder } from "../../core/checks/nodes/consumers.ts";
 import type { HealthCheck } from "../../core/model/cluster/live.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
+import { isAppError } from "../../core/model/errors.ts";
 import type { EtcdAccess } from "../../core/model/plan/live-step.ts";
+import { type Reason, noReason } from "../../core/model/reason.ts";
 import type { DownProcess, NodeProcess, RollbackImpact } from "../../core/model/run/rollback-impact.ts";
 import { allSteps } from "../../core/plan/common/steps.ts";
-import { sortByRestartOrder } from "../../core/checks/nodes/consumers.ts";
-import { isAppError } from "../../core/model/errors.ts";
-import { toFailureReason } from "../../core/model/error-reason.ts";
-import { type Reason, noReason } from "../../core/model/reason.ts";
 import type { LiveNodePorts } from "../ports/live.ts";
 import { livePortsForNode, nodeOf, type RunContext } from "../run/run-context.ts";
 import { checkProcessHealth, pollUntilPassing } from "../steps/processes/live-checks.ts";

@@ -3,11 +3,11 @@ import type { NodeName } from "../../core/model/address.ts";
 import { type AppError, isAppError } from "../../core/model/errors.ts";
 import type { NodeFailureOutcome } from "../../core/model/faults.ts";
 import { allSteps, planOfNode } from "../../core/plan/common/steps.ts";
-import { isRollbackVetoed } from "../run/step-hooks.ts";
-import { listExpiredBackupNames } from "./expired-before.ts";
 import type { StepRecord } from "../journal/derive-run.ts";
 import { isTouched } from "../journal/node-progress.ts";
 import { type RunContext, currentRunView } from "../run/run-context.ts";
+import { isRollbackVetoed } from "../run/step-hooks.ts";
+import { listExpiredBackupNames } from "./expired-before.ts";
 import { undoNode } from "./undo-node.ts";
 
 export interface NodeRollbackResult {

@@ -1,14 +1,18 @@
 // Predicts the effect of a rollback: which restored certificates have expired, and which processes would fail with them.
+import { quorumSize } from "../../core/checks/nodes/quorum.ts";
+import { certificateAt } from "../../core/codec/pem.ts";
 import { fileAddress, formatAddress, type NodeName } from "../../core/model/address.ts";
+import { formatObjectName, isSameObject } from "../../core/model/cluster/api-object.ts";
 import { formatWorkload } from "../../core/model/cluster/workload.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { SlotId } from "../../core/model/pki/inventory.ts";
+import { isExpired } from "../../core/model/pki/validity.ts";
+import type { Plan } from "../../core/model/plan/plan.ts";
 import type {
   ExpiredBackupCertificate,
   NodeProcess,
   RollbackImpact,
 } from "../../core/model/run/rollback-impact.ts";
-import type { Plan } from "../../core/model/plan/plan.ts";
 import { findFailingProcesses } from "../../core/plan/common/failing-processes.ts";
 import {
   allSteps,
@@ -17,16 +21,12 @@ import {
   stageSteps,
   listNodeSteps,
 } from "../../core/plan/common/steps.ts";
-import { quorumSize } from "../../core/checks/nodes/quorum.ts";
 import { type Profile, resolveParams, substitute } from "../../core/profile/profile.ts";
-import { formatObjectName, isSameObject } from "../../core/model/cluster/api-object.ts";
+import { canBeUndone, type RunView } from "../journal/derive-run.ts";
+import type { EnginePorts } from "../ports/engine-ports.ts";
 import type { StoredRun } from "../run/run-context.ts";
 import { stageOutcomes } from "../stages/outcomes.ts";
-import { canBeUndone, type RunView } from "../journal/derive-run.ts";
 import { findExpiredBackups, isEtcdAuthority } from "./expired-before.ts";
-import type { EnginePorts } from "../ports/engine-ports.ts";
-import { isExpired } from "../../core/model/pki/validity.ts";
-import { certificateAt } from "../../core/codec/pem.ts";
 
 export interface RollbackForecastInput extends StoredRun {
   readonly ports: Pick<EnginePorts, "state" | "clock" | "store" | "findPlanProfile">;

@@ -1,13 +1,13 @@
 // Rolls back a run: restores the bytes, mode, owner, time, link and labels of every object that it wrote.
 import { AppError } from "../../core/model/errors.ts";
 import type { RunId } from "../../core/model/run/run-state.ts";
-import { callHooks } from "../run/step-hooks.ts";
-import { findDownProcesses } from "./processes-down.ts";
-import { listExpiredBackupNames } from "./expired-before.ts";
 import { canBeUndone, type RunView } from "../journal/derive-run.ts";
+import { checkNoForeignOpenRun, findUnfinishedRun } from "../journal/foreign-runs.ts";
+import { findLastUndoableRun } from "../journal/runs.ts";
 import type { Lock } from "../lock/lock.ts";
-import { openRun } from "../run/open-run.ts";
+import { withLock } from "../lock/with-lock.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
+import { openRun } from "../run/open-run.ts";
 import {
   createContext,
   zeroSecrets,
@@ -17,11 +17,11 @@ import {
   type RunOptions,
 } from "../run/run-context.ts";
 import { asAppError, buildRunResult, type RunResult } from "../run/run-result.ts";
-import { findLastUndoableRun } from "../journal/runs.ts";
-import { checkNoForeignOpenRun, findUnfinishedRun } from "../journal/foreign-runs.ts";
+import { callHooks } from "../run/step-hooks.ts";
 import { sweepOlder } from "../run/sweep.ts";
+import { listExpiredBackupNames } from "./expired-before.ts";
+import { findDownProcesses } from "./processes-down.ts";
 import { checkUndo, undoRun } from "./undo-run.ts";
-import { withLock } from "../lock/with-lock.ts";
 
 export interface RollbackOptions extends RunOptions {
   /** True if the operator confirmed that expired certificates may be restored. */

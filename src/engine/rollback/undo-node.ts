@@ -2,13 +2,13 @@
 import type { NodeName } from "../../core/model/address.ts";
 import { parseAddress } from "../../core/model/parse-address.ts";
 import type { Plan, StageStep, SwapStep } from "../../core/model/plan/plan.ts";
+import { plannedAttributes } from "../../core/model/run/file-record.ts";
 import { planOfNode, stageSteps, swapSteps } from "../../core/plan/common/steps.ts";
 import { stepsByKind } from "../run/phases.ts";
-import { revisionOf } from "../steps/files/revision.ts";
 import { currentRunView, type RunContext } from "../run/run-context.ts";
+import { revisionOf } from "../steps/files/revision.ts";
 import { loadStepHandler } from "../steps/handlers.ts";
 import type { PreparedUndo } from "../steps/step-handler.ts";
-import { plannedAttributes } from "../../core/model/run/file-record.ts";
 
 /**
  * Rolls back one node: restores its old files and restarts its processes. Keeps the new certificates in temporary files, so that

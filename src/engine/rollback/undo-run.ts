@@ -11,19 +11,19 @@ import type { NodeName } from "../../core/model/address.ts";
 import { AppError, type ErrorParams, isAppError } from "../../core/model/errors.ts";
 import type { Phase } from "../../core/model/plan/plan.ts";
 import { allSteps, listRestartSteps } from "../../core/plan/common/steps.ts";
-import { callHooks, worksOnApi } from "../run/step-hooks.ts";
-import { restoresExpiredEtcd } from "./expired-before.ts";
 import { isTouched } from "../journal/node-progress.ts";
-import { groupSteps, isByNode, type StepGroup, stepsOf } from "../run/phases.ts";
-import { guardUndo } from "../steps/processes/quorum-guard.ts";
-import { forecastRollback } from "./rollback-forecast.ts";
-import { checkSignal, nodeOf, currentRunView, type RunContext } from "../run/run-context.ts";
-import { checkStageUndo, type UndoneStages, undoStages } from "./undo-stages.ts";
 import { updateCopies } from "../journal/update-copies.ts";
-import { loadStepHandler } from "../steps/handlers.ts";
-import type { PreparedUndo, UndoCause } from "../steps/step-handler.ts";
 import { mapInParallel } from "../run/batches.ts";
 import { inKubeletBatches } from "../run/kubelets/in-batches.ts";
+import { groupSteps, isByNode, type StepGroup, stepsOf } from "../run/phases.ts";
+import { checkSignal, nodeOf, currentRunView, type RunContext } from "../run/run-context.ts";
+import { callHooks, worksOnApi } from "../run/step-hooks.ts";
+import { loadStepHandler } from "../steps/handlers.ts";
+import { guardUndo } from "../steps/processes/quorum-guard.ts";
+import type { PreparedUndo, UndoCause } from "../steps/step-handler.ts";
+import { restoresExpiredEtcd } from "./expired-before.ts";
+import { forecastRollback } from "./rollback-forecast.ts";
+import { checkStageUndo, type UndoneStages, undoStages } from "./undo-stages.ts";
 
 export interface UndoReport {
   /** Addresses (`formatAddress`) of the restored objects. */

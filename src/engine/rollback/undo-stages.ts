@@ -3,13 +3,13 @@ import { type AppError, isAppError } from "../../core/model/errors.ts";
 import type { StagePlan } from "../../core/model/plan/plan.ts";
 import { type CopyStage, isCopyStage } from "../../core/model/plan/stage.ts";
 import type { StageView } from "../journal/derive-run.ts";
+import { updateCopies } from "../journal/update-copies.ts";
 import { groupSteps, stepsOf } from "../run/phases.ts";
 import { type RunContext, currentRunView } from "../run/run-context.ts";
-import { loadStepHandler } from "../steps/handlers.ts";
-import type { PreparedUndo, UndoCause } from "../steps/step-handler.ts";
-import { updateCopies } from "../journal/update-copies.ts";
 import { awaitApi, isApiError } from "../stages/gate.ts";
 import { enterStage, stageError } from "../stages/stage-context.ts";
+import { loadStepHandler } from "../steps/handlers.ts";
+import type { PreparedUndo, UndoCause } from "../steps/step-handler.ts";
 
 export interface UndoneStages {
   readonly restored: readonly string[];

@@ -6,27 +6,27 @@
 //   object, unless the journal says that the run had changed it.
 //
 // All old bytes are staged before the first live change, so that a full disk fails the rollback before it starts.
-import { parseAddress } from "../../core/model/parse-address.ts";
 import { splitIntoBatches } from "../../core/model/batches.ts";
 import { AppError } from "../../core/model/errors.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import type { RemoveStep, SwapStep } from "../../core/model/plan/plan.ts";
+import { foreignText } from "../../core/model/reason.ts";
+import { matchesBackupMetadata, fromBackupMetadata } from "../../core/model/run/file-record.ts";
 import type { ObjectBackup, StagedFile } from "../../core/model/run/run.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { swapGroups } from "../../core/plan/common/steps.ts";
 import { isOpen, type RunView } from "../journal/derive-run.ts";
 import { runDirectory } from "../journal/journal.ts";
-import { isOwnLink, linkSwapped } from "../steps/files/linked-name.ts";
 import { findLaterRuns } from "../journal/later-runs.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
 import type { Observation } from "../ports/store.ts";
-import { revisionOf } from "../steps/files/revision.ts";
-import { discardEach } from "../steps/files/stage.ts";
 import { mapInParallel } from "../run/batches.ts";
 import { currentRunView, type RunContext } from "../run/run-context.ts";
+import { isOwnLink, linkSwapped } from "../steps/files/linked-name.ts";
+import { revisionOf } from "../steps/files/revision.ts";
+import { discardEach } from "../steps/files/stage.ts";
 import { recordPodsBeforeChange } from "../steps/processes/changed-manifest.ts";
 import type { PreparedUndo, UndoCause } from "../steps/step-handler.ts";
-import { matchesBackupMetadata, fromBackupMetadata } from "../../core/model/run/file-record.ts";
-import { foreignText } from "../../core/model/reason.ts";
 
 type FileStep = SwapStep | RemoveStep;
 

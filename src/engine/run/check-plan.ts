@@ -1,11 +1,12 @@
 // Validates a plan. Rejects a plan that was edited by hand, or whose steps use an object whose expected state is not recorded in
 // the plan.
-import { type Reason, makeReason } from "../../core/model/reason.ts";
-import { parseAddress } from "../../core/model/parse-address.ts";
+import { replacesKey, slotsOfContent } from "../../core/codec/content.ts";
 import { AppError } from "../../core/model/errors.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
+import type { RestartStep } from "../../core/model/plan/live-step.ts";
 import type { ArchiveStep, Plan } from "../../core/model/plan/plan.ts";
+import { type Reason, makeReason } from "../../core/model/reason.ts";
 import { listSources } from "../../core/plan/common/defer-certificates.ts";
-import { findRepairDefect } from "../../core/plan/repair/validate-repair.ts";
 import { isIntact } from "../../core/plan/common/digest.ts";
 import {
   allSteps,
@@ -21,9 +22,8 @@ import {
   listRestartSteps,
   nodesOfSteps,
 } from "../../core/plan/common/steps.ts";
+import { findRepairDefect } from "../../core/plan/repair/validate-repair.ts";
 import { isKnownKind } from "../steps/handlers.ts";
-import { replacesKey, slotsOfContent } from "../../core/codec/content.ts";
-import type { RestartStep } from "../../core/model/plan/live-step.ts";
 
 /**
  * Checks that a renewal plan has not been modified, and that it has steps for every certificate that it lists for renewal.

@@ -1,16 +1,16 @@
 // Closes an unfinished run without changing any file in use. Used if another program has changed the run's files or one of its
 // nodes no longer exists.
 import type { NodeName } from "../../core/model/address.ts";
-import { parseAddress } from "../../core/model/parse-address.ts";
 import { isAppError } from "../../core/model/errors.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import type { RunId } from "../../core/model/run/run-state.ts";
 import { stageSteps } from "../../core/plan/common/steps.ts";
 import { isOpen } from "../journal/derive-run.ts";
-import { openRun } from "./open-run.ts";
-import type { EnginePorts } from "../ports/engine-ports.ts";
-import { createContext, type RunOptions, createEventReporter } from "./run-context.ts";
 import { updateCopies } from "../journal/update-copies.ts";
 import { withLock } from "../lock/with-lock.ts";
+import type { EnginePorts } from "../ports/engine-ports.ts";
+import { openRun } from "./open-run.ts";
+import { createContext, type RunOptions, createEventReporter } from "./run-context.ts";
 import { callHooks, cleanUpStopped } from "./step-hooks.ts";
 
 /**

@@ -6,26 +6,26 @@
 //   rollback.
 // - Whatever the outcome, the step kinds clean up while the lock is held.
 import { AppError, isAppError } from "../../core/model/errors.ts";
+import type { RestartStep } from "../../core/model/plan/live-step.ts";
 import { isPartOfRollback } from "../../core/model/plan/plan.ts";
 import { listRestartSteps } from "../../core/plan/common/steps.ts";
 import { isOpen } from "../journal/derive-run.ts";
-import { findFailedStep } from "./failed-step.ts";
 import { openJournal } from "../journal/journal.ts";
+import { updateCopies } from "../journal/update-copies.ts";
+import { hasReachedProcess, wouldRestoreExpired } from "../rollback/roll-back-node.ts";
+import { undoRun } from "../rollback/undo-run.ts";
+import { runStages } from "../stages/run-stages.ts";
+import { startKeys } from "../steps/files/issue.ts";
+import { discardStaged } from "../steps/files/stage.ts";
+import { isProcessError } from "../steps/processes/process-errors.ts";
+import { restartHandler } from "../steps/processes/restart.ts";
+import type { DriveMode } from "../steps/step-handler.ts";
+import { findFailedStep } from "./failed-step.ts";
 import { checkWorkers } from "./roll.ts";
 import { zeroSecrets, currentRunView, type RunContext, livePortsForStep } from "./run-context.ts";
 import { runPhases } from "./run-phases.ts";
 import { asAppError, buildRunResult, type RunResult, withCause } from "./run-result.ts";
-import { runStages } from "../stages/run-stages.ts";
-import { startKeys } from "../steps/files/issue.ts";
-import { discardStaged } from "../steps/files/stage.ts";
-import type { DriveMode } from "../steps/step-handler.ts";
-import { hasReachedProcess, wouldRestoreExpired } from "../rollback/roll-back-node.ts";
-import { undoRun } from "../rollback/undo-run.ts";
-import { updateCopies } from "../journal/update-copies.ts";
 import { callHooks, isRollbackVetoed, listHooks, worksOnApi, withCleanUp } from "./step-hooks.ts";
-import type { RestartStep } from "../../core/model/plan/live-step.ts";
-import { isProcessError } from "../steps/processes/process-errors.ts";
-import { restartHandler } from "../steps/processes/restart.ts";
 
 /** Executes a run to its end. Failures are reported in the result instead of being thrown. */
 export async function drive(context: RunContext, mode: DriveMode): Promise<RunResult> {

@@ -2,11 +2,11 @@
 import { AppError } from "../../core/model/errors.ts";
 import type { RunId } from "../../core/model/run/run-state.ts";
 import { hasTouchedNothing } from "../journal/derive-run.ts";
+import { withLock } from "../lock/with-lock.ts";
+import type { EnginePorts } from "../ports/engine-ports.ts";
 import { abandon } from "./drive.ts";
 import { openRun } from "./open-run.ts";
-import type { EnginePorts } from "../ports/engine-ports.ts";
 import { createContext, type RunOptions, createEventReporter } from "./run-context.ts";
-import { withLock } from "../lock/with-lock.ts";
 
 /**
  * Ends an interrupted run that has not changed or staged anything, so that it does not block the next run.

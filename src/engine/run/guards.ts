@@ -1,9 +1,9 @@
 // Rereads the objects that a plan relies on, and compares them with their state at planning time.
-import { parseAddress } from "../../core/model/parse-address.ts";
 import type { PlanDifference } from "../../core/model/faults.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import type { Guard } from "../../core/model/plan/plan.ts";
-import type { Observation, Store } from "../ports/store.ts";
 import { guardedValues } from "../../core/model/run/file-record.ts";
+import type { Observation, Store } from "../ports/store.ts";
 
 export interface GuardReport {
   /** The objects that were read, keyed by `formatAddress`. */

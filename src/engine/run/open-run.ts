@@ -3,13 +3,13 @@ import { AppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
 import type { RunId } from "../../core/model/run/run-state.ts";
 import type { RunView } from "../journal/derive-run.ts";
-import type { RunEvent } from "./events.ts";
 import { openJournal } from "../journal/journal.ts";
 import type { Journal } from "../journal/journal.ts";
+import { readRunDetails } from "../journal/runs.ts";
 import type { Lock } from "../lock/lock.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
-import { readRunDetails } from "../journal/runs.ts";
 import { checkSteps } from "./check-plan.ts";
+import type { RunEvent } from "./events.ts";
 
 export interface OpenedRun {
   readonly run: RunId;

@@ -9,12 +9,16 @@ import { notSuppliedError } from "../../core/codec/supplied.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { RunId } from "../../core/model/run/run-state.ts";
 import { hasLiveSteps, stageSteps } from "../../core/plan/common/steps.ts";
-import { findDownProcesses } from "../rollback/processes-down.ts";
 import { isOpen } from "../journal/derive-run.ts";
-import { abandon, drive } from "./drive.ts";
-import { openRun, type OpenedRun } from "./open-run.ts";
+import { unfinishedRun } from "../journal/runs.ts";
 import type { Lock } from "../lock/lock.ts";
+import { withLock } from "../lock/with-lock.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
+import { findDownProcesses } from "../rollback/processes-down.ts";
+import { undoRun } from "../rollback/undo-run.ts";
+import { abandon, drive } from "./drive.ts";
+import { readGuards } from "./guards.ts";
+import { openRun, type OpenedRun } from "./open-run.ts";
 import {
   type ChangeWindow,
   checkWindow,
@@ -27,12 +31,8 @@ import {
   type RunOptions,
 } from "./run-context.ts";
 import { asAppError, buildRunResult, type RunResult } from "./run-result.ts";
-import { readGuards } from "./guards.ts";
-import { unfinishedRun } from "../journal/runs.ts";
 import { callHooks, cleanUpStopped, lacksApi } from "./step-hooks.ts";
 import { sweepOlder } from "./sweep.ts";
-import { undoRun } from "../rollback/undo-run.ts";
-import { withLock } from "../lock/with-lock.ts";
 
 /**
  * Resumes a run under the lock.

@@ -5,25 +5,25 @@
 //
 // `workers` processes one batch of nodes in parallel: swap, verify, restart the kubelet, verify it, wait until Ready. A failed
 // worker is rolled back and reported. More failures than the plan tolerates stop the run with `workers-failed`.
+import { leaderNode } from "../../core/checks/nodes/quorum.ts";
 import type { NodeName } from "../../core/model/address.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Phase } from "../../core/model/plan/plan.ts";
 import { makeReason, type Reason } from "../../core/model/reason.ts";
-import { toFailureReason } from "../../core/model/error-reason.ts";
 import { planOfNode, isRenewing } from "../../core/plan/common/steps.ts";
-import { leaderNode } from "../../core/checks/nodes/quorum.ts";
-import type { DriveMode } from "../steps/step-handler.ts";
-import { findStepInProgress, findFailedStep } from "./failed-step.ts";
-import { plannedEtcdMembers, readMembers } from "../steps/processes/members.ts";
 import { isNodeDone, isTouched } from "../journal/node-progress.ts";
+import { updateCopies } from "../journal/update-copies.ts";
+import { isRunStopError, rollBackNode } from "../rollback/roll-back-node.ts";
+import { loadStepHandler } from "../steps/handlers.ts";
+import { plannedEtcdMembers, readMembers } from "../steps/processes/members.ts";
+import type { DriveMode } from "../steps/step-handler.ts";
 import { mapInParallel } from "./batches.ts";
+import { findStepInProgress, findFailedStep } from "./failed-step.ts";
 import { inKubeletBatches, preparePacing } from "./kubelets/in-batches.ts";
 import { groupSteps } from "./phases.ts";
-import { asAppError, withCause } from "./run-result.ts";
 import { checkSignal, type RunContext, currentRunView } from "./run-context.ts";
-import { loadStepHandler } from "../steps/handlers.ts";
-import { isRunStopError, rollBackNode } from "../rollback/roll-back-node.ts";
-import { updateCopies } from "../journal/update-copies.ts";
+import { asAppError, withCause } from "./run-result.ts";
 
 type RollNode = Phase["nodes"][number];
 

@@ -1,30 +1,30 @@
 // The context that every step handler receives: ports, plan, open journal and in-memory state.
-import { encodeRefusal, type StoredRefusal } from "../../core/model/plan/encode-refusal.ts";
+import type { IssuedMaterial } from "../../core/codec/codec.ts";
 import type { NodeName } from "../../core/model/address.ts";
-import { AppError, type ErrorParams } from "../../core/model/errors.ts";
-import type { Refusal } from "../../core/model/plan/refusal.ts";
-import type { SlotId } from "../../core/model/pki/inventory.ts";
 import type { MinReady } from "../../core/model/cluster/readiness.ts";
-import type { RollbackImpact } from "../../core/model/run/rollback-impact.ts";
+import { AppError, type ErrorParams } from "../../core/model/errors.ts";
+import type { SlotId } from "../../core/model/pki/inventory.ts";
+import { encodeRefusal, type StoredRefusal } from "../../core/model/plan/encode-refusal.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
-import type { ChangeWindow, StagedFile } from "../../core/model/run/run.ts";
-import type { RunId } from "../../core/model/run/run-state.ts";
-import { nodesOfSteps } from "../../core/plan/common/steps.ts";
-import type { PrivateKey } from "../../core/pki/keys.ts";
-import type { RunView } from "../journal/derive-run.ts";
-import type { RotatedKeys } from "../ports/key-objects.ts";
-import type { RunEvent } from "./events.ts";
-import type { Journal } from "../journal/journal.ts";
-import type { Lock, LockHolder } from "../lock/lock.ts";
+import type { Refusal } from "../../core/model/plan/refusal.ts";
 import type { ApiStage, StaleCopy } from "../../core/model/plan/stage.ts";
 import { makeReason } from "../../core/model/reason.ts";
-import type { ClusterApi } from "../ports/cluster-api.ts";
+import type { RollbackImpact } from "../../core/model/run/rollback-impact.ts";
+import type { RunId } from "../../core/model/run/run-state.ts";
+import type { ChangeWindow, StagedFile } from "../../core/model/run/run.ts";
+import type { PrivateKey } from "../../core/pki/keys.ts";
+import { nodesOfSteps } from "../../core/plan/common/steps.ts";
+import type { RunView } from "../journal/derive-run.ts";
+import type { Journal } from "../journal/journal.ts";
+import type { Lock, LockHolder } from "../lock/lock.ts";
 import type { Archives } from "../ports/archives.ts";
-import type { EtcdTarget, LiveNodePorts } from "../ports/live.ts";
+import type { ClusterApi } from "../ports/cluster-api.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
+import type { RotatedKeys } from "../ports/key-objects.ts";
+import type { EtcdTarget, LiveNodePorts } from "../ports/live.ts";
 import type { ProcessInstance } from "../ports/node-processes.ts";
 import type { Observation } from "../ports/store.ts";
-import type { IssuedMaterial } from "../../core/codec/codec.ts";
+import type { RunEvent } from "./events.ts";
 
 export interface RunOptions {
   readonly ticket?: string | null;

@@ -1,14 +1,14 @@
 // The step runner: executes the phases of a plan, or of one of its stages.
 import type { AnyStep, Phase } from "../../core/model/plan/plan.ts";
 import { listDeferredPhases } from "../../core/plan/common/defer-certificates.ts";
+import { updateCopies } from "../journal/update-copies.ts";
+import { loadStepHandler } from "../steps/handlers.ts";
+import { noteHeartbeats } from "../steps/processes/ready.ts";
+import type { DriveMode, StepHandler } from "../steps/step-handler.ts";
 import { prepareDeferred, verifyStaged } from "./deferred.ts";
 import { groupSteps, isByNode, type StepGroup, isSequence, runsOfKind, stepsOf } from "./phases.ts";
 import { checkWorkers, roll, runWorkerBatch } from "./roll.ts";
 import { checkSignal, checkWindow, zeroSecrets, currentRunView, type RunContext } from "./run-context.ts";
-import { loadStepHandler } from "../steps/handlers.ts";
-import { noteHeartbeats } from "../steps/processes/ready.ts";
-import type { DriveMode, StepHandler } from "../steps/step-handler.ts";
-import { updateCopies } from "../journal/update-copies.ts";
 import { checkStepGuards } from "./step-hooks.ts";
 
 /** The nodes' copies of the journal are not updated after these phases, because a run that is taken over can repeat them. */

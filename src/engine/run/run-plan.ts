@@ -4,28 +4,28 @@
 // records `run-started` and calls `drive`.
 //
 // Outputs: runs/ID/{plan.json,journal.jsonl,before/...} and the objects that the plan writes.
-import { encodePlan } from "../../core/model/run/encode-records.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { PlanDifference } from "../../core/model/faults.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
-import type { RunId } from "../../core/model/run/run-state.ts";
-import { makeReason } from "../../core/model/reason.ts";
 import { isCopyStage } from "../../core/model/plan/stage.ts";
+import { makeReason } from "../../core/model/reason.ts";
+import { encodePlan } from "../../core/model/run/encode-records.ts";
+import type { RunId } from "../../core/model/run/run-state.ts";
 import { allSteps } from "../../core/plan/common/steps.ts";
+import { checkNoForeignOpenRun, findUnfinishedRun } from "../journal/foreign-runs.ts";
+import { openJournal, runDirectory, type Journal } from "../journal/journal.ts";
+import { listRuns, removeRun, removeUnstartedRuns } from "../journal/runs.ts";
+import type { Lock } from "../lock/lock.ts";
+import { withLock } from "../lock/with-lock.ts";
+import type { EnginePorts } from "../ports/engine-ports.ts";
+import { startKeys } from "../steps/files/issue.ts";
 import { checkPlan } from "./check-plan.ts";
 import { drive } from "./drive.ts";
 import { readGuards } from "./guards.ts";
-import { openJournal, runDirectory, type Journal } from "../journal/journal.ts";
-import type { Lock } from "../lock/lock.ts";
-import type { EnginePorts } from "../ports/engine-ports.ts";
 import { createContext, journalledOptions, createEventReporter, type RunOptions } from "./run-context.ts";
 import type { RunResult } from "./run-result.ts";
-import { listRuns, removeRun, removeUnstartedRuns } from "../journal/runs.ts";
-import { checkNoForeignOpenRun, findUnfinishedRun } from "../journal/foreign-runs.ts";
-import { startKeys } from "../steps/files/issue.ts";
 import { readStepGuards } from "./step-hooks.ts";
 import { sweepOlder } from "./sweep.ts";
-import { withLock } from "../lock/with-lock.ts";
 
 /**
  * Executes a plan as a new run.

@@ -1,11 +1,11 @@
 // The result of a run, resume or rollback, from which the command line derives its message and exit code.
-import { parseAddress } from "../../core/model/parse-address.ts";
 import { AppError } from "../../core/model/errors.ts";
-import type { DownProcess } from "../../core/model/run/rollback-impact.ts";
-import type { IssuedCertificateInfo } from "../../core/model/run/run.ts";
-import type { RunId, RunOutcome } from "../../core/model/run/run-state.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import type { StageOutcome } from "../../core/model/plan/stage.ts";
 import { foreignText } from "../../core/model/reason.ts";
+import type { DownProcess } from "../../core/model/run/rollback-impact.ts";
+import type { RunId, RunOutcome } from "../../core/model/run/run-state.ts";
+import type { IssuedCertificateInfo } from "../../core/model/run/run.ts";
 import { removeStepId } from "../../core/plan/common/steps.ts";
 import type { RunView } from "../journal/derive-run.ts";
 import { stageOutcomes } from "../stages/outcomes.ts";

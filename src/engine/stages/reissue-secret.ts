@@ -1,11 +1,11 @@
 // Generates the keys and signs the certificates for a Secret that the operator named. Both stay in memory until they are written.
+import { readPem } from "../../core/checks/key-rotation/ca-history.ts";
 import { type ApiObject, type Field, withFields } from "../../core/model/cluster/api-object.ts";
 import type { ReissueRule } from "../../core/model/plan/reissue.ts";
 import { parseKeySpec } from "../../core/pki/keys.ts";
 import { type CopySources, updateFields } from "../../core/plan/copies/match.ts";
 import { groupBySigner, matchAuthorities } from "../../core/plan/copies/named-secret.ts";
 import { reissueFields } from "../../core/plan/copies/reissue.ts";
-import { readPem } from "../../core/checks/key-rotation/ca-history.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
 import { backdateMs, newSerial } from "../steps/files/issuing.ts";
 import { readAuthorityKey } from "./sources.ts";

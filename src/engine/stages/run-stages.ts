@@ -1,5 +1,6 @@
 // Runs the stages that follow the changes on the nodes. Each stage waits for its API server, plans its steps from fresh facts and
 // executes them.
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import {
   type ApiStage,
@@ -8,15 +9,14 @@ import {
   type CopyStage,
   type StaleCopy,
 } from "../../core/model/plan/stage.ts";
+import { planStage, unreachedSurvey } from "../../core/plan/copies/stage-plan.ts";
 import { updateCopies } from "../journal/update-copies.ts";
 import { checkSignal, currentRunView, type RunContext } from "../run/run-context.ts";
 import { runGroups, seal } from "../run/run-phases.ts";
-import { awaitApi, isApiError, awaitPublishedCa, describeGate } from "./gate.ts";
-import { enterStage, stageError, type StagePlanner } from "./stage-context.ts";
-import { toFailureReason } from "../../core/model/error-reason.ts";
-import { planStage, unreachedSurvey } from "../../core/plan/copies/stage-plan.ts";
 import { currentApi } from "../steps/api/current-api.ts";
+import { awaitApi, isApiError, awaitPublishedCa, describeGate } from "./gate.ts";
 import { readSources } from "./sources.ts";
+import { enterStage, stageError, type StagePlanner } from "./stage-context.ts";
 import { searchApi } from "./survey.ts";
 
 /**

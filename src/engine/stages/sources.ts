@@ -1,8 +1,9 @@
 // Reads the certificates and keys on the nodes that are needed to update their copies in Kubernetes API objects.
+import { certificatesIn } from "../../core/checks/observe.ts";
 import { embeddedCertificate, embeddedKey } from "../../core/codec/kubeconfig.ts";
 import { certificateAt } from "../../core/codec/pem.ts";
-import { parseAddress } from "../../core/model/parse-address.ts";
 import { AppError, attempt, isAppError } from "../../core/model/errors.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import type { CopyRule, RuleAuthority, RuleLeaf } from "../../core/model/plan/stage.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
@@ -10,7 +11,6 @@ import { authorityIdentity } from "../../core/pki/fingerprints.ts";
 import { type PrivateKey, readPrivateKey } from "../../core/pki/keys.ts";
 import { isSignedBy, keyMatches } from "../../core/pki/verify.ts";
 import { isPending, type CopySource, type CopySources } from "../../core/plan/copies/match.ts";
-import { certificatesIn } from "../../core/checks/observe.ts";
 import type { Store } from "../ports/store.ts";
 
 type Reader = Pick<Store, "read">;

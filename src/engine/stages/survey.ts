@@ -8,9 +8,11 @@ import {
   formatResource,
   isSameObject,
 } from "../../core/model/cluster/api-object.ts";
+import type { Pod } from "../../core/model/cluster/pod.ts";
 import { workloadObject } from "../../core/model/cluster/workload.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
+import type { ReissueRefusal } from "../../core/model/plan/reissue.ts";
 import type {
   CopyRule,
   DueLeaf,
@@ -20,8 +22,10 @@ import type {
   UncheckedItem,
   WorkloadRule,
 } from "../../core/model/plan/stage.ts";
+import { makeReason } from "../../core/model/reason.ts";
 import { findDueLeaf } from "../../core/plan/copies/due-leaves.ts";
 import type { CopySources } from "../../core/plan/copies/match.ts";
+import { findReissueRule, selectReissue } from "../../core/plan/copies/named-secret.ts";
 import {
   type FoundCopy,
   type RunningPods,
@@ -30,15 +34,11 @@ import {
 } from "../../core/plan/copies/select.ts";
 import { type StageSearchResult, toSurvey, unreachedSurvey } from "../../core/plan/copies/stage-plan.ts";
 import { credentials } from "../../core/plan/copies/stages.ts";
-import { mapInParallel } from "../run/batches.ts";
 import type { ClusterApi, ClusterApis, ObjectQuery } from "../ports/cluster-api.ts";
 import type { Store } from "../ports/store.ts";
+import { mapInParallel } from "../run/batches.ts";
 import { describeGate, isApiLost } from "./gate.ts";
 import { readSources } from "./sources.ts";
-import { findReissueRule, selectReissue } from "../../core/plan/copies/named-secret.ts";
-import type { ReissueRefusal } from "../../core/model/plan/reissue.ts";
-import type { Pod } from "../../core/model/cluster/pod.ts";
-import { makeReason } from "../../core/model/reason.ts";
 
 const missing = { isRequired: true, isMissing: true } as const;
 

@@ -4,24 +4,24 @@
 // A kind that waits or restarts must journal its own intent and effect, so that `recover` can tell what was started (a stopped
 // member is started first). Nodes are part of a step's addresses; a kind that needs one connection per node groups its own steps.
 import type { AnyStep } from "../../core/model/plan/plan.ts";
+import { restartWorkload } from "./api/restart-workload.ts";
+import { updateObject } from "./api/update-object.ts";
 import { archive } from "./files/archive.ts";
 import { backUp } from "./files/back-up.ts";
-import { restartHandler } from "./processes/restart.ts";
-import { removePendingKeyHandler } from "./files/remove-pending-key.ts";
-import { gate } from "./processes/gate.ts";
 import { install } from "./files/install.ts";
 import { issue } from "./files/issue.ts";
-import { verifyLiveHandler } from "./processes/verify-live.ts";
-import { verifyStoredHandler } from "./files/verify-stored.ts";
-import { ready } from "./processes/ready.ts";
+import { removePendingKeyHandler } from "./files/remove-pending-key.ts";
 import { removeHandler } from "./files/remove.ts";
-import { restartWorkload } from "./api/restart-workload.ts";
+import { reuseCertificateHandler } from "./files/reuse-certificate.ts";
 import { snapshot } from "./files/snapshot.ts";
 import { stage } from "./files/stage.ts";
-import type { StepHandler } from "./step-handler.ts";
 import { swap } from "./files/swap.ts";
-import { reuseCertificateHandler } from "./files/reuse-certificate.ts";
-import { updateObject } from "./api/update-object.ts";
+import { verifyStoredHandler } from "./files/verify-stored.ts";
+import { gate } from "./processes/gate.ts";
+import { ready } from "./processes/ready.ts";
+import { restartHandler } from "./processes/restart.ts";
+import { verifyLiveHandler } from "./processes/verify-live.ts";
+import type { StepHandler } from "./step-handler.ts";
 
 /** A kind that a renewal does not use is loaded on demand. */
 type Entry<S extends AnyStep> = StepHandler<S> | (() => Promise<StepHandler<S>>);

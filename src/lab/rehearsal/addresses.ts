@@ -1,6 +1,6 @@
 // Finds the addresses that a collected node listens on or connects to. The lab provides them, so that no file has to change.
-import { posix } from "node:path";
 import { isIP } from "node:net";
+import { posix } from "node:path";
 import type { StaticContainer, StaticPod } from "../../core/formats/manifest.ts";
 import { loopbackFor, kubeadmDefaultPorts, type LabPorts } from "../lab-node.ts";
 import type { CollectedHost } from "./read-facts.ts";

@@ -2,6 +2,7 @@
 // encoding quirks are preserved. The substitute for the original CA signs it.
 import { createHash } from "node:crypto";
 import { type Certificate, parseCertificate } from "../../core/pki/certificate.ts";
+import { encodeBitString } from "../../core/pki/der-values.ts";
 import {
   bytesOf,
   encodeSequence,
@@ -11,7 +12,6 @@ import {
   readWhole,
   tags,
 } from "../../core/pki/der.ts";
-import { encodeBitString } from "../../core/pki/der-values.ts";
 import { authorityKeyId, extensionOids, isAuthority, subjectKeyId } from "../../core/pki/extensions.ts";
 import { computeKeyId } from "../../core/pki/fingerprints.ts";
 import type { PrivateKey } from "../../core/pki/keys.ts";

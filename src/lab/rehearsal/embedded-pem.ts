@@ -1,8 +1,8 @@
 // Finds and edits the PEM in a collected file: its own blocks, and those in a kubeconfig's base64 fields.
-import { parsePem, type PemBlock } from "../../core/pki/pem.ts";
-import { parseCertificate, type Certificate } from "../../core/pki/certificate.ts";
-import { isAppError } from "../../core/model/errors.ts";
 import { createPublicKey } from "node:crypto";
+import { isAppError } from "../../core/model/errors.ts";
+import { parseCertificate, type Certificate } from "../../core/pki/certificate.ts";
+import { parsePem, type PemBlock } from "../../core/pki/pem.ts";
 
 const field = /(-data:[ \t]+)([A-Za-z0-9+/]+={0,2})/g;
 

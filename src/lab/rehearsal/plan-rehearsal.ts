@@ -3,8 +3,8 @@ import { createHash, randomUUID } from "node:crypto";
 import { isIP } from "node:net";
 import { imageVersion } from "../../core/formats/manifest.ts";
 import { labAddresses } from "../hosts-plan.ts";
-import { runtimeSockets, kubeadmDefaultPorts } from "../lab-node.ts";
 import type { Lab, BalancerAddress, LabHost } from "../lab-file.ts";
+import { runtimeSockets, kubeadmDefaultPorts } from "../lab-node.ts";
 import { findNodeAddresses, findProgramContainer, findLoadBalancers, findNodePorts } from "./addresses.ts";
 import type { CollectedHost } from "./read-facts.ts";
 

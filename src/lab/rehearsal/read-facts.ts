@@ -1,18 +1,18 @@
 // Reads the FACTS of `lab up --like`: one `perennial collect` output per node, or directories of them.
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { collectedNode, readFacts, unpackedFacts } from "../../app/target/collected-node.ts";
 import { gather } from "../../app/snapshot/gather.ts";
-import { AppError, isAppError } from "../../core/model/errors.ts";
-import { foreignText, makeReason } from "../../core/model/reason.ts";
-import { type StaticPod, parseManifest } from "../../core/formats/manifest.ts";
+import { collectedNode, readFacts, unpackedFacts } from "../../app/target/collected-node.ts";
+import type { CollectedNodeData } from "../../core/checks/collected/collected.ts";
+import { type Kubeconfig, parseKubeconfig } from "../../core/formats/kubeconfig.ts";
 import {
   type KubeletConfig,
   parseKubeletConfig,
   parseKubeletFlags,
 } from "../../core/formats/kubelet-config.ts";
-import { type Kubeconfig, parseKubeconfig } from "../../core/formats/kubeconfig.ts";
-import type { CollectedNodeData } from "../../core/checks/collected/collected.ts";
+import { type StaticPod, parseManifest } from "../../core/formats/manifest.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import { foreignText, makeReason } from "../../core/model/reason.ts";
 
 export interface CollectedHost {
   readonly name: string;

@@ -4,6 +4,11 @@ import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "../../core/model/errors.ts";
+import { foreignText, makeReason } from "../../core/model/reason.ts";
+import type { SubstitutedFile } from "../../core/model/substituted-file.ts";
+import type { Certificate } from "../../core/pki/certificate.ts";
+import { sha256Hex } from "../../core/pki/fingerprints.ts";
+import type { PrivateKey } from "../../core/pki/keys.ts";
 import { openCri } from "../cri-client.ts";
 import { restartKubelet } from "../hosts-expire.ts";
 import { writeClusterFile, writeSsh } from "../hosts-ssh.ts";
@@ -19,22 +24,17 @@ import {
   runtimeSocketPath,
   writeLab,
 } from "../lab-file.ts";
+import { makeKey } from "../lab-issuer.ts";
 import { canUseNamespaces } from "../namespaces.ts";
 import { createLabDirectory } from "../up.ts";
 import { bootstrapEtcd, listCollectedMembers } from "./bootstrap-etcd.ts";
-import type { SubstitutedFile } from "../../core/model/substituted-file.ts";
-import { foreignText, makeReason } from "../../core/model/reason.ts";
+import { openReissuer } from "./clone-certificate.ts";
+import { listAllPemBlocks, tryParseCertificateBlock, extractSpki } from "./embedded-pem.ts";
 import { planRehearsal } from "./plan-rehearsal.ts";
 import { type CollectedHost, readCollectedHosts } from "./read-facts.ts";
-import { type TreeReport, writeLinks, writeTree } from "./write-tree.ts";
-import type { Certificate } from "../../core/pki/certificate.ts";
-import { sha256Hex } from "../../core/pki/fingerprints.ts";
-import type { PrivateKey } from "../../core/pki/keys.ts";
-import { makeKey } from "../lab-issuer.ts";
-import { listAllPemBlocks, tryParseCertificateBlock, extractSpki } from "./embedded-pem.ts";
-import { openReissuer } from "./clone-certificate.ts";
 import type { Materials } from "./substitute.ts";
 import { makeThrowAwayKeys } from "./throw-away-keys.ts";
+import { type TreeReport, writeLinks, writeTree } from "./write-tree.ts";
 
 export interface RehearseOptions {
   /** The absolute path of the lab's directory. */

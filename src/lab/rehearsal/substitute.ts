@@ -4,8 +4,8 @@ import { createPublicKey } from "node:crypto";
 import { parseCollectedKey } from "../../core/checks/collected/collected-key.ts";
 import { encodePrivateKey, type PrivateKey } from "../../core/pki/keys.ts";
 import { encodePem, parsePem, replacePemBlocks, type PemBlock } from "../../core/pki/pem.ts";
-import { mapEmbeddedPem, extractSpki } from "./embedded-pem.ts";
 import type { Reissuer } from "./clone-certificate.ts";
+import { mapEmbeddedPem, extractSpki } from "./embedded-pem.ts";
 import type { ThrowAwayKeys } from "./throw-away-keys.ts";
 
 export interface Materials {

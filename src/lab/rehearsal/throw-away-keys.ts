@@ -1,8 +1,8 @@
 // Generates a disposable private key of the same type and size for every collected public key.
 import { createPublicKey } from "node:crypto";
+import { isAppError } from "../../core/model/errors.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { asPrivateKey, readKeySpec, type KeySpec, type PrivateKey } from "../../core/pki/keys.ts";
-import { isAppError } from "../../core/model/errors.ts";
 import { generateFor } from "../lab-issuer.ts";
 
 export interface ThrowAwayKeys {

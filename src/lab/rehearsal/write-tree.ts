@@ -16,8 +16,8 @@ import {
 } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import type { CollectedFile } from "../../core/checks/collected/collected.ts";
-import { listAllPemBlocks, extractSpki } from "./embedded-pem.ts";
 import type { SubstitutedFile, SubstitutionKind } from "../../core/model/substituted-file.ts";
+import { listAllPemBlocks, extractSpki } from "./embedded-pem.ts";
 import { type Link, inferSymlinks, toSafeNodePath } from "./node-paths.ts";
 import type { CollectedHost } from "./read-facts.ts";
 import { type Materials, substitute } from "./substitute.ts";

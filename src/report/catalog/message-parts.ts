@@ -5,8 +5,8 @@ import { type CallEffect, formatRepairTarget, repairTargetFor } from "../../core
 import { formatMemberId } from "../../core/model/cluster/quorum.ts";
 import type { ErrorCode, ErrorParams } from "../../core/model/errors.ts";
 import type { PlanDifference } from "../../core/model/faults.ts";
-import type { Refusal } from "../../core/model/plan/refusal.ts";
 import type { RefusalCode } from "../../core/model/plan/refusal-fields.ts";
+import type { Refusal } from "../../core/model/plan/refusal.ts";
 import type { Worded } from "./types.ts";
 import type { ErrorMessages, RefusalMessages } from "./types.ts";
 

@@ -2,9 +2,9 @@
 import type { Address } from "../../core/model/address.ts";
 import type { FindingCode, FindingParams, Severity } from "../../core/model/checks/finding.ts";
 import type { ErrorCode, ErrorParams } from "../../core/model/errors.ts";
+import type { RefusalTable } from "../../core/model/plan/refusal.ts";
 import type { Tool } from "../tool-command.ts";
 import type { Action } from "./action.ts";
-import type { RefusalTable } from "../../core/model/plan/refusal.ts";
 
 export type ErrorAdvisers<C extends ErrorCode = ErrorCode> = {
   readonly [K in C]: (params: ErrorParams[K], tool: Tool) => readonly Action[];

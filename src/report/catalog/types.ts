@@ -4,8 +4,8 @@ import type { MinReady } from "../../core/model/cluster/readiness.ts";
 import type { ErrorCode, ErrorParams } from "../../core/model/errors.ts";
 import type { RequestFault, StateFault } from "../../core/model/faults.ts";
 import type { Notice } from "../../core/model/plan/notice.ts";
-import type { Refusal } from "../../core/model/plan/refusal.ts";
 import type { RefusalCode } from "../../core/model/plan/refusal-fields.ts";
+import type { Refusal } from "../../core/model/plan/refusal.ts";
 import type { Reason } from "../../core/model/reason.ts";
 
 /** The type `T` after translation: every `Reason` is a string. */

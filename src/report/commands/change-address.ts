@@ -1,8 +1,8 @@
 // Builds the commands that change an address.
 import type { AddressChange, Replacement } from "../../core/model/plan/reconfiguration.ts";
-import type { Tool } from "../tool-command.ts";
-import { shellQuote } from "../shell.ts";
 import type { OtherServer } from "../../core/plan/access/contexts.ts";
+import { shellQuote } from "../shell.ts";
+import type { Tool } from "../tool-command.ts";
 
 export function changeAddressCommand(
   { moves, endpoint }: Pick<AddressChange, "endpoint"> & { readonly moves: readonly Replacement[] },

@@ -1,7 +1,7 @@
 // Builds commands that repair or install a file, and identifies the refusals that apply to a whole node or run.
 import { decodeAddress } from "../../core/model/address.ts";
-import type { Refusal } from "../../core/model/plan/refusal.ts";
 import type { RefusalCode } from "../../core/model/plan/refusal-fields.ts";
+import type { Refusal } from "../../core/model/plan/refusal.ts";
 import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
 

@@ -2,10 +2,10 @@
 import type { ObjectAddress } from "../../core/model/address.ts";
 import type { ObjectName } from "../../core/model/cluster/api-object.ts";
 import { mutableCopyName } from "../../core/plan/repair/mutable-copy.ts";
+import { shellQuote } from "../shell.ts";
+import type { Tool } from "../tool-command.ts";
 import { kubectlCommand, saveObjectsCommand } from "./kubectl-in-cluster.ts";
 import { kubectlForTool } from "./kubectl-query.ts";
-import type { Tool } from "../tool-command.ts";
-import { shellQuote } from "../shell.ts";
 
 export interface ObjectCommands {
   /** The resource and name, such as `secrets/hosted-demo-kube-certs`. */

@@ -1,8 +1,8 @@
 // Builds kubectl commands that investigate a rejected API request, or a lock held by a pod.
 import { splitObjectPath } from "../../core/model/address.ts";
 import type { ErrorParams } from "../../core/model/errors.ts";
-import type { Tool } from "../tool-command.ts";
 import { shellQuote } from "../shell.ts";
+import type { Tool } from "../tool-command.ts";
 
 type Refused = ErrorParams["api-refused"];
 

@@ -1,7 +1,7 @@
 // Builds kubectl commands for problems that `verify` found through the API. They use the same kubeconfig as `verify`.
-import { formatResource, tryParseObjectName } from "../../core/model/cluster/api-object.ts";
-import type { FindingParams } from "../../core/model/checks/finding.ts";
 import type { ClusterScanPart } from "../../core/checks/verify/sweep-findings.ts";
+import type { FindingParams } from "../../core/model/checks/finding.ts";
+import { formatResource, tryParseObjectName } from "../../core/model/cluster/api-object.ts";
 import { shellQuote } from "../shell.ts";
 import { kubectlAs } from "./processes.ts";
 

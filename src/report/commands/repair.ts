@@ -1,8 +1,8 @@
 // Builds the shell command that repairs one file, on this machine or over SSH.
 import type { FileRepair, NodeFile } from "../../core/model/checks/next-step.ts";
 import { belowRoot } from "../below-root.ts";
-import { moveAsideCommand, replaceDirectoryCommand } from "./files.ts";
 import { shellQuote } from "../shell.ts";
+import { moveAsideCommand, replaceDirectoryCommand } from "./files.ts";
 
 /**
  * Returns the shell command that repairs a file, over SSH if the file is on another machine. If the file's `access` field is not

@@ -1,7 +1,7 @@
 // Builds the commands that update API objects and restart workloads after a script, a runbook or a files-only run.
-import { parseAddress } from "../../core/model/parse-address.ts";
 import { formatObjectName, type ObjectName } from "../../core/model/cluster/api-object.ts";
 import { formatWorkload, workloadObject } from "../../core/model/cluster/workload.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
 import { isAuthorityStep, issueSteps, swapSteps } from "../../core/plan/common/steps.ts";
 import { belowRoot } from "../below-root.ts";

@@ -1,19 +1,19 @@
 // Builds the JSON output of `check`: kubeadm's CertificateExpirationInfo (v1alpha3), extended with additional keys.
-import { encodeCapabilities } from "../../core/model/cluster/capabilities.ts";
 import { encodeAddress } from "../../core/model/address.ts";
-import { encodeRefusal } from "../../core/model/plan/encode-refusal.ts";
 import type {
   AuthorityRow,
   CertificateRow,
   CheckResult,
   StoredState,
 } from "../../core/model/checks/check.ts";
+import { encodeCapabilities } from "../../core/model/cluster/capabilities.ts";
+import { encodeRefusal } from "../../core/model/plan/encode-refusal.ts";
+import { localizeActions } from "../text/action-text.ts";
 import { findOriginalRow } from "../text/checks/check-tables.ts";
 import { renderFinding } from "../text/checks/finding-text.ts";
-import { inClusterToJson } from "./in-cluster-json.ts";
-import { formatTimestamp } from "../time.ts";
-import { localizeActions } from "../text/action-text.ts";
 import { nextStepToJson } from "../text/checks/next-step-text.ts";
+import { formatTimestamp } from "../time.ts";
+import { inClusterToJson } from "./in-cluster-json.ts";
 
 /** A certificate with exactly kubeadm's fields, in the order of cmd/kubeadm/app/apis/output/v1alpha3/types.go. */
 export interface KubeadmCertificate {

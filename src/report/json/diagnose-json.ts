@@ -1,6 +1,8 @@
 // Builds the output of `diagnose -o json`: codes, values, RFC 3339 timestamps and English messages. Keys are never removed.
 import type { DiagnoseResult, Diagnosis, Evidence } from "../../core/model/checks/diagnosis.ts";
+import { stepCommand, type StepContext } from "../catalog/diagnose-steps/advice.ts";
 import { diagnoseMessages } from "../diagnose-messages.ts";
+import { safeData } from "../escape.ts";
 import { locateStep } from "../text/checks/diagnose-place.ts";
 import {
   evidenceText,
@@ -8,8 +10,6 @@ import {
   describeNextStep,
   diagnosisTitle,
 } from "../text/checks/diagnose-text.ts";
-import { safeData } from "../escape.ts";
-import { stepCommand, type StepContext } from "../catalog/diagnose-steps/advice.ts";
 import { formatTimestamp } from "../time.ts";
 import { rootArguments, toolCommand } from "../tool-command.ts";
 

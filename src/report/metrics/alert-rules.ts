@@ -1,4 +1,5 @@
 // Renders the Prometheus alerting rules for `check -o prometheus` (also in deploy/alerts.yaml) and for the daemon.
+import type { Language } from "../language.ts";
 import type { AlertRule } from "./alerts/alert-rule.ts";
 import {
   listExpiryRules,
@@ -10,7 +11,6 @@ import {
 import { clusterTarget, daemonRules } from "./alerts/daemon-rules.ts";
 import { listInClusterRules } from "./alerts/in-cluster-rules.ts";
 import { toPerClusterRules } from "./alerts/per-cluster-rules.ts";
-import type { Language } from "../language.ts";
 
 /** The values of `serve --print-rules`. */
 export const daemonRulesForms = [

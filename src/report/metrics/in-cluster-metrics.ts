@@ -1,12 +1,12 @@
 // The metrics of the certificates inside a cluster, for `check -o prometheus` and the daemon. Their number is bounded.
-import type { ObjectRef } from "../../core/model/cluster/api-object.ts";
-import { formatBackend } from "../../core/model/cluster/in-cluster.ts";
 import type {
   CallerRow,
   CertificateLocation,
   InClusterCertificateRow,
   InClusterResult,
 } from "../../core/model/checks/in-cluster-result.ts";
+import type { ObjectRef } from "../../core/model/cluster/api-object.ts";
+import { formatBackend } from "../../core/model/cluster/in-cluster.ts";
 import { limitCertificates } from "../limit-certificates.ts";
 import {
   inSeconds,

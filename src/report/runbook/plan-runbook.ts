@@ -1,23 +1,23 @@
 // Renders a plan as a Markdown runbook: every step with its commands, its expected result, when to stop, and how to undo it.
 import type { Phase, Plan, Step } from "../../core/model/plan/plan.ts";
-import { allSteps, installSteps } from "../../core/plan/common/steps.ts";
-import { codeBlock, codeSpan, safeData, safeMarkdown, safeText } from "../escape.ts";
-import { renderRefusal } from "../text/error-text.ts";
-import { withoutStores } from "../file-address.ts";
-import type { Language } from "../language.ts";
-import { describeManualStages } from "../text/plans/manual-stages.ts";
-import { manualMarkdown } from "../text/plans/manual-text.ts";
-import { messagesFor, type Messages } from "../messages.ts";
-import { renderReasons } from "../text/plans/plan-text.ts";
-import { messageForCode } from "../message-for-code.ts";
-import { preamble } from "./runbook-helpers.ts";
-import { phaseLabel, stepRenderers } from "../steps.ts";
-import { rootArguments, toolCommand } from "../tool-command.ts";
-import { actionLines } from "../text/action-text.ts";
-import { adviseNotice } from "../catalog/notices/advice.ts";
 import { mergedRefusals } from "../../core/model/plan/refusal.ts";
+import { allSteps, installSteps } from "../../core/plan/common/steps.ts";
+import { adviseNotice } from "../catalog/notices/advice.ts";
 import { etcdctl } from "../commands/etcdctl.ts";
 import { prepareForDisplay } from "../display-data.ts";
+import { codeBlock, codeSpan, safeData, safeMarkdown, safeText } from "../escape.ts";
+import { withoutStores } from "../file-address.ts";
+import type { Language } from "../language.ts";
+import { messageForCode } from "../message-for-code.ts";
+import { messagesFor, type Messages } from "../messages.ts";
+import { phaseLabel, stepRenderers } from "../steps.ts";
+import { actionLines } from "../text/action-text.ts";
+import { renderRefusal } from "../text/error-text.ts";
+import { describeManualStages } from "../text/plans/manual-stages.ts";
+import { manualMarkdown } from "../text/plans/manual-text.ts";
+import { renderReasons } from "../text/plans/plan-text.ts";
+import { rootArguments, toolCommand } from "../tool-command.ts";
+import { preamble } from "./runbook-helpers.ts";
 
 interface Context {
   readonly plan: Plan;

@@ -1,5 +1,7 @@
 // Builds the runbook commands that back up, archive, stage and replace files.
-import { allSteps, issueSteps, nodesOfSteps } from "../../core/plan/common/steps.ts";
+import { datedName } from "../../core/checks/certificates/kubeconfig-checks.ts";
+import type { ContentOf } from "../../core/codec/codec.ts";
+import { anchorsOf, codecOf } from "../../core/codec/content.ts";
 import { decodeAddress } from "../../core/model/address.ts";
 import { parseAddress } from "../../core/model/parse-address.ts";
 import type {
@@ -11,12 +13,10 @@ import type {
   SwapStep,
 } from "../../core/model/plan/plan.ts";
 import { archiveFile } from "../../core/plan/common/archive-file.ts";
-import { type StepCommands, realPath, findGuard, quotedPath, workFileName } from "./runbook-paths.ts";
-import { datedName } from "../../core/checks/certificates/kubeconfig-checks.ts";
+import { allSteps, issueSteps, nodesOfSteps } from "../../core/plan/common/steps.ts";
 import { linkCommand } from "../commands/kubelet-link.ts";
 import { shellQuote } from "../shell.ts";
-import type { ContentOf } from "../../core/codec/codec.ts";
-import { anchorsOf, codecOf } from "../../core/codec/content.ts";
+import { type StepCommands, realPath, findGuard, quotedPath, workFileName } from "./runbook-paths.ts";
 
 /** Returns the path of an object's backup, relative to the working directory. */
 function backupPath(object: string): string {

@@ -1,5 +1,7 @@
 // Builds the preamble of a runbook: its working directory and the shell functions that its steps use.
 import type { Plan } from "../../core/model/plan/plan.ts";
+import { nodeStateDirectory } from "../../core/model/run/state-paths.ts";
+import { isAuthorityStep, issueSteps } from "../../core/plan/common/steps.ts";
 import {
   anchors,
   containers,
@@ -9,8 +11,6 @@ import {
   runbookBase,
   runbookRestarts,
 } from "../../core/shell/shell.gen.ts";
-import { nodeStateDirectory } from "../../core/model/run/state-paths.ts";
-import { isAuthorityStep, issueSteps } from "../../core/plan/common/steps.ts";
 import { shellQuote } from "../shell.ts";
 
 /** Returns the first 12 hex digits of the plan's digest, which name the working directory of a runbook or script. */

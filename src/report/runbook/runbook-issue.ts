@@ -12,8 +12,8 @@ import type {
 } from "../../core/model/plan/certificate-step.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
 import { authoritySlotOf, issuedHere } from "../../core/plan/ca/authority.ts";
-import { type StepCommands, quotedPath, workFileName } from "./runbook-paths.ts";
 import { shellQuote } from "../shell.ts";
+import { type StepCommands, quotedPath, workFileName } from "./runbook-paths.ts";
 
 export function issueCommands(step: IssueStep, plan: Plan): StepCommands {
   const { template } = step;

@@ -1,6 +1,6 @@
 // Builds the runbook commands for a running node: the etcd snapshot, restarts, health checks and verification of listeners.
-import { parseAddress } from "../../core/model/parse-address.ts";
 import { formatEndpointUrl } from "../../core/model/cluster/live.ts";
+import { parseAddress } from "../../core/model/parse-address.ts";
 import type {
   RestartStep,
   VerifyLiveStep,
@@ -9,8 +9,8 @@ import type {
   SnapshotStep,
 } from "../../core/model/plan/live-step.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
-import type { StepCommands } from "./runbook-paths.ts";
 import { shellQuote } from "../shell.ts";
+import type { StepCommands } from "./runbook-paths.ts";
 
 export function snapshotCommands({ access, dataDirectory }: SnapshotStep): StepCommands {
   const [first] = access.endpoints;

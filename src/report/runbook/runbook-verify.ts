@@ -1,11 +1,11 @@
 // Builds the runbook commands that verify a new certificate by reading it back.
+import { listContentUsers } from "../../core/codec/content.ts";
 import { parseAddress } from "../../core/model/parse-address.ts";
 import type { IssueStep, CertificateStep, Template } from "../../core/model/plan/certificate-step.ts";
 import type { Plan, VerifyStoredStep } from "../../core/model/plan/plan.ts";
 import { allSteps } from "../../core/plan/common/steps.ts";
-import { type StepCommands, quotedPath, workFileName } from "./runbook-paths.ts";
 import { shellQuote } from "../shell.ts";
-import { listContentUsers } from "../../core/codec/content.ts";
+import { type StepCommands, quotedPath, workFileName } from "./runbook-paths.ts";
 
 export function verifyFileCommands(step: VerifyStoredStep, plan: Plan): StepCommands {
   const steps = allSteps(plan);

@@ -1,18 +1,20 @@
 // Renders a plan as a POSIX sh script for a host without Node.js, with the same steps, checks and rollback.
-import { singleQuote } from "../../core/model/single-quote.ts";
-import * as shell from "../../core/shell/shell.gen.ts";
+import { listContentUsers } from "../../core/codec/content.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Phase, PhaseId, Plan } from "../../core/model/plan/plan.ts";
+import { singleQuote } from "../../core/model/single-quote.ts";
 import { allSteps, hasLiveSteps } from "../../core/plan/common/steps.ts";
+import * as shell from "../../core/shell/shell.gen.ts";
 import { safeData, safeText } from "../escape.ts";
 import type { Language } from "../language.ts";
-import { describeManualStages } from "../text/plans/manual-stages.ts";
-import { rootArguments } from "../tool-command.ts";
-import { manualLines } from "../text/plans/manual-text.ts";
 import { messagesFor } from "../messages.ts";
 import { shortDigest } from "../runbook/runbook-helpers.ts";
 import { containerSelector } from "../runbook/runbook-live.ts";
 import { shellQuote } from "../shell.ts";
+import { stepRenderers, unsupportedSteps } from "../steps.ts";
+import { describeManualStages } from "../text/plans/manual-stages.ts";
+import { manualLines } from "../text/plans/manual-text.ts";
+import { rootArguments } from "../tool-command.ts";
 import { connectsToIpv6, liveTables } from "./live-tables.ts";
 import { scriptHeader, scriptMessages } from "./messages.ts";
 import {
@@ -26,8 +28,6 @@ import {
   resolvedNodePath,
   slotTable,
 } from "./tables.ts";
-import { stepRenderers, unsupportedSteps } from "../steps.ts";
-import { listContentUsers } from "../../core/codec/content.ts";
 
 export interface ScriptOptions {
   readonly lang: Language;

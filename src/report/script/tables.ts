@@ -1,13 +1,13 @@
 // Generates the script's lookup functions for the plan's objects, slots and guards. Every value is quoted as one shell word.
+import { listContentParts } from "../../core/codec/content.ts";
 import { parseAddress } from "../../core/model/parse-address.ts";
-import type { Content, Guard, Plan, StageStep } from "../../core/model/plan/plan.ts";
 import type { IssueStep, ReuseCertificateStep, Template } from "../../core/model/plan/certificate-step.ts";
-import { allSteps } from "../../core/plan/common/steps.ts";
-import { tryParseIpAddress } from "../../core/pki/ip-address.ts";
+import type { Content, Guard, Plan, StageStep } from "../../core/model/plan/plan.ts";
 import { encodeGeneralName } from "../../core/pki/extensions.ts";
+import { tryParseIpAddress } from "../../core/pki/ip-address.ts";
+import { allSteps } from "../../core/plan/common/steps.ts";
 import { newKey } from "../runbook/runbook-issue.ts";
 import { shellQuote } from "../shell.ts";
-import { listContentParts } from "../../core/codec/content.ts";
 
 /**
  * The files that a plan writes (`objects`) and its certificates (`slots`).

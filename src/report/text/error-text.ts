@@ -8,19 +8,19 @@ import {
 } from "../../core/model/errors.ts";
 import { mergedRefusals, type Refusal, refusedNames } from "../../core/model/plan/refusal.ts";
 import { foreignText } from "../../core/model/reason.ts";
-import { hintLines } from "./action-text.ts";
 import { type Action, distinctActions } from "../catalog/action.ts";
 import { forEndedRun } from "../catalog/ended-run.ts";
 import { adviseError, causesOfFailedNode, withoutRollback } from "../catalog/errors/advice.ts";
+import { wordRefusal } from "../catalog/message-parts.ts";
 import { adviseRefusal } from "../catalog/refusals/advice.ts";
+import type { ErrorMessages, Worded } from "../catalog/types.ts";
 import { prepareForDisplay } from "../display-data.ts";
 import { safeText } from "../escape.ts";
 import { withoutStores } from "../file-address.ts";
 import type { Language } from "../language.ts";
 import { messagesFor } from "../messages.ts";
-import type { ErrorMessages, Worded } from "../catalog/types.ts";
-import { wordRefusal } from "../catalog/message-parts.ts";
 import { toolCommand } from "../tool-command.ts";
+import { hintLines } from "./action-text.ts";
 
 export interface ErrorText {
   readonly error: string;

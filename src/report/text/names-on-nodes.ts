@@ -1,7 +1,7 @@
 // Formats lists of certificate names. A name that occurs on several nodes appears once, followed by those nodes.
 import type { AnyFinding } from "../../core/model/checks/finding.ts";
-import { groupAcrossNodes } from "./group-across-nodes.ts";
 import { safeText } from "../escape.ts";
+import { groupAcrossNodes } from "./group-across-nodes.ts";
 
 type Named = Pick<AnyFinding, "name" | "node">;
 

@@ -5,8 +5,8 @@ import { appendFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { connectToDaemon, type DaemonClient, startNow } from "../../support/daemon-client.ts";
 import { startDatabase } from "../../support/databases.ts";
-import { databaseUrl, dumpPostgresql } from "../postgresql.ts";
 import { type Listed, recordHttpSurface } from "../http-surface.ts";
+import { databaseUrl, dumpPostgresql } from "../postgresql.ts";
 import { copy, environment, type Release, write } from "./release.ts";
 
 export async function makeDaemon(release: Release): Promise<void> {

@@ -17,8 +17,8 @@ import { describe, expect, it } from "vitest";
 import { fileAddress } from "../../../src/core/model/address.ts";
 import { encodeBasicConstraints, encodeExtendedKeyUsages } from "../../../src/core/pki/extensions.ts";
 import { publicKeyFingerprint } from "../../../src/core/pki/fingerprints.ts";
-import { certificatePem, keyPem, makeAuthority, makeKey, signLeaf } from "../../../src/lab/lab-issuer.ts";
 import { kubeconfigText } from "../../../src/lab/kubeconfig-text.ts";
+import { certificatePem, keyPem, makeAuthority, makeKey, signLeaf } from "../../../src/lab/lab-issuer.ts";
 import {
   apiserverLeaf,
   authorityIn,

@@ -2,9 +2,9 @@
 // are reported.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { cksum, parseCollectedText } from "../../../src/core/checks/collected/collected-text.ts";
 import { isAppError } from "../../../src/core/model/errors.ts";
 import type { FactsDamage } from "../../../src/core/model/faults.ts";
-import { cksum, parseCollectedText } from "../../../src/core/checks/collected/collected-text.ts";
 
 interface Given {
   readonly title: string;

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import type { NodePods, PodGroup, PodReadiness } from "../../../src/core/model/cluster/availability.ts";
 import {
   chooseKubeletBatch,
   listAwaitedPods,
   listUnprotected,
   listUnrecovered,
 } from "../../../src/core/checks/restart/kubelet-batches.ts";
+import type { NodePods, PodGroup, PodReadiness } from "../../../src/core/model/cluster/availability.ts";
 
 /** Returns a node with one pod of the same name. */
 function node(name: string, own: Partial<NodePods> = {}, pod: Partial<PodReadiness> = {}): NodePods {

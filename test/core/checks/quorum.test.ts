@@ -1,8 +1,6 @@
 // The health gate: what blocks it, and 1,000 random schedules in which it never loses quorum.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { MemberReading, MemberStatus } from "../../../src/core/model/cluster/quorum.ts";
-import { foreignText } from "../../../src/core/model/reason.ts";
 import {
   lacksEtcdQuorum,
   findEtcdInstability,
@@ -13,6 +11,8 @@ import {
   stopObjections,
   chooseNextLeader,
 } from "../../../src/core/checks/nodes/quorum.ts";
+import type { MemberReading, MemberStatus } from "../../../src/core/model/cluster/quorum.ts";
+import { foreignText } from "../../../src/core/model/reason.ts";
 
 function status(id: number, voters: number, change: Partial<MemberStatus> = {}): MemberStatus {
   return {

@@ -1,12 +1,12 @@
 // The etcd cluster as a whole, as reported by `verify -f`.
 import { describe, expect, it } from "vitest";
-import type { MemberReading, MemberStatus } from "../../../src/core/model/cluster/quorum.ts";
-import { foreignText } from "../../../src/core/model/reason.ts";
 import {
   etcdClusterFindings,
   etcdClusterProofs,
   buildEtcdReport,
 } from "../../../src/core/checks/verify/cluster.ts";
+import type { MemberReading, MemberStatus } from "../../../src/core/model/cluster/quorum.ts";
+import { foreignText } from "../../../src/core/model/reason.ts";
 
 const members = ["1", "2", "3"].map((id) => ({ id, name: `m${id}`, isLearner: false }));
 

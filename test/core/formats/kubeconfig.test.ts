@@ -2,9 +2,9 @@
 import { X509Certificate } from "node:crypto";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { isAppError } from "../../../src/core/model/errors.ts";
 import { currentUser, parseKubeconfig } from "../../../src/core/formats/kubeconfig.ts";
 import type { Kubeconfig } from "../../../src/core/formats/kubeconfig.ts";
+import { isAppError } from "../../../src/core/model/errors.ts";
 import { base64, bytesOf, faultOf, pem, sample, textOf } from "./support.ts";
 
 function read(text: string): Kubeconfig {

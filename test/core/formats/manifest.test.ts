@@ -1,9 +1,9 @@
 // Static pod manifests of kubeadm and of older installers.
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { isAppError } from "../../../src/core/model/errors.ts";
 import { resolveHostPath, imageVersion, parseManifest } from "../../../src/core/formats/manifest.ts";
 import type { StaticPod } from "../../../src/core/formats/manifest.ts";
+import { isAppError } from "../../../src/core/model/errors.ts";
 import { bytesOf, faultOf, hostileMs, sample, spentMs } from "./support.ts";
 
 function read(text: string): StaticPod {

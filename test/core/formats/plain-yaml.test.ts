@@ -3,11 +3,11 @@ import { readFileSync, readdirSync } from "node:fs";
 import { join, relative } from "node:path";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { isAppError } from "../../../src/core/model/errors.ts";
 import { readPlainYaml } from "../../../src/core/formats/yaml/plain-yaml.ts";
 import { defaultBounds } from "../../../src/core/formats/yaml/yaml-bounds.ts";
 import { readWithLibrary } from "../../../src/core/formats/yaml/yaml-library.ts";
 import { decodeYaml, parseYaml } from "../../../src/core/formats/yaml/yaml-source.ts";
+import { isAppError } from "../../../src/core/model/errors.ts";
 import { unpackFixtures } from "../../support/fixtures.ts";
 import { hostileMs, sample, spentMs } from "./support.ts";
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { SettingsEdit } from "../../../src/core/model/plan/reconfiguration.ts";
-import { attempt } from "../../../src/core/model/errors.ts";
-import { editSettings } from "../../../src/core/formats/settings-edit.ts";
 import { mentionsHost } from "../../../src/core/formats/hosts.ts";
+import { editSettings } from "../../../src/core/formats/settings-edit.ts";
+import { attempt } from "../../../src/core/model/errors.ts";
+import type { SettingsEdit } from "../../../src/core/model/plan/reconfiguration.ts";
 
 const moves = [
   { from: "10.0.0.1", to: "10.0.0.11" },

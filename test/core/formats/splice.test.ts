@@ -1,10 +1,10 @@
 // Splicing changes only the requested scalars and preserves every other byte.
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { isAppError } from "../../../src/core/model/errors.ts";
 import { parseKubeconfig } from "../../../src/core/formats/kubeconfig.ts";
 import { spliceKubeconfig } from "../../../src/core/formats/yaml/splice.ts";
 import type { KubeconfigEdits } from "../../../src/core/formats/yaml/splice.ts";
+import { isAppError } from "../../../src/core/model/errors.ts";
 import { base64, bytesOf, faultOf, pem, sample, textOf } from "./support.ts";
 
 const certificate = pem("new certificate");

@@ -1,11 +1,11 @@
 // Limits and errors of the YAML reader.
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { isAppError } from "../../../src/core/model/errors.ts";
-import { CodedReason } from "../../../src/core/model/reason.ts";
 import { decodeYaml, parseYaml } from "../../../src/core/formats/yaml/yaml-source.ts";
 import { child, isNull, toBoolean, toInteger } from "../../../src/core/formats/yaml/yaml-tree.ts";
 import type { YamlNode } from "../../../src/core/formats/yaml/yaml-tree.ts";
+import { isAppError } from "../../../src/core/model/errors.ts";
+import { CodedReason } from "../../../src/core/model/reason.ts";
 import { faultOf, hostileMs, spentMs } from "./support.ts";
 
 function plain(node: YamlNode): unknown {

@@ -1,11 +1,9 @@
 // Reasons as data, and their released string form.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { decodeError, decodePlan } from "../../../src/core/model/plan/decode-refusal.ts";
-import { encodePlan } from "../../../src/core/model/run/encode-records.ts";
-import { releasedSentences } from "../../../src/core/model/released-reasons.ts";
-import { sha256Hex } from "../../../src/core/pki/fingerprints.ts";
+import { isForbidden } from "../../../src/core/checks/unreadable.ts";
 import { ambiguousCodes, decodeReason, decodeReasons } from "../../../src/core/model/decode-reason.ts";
+import { decodeError, decodePlan } from "../../../src/core/model/plan/decode-refusal.ts";
 import {
   type Reason,
   foreignText,
@@ -14,11 +12,13 @@ import {
   isSameReason,
   makeReason,
 } from "../../../src/core/model/reason.ts";
+import { releasedSentences } from "../../../src/core/model/released-reasons.ts";
+import { encodePlan } from "../../../src/core/model/run/encode-records.ts";
+import { sha256Hex } from "../../../src/core/pki/fingerprints.ts";
 import { canonicalJson } from "../../../src/core/plan/common/digest.ts";
-import { isForbidden } from "../../../src/core/checks/unreadable.ts";
 import { safeData } from "../../../src/report/escape.ts";
-import { samplePlan } from "../../report/plan-samples.ts";
 import { reasonText } from "../../../src/report/reason-text.ts";
+import { samplePlan } from "../../report/plan-samples.ts";
 import { reasonCodes, sampleReason } from "../../support/sample-reason.ts";
 
 describe("the released form of a reason", () => {

@@ -1,12 +1,12 @@
 // Encodes every refusal in its released form and decodes it again.
 import { describe, expect, it } from "vitest";
-import { decodeError, decodePlan, decodeRefusal } from "../../../src/core/model/plan/decode-refusal.ts";
-import { encodeError, encodePlan } from "../../../src/core/model/run/encode-records.ts";
-import { encodeRefusal } from "../../../src/core/model/plan/encode-refusal.ts";
 import { AppError } from "../../../src/core/model/errors.ts";
-import { mergedRefusals, type Refusal } from "../../../src/core/model/plan/refusal.ts";
+import { decodeError, decodePlan, decodeRefusal } from "../../../src/core/model/plan/decode-refusal.ts";
+import { encodeRefusal } from "../../../src/core/model/plan/encode-refusal.ts";
 import type { RefusalCode } from "../../../src/core/model/plan/refusal-fields.ts";
+import { mergedRefusals, type Refusal } from "../../../src/core/model/plan/refusal.ts";
 import { foreignText, makeReason } from "../../../src/core/model/reason.ts";
+import { encodeError, encodePlan } from "../../../src/core/model/run/encode-records.ts";
 import { samplePlan } from "../../report/plan-samples.ts";
 
 const slot = "m1/apiserver";

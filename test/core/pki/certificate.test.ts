@@ -1,15 +1,15 @@
 // Parsing certificates: compared with @peculiar/x509 and Node.js, unusual ones validated as in Go, and
 // fuzzed.
-import * as fc from "fast-check";
 import { sign, X509Certificate } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
 import { parseCertificate } from "../../../src/core/pki/certificate.ts";
-import { encodeSequence, encodeTlv } from "../../../src/core/pki/der.ts";
 import { encodeTime } from "../../../src/core/pki/der-time.ts";
 import { encodeBitString, encodeInteger, encodeOid } from "../../../src/core/pki/der-values.ts";
+import { encodeSequence, encodeTlv } from "../../../src/core/pki/der.ts";
 import {
   authorityKeyId,
   basicConstraints,
@@ -24,8 +24,8 @@ import { publicKeyFingerprint, sha256Hex } from "../../../src/core/pki/fingerpri
 import { commonName, encodeName, formatName, organizations, parseName } from "../../../src/core/pki/names.ts";
 import { parsePem } from "../../../src/core/pki/pem.ts";
 import { unpackFixtures } from "../../support/fixtures.ts";
-import { peculiar } from "./peculiar.ts";
 import { newKeyPair } from "../../support/key-pair.ts";
+import { peculiar } from "./peculiar.ts";
 
 const key = newKeyPair("ed25519");
 const spki = new Uint8Array(key.publicKey.export({ type: "spki", format: "der" }));

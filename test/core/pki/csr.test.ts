@@ -14,11 +14,11 @@ import {
   parseRequest,
 } from "../../../src/core/pki/csr.ts";
 import { extensionOids } from "../../../src/core/pki/extensions.ts";
-import { requestedExtensions } from "../../../src/core/pki/renew-extensions.ts";
 import { encodePem, parsePem } from "../../../src/core/pki/pem.ts";
+import { requestedExtensions } from "../../../src/core/pki/renew-extensions.ts";
+import { needs } from "../../support/prerequisites.ts";
 import { type Issued, makeAuthority, makeLeaf, openssl } from "./openssl.ts";
 import { peculiar } from "./peculiar.ts";
-import { needs } from "../../support/prerequisites.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "perennial-csr-"));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));

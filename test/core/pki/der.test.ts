@@ -1,7 +1,7 @@
 // Strict DER: every value round-trips, and anything that is not DER is rejected with a specific reason.
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { checkDer, encodeTlv, readChildren, readTlv, readWhole, tags } from "../../../src/core/pki/der.ts";
+import { decodeReason } from "../../../src/core/model/decode-reason.ts";
 import { decodeTime, encodeTime, isDerTime } from "../../../src/core/pki/der-time.ts";
 import {
   decodeBitString,
@@ -14,7 +14,7 @@ import {
   encodeOid,
   encodeUnsignedInteger,
 } from "../../../src/core/pki/der-values.ts";
-import { decodeReason } from "../../../src/core/model/decode-reason.ts";
+import { checkDer, encodeTlv, readChildren, readTlv, readWhole, tags } from "../../../src/core/pki/der.ts";
 
 function bytes(text: string): Uint8Array {
   return Uint8Array.from(Buffer.from(text.replaceAll(" ", ""), "hex"));

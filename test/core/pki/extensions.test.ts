@@ -1,8 +1,13 @@
 // Our encoded extensions are read by other libraries. IP addresses are formatted according to RFC 5952.
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { encodeSequence, encodeTlv } from "../../../src/core/pki/der.ts";
 import { encodeOid } from "../../../src/core/pki/der-values.ts";
+import { encodeSequence, encodeTlv } from "../../../src/core/pki/der.ts";
+import {
+  decodeKeyUsage,
+  decodeSubjectAltNames,
+  keyUsageBits,
+} from "../../../src/core/pki/extension-values.ts";
 import {
   encodeAuthorityKeyId,
   encodeBasicConstraints,
@@ -12,11 +17,6 @@ import {
   encodeSubjectAltNames,
   encodeSubjectKeyId,
 } from "../../../src/core/pki/extensions.ts";
-import {
-  decodeKeyUsage,
-  decodeSubjectAltNames,
-  keyUsageBits,
-} from "../../../src/core/pki/extension-values.ts";
 import { formatIpAddress, parseIpAddress, tryParseIpAddress } from "../../../src/core/pki/ip-address.ts";
 import { encodeName } from "../../../src/core/pki/names.ts";
 import { peculiar } from "./peculiar.ts";

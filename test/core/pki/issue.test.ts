@@ -5,9 +5,11 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { decodeReason } from "../../../src/core/model/decode-reason.ts";
+import { makeReason } from "../../../src/core/model/reason.ts";
 import { parseCertificate, type Certificate } from "../../../src/core/pki/certificate.ts";
-import { encodeSequence, encodeTlv } from "../../../src/core/pki/der.ts";
 import { decodeBitString, encodeOctetString, encodeOid } from "../../../src/core/pki/der-values.ts";
+import { encodeSequence, encodeTlv } from "../../../src/core/pki/der.ts";
 import { readChildren, readTlv } from "../../../src/core/pki/der.ts";
 import {
   authorityKeyId,
@@ -30,6 +32,8 @@ import { asPrivateKey } from "../../../src/core/pki/keys.ts";
 import { commonName, encodeName, parseName } from "../../../src/core/pki/names.ts";
 import { isSignedBy, keyMatches, verifyChain } from "../../../src/core/pki/verify.ts";
 import { unpackFixtures } from "../../support/fixtures.ts";
+import { newKeyPair } from "../../support/key-pair.ts";
+import { needs } from "../../support/prerequisites.ts";
 import {
   keyKinds,
   makeAuthority,
@@ -40,10 +44,6 @@ import {
   writeCertificate,
 } from "./openssl.ts";
 import type { Issued } from "./openssl.ts";
-import { newKeyPair } from "../../support/key-pair.ts";
-import { needs } from "../../support/prerequisites.ts";
-import { decodeReason } from "../../../src/core/model/decode-reason.ts";
-import { makeReason } from "../../../src/core/model/reason.ts";
 
 const dayMs = 86_400_000;
 const serial = Uint8Array.of(0xfe, 1, 2, 3, 4, 5, 6, 7);

@@ -1,13 +1,14 @@
 // Private keys in every format found on a node. Errors state the cause and contain no key material.
-import * as fc from "fast-check";
 import { createPrivateKey } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { decodeReasons } from "../../../src/core/model/decode-reason.ts";
 import { isAppError } from "../../../src/core/model/errors.ts";
-import { encodeSequence, encodeTlv, readChildren, readTlv } from "../../../src/core/pki/der.ts";
 import { encodeOid } from "../../../src/core/pki/der-values.ts";
+import { encodeSequence, encodeTlv, readChildren, readTlv } from "../../../src/core/pki/der.ts";
 import {
   asPrivateKey,
   encodePrivateKey,
@@ -18,10 +19,9 @@ import {
 } from "../../../src/core/pki/keys.ts";
 import { encodePem, parsePem } from "../../../src/core/pki/pem.ts";
 import { unpackFixtures } from "../../support/fixtures.ts";
-import { openssl } from "./openssl.ts";
 import { newKeyPair } from "../../support/key-pair.ts";
 import { needs } from "../../support/prerequisites.ts";
-import { decodeReasons } from "../../../src/core/model/decode-reason.ts";
+import { openssl } from "./openssl.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "perennial-keys-"));
 afterAll(() => {

@@ -1,10 +1,10 @@
 // The public key derived without OpenSSL matches OpenSSL's, and keys that Go would reject are reported.
 import { expect, it } from "vitest";
 import { attempt } from "../../../src/core/model/errors.ts";
-import { makeKey } from "../../../src/lab/lab-issuer.ts";
-import { encodePem } from "../../../src/core/pki/pem.ts";
-import { encodePrivateKey } from "../../../src/core/pki/keys.ts";
 import { derivePublicKey } from "../../../src/core/pki/derive-public-key.ts";
+import { encodePrivateKey } from "../../../src/core/pki/keys.ts";
+import { encodePem } from "../../../src/core/pki/pem.ts";
+import { makeKey } from "../../../src/lab/lab-issuer.ts";
 
 it.each(["RSA-2048", "ECDSA-P256", "ECDSA-P384"])("matches OpenSSL for %s", async (algorithm) => {
   const { keyObject, spec, spkiDer } = await makeKey(algorithm);

@@ -16,9 +16,9 @@ import { asPrivateKey, type PrivateKey } from "../../../src/core/pki/keys.ts";
 import { encodeName } from "../../../src/core/pki/names.ts";
 import { isSignedBy, keyMatches, verifyChain } from "../../../src/core/pki/verify.ts";
 import { unpackFixtures } from "../../support/fixtures.ts";
-import { openssl, readCertificate, writeCertificate } from "./openssl.ts";
 import { newKeyPair } from "../../support/key-pair.ts";
 import { needs } from "../../support/prerequisites.ts";
+import { openssl, readCertificate, writeCertificate } from "./openssl.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "perennial-verify-"));
 afterAll(() => {

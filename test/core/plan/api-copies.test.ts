@@ -1,10 +1,12 @@
 // Which objects count as copies, which get a private key, and which workloads are restarted.
 import { createPrivateKey, createPublicKey } from "node:crypto";
 import { beforeAll, describe, expect, it } from "vitest";
+import { copyFindings } from "../../../src/core/checks/verify/api-copies.ts";
 import { tryParseObjectName } from "../../../src/core/model/cluster/api-object.ts";
+import type { Pod } from "../../../src/core/model/cluster/pod.ts";
 import type { Workload } from "../../../src/core/model/cluster/workload.ts";
-import type { Json } from "../../../src/core/model/untrusted-json.ts";
 import type { StaleCopy, WorkloadRule } from "../../../src/core/model/plan/stage.ts";
+import type { Json } from "../../../src/core/model/untrusted-json.ts";
 import { parseCertificate } from "../../../src/core/pki/certificate.ts";
 import { sha256Hex } from "../../../src/core/pki/fingerprints.ts";
 import { findDueLeaf } from "../../../src/core/plan/copies/due-leaves.ts";
@@ -16,8 +18,8 @@ import {
 } from "../../../src/core/plan/copies/match.ts";
 import { selectCopy, selectWorkloads } from "../../../src/core/plan/copies/select.ts";
 import { toSurvey } from "../../../src/core/plan/copies/stage-plan.ts";
-import { copyFindings } from "../../../src/core/checks/verify/api-copies.ts";
 import { toApiObject } from "../../../src/drivers/kubernetes/object-fields.ts";
+import { parsePod } from "../../../src/drivers/kubernetes/resources/pods.ts";
 import {
   certificatePem,
   keyPem,
@@ -28,8 +30,6 @@ import {
 } from "../../../src/lab/lab-issuer.ts";
 import { surveyLines } from "../../../src/report/text/plans/stage-text.ts";
 import { day, expired, now, valid, years } from "../../support/machine-time.ts";
-import type { Pod } from "../../../src/core/model/cluster/pod.ts";
-import { parsePod } from "../../../src/drivers/kubernetes/resources/pods.ts";
 
 const identity = { commonName: "etcd-client", organizations: ["readers"], usages: ["clientAuth"] };
 const made = {} as { ca: LabPair; current: LabPair; old: LabPair; sources: CopySources };

@@ -3,16 +3,17 @@ import { createPrivateKey } from "node:crypto";
 import { cpSync, readFileSync, rmSync, writeFileSync, mkdirSync } from "node:fs";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { encodeRefusal } from "../../../src/core/model/plan/encode-refusal.ts";
+import type { Facts, SlotFacts } from "../../../src/core/checks/facts.ts";
+import { decodeReason } from "../../../src/core/model/decode-reason.ts";
 import { isAppError } from "../../../src/core/model/errors.ts";
+import { encodeRefusal } from "../../../src/core/model/plan/encode-refusal.ts";
 import type { Plan, RenewRequest } from "../../../src/core/model/plan/plan.ts";
 import { foreignText, makeReason } from "../../../src/core/model/reason.ts";
+import { sha256Hex } from "../../../src/core/pki/fingerprints.ts";
+import { canonicalJson, digestOfPlan, isIntact } from "../../../src/core/plan/common/digest.ts";
+import { parsePlan } from "../../../src/core/plan/common/parse-plan.ts";
 import { buildPlan } from "../../../src/core/plan/renew/build.ts";
 import { findSkippedCertificates } from "../../../src/core/plan/renew/skipped-certificates.ts";
-import { canonicalJson, digestOfPlan, isIntact } from "../../../src/core/plan/common/digest.ts";
-import { sha256Hex } from "../../../src/core/pki/fingerprints.ts";
-import { parsePlan } from "../../../src/core/plan/common/parse-plan.ts";
-import type { Facts, SlotFacts } from "../../../src/core/checks/facts.ts";
 import { makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import {
   apiserverLeaf,
@@ -26,9 +27,8 @@ import {
   replacePair,
   today,
 } from "../../support/control-plane.ts";
-import { renewRequest } from "../../support/renew-request.ts";
 import { fixture } from "../../support/fixtures.ts";
-import { decodeReason } from "../../../src/core/model/decode-reason.ts";
+import { renewRequest } from "../../support/renew-request.ts";
 
 const frame = { toolVersion: "1.2.3", root: "/" };
 

@@ -1,9 +1,9 @@
 // Detecting clock skew, and its effect on a plan.
 import { describe, expect, it } from "vitest";
 import type { ClockWitness } from "../../../src/core/model/cluster/clock.ts";
-import { buildPlan } from "../../../src/core/plan/renew/build.ts";
 import { checkClockWitnesses } from "../../../src/core/plan/common/clock-refusals.ts";
 import { hasChanges } from "../../../src/core/plan/common/steps.ts";
+import { buildPlan } from "../../../src/core/plan/renew/build.ts";
 import {
   apiserverLeaf,
   authorityIn,

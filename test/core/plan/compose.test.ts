@@ -1,13 +1,13 @@
 // Composing an object's new bytes: what is replaced, and what stays byte for byte.
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { canonicalJson } from "../../../src/core/plan/common/digest.ts";
+import type { IssuedMaterial } from "../../../src/core/codec/codec.ts";
+import { composeObject } from "../../../src/core/codec/content.ts";
 import { AppError } from "../../../src/core/model/errors.ts";
 import { encodeOid } from "../../../src/core/pki/der-values.ts";
 import { encodePem } from "../../../src/core/pki/pem.ts";
+import { canonicalJson } from "../../../src/core/plan/common/digest.ts";
 import { newKeyPair } from "../../support/key-pair.ts";
-import type { IssuedMaterial } from "../../../src/core/codec/codec.ts";
-import { composeObject } from "../../../src/core/codec/content.ts";
 
 const slot = "m1/apiserver";
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1");

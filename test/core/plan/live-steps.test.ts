@@ -1,18 +1,20 @@
 // The live steps of a plan: which are included, their order, what they read and require, and what the digest
 // covers.
-import { fileAddress } from "../../../src/core/model/address.ts";
-import { encodeRefusal } from "../../../src/core/model/plan/encode-refusal.ts";
-import { attempt } from "../../../src/core/model/errors.ts";
 import { appendFileSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
+import { fileAddress } from "../../../src/core/model/address.ts";
+import type { Startability } from "../../../src/core/model/cluster/live.ts";
+import { attempt } from "../../../src/core/model/errors.ts";
+import { encodeRefusal } from "../../../src/core/model/plan/encode-refusal.ts";
 import type { RestartStep, VerifyLiveStep, SnapshotStep } from "../../../src/core/model/plan/live-step.ts";
 import type { Plan, RenewRequest } from "../../../src/core/model/plan/plan.ts";
-import { buildPlan } from "../../../src/core/plan/renew/build.ts";
-import type { Startability } from "../../../src/core/model/cluster/live.ts";
 import { foreignText } from "../../../src/core/model/reason.ts";
+import { digestOfPlan } from "../../../src/core/plan/common/digest.ts";
 import { allSteps, commandsInPlan, hasChanges } from "../../../src/core/plan/common/steps.ts";
+import { buildPlan } from "../../../src/core/plan/renew/build.ts";
 import { checkPlan, checkSteps } from "../../../src/engine/run/check-plan.ts";
+import { certificatePem, makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import {
   apiserverLeaf,
   authorityIn,
@@ -24,8 +26,6 @@ import {
   replacePair,
   today,
 } from "../../support/control-plane.ts";
-import { certificatePem, makeAuthority } from "../../../src/lab/lab-issuer.ts";
-import { renewRequest } from "../../support/renew-request.ts";
 import {
   livePhases,
   type FakeLiveScan,
@@ -35,7 +35,7 @@ import {
   withServed,
   withVersion,
 } from "../../support/live-facts.ts";
-import { digestOfPlan } from "../../../src/core/plan/common/digest.ts";
+import { renewRequest } from "../../support/renew-request.ts";
 
 const frame = { toolVersion: "1.2.3", root: "/" };
 const late = issuedAt + 366 * day;

@@ -1,11 +1,11 @@
 // A plan whose nodes cannot reach quorum is refused before anything is renewed.
 import { describe, expect, it } from "vitest";
+import { noReason } from "../../../src/core/model/reason.ts";
 import type { ClusterPlanInput } from "../../../src/core/plan/common/arrange.ts";
 import {
   refuseMissingMembers,
   refuseUnreachableQuorum,
 } from "../../../src/core/plan/common/quorum-refusals.ts";
-import { noReason } from "../../../src/core/model/reason.ts";
 
 const host = (
   node: string,

@@ -1,5 +1,10 @@
 // Reissuing the certificates in a Secret, and deciding whether the pods that load it can still connect.
 import { describe, expect, it } from "vitest";
+import {
+  findBrokenTrust,
+  findHeldTrust,
+  type TrustDomain,
+} from "../../../src/core/checks/verify/pod-trust.ts";
 import { blocksInField } from "../../../src/core/codec/object-field.ts";
 import type { ApiObject } from "../../../src/core/model/cluster/api-object.ts";
 import { type Certificate, parseCertificate } from "../../../src/core/pki/certificate.ts";
@@ -10,11 +15,6 @@ import { keyMatches } from "../../../src/core/pki/verify.ts";
 import { findReissuable, reissueFields } from "../../../src/core/plan/copies/reissue.ts";
 import { crossSign } from "../../../src/core/plan/rotation/new-ca.ts";
 import { planChainRemoval } from "../../../src/core/plan/rotation/secret-leaves.ts";
-import {
-  findBrokenTrust,
-  findHeldTrust,
-  type TrustDomain,
-} from "../../../src/core/checks/verify/pod-trust.ts";
 import { parsePod } from "../../../src/drivers/kubernetes/resources/pods.ts";
 import { day, makeCa, makeLeaf, now, type Pair } from "../../support/in-cluster-facts.ts";
 

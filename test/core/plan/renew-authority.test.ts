@@ -2,14 +2,14 @@
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { mergeFacts } from "../../../src/core/checks/merge-facts.ts";
 import type { Plan, RenewRequest } from "../../../src/core/model/plan/plan.ts";
-import { buildPlan } from "../../../src/core/plan/renew/build.ts";
+import { parseCertificate } from "../../../src/core/pki/certificate.ts";
+import { issueCertificate } from "../../../src/core/pki/issue.ts";
 import { renewAuthorities } from "../../../src/core/plan/ca/renew.ts";
 import { decideRestarts } from "../../../src/core/plan/common/restarts.ts";
 import { isAuthorityStep, issueSteps, stageSteps } from "../../../src/core/plan/common/steps.ts";
-import { parseCertificate } from "../../../src/core/pki/certificate.ts";
-import { issueCertificate } from "../../../src/core/pki/issue.ts";
-import { mergeFacts } from "../../../src/core/checks/merge-facts.ts";
+import { buildPlan } from "../../../src/core/plan/renew/build.ts";
 import { certificatePem, makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import {
   certificateIn,

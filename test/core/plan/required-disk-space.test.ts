@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 import { gather } from "../../../src/app/snapshot/gather.ts";
 import type { Plan } from "../../../src/core/model/plan/plan.ts";
-import { buildPlan } from "../../../src/core/plan/renew/build.ts";
 import { estimateStateSpace } from "../../../src/core/plan/common/state-space.ts";
+import { buildPlan } from "../../../src/core/plan/renew/build.ts";
 import { nodeAt, today } from "../../support/control-plane.ts";
 import { fixture } from "../../support/fixtures.ts";
 

@@ -2,9 +2,9 @@
 import { beforeAll, describe, expect, it } from "vitest";
 import type { Plan, RenewRequest } from "../../../src/core/model/plan/plan.ts";
 import { foreignText } from "../../../src/core/model/reason.ts";
-import { buildPlan } from "../../../src/core/plan/renew/build.ts";
 import { listDeferredPhases } from "../../../src/core/plan/common/defer-certificates.ts";
 import { issueSteps, listRestartSteps } from "../../../src/core/plan/common/steps.ts";
+import { buildPlan } from "../../../src/core/plan/renew/build.ts";
 import { controlPlane, day, issuedAt, today } from "../../support/control-plane.ts";
 import {
   type FakeLiveScan,

@@ -1,9 +1,10 @@
 // Which processes are restarted, and every reason for it.
+import { copyFileSync } from "node:fs";
 import { beforeAll, describe, expect, it } from "vitest";
+import { findReloadSupport } from "../../../src/core/checks/restart/reloads.ts";
 import type { RestartDecision } from "../../../src/core/model/cluster/live.ts";
 import { foreignText, makeReason } from "../../../src/core/model/reason.ts";
 import { decideRestarts } from "../../../src/core/plan/common/restarts.ts";
-import { findReloadSupport } from "../../../src/core/checks/restart/reloads.ts";
 import { controlPlane, day, issuedAt, today, pki } from "../../support/control-plane.ts";
 import {
   rewritten,
@@ -16,7 +17,6 @@ import {
   withVersion,
   withKeysWrittenAt,
 } from "../../support/live-facts.ts";
-import { copyFileSync } from "node:fs";
 
 const base = {} as { healthy: FakeLiveScan; expired: FakeLiveScan };
 

@@ -4,8 +4,8 @@ import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { parseSignedFile } from "../../../src/core/plan/external-ca/signed-certificate-file.ts";
 import { sha256Hex } from "../../../src/core/pki/fingerprints.ts";
+import { parseSignedFile } from "../../../src/core/plan/external-ca/signed-certificate-file.ts";
 import { freshFolder, unpackFixtures } from "../../support/fixtures.ts";
 import { needs } from "../../support/prerequisites.ts";
 

@@ -4,8 +4,8 @@ import { fileAddress } from "../../../src/core/model/address.ts";
 import type { CheckResult } from "../../../src/core/model/checks/check.ts";
 import type { AnyFinding, Severity } from "../../../src/core/model/checks/finding.ts";
 import type { NextStep } from "../../../src/core/model/checks/next-step.ts";
-import { checkInCluster } from "../../../src/core/plan/repair/check-in-cluster.ts";
 import { withInCluster } from "../../../src/core/plan/next-step/with-in-cluster.ts";
+import { checkInCluster } from "../../../src/core/plan/repair/check-in-cluster.ts";
 import { day, makeCa, makeLeaf, makeWebhookFacts, now } from "../../support/in-cluster-facts.ts";
 
 /** Returns the result for a webhook whose certificate expires in `days` days. */

@@ -1,11 +1,11 @@
 // Parsing cluster.yaml, and reporting every error with its line.
-import { defaultRenewalPolicy } from "../../../src/core/model/cluster/renewal-policy.ts";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { parseCluster } from "../../../src/app/target/cluster-files.ts";
 import type { ClusterNode } from "../../../src/core/model/cluster/cluster.ts";
+import { defaultRenewalPolicy } from "../../../src/core/model/cluster/renewal-policy.ts";
 import type { ConfigProblem } from "../../../src/core/model/config-problem.ts";
 import { AppError } from "../../../src/core/model/errors.ts";
-import { parseCluster } from "../../../src/app/target/cluster-files.ts";
 import { renderError } from "../../../src/report/text/error-text.ts";
 
 const path = "/home/ops/clusters/prod.yaml";

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { builtinProfile, builtinProfileSource, profilesToTry } from "../../../src/core/profile/builtin.ts";
 import { extendProfile, type ProfileSource } from "../../../src/core/profile/extend.ts";
-import { resolveParams } from "../../../src/core/profile/profile.ts";
 import { parseProfileFile } from "../../../src/core/profile/profile-file.ts";
+import { resolveParams } from "../../../src/core/profile/profile.ts";
 
 const base: ProfileSource = {
   id: "base",

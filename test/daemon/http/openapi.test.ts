@@ -1,6 +1,6 @@
 // The OpenAPI document, compared with the routes and their real responses.
-import { expect, it, vi } from "vitest";
 import { Hono } from "hono";
+import { expect, it, vi } from "vitest";
 import { approval, basic, startFleet, startRun, startServer, users, writeWebConfig } from "./server.ts";
 
 interface Schema {

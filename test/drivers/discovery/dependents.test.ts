@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { openNodeView } from "../../../src/app/snapshot/node-view.ts";
 import { fileAddress } from "../../../src/core/model/address.ts";
-import { findDependentContainers } from "../../../src/drivers/discovery/processes/dependents.ts";
 import { observedSlot } from "../../../src/drivers/discovery/files/observed-slot.ts";
+import { findDependentContainers } from "../../../src/drivers/discovery/processes/dependents.ts";
 import { openFileStore } from "../../../src/drivers/files/store.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 

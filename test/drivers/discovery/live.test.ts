@@ -2,8 +2,8 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import type { Endpoint, LiveInventory, ProcessSlot } from "../../../src/core/model/cluster/live.ts";
 import { restartOrder } from "../../../src/core/checks/nodes/consumers.ts";
+import type { Endpoint, LiveInventory, ProcessSlot } from "../../../src/core/model/cluster/live.ts";
 import { choice, controlPlane, edit, nodeAt, today } from "../../support/control-plane.ts";
 import { fixture } from "../../support/fixtures.ts";
 import { gatherLive } from "../../support/snapshots.ts";

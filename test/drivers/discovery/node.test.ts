@@ -2,8 +2,8 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { firstAddress } from "../../../src/drivers/discovery/files/expected-names.ts";
 import type { CheckResult } from "../../../src/core/model/checks/check.ts";
+import { firstAddress } from "../../../src/drivers/discovery/files/expected-names.ts";
 import { certificatePem, makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import { checked, controlPlane, day, edit, issuedAt, linesOf, pki } from "../../support/control-plane.ts";
 

@@ -6,13 +6,13 @@ import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { checkResult } from "../../../src/app/queries/check/check-result.ts";
 import { gather } from "../../../src/app/snapshot/gather.ts";
+import { isFixedByRenewal } from "../../../src/core/checks/fixed-by-renewal.ts";
 import { parseRunning } from "../../../src/core/formats/running-commands.ts";
 import type { CheckResult } from "../../../src/core/model/checks/check.ts";
-import { listRunningCommands } from "../../../src/drivers/runtime/running-commands.ts";
-import { running as runningScript } from "../../../src/core/shell/shell.gen.ts";
-import { renderFindingGroups } from "../../../src/report/text/checks/finding-text.ts";
-import { isFixedByRenewal } from "../../../src/core/checks/fixed-by-renewal.ts";
 import type { ConfiguredProcess, RunningCommand } from "../../../src/core/model/cluster/processes.ts";
+import { running as runningScript } from "../../../src/core/shell/shell.gen.ts";
+import { listRunningCommands } from "../../../src/drivers/runtime/running-commands.ts";
+import { renderFindingGroups } from "../../../src/report/text/checks/finding-text.ts";
 import {
   checked,
   choice,

@@ -4,21 +4,21 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { openLocalHost } from "../../../src/drivers/ssh/local-host.ts";
-import { openApiServer } from "../../../src/drivers/kubernetes/probes/api-server.ts";
+import { parseKubeconfig } from "../../../src/core/formats/kubeconfig.ts";
 import type { ReadRange } from "../../../src/drivers/etcd/bolt-reader.ts";
 import { readStoredMembers } from "../../../src/drivers/etcd/stored-members.ts";
 import { readStoredNodes } from "../../../src/drivers/etcd/stored-nodes.ts";
 import { localFileRanges, remoteFileRanges } from "../../../src/drivers/files/file-range.ts";
+import type { KubeClient } from "../../../src/drivers/kubernetes/client/client.ts";
+import { openKubeClient } from "../../../src/drivers/kubernetes/client/open-kube-client.ts";
+import { openApiServer } from "../../../src/drivers/kubernetes/probes/api-server.ts";
 import { listRegisteredNodes } from "../../../src/drivers/kubernetes/probes/node-reports.ts";
-import { parseKubeconfig } from "../../../src/core/formats/kubeconfig.ts";
+import { openLocalHost } from "../../../src/drivers/ssh/local-host.ts";
 import type { WriteCheckRequest } from "../../../src/engine/ports/live.ts";
 import { type RealApiServer, startApiServer } from "../../support/api-server.ts";
 import { etcdctl, type EtcdProcess, startEtcd } from "../../support/etcd-server.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { needs } from "../../support/prerequisites.ts";
-import type { KubeClient } from "../../../src/drivers/kubernetes/client/client.ts";
-import { openKubeClient } from "../../../src/drivers/kubernetes/client/open-kube-client.ts";
 
 const databaseIn = (dataDir: string): string => join(dataDir, "member/snap/db");
 const fileAt =

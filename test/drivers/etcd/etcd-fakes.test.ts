@@ -1,14 +1,14 @@
 // The etcd client against fake servers: old versions, rejected requests and broken snapshots.
 import { createHash } from "node:crypto";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { once } from "node:events";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
-import { jsonReader, readAlarms, readMembers, readStatus } from "../../../src/drivers/etcd/etcd-responses.ts";
 import { listColdCopyFiles } from "../../../src/drivers/etcd/etcd-cold-copy.ts";
+import { jsonReader, readAlarms, readMembers, readStatus } from "../../../src/drivers/etcd/etcd-responses.ts";
 import {
   type SnapshotSink,
   writeVerifiedSnapshot,

@@ -1,5 +1,6 @@
 // The engine's etcd port against a real etcd: endpoint fallback, snapshots, and copies of a stopped member's data.
 import { createHash } from "node:crypto";
+import { once } from "node:events";
 import {
   existsSync,
   mkdirSync,
@@ -10,7 +11,6 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
 import { type AddressInfo, createServer, type Socket } from "node:net";

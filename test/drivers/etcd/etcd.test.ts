@@ -12,6 +12,7 @@ import { writeVerifiedSnapshot, type Etcd, openEtcd } from "../../../src/drivers
 import { createSnapshotFile } from "../../../src/drivers/etcd/snapshot-file.ts";
 import type { GrpcTarget } from "../../../src/drivers/network/grpc.ts";
 import { certificatePem, type LabPair } from "../../../src/lab/lab-issuer.ts";
+import { faultOf } from "../../support/errors.ts";
 import {
   clientPair,
   etcdAuthority,
@@ -23,7 +24,6 @@ import {
   type TlsPair,
   writeTls,
 } from "../../support/etcd-server.ts";
-import { faultOf } from "../../support/errors.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { day, expired, now, valid } from "../../support/machine-time.ts";
 import { needs } from "../../support/prerequisites.ts";

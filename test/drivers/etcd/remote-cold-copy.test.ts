@@ -3,9 +3,9 @@ import { createHash } from "node:crypto";
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import type { EtcdMember } from "../../../src/engine/ports/live.ts";
 import { openEtcdMember } from "../../../src/drivers/etcd/etcd-member.ts";
 import { remoteColdCopy, remoteCopyReader } from "../../../src/drivers/etcd/remote-cold-copy.ts";
+import type { EtcdMember } from "../../../src/engine/ports/live.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { openLocalShell } from "../../support/local-shell.ts";
 

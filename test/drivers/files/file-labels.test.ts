@@ -4,9 +4,9 @@ import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { fileAddress } from "../../../src/core/model/address.ts";
 import { noLabels, parseGetfattr, systemLabels } from "../../../src/drivers/files/file-labels.ts";
 import { openFileStore } from "../../../src/drivers/files/store.ts";
-import { fileAddress } from "../../../src/core/model/address.ts";
 import { bytesOf, sha256, staging } from "../../contract/store-contract.ts";
 import { needs } from "../../support/prerequisites.ts";
 import { useDisk } from "../../support/use-disk.ts";

@@ -14,13 +14,13 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
+import { foreignText, makeReason } from "../../../src/core/model/reason.ts";
 import { openStateDirectory } from "../../../src/drivers/files/state-directory.ts";
 import type { StateDirectory } from "../../../src/engine/ports/state.ts";
 import { describeStateDirectory } from "../../contract/state-contract.ts";
 import { bytesOf, failure } from "../../contract/store-contract.ts";
-import { bundleChild, type Child } from "../store/files-support.ts";
 import { needs } from "../../support/prerequisites.ts";
-import { foreignText, makeReason } from "../../../src/core/model/reason.ts";
+import { bundleChild, type Child } from "../store/files-support.ts";
 
 describeStateDirectory("local", (path) => openStateDirectory(path));
 

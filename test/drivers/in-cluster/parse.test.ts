@@ -6,10 +6,10 @@ import type { Json } from "../../../src/core/model/untrusted-json.ts";
 import { parseCallers } from "../../../src/drivers/kubernetes/in-cluster/parse-callers.ts";
 import { toStoredObject } from "../../../src/drivers/kubernetes/in-cluster/parse-stored.ts";
 import { parseGatewayReferences } from "../../../src/drivers/kubernetes/in-cluster/read-users.ts";
+import { parseDataObject } from "../../../src/drivers/kubernetes/resources/data-objects.ts";
 import { certificatePem, keyPem, makeAuthority, makeLeaf } from "../../../src/lab/lab-issuer.ts";
 import { kubeconfigText } from "../../support/kubeconfig-text.ts";
 import { valid, years } from "../../support/machine-time.ts";
-import { parseDataObject } from "../../../src/drivers/kubernetes/resources/data-objects.ts";
 
 const ca = await makeAuthority("ca", "ECDSA-P256", years);
 const leaf = await makeLeaf(ca, "RSA-2048", { ...valid, commonName: "leaf", usages: ["clientAuth"] });

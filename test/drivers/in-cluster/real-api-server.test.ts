@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { inspect } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parse } from "yaml";
+import type { InClusterFacts } from "../../../src/core/checks/in-cluster/facts.ts";
 import { formatObjectName } from "../../../src/core/model/cluster/api-object.ts";
 import {
   backendServerName,
@@ -11,11 +12,10 @@ import {
   wholeCluster,
 } from "../../../src/core/model/cluster/in-cluster.ts";
 import type { Json } from "../../../src/core/model/untrusted-json.ts";
-import type { InClusterFacts } from "../../../src/core/checks/in-cluster/facts.ts";
-import { readWithKubeconfig } from "../../../src/drivers/kubernetes/in-cluster/read-connection.ts";
-import { readCsrFacts } from "../../../src/drivers/kubernetes/in-cluster/read-csrs.ts";
 import type { KubeClient } from "../../../src/drivers/kubernetes/client/client.ts";
 import { openKubeClient } from "../../../src/drivers/kubernetes/client/open-kube-client.ts";
+import { readWithKubeconfig } from "../../../src/drivers/kubernetes/in-cluster/read-connection.ts";
+import { readCsrFacts } from "../../../src/drivers/kubernetes/in-cluster/read-csrs.ts";
 import { certificatePem, keyPem } from "../../../src/lab/lab-issuer.ts";
 import { type RealApiServer, startApiServer } from "../../support/api-server.ts";
 import { errorOf } from "../../support/errors.ts";

@@ -1,12 +1,12 @@
 // How the sweep of `verify` reads pod logs: whose failure a line shows, and which errors it retries.
 import type { ServerResponse } from "node:http";
 import { afterEach, describe, expect, it } from "vitest";
+import { makeReason } from "../../../src/core/model/reason.ts";
 import { sweepApi } from "../../../src/drivers/kubernetes/probes/api-sweep.ts";
 import { makeAuthority, makeLeaf } from "../../../src/lab/lab-issuer.ts";
 import { kubeconfigText } from "../../support/kubeconfig-text.ts";
 import { now, valid, years } from "../../support/machine-time.ts";
 import { closeServers, https, servingPair } from "../../support/tls-server.ts";
-import { makeReason } from "../../../src/core/model/reason.ts";
 
 afterEach(closeServers);
 

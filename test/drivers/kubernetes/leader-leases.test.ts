@@ -1,6 +1,6 @@
 // Reading the leaders of the scheduler and the controller-manager from the API.
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { RequestListener } from "node:http";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { readLeaderLeases } from "../../../src/drivers/kubernetes/probes/leader-leases.ts";
 import type { LeasesRequest } from "../../../src/engine/ports/live.ts";
 import {

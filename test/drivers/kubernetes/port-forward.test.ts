@@ -12,9 +12,9 @@ import { attachWebSocket } from "../../../src/drivers/kubernetes/client/websocke
 import { makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import { errorOf } from "../../support/errors.ts";
 import { freePorts } from "../../support/etcd-server.ts";
+import { forwardPort } from "../../support/fake-kubelet.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { kubeconfigText } from "../../support/kubeconfig-text.ts";
-import { forwardPort } from "../../support/fake-kubelet.ts";
 import { valid, years } from "../../support/machine-time.ts";
 import { closeServers, https, servingPair } from "../../support/tls-server.ts";
 

@@ -1,20 +1,20 @@
 // Proxy selection for an API server, following the rules of golang.org/x/net/http/httpproxy.
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { connect } from "node:net";
-import { once } from "node:events";
 import type { AddressInfo } from "node:net";
+import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
 import { openKubeClient } from "../../../src/drivers/kubernetes/client/open-kube-client.ts";
 import { proxyFor } from "../../../src/drivers/kubernetes/client/proxy.ts";
 import { makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import { errorOf } from "../../support/errors.ts";
+import { freshFolder } from "../../support/fixtures.ts";
 import { kubeconfigText } from "../../support/kubeconfig-text.ts";
 import { valid, years } from "../../support/machine-time.ts";
 import { closeServers, https, servingPair } from "../../support/tls-server.ts";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { freshFolder } from "../../support/fixtures.ts";
 
 afterAll(closeServers);
 

@@ -1,8 +1,8 @@
 // The executor of restarts. test/e2e covers it with real controllers and a real kubelet.
 import { describe, expect, it } from "vitest";
+import { countReady } from "../../../src/core/checks/restart/choose-restart.ts";
 import { AppError } from "../../../src/core/model/errors.ts";
 import { makeReason } from "../../../src/core/model/reason.ts";
-import { countReady } from "../../../src/core/checks/restart/choose-restart.ts";
 import {
   listRestartAccess,
   refusalReasons,

@@ -12,8 +12,8 @@ import {
   type GrpcTarget,
 } from "../../../src/drivers/network/grpc.ts";
 import { certificatePem, makeAuthority } from "../../../src/lab/lab-issuer.ts";
-import { pairOf, serverPair } from "../../support/etcd-server.ts";
 import { faultOf } from "../../support/errors.ts";
+import { pairOf, serverPair } from "../../support/etcd-server.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import {
   type FakeCall,

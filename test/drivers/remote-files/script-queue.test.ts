@@ -1,17 +1,17 @@
 // Requests from one event-loop turn are batched into one script. Input reaches the right task, and truncated output
 // is rejected.
-import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
 import { fileAddress } from "../../../src/core/model/address.ts";
-import { parseScriptResponses } from "../../../src/drivers/ssh/parse-responses.ts";
 import { openRemoteFileStore } from "../../../src/drivers/ssh/files/store.ts";
+import { parseScriptResponses } from "../../../src/drivers/ssh/parse-responses.ts";
 import { failure, sha256, staging } from "../../contract/store-contract.ts";
 import { describeShells, openLocalShell, type ShellName } from "../../support/local-shell.ts";
-import { makeTree } from "../store/files-support.ts";
 import { needs } from "../../support/prerequisites.ts";
 import { useDisk } from "../../support/use-disk.ts";
+import { makeTree } from "../store/files-support.ts";
 
 useDisk();
 

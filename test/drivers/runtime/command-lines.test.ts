@@ -6,9 +6,9 @@ import {
   type CommandLineName,
 } from "../../../src/drivers/runtime/command-line-runtimes.ts";
 import { type CommandResult, createCommandRunner } from "../../../src/drivers/runtime/commands.ts";
-import { openLocalHost } from "../../../src/drivers/ssh/local-host.ts";
 import { openRuntimeChoice } from "../../../src/drivers/runtime/runtime-choice.ts";
 import { createStaticPodDriver } from "../../../src/drivers/runtime/static-pods.ts";
+import { openLocalHost } from "../../../src/drivers/ssh/local-host.ts";
 
 const labels = {
   "io.kubernetes.pod.name": "etcd-m1",

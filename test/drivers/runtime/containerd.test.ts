@@ -1,5 +1,6 @@
 // The CRI and ctr against a real containerd.
 import { execSync } from "node:child_process";
+import { once } from "node:events";
 import {
   existsSync,
   mkdirSync,
@@ -9,31 +10,30 @@ import {
   writeFileSync,
   symlinkSync,
 } from "node:fs";
-import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { openLocalHost } from "../../../src/drivers/ssh/local-host.ts";
-import { openProcesses } from "../../../src/drivers/runtime/open-processes.ts";
 import { openKubeClient } from "../../../src/drivers/kubernetes/client/open-kube-client.ts";
+import { openProcesses } from "../../../src/drivers/runtime/open-processes.ts";
+import { openLocalHost } from "../../../src/drivers/ssh/local-host.ts";
 import type { NodeProcesses } from "../../../src/engine/ports/node-processes.ts";
 import { makeAuthority } from "../../../src/lab/lab-issuer.ts";
+import { containerExecPrefix, stopCommand } from "../../../src/report/commands/processes.ts";
+import { authorityIn, controlPlane } from "../../support/control-plane.ts";
 import { errorOf } from "../../support/errors.ts";
 import { freePorts } from "../../support/etcd-server.ts";
-import { kubeconfigText } from "../../support/kubeconfig-text.ts";
 import { proxyToRuntime } from "../../support/fake-kubelet.ts";
+import { kubeconfigText } from "../../support/kubeconfig-text.ts";
 import { valid, years } from "../../support/machine-time.ts";
+import { on } from "../../support/operator.ts";
 import { needs } from "../../support/prerequisites.ts";
 import { closeServers, https, servingPair } from "../../support/tls-server.ts";
+import { typeAdvice } from "../../support/type-advice.ts";
+import { addAgentContainer, expiredClient, kubeconfigFor, put } from "../../support/unlisted-leaves.ts";
 import { startContainerd, type Containerd } from "./support/containerd.ts";
-import { containerExecPrefix, stopCommand } from "../../../src/report/commands/processes.ts";
+import { lostLogin } from "./support/expired-kube-vip.ts";
 import { deafLine } from "./support/image.ts";
 import { inScript } from "./support/script-functions.ts";
-import { typeAdvice } from "../../support/type-advice.ts";
-import { authorityIn, controlPlane } from "../../support/control-plane.ts";
-import { on } from "../../support/operator.ts";
-import { addAgentContainer, expiredClient, kubeconfigFor, put } from "../../support/unlisted-leaves.ts";
-import { lostLogin } from "./support/expired-kube-vip.ts";
 
 describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybox"), () => {
   let containerd: Containerd;

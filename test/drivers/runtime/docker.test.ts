@@ -3,17 +3,17 @@ import { execSync } from "node:child_process";
 import { mkdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { openLocalHost } from "../../../src/drivers/ssh/local-host.ts";
 import { openProcesses } from "../../../src/drivers/runtime/open-processes.ts";
+import { openLocalHost } from "../../../src/drivers/ssh/local-host.ts";
 import type { NodeProcesses } from "../../../src/engine/ports/node-processes.ts";
 import { containerExecPrefix, logCommand, stopCommand } from "../../../src/report/commands/processes.ts";
 import { toolCommand } from "../../../src/report/tool-command.ts";
-import { deafLine, politeLine } from "./support/image.ts";
-import { startDocker, type Docker } from "./support/docker.ts";
-import { inScript } from "./support/script-functions.ts";
 import { needs } from "../../support/prerequisites.ts";
 import { localShell, typeAdvice } from "../../support/type-advice.ts";
+import { startDocker, type Docker } from "./support/docker.ts";
 import { lostLogin } from "./support/expired-kube-vip.ts";
+import { deafLine, politeLine } from "./support/image.ts";
+import { inScript } from "./support/script-functions.ts";
 
 describe("a real docker", needs("root", "dockerd", "docker", "containerd", "ctr", "runc", "busybox"), () => {
   let docker: Docker;

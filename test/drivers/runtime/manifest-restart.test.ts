@@ -1,6 +1,7 @@
 // The script that moves a manifest out and back, under dash and busybox, killed at each stage. The runtime is a
 // fake crictl.
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import {
   chmodSync,
   copyFileSync,
@@ -13,12 +14,10 @@ import {
   utimesSync,
   writeFileSync,
 } from "node:fs";
-import { once } from "node:events";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { openLocalHost } from "../../../src/drivers/ssh/local-host.ts";
 import {
   restartByMovingManifest,
   restoreManifest,
@@ -26,8 +25,9 @@ import {
   buildManifestRestartScript,
 } from "../../../src/drivers/runtime/manifest-restart.ts";
 import { formatProcessId, findRunningProcesses } from "../../../src/drivers/runtime/plain-process.ts";
-import type { Host } from "../../../src/drivers/system/host.ts";
 import type { PodRuntime } from "../../../src/drivers/runtime/pod-runtime.ts";
+import { openLocalHost } from "../../../src/drivers/ssh/local-host.ts";
+import type { Host } from "../../../src/drivers/system/host.ts";
 import { describeShells } from "../../support/local-shell.ts";
 import { needs } from "../../support/prerequisites.ts";
 

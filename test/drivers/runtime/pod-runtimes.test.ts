@@ -1,13 +1,13 @@
 // Which runtimes are candidates, and which of them is chosen.
-import { createServer, type Server } from "node:net";
 import { mkdirSync, mkdtempSync, rmSync, statSync } from "node:fs";
+import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { AppError } from "../../../src/core/model/errors.ts";
 import { foreignText, makeReason } from "../../../src/core/model/reason.ts";
-import { findPodRuntimes, type PodRuntimesOptions } from "../../../src/drivers/runtime/pod-runtimes.ts";
 import type { PodContainer, PodListing, PodRuntime } from "../../../src/drivers/runtime/pod-runtime.ts";
+import { findPodRuntimes, type PodRuntimesOptions } from "../../../src/drivers/runtime/pod-runtimes.ts";
 import { openRuntimeChoice } from "../../../src/drivers/runtime/runtime-choice.ts";
 
 let root: string;

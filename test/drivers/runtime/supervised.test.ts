@@ -1,4 +1,6 @@
 // Consumers outside pods: systemd units with a fake systemctl, real plain processes, and user commands.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import {
   copyFileSync,
   existsSync,
@@ -11,21 +13,19 @@ import {
   writeFileSync,
   closeSync,
 } from "node:fs";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
-import { openLocalHost } from "../../../src/drivers/ssh/local-host.ts";
+import type { ProcessCommands } from "../../../src/core/model/cluster/live.ts";
+import { type CommandResult, runShellLine } from "../../../src/drivers/runtime/commands.ts";
 import type { ConsumerDriver } from "../../../src/drivers/runtime/consumer-driver.ts";
 import {
   type IdentifyingFlag,
   createPlainProcessDriver,
 } from "../../../src/drivers/runtime/plain-process.ts";
-import { type CommandResult, runShellLine } from "../../../src/drivers/runtime/commands.ts";
 import { parseUnit, createSystemdDriver } from "../../../src/drivers/runtime/systemd-unit.ts";
-import type { ProcessCommands } from "../../../src/core/model/cluster/live.ts";
 import { createUserCommandDriver } from "../../../src/drivers/runtime/user-commands.ts";
+import { openLocalHost } from "../../../src/drivers/ssh/local-host.ts";
 import { needs, programPath } from "../../support/prerequisites.ts";
 import { readProcFile } from "../../support/proc-file.ts";
 import { buildImage } from "./support/image.ts";

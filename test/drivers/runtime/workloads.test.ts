@@ -1,11 +1,11 @@
 // Restarts of workloads, against an in-memory cluster. test/e2e covers them with real controllers and a real
 // kubelet.
 import { describe, expect, it } from "vitest";
-import { arrayOrEmpty, type Json, objectOrEmpty } from "../../../src/core/model/untrusted-json.ts";
-import { openWorkloads } from "../../../src/drivers/kubernetes/restart/workloads.ts";
 import { decodeRefusal } from "../../../src/core/model/plan/decode-refusal.ts";
 import { encodeRefusal } from "../../../src/core/model/plan/encode-refusal.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty } from "../../../src/core/model/untrusted-json.ts";
 import { notStartable } from "../../../src/core/plan/common/not-startable.ts";
+import { openWorkloads } from "../../../src/drivers/kubernetes/restart/workloads.ts";
 import { adviseRefusal } from "../../../src/report/catalog/refusals/advice.ts";
 import { toolCommand } from "../../../src/report/tool-command.ts";
 import { memoryCluster, refusal } from "../../support/memory-cluster.ts";

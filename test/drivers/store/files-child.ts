@@ -2,8 +2,8 @@
 // Reads failpoints from the environment and prints one line of JSON.
 import { fileAddress } from "../../../src/core/model/address.ts";
 import { isAppError } from "../../../src/core/model/errors.ts";
-import { failpointsFromEnvironment } from "../../../src/drivers/system/system-ports.ts";
 import { openFileStore } from "../../../src/drivers/files/store.ts";
+import { failpointsFromEnvironment } from "../../../src/drivers/system/system-ports.ts";
 
 const [root = "", path = "", verb = ""] = process.argv.slice(2);
 const address = fileAddress("m1", path);

@@ -6,8 +6,8 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { fileAddress } from "../../../src/core/model/address.ts";
 import { type Labels, noLabels } from "../../../src/drivers/files/file-labels.ts";
 import { openFileStore, type FileStore } from "../../../src/drivers/files/store.ts";
-import { makeTree } from "./files-support.ts";
 import { useDisk } from "../../support/use-disk.ts";
+import { makeTree } from "./files-support.ts";
 
 useDisk();
 

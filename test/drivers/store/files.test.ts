@@ -18,9 +18,11 @@ import { createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { fileAddress } from "../../../src/core/model/address.ts";
-import { failpoints } from "../../../src/engine/failpoints.ts";
 import { openFileStore, type FileStore, type FileStoreOptions } from "../../../src/drivers/files/store.ts";
+import { failpoints } from "../../../src/engine/failpoints.ts";
 import { bytesOf, describeStore, failure, run, sha256, staging } from "../../contract/store-contract.ts";
+import { needs } from "../../support/prerequisites.ts";
+import { useDisk } from "../../support/use-disk.ts";
 import {
   bundleChild,
   leftOvers,
@@ -32,8 +34,6 @@ import {
   type Child,
 } from "./files-support.ts";
 import { describeMissingFolder } from "./missing-directory-suite.ts";
-import { needs } from "../../support/prerequisites.ts";
-import { useDisk } from "../../support/use-disk.ts";
 
 useDisk();
 

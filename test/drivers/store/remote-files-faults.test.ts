@@ -23,6 +23,8 @@ import {
   type RemoteFileStore,
   type RemoteFileStoreOptions,
 } from "../../../src/drivers/ssh/files/store.ts";
+import { adviseError } from "../../../src/report/catalog/errors/advice.ts";
+import { toolCommand } from "../../../src/report/tool-command.ts";
 import { bytesOf, failure, run, sha256, staging } from "../../contract/store-contract.ts";
 import {
   describeShells,
@@ -30,12 +32,10 @@ import {
   setsWholeSeconds,
   type ShellName,
 } from "../../support/local-shell.ts";
-import { leftOvers, makeTree, mount, treeOf, unmount } from "./files-support.ts";
-import { describeMissingFolder } from "./missing-directory-suite.ts";
-import { adviseError } from "../../../src/report/catalog/errors/advice.ts";
-import { toolCommand } from "../../../src/report/tool-command.ts";
 import { needs } from "../../support/prerequisites.ts";
 import { useDisk } from "../../support/use-disk.ts";
+import { leftOvers, makeTree, mount, treeOf, unmount } from "./files-support.ts";
+import { describeMissingFolder } from "./missing-directory-suite.ts";
 
 useDisk();
 

@@ -2,8 +2,8 @@
 import { spawn } from "node:child_process";
 import { setTimeout } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
-import { openLocalHost } from "../../../src/drivers/ssh/local-host.ts";
 import { findRunningProcesses } from "../../../src/drivers/runtime/plain-process.ts";
+import { openLocalHost } from "../../../src/drivers/ssh/local-host.ts";
 import { parseBootTime } from "../../../src/drivers/system/boot-time.ts";
 
 describe("parseBootTime", () => {

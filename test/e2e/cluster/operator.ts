@@ -1,7 +1,7 @@
 // An operator who types only what Perennial advises.
+import { en } from "../../../src/report/catalog/en.ts";
 import type { Hosts } from "./hosts.ts";
 import type { CommandResult } from "./process.ts";
-import { en } from "../../../src/report/catalog/en.ts";
 
 export interface Step {
   readonly host: string;

@@ -3,8 +3,8 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { openLocalHost } from "../../../src/drivers/ssh/local-host.ts";
 import { openProcesses } from "../../../src/drivers/runtime/open-processes.ts";
+import { openLocalHost } from "../../../src/drivers/ssh/local-host.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { requireTestHost } from "./test-host.ts";
 

@@ -13,14 +13,15 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { parseCertificate } from "../../../src/core/pki/certificate.ts";
 import type { Step } from "../../../src/core/model/plan/plan.ts";
+import { parseCertificate } from "../../../src/core/pki/certificate.ts";
 import { allSteps } from "../../../src/core/plan/common/steps.ts";
+import { en } from "../../../src/report/catalog/en.ts";
+import { scriptMessages } from "../../../src/report/script/messages.ts";
 import { renderScript, scriptStepIds } from "../../../src/report/script/render-script.ts";
 import { numberPlanItems } from "../../../src/report/script/tables.ts";
 import { unsupportedSteps } from "../../../src/report/steps.ts";
-import { en } from "../../../src/report/catalog/en.ts";
-import { scriptMessages } from "../../../src/report/script/messages.ts";
+import { anyText, messagePattern } from "../../support/catalog-patterns.ts";
 import { runCli } from "../../support/cli.ts";
 import { fixture } from "../../support/fixtures.ts";
 import { needs } from "../../support/prerequisites.ts";
@@ -29,7 +30,6 @@ import { faultsOf, keysLeft, runScript, shapesOf, workOf } from "../../support/s
 import { snapshotTree } from "../../support/tree.ts";
 import { fullPlan } from "../plan-samples.ts";
 import { hostile } from "../samples.ts";
-import { anyText, messagePattern } from "../../support/catalog-patterns.ts";
 
 const work = mkdtempSync(join(tmpdir(), "perennial-script-"));
 afterAll(() => rmSync(work, { recursive: true, force: true }));

@@ -14,12 +14,12 @@ import { isSignedBy, keyMatches } from "../../../core/pki/verify.ts";
 import type { ClusterTrust, Credentials } from "../../../core/plan/access/plan-refresh.ts";
 import { encodeBundle } from "../../../core/plan/access/refreshed-files.ts";
 import { newSerial } from "../../../engine/steps/files/issuing.ts";
+import { keepsIssuedUsers } from "../../snapshot/issued-users.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
 import type { SnapshotWithFacts } from "../../snapshot/snapshot.ts";
 import { readTrustHistory } from "../../snapshot/trust-history.ts";
 import { statePorts, systemPorts } from "../../target/engine-ports.ts";
 import type { Target } from "../../target/target.ts";
-import { keepsIssuedUsers } from "../../snapshot/issued-users.ts";
 
 /** A certificate starts this much earlier, in case an API server's clock is behind. */
 export const backdateMs = 5 * 60_000;

@@ -3,6 +3,7 @@ import type { KubeconfigSelection } from "../../../core/model/cluster/cluster.ts
 import type { Certificate } from "../../../core/pki/certificate.ts";
 import { renewCertificate } from "../../../core/pki/issue.ts";
 import { readKeySpec } from "../../../core/pki/keys.ts";
+import { findOtherServer } from "../../../core/plan/access/contexts.ts";
 import {
   type ContextRefresh,
   type Credentials,
@@ -16,7 +17,6 @@ import {
 } from "../../target/operator-kubeconfigs.ts";
 import type { Target } from "../../target/target.ts";
 import { backdateMs, type NodeSigner, withNodeSigner } from "./node-signer.ts";
-import { findOtherServer } from "../../../core/plan/access/contexts.ts";
 
 export interface RefreshRequest extends KubeconfigSelection {
   readonly at: number;

@@ -1,10 +1,10 @@
 // Derives the RBAC rules of a renewal Job from a plan that renews everything, so that no resource is hard-coded.
 import { dataResources, workloadResources } from "../../../core/model/address.ts";
-import { parseAddress } from "../../../core/model/parse-address.ts";
 import { type ObjectPath, parseHostedPath } from "../../../core/model/cluster/hosted-path.ts";
-import type { Json } from "../../../core/model/untrusted-json.ts";
 import type { LiveFacts } from "../../../core/model/cluster/live.ts";
+import { parseAddress } from "../../../core/model/parse-address.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
+import type { Json } from "../../../core/model/untrusted-json.ts";
 import { allSteps } from "../../../core/plan/common/steps.ts";
 
 /** The names of the Kubernetes objects that a renewal Job reads, and of those that it updates or restarts, grouped by kind. */

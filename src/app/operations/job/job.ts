@@ -2,9 +2,9 @@
 import type { RenewRequest } from "../../../core/model/plan/plan.ts";
 import { withHostedSnapshot } from "../../snapshot/hosted.ts";
 import { toolObjectName, toolSecretNames, type HostedConnection } from "../../target/api-place.ts";
+import { planFrom, listPlanNeeds, withPlanFacts } from "../renew/plan.ts";
 import { type JobManifests, jobManifests, type JobManifestOptions } from "./job-manifests.ts";
 import { rulesFor, findJobTargets } from "./job-rbac.ts";
-import { planFrom, listPlanNeeds, withPlanFacts } from "../renew/plan.ts";
 
 export interface JobRequest extends Pick<
   JobManifestOptions,

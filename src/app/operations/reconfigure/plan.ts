@@ -1,7 +1,15 @@
 // Plans `change-address` and `csr migrate-kubelets`. Each is one plan, which is applied, resumed and rolled back like a renewal.
-import { type AddressRequest, resolveChange } from "../../../core/plan/reconfigure/resolve-change.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
+import type { Redirect } from "../../../core/model/plan/reconfiguration.ts";
+import { type ReconfigurationInput, refuseReconfiguration } from "../../../core/plan/reconfigure/input.ts";
+import { planAddressChange } from "../../../core/plan/reconfigure/plan-address-change.ts";
+import { planKubeletServing } from "../../../core/plan/reconfigure/plan-kubelet-serving.ts";
+import { type AddressRequest, resolveChange } from "../../../core/plan/reconfigure/resolve-change.ts";
+import { withSnapshot } from "../../snapshot/read-snapshot.ts";
+import { listNodesWithoutAccess, readSettings } from "../../snapshot/settings.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
+import type { Target } from "../../target/target.ts";
 import {
   type PlanRequest,
   buildFrame,
@@ -10,15 +18,7 @@ import {
   withConfiguredValidity,
   withPlanFacts,
 } from "../renew/plan.ts";
-import { type ReconfigurationInput, refuseReconfiguration } from "../../../core/plan/reconfigure/input.ts";
-import type { Redirect } from "../../../core/model/plan/reconfiguration.ts";
-import type { Target } from "../../target/target.ts";
-import { listNodesWithoutAccess, readSettings } from "../../snapshot/settings.ts";
-import { planAddressChange } from "../../../core/plan/reconfigure/plan-address-change.ts";
-import { planKubeletServing } from "../../../core/plan/reconfigure/plan-kubelet-serving.ts";
 import { refuseUnfinishedRun } from "../run/apply.ts";
-import { withSnapshot } from "../../snapshot/read-snapshot.ts";
-import type { Snapshot } from "../../snapshot/snapshot.ts";
 
 /** Changes nothing. @throws AppError `refused`, `reconfiguration-refused`, `run-unfinished` */
 export function planAddressChangeFor(

@@ -1,9 +1,9 @@
 // Creates certificate signing requests (CSRs) for an external CA, each for a new pending key or for the current key.
-import { AppError } from "../../../core/model/errors.ts";
+import { embeddedKey } from "../../../core/codec/kubeconfig.ts";
 import type { NodeName } from "../../../core/model/address.ts";
+import { AppError } from "../../../core/model/errors.ts";
 import type { PendingRequest } from "../../../core/model/pki/pending.ts";
 import { makeReason } from "../../../core/model/reason.ts";
-import type { PlannedCsr } from "../../../core/plan/external-ca/requests.ts";
 import { matchesCsrContent, createRequest } from "../../../core/pki/csr.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import {
@@ -14,19 +14,19 @@ import {
   type KeyFormat,
   type PrivateKey,
 } from "../../../core/pki/keys.ts";
-import { isSamePublicKey } from "../../../core/pki/public-keys.ts";
 import { encodePem } from "../../../core/pki/pem.ts";
-import type { EnginePorts } from "../../../engine/ports/engine-ports.ts";
+import { isSamePublicKey } from "../../../core/pki/public-keys.ts";
+import type { PlannedCsr } from "../../../core/plan/external-ca/requests.ts";
 import type { Lock } from "../../../engine/lock/lock.ts";
-import { refuseIfUnfinished } from "../../../engine/run/run-plan.ts";
 import { withLock } from "../../../engine/lock/with-lock.ts";
+import type { EnginePorts } from "../../../engine/ports/engine-ports.ts";
+import { refuseIfUnfinished } from "../../../engine/run/run-plan.ts";
 import {
   readPending,
   writePending,
   type PendingKey,
   type PendingState,
 } from "../../../engine/steps/files/pending-keys.ts";
-import { embeddedKey } from "../../../core/codec/kubeconfig.ts";
 import type { CsrWriter } from "../../target/routed-store.ts";
 
 /** A certificate signing request (CSR) that has been written to a file. It contains no private key. */

@@ -1,15 +1,15 @@
 // Extends a plan for nodes with the stages that update Kubernetes API objects, and with a preview of the objects they would
 // select.
+import { formatObjectName, isSameObject } from "../../../core/model/cluster/api-object.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { Plan, RenewRequest } from "../../../core/model/plan/plan.ts";
 import type { Survey } from "../../../core/model/plan/stage.ts";
-import { replacedSlots, withStages, listNamedObjects } from "../../../core/plan/copies/stages.ts";
+import { makeReason, noReason } from "../../../core/model/reason.ts";
 import { allSteps } from "../../../core/plan/common/steps.ts";
+import { replacedSlots, withStages, listNamedObjects } from "../../../core/plan/copies/stages.ts";
 import { previewStages, stagesFor } from "../../snapshot/api/stage-previews.ts";
 import type { SnapshotWithFacts } from "../../snapshot/snapshot.ts";
 import { readTrustHistory } from "../../snapshot/trust-history.ts";
-import { formatObjectName, isSameObject } from "../../../core/model/cluster/api-object.ts";
-import { makeReason, noReason } from "../../../core/model/reason.ts";
 
 /**
  * Adds to `plan` the stages that update Kubernetes API objects and restart workloads, and a preview of their changes. If

@@ -1,25 +1,25 @@
 // Plans a renewal, or the installation of externally signed certificates, from a snapshot.
+import type { Facts, SlotFacts } from "../../../core/checks/facts.ts";
+import type { BatchSize, MinReady } from "../../../core/model/cluster/readiness.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, codedError, isAppError } from "../../../core/model/errors.ts";
 import type { Plan, RenewRequest } from "../../../core/model/plan/plan.ts";
-import type { BatchSize, MinReady } from "../../../core/model/cluster/readiness.ts";
 import type { ClusterPlanInput } from "../../../core/plan/common/arrange.ts";
-import { type PlanFrame, buildPlan } from "../../../core/plan/renew/build.ts";
-import { matchSignedCertificates } from "../../../core/plan/external-ca/match-signed-certificates.ts";
+import { isNamed } from "../../../core/plan/common/named.ts";
 import { refuseUnreachableNode } from "../../../core/plan/common/plan-nodes.ts";
-import type { Facts, SlotFacts } from "../../../core/checks/facts.ts";
-import type { Needs, Snapshot, SnapshotWithFacts, UnreadNode } from "../../snapshot/snapshot.ts";
-import { type Target, singlePlace, listWorkers } from "../../target/target.ts";
-import { withStores, type Stores } from "../../target/engine-ports.ts";
-import { toolVersion } from "../../version.ts";
-import type { KeyPregenerator } from "../../target/key-pregenerator.ts";
-import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { hasChanges } from "../../../core/plan/common/steps.ts";
+import { matchSignedCertificates } from "../../../core/plan/external-ca/match-signed-certificates.ts";
+import { type PlanFrame, buildPlan } from "../../../core/plan/renew/build.ts";
 import {
   refuseShortLifetimes,
   refuseShortRequest,
   type LifetimeContext,
 } from "../../../core/plan/renew/short-lifetime.ts";
-import { isNamed } from "../../../core/plan/common/named.ts";
-import { hasChanges } from "../../../core/plan/common/steps.ts";
+import type { Needs, Snapshot, SnapshotWithFacts, UnreadNode } from "../../snapshot/snapshot.ts";
+import { withStores, type Stores } from "../../target/engine-ports.ts";
+import type { KeyPregenerator } from "../../target/key-pregenerator.ts";
+import { type Target, singlePlace, listWorkers } from "../../target/target.ts";
+import { toolVersion } from "../../version.ts";
 import { mergeByNode, type PreflightFailure } from "../run/file-preflight.ts";
 
 export interface PlanRequest {

@@ -1,8 +1,8 @@
 // Implements `renew`: plans a renewal while its keys are generated, and runs it unless it is refused.
 import { AppError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
-import { findSkippedCertificates } from "../../../core/plan/renew/skipped-certificates.ts";
 import { hasChanges } from "../../../core/plan/common/steps.ts";
+import { findSkippedCertificates } from "../../../core/plan/renew/skipped-certificates.ts";
 import { createKeyPregenerator } from "../../target/key-pregenerator.ts";
 import { findOpenRun } from "../../target/run-copies.ts";
 import type { Target } from "../../target/target.ts";

@@ -1,21 +1,21 @@
 // Implements `plan` and the planning of `renew`. One snapshot yields the plan and all advice that accompanies it.
-import type { CheckResult } from "../../../core/model/checks/check.ts";
 import { isFixedByRenewal } from "../../../core/checks/fixed-by-renewal.ts";
+import type { CheckResult } from "../../../core/model/checks/check.ts";
 import type { NextStep } from "../../../core/model/checks/next-step.ts";
+import { AppError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
-import { replacedSlots } from "../../../core/plan/copies/stages.ts";
 import { withNamedSecrets, withPathsResolved } from "../../../core/plan/common/named.ts";
-import { findSkippedCertificates } from "../../../core/plan/renew/skipped-certificates.ts";
 import { hasChanges } from "../../../core/plan/common/steps.ts";
-import { checkSnapshot, evaluateSnapshot } from "../../queries/check/check.ts";
+import { replacedSlots } from "../../../core/plan/copies/stages.ts";
+import { findSkippedCertificates } from "../../../core/plan/renew/skipped-certificates.ts";
 import { withNextStep } from "../../queries/check/check-result.ts";
-import type { RecentReads } from "../../target/engine-ports.ts";
+import { checkSnapshot, evaluateSnapshot } from "../../queries/check/check.ts";
 import { searchPeers } from "../../snapshot/peers.ts";
-import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
+import type { RecentReads } from "../../target/engine-ports.ts";
 import type { Target } from "../../target/target.ts";
 import { type DraftedPlan, type PlanRequest, listPlanNeeds, planFrom, withPlanFacts } from "./plan.ts";
-import { AppError } from "../../../core/model/errors.ts";
 
 export interface RenewalRequest extends PlanRequest {
   /** `next-step` accompanies a plan that is only printed, and `after-run` one that is applied. */

@@ -3,16 +3,16 @@ import { AppError, isAppError } from "../../../core/model/errors.ts";
 import type { Decision } from "../../../core/model/plan/decision.ts";
 import type { RenewRequest } from "../../../core/model/plan/plan.ts";
 import { clockRefusals } from "../../../core/plan/common/clock-refusals.ts";
+import { withPathsResolved } from "../../../core/plan/common/named.ts";
 import { planCsrs } from "../../../core/plan/external-ca/requests.ts";
 import { readPending } from "../../../engine/steps/files/pending-keys.ts";
 import { inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
 import { readSnapshot } from "../../snapshot/read-snapshot.ts";
-import { openCsrDirectory } from "../../target/routed-store.ts";
-import { writeCsrs, type SigningRequest } from "./pending-requests.ts";
-import { withPathsResolved } from "../../../core/plan/common/named.ts";
-import { unreachableNodes, planFileNeeds, withPlanFacts } from "./plan.ts";
-import { pendingStates, type Target, listWorkers } from "../../target/target.ts";
 import { buildEnginePorts, withStores } from "../../target/engine-ports.ts";
+import { openCsrDirectory } from "../../target/routed-store.ts";
+import { pendingStates, type Target, listWorkers } from "../../target/target.ts";
+import { writeCsrs, type SigningRequest } from "./pending-requests.ts";
+import { unreachableNodes, planFileNeeds, withPlanFacts } from "./plan.ts";
 
 export interface CsrResult {
   readonly requests: readonly SigningRequest[];

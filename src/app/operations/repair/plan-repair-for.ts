@@ -1,18 +1,18 @@
 // Reads the certificates inside a target's cluster, and plans the repair of webhooks and APIs or the approval of kubelet CSRs.
-import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { listConfirmedCsrs } from "../../../core/checks/in-cluster/confirm-csrs.ts";
 import {
   formatRepairTarget,
   type RepairTarget,
   wholeCluster,
 } from "../../../core/model/cluster/in-cluster.ts";
+import { AppError, isAppError } from "../../../core/model/errors.ts";
 import type { RenewRequest } from "../../../core/model/plan/plan.ts";
+import { refuseShortRequest } from "../../../core/plan/renew/short-lifetime.ts";
 import { planRepair } from "../../../core/plan/repair/plan-repair.ts";
 import { toRepairPlan, type RepairPlan } from "../../../core/plan/repair/to-plan.ts";
 import { type InClusterReading, readInClusterFacts } from "../../snapshot/api/in-cluster.ts";
 import { type Target, discardFiles, selectedKubeconfig } from "../../target/target.ts";
 import { toolVersion } from "../../version.ts";
-import { refuseShortRequest } from "../../../core/plan/renew/short-lifetime.ts";
-import { listConfirmedCsrs } from "../../../core/checks/in-cluster/confirm-csrs.ts";
 
 export interface RepairRequest {
   readonly targets: readonly RepairTarget[];

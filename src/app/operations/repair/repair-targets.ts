@@ -1,6 +1,6 @@
 // Decides which arguments of `plan` and `renew` are repair targets. A certificate's name, ID or path takes precedence.
-import { isAppError } from "../../../core/model/errors.ts";
 import { type RepairTarget, tryParseRepairTarget } from "../../../core/model/cluster/in-cluster.ts";
+import { isAppError } from "../../../core/model/errors.ts";
 import { readSnapshot } from "../../snapshot/read-snapshot.ts";
 import type { Target } from "../../target/target.ts";
 

@@ -1,6 +1,6 @@
 // Reads the admin kubeconfig of a control-plane node, for `--kubeconfig-out`.
-import { AppError } from "../../../core/model/errors.ts";
 import { findLeafFault } from "../../../core/checks/certificates/damaged-files.ts";
+import { AppError } from "../../../core/model/errors.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
 import type { Target } from "../../target/target.ts";
 

@@ -1,10 +1,4 @@
 // Surveys what in the Kubernetes API depends on the keys of a rotation. Changes nothing.
-import { distinct } from "../../../core/model/distinct.ts";
-import { toFailureReason } from "../../../core/model/error-reason.ts";
-import { isAppError } from "../../../core/model/errors.ts";
-import type { BlindSpot, Dependant } from "../../../core/model/plan/key-rotation.ts";
-import { type Reason, makeReason } from "../../../core/model/reason.ts";
-import { findServers } from "../../../core/plan/copies/stages.ts";
 import {
   listNewKeyDependants,
   listPodDependants,
@@ -14,6 +8,12 @@ import {
 } from "../../../core/checks/key-rotation/api-workloads.ts";
 import type { KeyPolicy, PodSurvey } from "../../../core/checks/key-rotation/pod-credentials.ts";
 import { listTokenDependants } from "../../../core/checks/key-rotation/token-secrets.ts";
+import { distinct } from "../../../core/model/distinct.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import type { BlindSpot, Dependant } from "../../../core/model/plan/key-rotation.ts";
+import { type Reason, makeReason } from "../../../core/model/reason.ts";
+import { findServers } from "../../../core/plan/copies/stages.ts";
 import type { ClusterApi } from "../../../engine/ports/cluster-api.ts";
 import { readCopies, readPodSurvey, readPods } from "../../../engine/steps/rotation/read-api.ts";
 import { openClusterApis } from "../../target/cluster-apis.ts";

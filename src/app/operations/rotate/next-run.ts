@@ -4,11 +4,11 @@ import {
   type RotationStatus,
   type StageOptions,
 } from "../../../core/model/plan/key-rotation.ts";
-import type { RotationPreview } from "../../../core/plan/rotation/preview.ts";
 import { canonicalJson } from "../../../core/plan/common/digest.ts";
 import { buildMark, pickStageOptions } from "../../../core/plan/rotation/approval.ts";
 import { listSkippedKeyFiles } from "../../../core/plan/rotation/holders.ts";
 import { listExpiredLeaves } from "../../../core/plan/rotation/outage.ts";
+import type { RotationPreview } from "../../../core/plan/rotation/preview.ts";
 import {
   findUncoveredMembers,
   listBlockingBlindSpots,

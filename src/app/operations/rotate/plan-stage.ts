@@ -1,4 +1,5 @@
 // Plans one stage of a rotation.
+import { adoptKubeletServing } from "../../../core/checks/certificates/adoption.ts";
 import { formatAddress } from "../../../core/model/address.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type {
@@ -9,8 +10,8 @@ import type {
 } from "../../../core/model/plan/key-rotation.ts";
 import { type Plan, type RenewRequest, defaultValiditySeconds } from "../../../core/model/plan/plan.ts";
 import type { PrivateKey } from "../../../core/pki/keys.ts";
-import type { PlanFrame } from "../../../core/plan/renew/build.ts";
 import { digestOfPlan } from "../../../core/plan/common/digest.ts";
+import type { PlanFrame } from "../../../core/plan/renew/build.ts";
 import { planWithoutFiles, withKeyStages } from "../../../core/plan/rotation/api-stages.ts";
 import { buildMark } from "../../../core/plan/rotation/approval.ts";
 import type { StageChanges } from "../../../core/plan/rotation/changes.ts";
@@ -20,7 +21,6 @@ import { listOldLeaves } from "../../../core/plan/rotation/progress.ts";
 import { composeStage } from "../../../core/plan/rotation/stage-changes.ts";
 import { planSuppliedStage } from "../../../core/plan/rotation/stage-plan.ts";
 import { listOutageRestarts } from "../../../core/plan/rotation/stage-restarts.ts";
-import { adoptKubeletServing } from "../../../core/checks/certificates/adoption.ts";
 import { listWorkers } from "../../target/target.ts";
 import { checkConfiguredLifetime, planFrom, type PlanRequest, buildFrame } from "../renew/plan.ts";
 import type { RotateOptions } from "./request.ts";

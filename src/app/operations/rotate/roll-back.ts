@@ -1,18 +1,18 @@
 // Decides which runs the rollback of a rotation undoes, and what must happen between them.
 import type { RotationRecord, RotationStage } from "../../../core/model/plan/key-rotation.ts";
+import { listRestartSteps } from "../../../core/plan/common/steps.ts";
 import { doNodesDisagree } from "../../../core/plan/rotation/agreement.ts";
 import { buildMark } from "../../../core/plan/rotation/approval.ts";
 import { refuseDamagedRollback } from "../../../core/plan/rotation/damage.ts";
 import { unreadApiName } from "../../../core/plan/rotation/sequence.ts";
 import { readStageProgress } from "../../../core/plan/rotation/stage-progress.ts";
 import { findUndoRefusal, isCatchUp, listNewCertificates } from "../../../core/plan/rotation/undo.ts";
-import { listRestartSteps } from "../../../core/plan/common/steps.ts";
 import { canBeUndone, isOpen } from "../../../engine/journal/derive-run.ts";
 import { readSnapshot } from "../../snapshot/read-snapshot.ts";
+import type { OperationRun } from "../../snapshot/stored-runs.ts";
 import { systemPorts } from "../../target/engine-ports.ts";
 import type { Target } from "../../target/target.ts";
 import type { ExecutedRun, PlannedRun, Operation } from "../operation.ts";
-import type { OperationRun } from "../../snapshot/stored-runs.ts";
 import { findRunToUndo } from "../run/runs.ts";
 import { findApi, listNewKeyUsers } from "./api.ts";
 import { isOutage, planFollowingRun } from "./plan-stage.ts";

@@ -1,19 +1,19 @@
 // A key rotation as an operation, and the use cases that start, continue and roll back one.
+import { formatCopyName } from "../../../core/checks/key-rotation/api-bundles.ts";
 import { formatWorkload } from "../../../core/model/cluster/workload.ts";
 import type { RotationMark, RotationStatus, StageOptions } from "../../../core/model/plan/key-rotation.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
-import type { RotationPreview } from "../../../core/plan/rotation/preview.ts";
 import { findExpiryRefusal, listExpiredLeaves } from "../../../core/plan/rotation/outage.ts";
+import type { RotationPreview } from "../../../core/plan/rotation/preview.ts";
 import { listOldLeaves } from "../../../core/plan/rotation/progress.ts";
 import { findRotationRecord } from "../../../core/plan/rotation/record.ts";
-import { formatCopyName } from "../../../core/checks/key-rotation/api-bundles.ts";
 import type { RotatedKeys } from "../../../engine/ports/key-objects.ts";
-import { refuseUnfinishedRun } from "../run/apply.ts";
-import type { ResumeOptions } from "../run/runs.ts";
 import { createKeyPregenerator } from "../../target/key-pregenerator.ts";
 import type { Target } from "../../target/target.ts";
 import type { Operation } from "../operation.ts";
 import { type OperationControls, runOperation } from "../run-operation.ts";
+import { refuseUnfinishedRun } from "../run/apply.ts";
+import type { ResumeOptions } from "../run/runs.ts";
 import { prepareRotation, resolveKeys } from "./begin.ts";
 import { findNextRun, type Rotation } from "./next-run.ts";
 import type { RotateOptions, RotationResult, StartRequest } from "./request.ts";

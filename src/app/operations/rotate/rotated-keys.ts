@@ -1,16 +1,16 @@
 // Derives from the files on the nodes the state that the API and the running processes must follow.
+import type { KeyPolicy } from "../../../core/checks/key-rotation/pod-credentials.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import type { RotationRecord, StageOptions } from "../../../core/model/plan/key-rotation.ts";
 import { doNodesDisagree } from "../../../core/plan/rotation/agreement.ts";
 import { awaitsClients, listExpiredLeaves } from "../../../core/plan/rotation/outage.ts";
 import { findPrivateKey, readKeyStates, listOldLeaves } from "../../../core/plan/rotation/progress.ts";
 import { unreadApiName } from "../../../core/plan/rotation/sequence.ts";
-import type { KeyPolicy } from "../../../core/checks/key-rotation/pod-credentials.ts";
 import type { RotatedKeys } from "../../../engine/ports/key-objects.ts";
-import { storeOfNodes } from "../../target/node-ports.ts";
-import { withStores } from "../../target/engine-ports.ts";
-import type { Target } from "../../target/target.ts";
 import { awaitListeners } from "../../snapshot/probes/key-listeners.ts";
+import { withStores } from "../../target/engine-ports.ts";
+import { storeOfNodes } from "../../target/node-ports.ts";
+import type { Target } from "../../target/target.ts";
 import { findApi } from "./api.ts";
 import { isOutage } from "./plan-stage.ts";
 import type { RotateOptions } from "./request.ts";

@@ -10,8 +10,6 @@ import { inheritWorkloads } from "../../../core/plan/rotation/approval.ts";
 import type { StageChanges } from "../../../core/plan/rotation/changes.ts";
 import { readStageProgress } from "../../../core/plan/rotation/stage-progress.ts";
 import { isOpen } from "../../../engine/journal/derive-run.ts";
-import { readRunPlan } from "../../target/run-copies.ts";
-import type { Target } from "../../target/target.ts";
 import {
   isBeingRolledBack,
   listRunViews,
@@ -19,6 +17,8 @@ import {
   type OperationRun,
   openRunPlaces,
 } from "../../snapshot/stored-runs.ts";
+import { readRunPlan } from "../../target/run-copies.ts";
+import type { Target } from "../../target/target.ts";
 
 export interface RotationRun extends OperationRun {
   readonly mark: RotationMark;

@@ -1,13 +1,13 @@
 // Reads the state of the nodes from which each step of a rotation is derived.
+import type { Facts } from "../../../core/checks/facts.ts";
 import { formatAddress } from "../../../core/model/address.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { RotationRefusal, RotationRecord } from "../../../core/model/plan/key-rotation.ts";
 import { listRotationFiles, type RotationFiles } from "../../../core/plan/rotation/files.ts";
 import { findRotationRecord } from "../../../core/plan/rotation/record.ts";
-import type { Facts } from "../../../core/checks/facts.ts";
 import { toObjectFacts } from "../../snapshot/node-view.ts";
-import type { SnapshotWithFacts, LiveNeeds } from "../../snapshot/snapshot.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
+import type { SnapshotWithFacts, LiveNeeds } from "../../snapshot/snapshot.ts";
 import { systemPorts } from "../../target/engine-ports.ts";
 import type { Target } from "../../target/target.ts";
 import { planFileNeeds, withPlanFacts } from "../renew/plan.ts";

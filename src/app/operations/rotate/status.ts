@@ -1,4 +1,6 @@
 // Implements `rotate status`: the next stage of the open rotation, and what still depends on the old keys.
+import { listUserDependants } from "../../../core/checks/certificates/issued-users.ts";
+import type { RestartPreview } from "../../../core/checks/key-rotation/api-workloads.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import type {
   Dependant,
@@ -16,13 +18,11 @@ import {
   markDisconnected,
   needsFinish,
 } from "../../../core/plan/rotation/sequence.ts";
-import type { RestartPreview } from "../../../core/checks/key-rotation/api-workloads.ts";
 import type { Target } from "../../target/target.ts";
 import { surveyApi, findApi } from "./api.ts";
 import { readKeyPolicy } from "./rotated-keys.ts";
 import { readRotationProgress } from "./rotation-runs.ts";
 import { type RotationSnapshot, withRotationSnapshot } from "./snapshot.ts";
-import { listUserDependants } from "../../../core/checks/certificates/issued-users.ts";
 
 /** Returns null if no rotation is open. Changes nothing. */
 export function readRotationStatus(target: Target): Promise<RotationStatus | null> {

@@ -3,25 +3,25 @@ import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { Refusal } from "../../../core/model/plan/refusal.ts";
 import { makeReason } from "../../../core/model/reason.ts";
-import type { EnginePorts } from "../../../engine/ports/engine-ports.ts";
-import { checkPlan } from "../../../engine/run/check-plan.ts";
+import { notStartable } from "../../../core/plan/common/not-startable.ts";
+import { listRestartSteps, nodesOfSteps } from "../../../core/plan/common/steps.ts";
+import { refuseShortLifetimes } from "../../../core/plan/renew/short-lifetime.ts";
 import { hasTouchedNothing } from "../../../engine/journal/derive-run.ts";
+import { checkNoForeignOpenRun } from "../../../engine/journal/foreign-runs.ts";
+import { checkLocksFree } from "../../../engine/lock/cluster-lock.ts";
+import type { EnginePorts } from "../../../engine/ports/engine-ports.ts";
+import type { KeyGenerator } from "../../../engine/ports/environment.ts";
+import { checkPlan } from "../../../engine/run/check-plan.ts";
 import { endUntouched } from "../../../engine/run/end-untouched.ts";
 import { readGuards } from "../../../engine/run/guards.ts";
-import { checkLocksFree } from "../../../engine/lock/cluster-lock.ts";
 import type { RunOptions } from "../../../engine/run/run-context.ts";
 import { runPlan } from "../../../engine/run/run-plan.ts";
+import type { RunResult } from "../../../engine/run/run-result.ts";
 import { checkStepGuards } from "../../../engine/run/step-hooks.ts";
 import { startKeys } from "../../../engine/steps/files/issue.ts";
-import type { RunResult } from "../../../engine/run/run-result.ts";
-import { checkNoForeignOpenRun } from "../../../engine/journal/foreign-runs.ts";
 import { allInOrder, inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
-import { preflightArchives } from "../../target/archive-of-plan.ts";
 import { findClockRefusals } from "../../snapshot/clock-evidence.ts";
-import { preflightFiles } from "./file-preflight.ts";
-import { rememberPaths } from "../../target/remember-paths.ts";
-import { findRuns, findOpenRun, readRunPlan, runPlaces, type FoundRun } from "../../target/run-copies.ts";
-import { type Target, singlePlace } from "../../target/target.ts";
+import { preflightArchives } from "../../target/archive-of-plan.ts";
 import {
   listAffectedNodes,
   resolvePlaces,
@@ -34,12 +34,12 @@ import {
   type Stores,
   type RecentReads,
 } from "../../target/engine-ports.ts";
+import { rememberPaths } from "../../target/remember-paths.ts";
+import { findRuns, findOpenRun, readRunPlan, runPlaces, type FoundRun } from "../../target/run-copies.ts";
 import { preflightState } from "../../target/state-preflight.ts";
-import type { KeyGenerator } from "../../../engine/ports/environment.ts";
+import { type Target, singlePlace } from "../../target/target.ts";
+import { preflightFiles } from "./file-preflight.ts";
 import { refuseStrandedRun } from "./stranded-run.ts";
-import { refuseShortLifetimes } from "../../../core/plan/renew/short-lifetime.ts";
-import { notStartable } from "../../../core/plan/common/not-startable.ts";
-import { listRestartSteps, nodesOfSteps } from "../../../core/plan/common/steps.ts";
 
 export { checkWindow, type ChangeWindow, type RunOptions } from "../../../engine/run/run-context.ts";
 export type { RunResult } from "../../../engine/run/run-result.ts";

@@ -1,6 +1,6 @@
 // Detects read-only file systems, immutable files, mount points and full disks before a run changes anything.
-import { parseAddress } from "../../../core/model/parse-address.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { parseAddress } from "../../../core/model/parse-address.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { PreflightStore } from "../../../engine/ports/store.ts";
 

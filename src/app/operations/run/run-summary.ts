@@ -1,10 +1,10 @@
 // Summarizes a run's journal and plan for `runs list` and `runs show`.
-import { allSteps, removeSteps } from "../../../core/plan/common/steps.ts";
-import type { JournalEntry, RunStepSummary, RunSummary } from "../../../core/model/run/run.ts";
-import { stepsOf } from "../../../engine/run/phases.ts";
-import type { RunDetails } from "../../../engine/journal/runs.ts";
-import { reachesPause } from "../../../core/plan/rotation/sequence.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
+import type { JournalEntry, RunStepSummary, RunSummary } from "../../../core/model/run/run.ts";
+import { allSteps, removeSteps } from "../../../core/plan/common/steps.ts";
+import { reachesPause } from "../../../core/plan/rotation/sequence.ts";
+import type { RunDetails } from "../../../engine/journal/runs.ts";
+import { stepsOf } from "../../../engine/run/phases.ts";
 
 export function summarizeRun({ view, plan, entries }: RunDetails): RunSummary {
   const { run, startedAt, endedAt, state, actor, planDigest, ticket, reason } = view;

@@ -1,21 +1,15 @@
 // Implements the commands for existing runs: resume, rollback, close, list, show, report and prune.
 import { join } from "node:path";
 import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
-import type { RollbackImpact } from "../../../core/model/run/rollback-impact.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
-import type { RunSummary } from "../../../core/model/run/run.ts";
-import type { RunId } from "../../../core/model/run/run-state.ts";
+import type { RollbackImpact } from "../../../core/model/run/rollback-impact.ts";
 import type { RunRecord } from "../../../core/model/run/run-record.ts";
+import type { RunId } from "../../../core/model/run/run-state.ts";
+import type { RunSummary } from "../../../core/model/run/run.ts";
 import { refuseDamagedResume } from "../../../core/plan/rotation/damage.ts";
 import { readStageProgress } from "../../../core/plan/rotation/stage-progress.ts";
-import { closeRun } from "../../../engine/run/close-run.ts";
 import type { RunView } from "../../../engine/journal/derive-run.ts";
-import { lockDirectory } from "../../../engine/lock/lock.ts";
-import { forecastRollback } from "../../../engine/rollback/rollback-forecast.ts";
-import { resumeRun } from "../../../engine/run/resume-run.ts";
-import { rollbackRun } from "../../../engine/rollback/rollback-run.ts";
-import type { RunOptions } from "../../../engine/run/run-context.ts";
-import type { RunResult } from "../../../engine/run/run-result.ts";
+import { checkNoForeignOpenRun, endStaleCopies } from "../../../engine/journal/foreign-runs.ts";
 import {
   findLastUndoableRun,
   listRuns,
@@ -24,13 +18,16 @@ import {
   readRunDetails,
   unfinishedRun,
 } from "../../../engine/journal/runs.ts";
-import { checkNoForeignOpenRun, endStaleCopies } from "../../../engine/journal/foreign-runs.ts";
+import { lockDirectory } from "../../../engine/lock/lock.ts";
+import { forecastRollback } from "../../../engine/rollback/rollback-forecast.ts";
+import { rollbackRun } from "../../../engine/rollback/rollback-run.ts";
+import { closeRun } from "../../../engine/run/close-run.ts";
+import { resumeRun } from "../../../engine/run/resume-run.ts";
+import type { RunOptions } from "../../../engine/run/run-context.ts";
+import type { RunResult } from "../../../engine/run/run-result.ts";
+import { inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
 import { readSnapshot } from "../../snapshot/read-snapshot.ts";
 import type { OperationRun } from "../../snapshot/stored-runs.ts";
-import { checkClockForRun, refuseOtherTarget } from "./apply.ts";
-import { findRuns, findOpenRun, runPlaces, readFromFirstPlace } from "../../target/run-copies.ts";
-import { summarizeRun } from "./run-summary.ts";
-import { mainState, placeOfNode, type Target } from "../../target/target.ts";
 import {
   listAffectedNodes,
   buildEnginePorts,
@@ -40,8 +37,11 @@ import {
   withStores,
   systemPorts,
 } from "../../target/engine-ports.ts";
+import { findRuns, findOpenRun, runPlaces, readFromFirstPlace } from "../../target/run-copies.ts";
+import { mainState, placeOfNode, type Target } from "../../target/target.ts";
+import { checkClockForRun, refuseOtherTarget } from "./apply.ts";
+import { summarizeRun } from "./run-summary.ts";
 import { refuseStrandedRun } from "./stranded-run.ts";
-import { inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
 
 export interface Resumed {
   readonly result: RunResult;

@@ -1,13 +1,13 @@
 // Detects an unfinished run that failed waiting for etcd and has too few nodes for a quorum. Resuming it would fail again.
-import { refusedNames } from "../../../core/model/plan/refusal.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
+import { refusedNames } from "../../../core/model/plan/refusal.ts";
 import { refuseMissingMembers } from "../../../core/plan/common/quorum-refusals.ts";
 import { allSteps } from "../../../core/plan/common/steps.ts";
 import type { RunView } from "../../../engine/journal/derive-run.ts";
 import { readSnapshot } from "../../snapshot/read-snapshot.ts";
-import type { Target } from "../../target/target.ts";
 import { listAffectedNodes, systemPorts } from "../../target/engine-ports.ts";
+import type { Target } from "../../target/target.ts";
 
 /**
  * Refuses to continue a run if the etcd members on its nodes cannot form a quorum.

@@ -1,11 +1,11 @@
 // Checks the nodes' files again after a run, so that the run can report the problems that remain.
 import type { CheckResult } from "../../../core/model/checks/check.ts";
+import { defaultWithinMs } from "../../../core/model/duration.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
 import type { Target } from "../../target/target.ts";
 import { checkNeeds, checkSnapshot } from "./check.ts";
-import { defaultWithinMs } from "../../../core/model/duration.ts";
 
 /**
  * Returns the result that `check` would print now. Returns null if no other problem remains, or if the nodes cannot be read, which must not fail a finished run.

@@ -1,17 +1,17 @@
 // The part of `check` and `verify` that covers the certificates inside the cluster.
+import { findWorstSeverity } from "../../../core/checks/check.ts";
+import { withStepForNamedCluster } from "../../../core/checks/nodes/named-cluster.ts";
 import type { CheckResult } from "../../../core/model/checks/check.ts";
 import { wholeCluster } from "../../../core/model/cluster/in-cluster.ts";
-import { checkInCluster } from "../../../core/plan/repair/check-in-cluster.ts";
-import { findWorstSeverity } from "../../../core/checks/check.ts";
 import { withInCluster } from "../../../core/plan/next-step/with-in-cluster.ts";
-import { withStepForNamedCluster } from "../../../core/checks/nodes/named-cluster.ts";
-import { readRuns } from "../../snapshot/read-runs.ts";
-import { type Target, type KubeconfigTarget, findOtherCluster } from "../../target/target.ts";
+import { checkInCluster } from "../../../core/plan/repair/check-in-cluster.ts";
 import {
   type InClusterRequest,
   readInClusterFacts,
   readSelectedCluster,
 } from "../../snapshot/api/in-cluster.ts";
+import { readRuns } from "../../snapshot/read-runs.ts";
+import { type Target, type KubeconfigTarget, findOtherCluster } from "../../target/target.ts";
 import { type CheckRequest, withNextStep } from "./check-result.ts";
 import { type RunFindings, evaluateRuns } from "./run-findings.ts";
 

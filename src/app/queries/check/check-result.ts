@@ -1,11 +1,4 @@
 // Builds the result of `check` for a request: the table rows and findings for the nodes' certificates, and the next step.
-import { sharedCapabilities } from "../../../core/model/cluster/capabilities.ts";
-import type {
-  AuthorityRow,
-  CertificateRow,
-  CheckResult,
-  StoredState,
-} from "../../../core/model/checks/check.ts";
 import { findWorstSeverity, check as checkFacts } from "../../../core/checks/check.ts";
 import {
   type AuthorityFacts,
@@ -16,12 +9,19 @@ import {
   hasExternalKey,
   isExpectedOrPresent,
 } from "../../../core/checks/facts.ts";
+import type {
+  AuthorityRow,
+  CertificateRow,
+  CheckResult,
+  StoredState,
+} from "../../../core/model/checks/check.ts";
+import { sharedCapabilities } from "../../../core/model/cluster/capabilities.ts";
 import { attempt, isAppError } from "../../../core/model/errors.ts";
+import type { Certificate } from "../../../core/pki/certificate.ts";
 import { extendedKeyUsages, subjectAltNames } from "../../../core/pki/extensions.ts";
 import { publicKeyFingerprint, sha256Hex } from "../../../core/pki/fingerprints.ts";
 import { formatKeySpec, readKeySpec } from "../../../core/pki/keys.ts";
 import { formatName, parseName } from "../../../core/pki/names.ts";
-import type { Certificate } from "../../../core/pki/certificate.ts";
 import type { InClusterRequest } from "../../snapshot/api/in-cluster.ts";
 import type { NextStepInput } from "./next-step.ts";
 

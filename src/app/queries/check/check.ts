@@ -1,22 +1,22 @@
 // Implements `check`: lists the certificates of all readable nodes, and reports problems, unreachable nodes and unfinished runs.
-import { fileAddress } from "../../../core/model/address.ts";
-import type { CheckResult } from "../../../core/model/checks/check.ts";
-import { codedError, type CodedError } from "../../../core/model/errors.ts";
-import type { AnyFinding } from "../../../core/model/checks/finding.ts";
+import { issuedUserFindings } from "../../../core/checks/certificates/issued-users.ts";
 import { worstFirst, findWorstSeverity } from "../../../core/checks/check.ts";
 import { namedClusterFinding, withStepForNamedCluster } from "../../../core/checks/nodes/named-cluster.ts";
+import { fileAddress } from "../../../core/model/address.ts";
+import type { CheckResult } from "../../../core/model/checks/check.ts";
+import type { AnyFinding } from "../../../core/model/checks/finding.ts";
+import type { NodeRole, NodeConnection } from "../../../core/model/cluster/cluster.ts";
+import { codedError, type CodedError } from "../../../core/model/errors.ts";
 import { readApiOutage, readPeers } from "../../snapshot/evidence.ts";
 import { withDiscovery } from "../../snapshot/gather.ts";
-import type { ProfileChoice } from "../../target/profile-registry.ts";
-import type { NodeSnapshot, Snapshot, UnreadNode } from "../../snapshot/snapshot.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
-import type { ReadableNode } from "../../target/place.ts";
-import { checkResult, type CheckRequest, withNextStep } from "./check-result.ts";
-import { type Target, singlePlace } from "../../target/target.ts";
+import type { NodeSnapshot, Snapshot, UnreadNode } from "../../snapshot/snapshot.ts";
 import { formatReach } from "../../target/format-reach.ts";
+import type { ReadableNode } from "../../target/place.ts";
+import type { ProfileChoice } from "../../target/profile-registry.ts";
+import { type Target, singlePlace } from "../../target/target.ts";
+import { checkResult, type CheckRequest, withNextStep } from "./check-result.ts";
 import { evaluateRuns } from "./run-findings.ts";
-import type { NodeRole, NodeConnection } from "../../../core/model/cluster/cluster.ts";
-import { issuedUserFindings } from "../../../core/checks/certificates/issued-users.ts";
 
 declare module "../../../core/model/checks/finding.ts" {
   interface FindingParams {

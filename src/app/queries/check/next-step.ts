@@ -1,15 +1,15 @@
 // Adds the recommended next step to the result of a check, and the reasons why `renew NAME` would be refused for a certificate.
+import type { Facts } from "../../../core/checks/facts.ts";
 import type { CheckResult } from "../../../core/model/checks/check.ts";
 import type { AnyFinding } from "../../../core/model/checks/finding.ts";
 import type { NextStep, NodeFile } from "../../../core/model/checks/next-step.ts";
 import { noReason } from "../../../core/model/reason.ts";
 import { nextStep } from "../../../core/plan/next-step/next-step.ts";
+import type { Situation } from "../../../core/plan/next-step/situation.ts";
 import { type ClusterScope, trialPlanner, withRefusals } from "../../../core/plan/next-step/trial-renewal.ts";
-import type { Facts } from "../../../core/checks/facts.ts";
 import type { Evidence } from "../../snapshot/evidence.ts";
 import { withNodeAccess } from "../../target/node-access.ts";
 import { type Target, listWorkers } from "../../target/target.ts";
-import type { Situation } from "../../../core/plan/next-step/situation.ts";
 
 export interface NextStepInput extends Evidence, Pick<Situation, "isVerified"> {
   /** Null if the input is a file written by `collect`. */

@@ -1,10 +1,10 @@
 // Reports unfinished runs, runs in progress, and unreadable journals or locks. Pure.
+import type { RunInterval } from "../../../core/checks/diagnose/knowledge.ts";
 import { fileAddress } from "../../../core/model/address.ts";
-import { codedError, type CodedError } from "../../../core/model/errors.ts";
 import type { AnyFinding } from "../../../core/model/checks/finding.ts";
 import type { NodeTarget } from "../../../core/model/cluster/cluster.ts";
+import { codedError, type CodedError } from "../../../core/model/errors.ts";
 import type { Actor } from "../../../core/model/run/run.ts";
-import type { RunInterval } from "../../../core/checks/diagnose/knowledge.ts";
 import type { HeldLock } from "../../snapshot/run-records.ts";
 import type { OpenRunState, RunGroupState } from "../../snapshot/run-states.ts";
 import type { RunPlace } from "../../target/run-copies.ts";

@@ -1,20 +1,20 @@
 // Implements `diagnose` for all nodes of a target.
-import type { DiagnoseResult } from "../../../core/model/checks/diagnosis.ts";
-import type { AnyFinding } from "../../../core/model/checks/finding.ts";
 import { correctUnaffected } from "../../../core/checks/diagnose/impact.ts";
 import type { Facts } from "../../../core/checks/facts.ts";
 import { nodeDifferences } from "../../../core/checks/nodes/node-differences.ts";
-import type { LogInputs } from "../../snapshot/logs.ts";
-import { type Needs, orUnread, type Snapshot, type UnreadNode } from "../../snapshot/snapshot.ts";
-import { withSnapshot } from "../../snapshot/read-snapshot.ts";
-import { unreachableNodeFinding, checkNeeds, checkSnapshot } from "../check/check.ts";
-import { collectClockEvidence, toClockSource } from "../../snapshot/clock-evidence.ts";
-import { evaluateRuns } from "../check/run-findings.ts";
-import { type DiagnoseRequest, type KnowledgeResult, diagnoseLogs, readKnowledge } from "./diagnose.ts";
+import type { DiagnoseResult } from "../../../core/model/checks/diagnosis.ts";
+import type { AnyFinding } from "../../../core/model/checks/finding.ts";
 import { inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
+import { collectClockEvidence, toClockSource } from "../../snapshot/clock-evidence.ts";
+import { withClockGaps } from "../../snapshot/clock-gaps.ts";
+import type { LogInputs } from "../../snapshot/logs.ts";
+import { withSnapshot } from "../../snapshot/read-snapshot.ts";
+import { type Needs, orUnread, type Snapshot, type UnreadNode } from "../../snapshot/snapshot.ts";
 import type { Place } from "../../target/place.ts";
 import type { Target } from "../../target/target.ts";
-import { withClockGaps } from "../../snapshot/clock-gaps.ts";
+import { unreachableNodeFinding, checkNeeds, checkSnapshot } from "../check/check.ts";
+import { evaluateRuns } from "../check/run-findings.ts";
+import { type DiagnoseRequest, type KnowledgeResult, diagnoseLogs, readKnowledge } from "./diagnose.ts";
 
 export interface Diagnoses {
   /** The time of the diagnosis, in ms since the epoch. */

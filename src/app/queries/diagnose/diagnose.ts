@@ -1,22 +1,22 @@
 // Implements `diagnose` for one node: reads logs and combines them with the node's certificate data, if there is any.
-import { isAppError } from "../../../core/model/errors.ts";
-import type { ClockWitness } from "../../../core/model/cluster/clock.ts";
-import type { DiagnoseResult } from "../../../core/model/checks/diagnosis.ts";
-import type { AnyFinding } from "../../../core/model/checks/finding.ts";
-import type { Facts } from "../../../core/checks/facts.ts";
 import { check } from "../../../core/checks/check.ts";
 import { diagnose } from "../../../core/checks/diagnose/diagnose.ts";
 import { adminFile, type NodeKnowledge } from "../../../core/checks/diagnose/knowledge.ts";
 import { chooseOverallStep } from "../../../core/checks/diagnose/steps.ts";
+import type { Facts } from "../../../core/checks/facts.ts";
+import type { DiagnoseResult } from "../../../core/model/checks/diagnosis.ts";
+import type { AnyFinding } from "../../../core/model/checks/finding.ts";
+import type { NextStep } from "../../../core/model/checks/next-step.ts";
+import type { ClockWitness } from "../../../core/model/cluster/clock.ts";
+import { isAppError } from "../../../core/model/errors.ts";
 import { readApiOutage } from "../../snapshot/evidence.ts";
 import { withDiscovery } from "../../snapshot/gather.ts";
-import type { ProfileChoice } from "../../target/profile-registry.ts";
 import { type LogInputs, readLogs } from "../../snapshot/logs.ts";
 import { nodeKnowledge, liveKnowledge } from "../../snapshot/node-knowledge.ts";
 import { searchPeers } from "../../snapshot/peers.ts";
 import type { NodeSnapshot, Snapshot } from "../../snapshot/snapshot.ts";
 import { type ReadableNode, isThisMachine } from "../../target/place.ts";
-import type { NextStep } from "../../../core/model/checks/next-step.ts";
+import type { ProfileChoice } from "../../target/profile-registry.ts";
 import { checkNeeds } from "../check/check.ts";
 import { decideNextStep } from "../check/next-step.ts";
 

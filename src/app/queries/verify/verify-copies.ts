@@ -1,9 +1,4 @@
 // Reports the outdated certificate copies that were found in the cluster's API. Pure.
-import { parseAddress } from "../../../core/model/parse-address.ts";
-import type { AnyFinding } from "../../../core/model/checks/finding.ts";
-import type { CopyStage } from "../../../core/model/plan/stage.ts";
-import type { VerificationResult } from "../../../core/model/checks/verification.ts";
-import { clusterCaName } from "../../../core/plan/copies/select.ts";
 import {
   copyFindings,
   copyProof,
@@ -11,6 +6,11 @@ import {
   uncheckedFindings,
   brokenTrustFindings,
 } from "../../../core/checks/verify/api-copies.ts";
+import type { AnyFinding } from "../../../core/model/checks/finding.ts";
+import type { VerificationResult } from "../../../core/model/checks/verification.ts";
+import { parseAddress } from "../../../core/model/parse-address.ts";
+import type { CopyStage } from "../../../core/model/plan/stage.ts";
+import { clusterCaName } from "../../../core/plan/copies/select.ts";
 import type { CopySearch } from "../../snapshot/api/cluster-health.ts";
 import type { SnapshotWithFacts } from "../../snapshot/snapshot.ts";
 

@@ -1,17 +1,7 @@
 // Implements `verify`: runs `check`, then verifies the running nodes, the etcd cluster and the API.
-import { toFailureReason } from "../../../core/model/error-reason.ts";
-import { AppError } from "../../../core/model/errors.ts";
-import type { CheckResult } from "../../../core/model/checks/check.ts";
-import { wholeCluster } from "../../../core/model/cluster/in-cluster.ts";
-import type { LiveFacts } from "../../../core/model/cluster/live.ts";
-import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
-import type { VerificationResult, RunningState } from "../../../core/model/checks/verification.ts";
-import { etcdAccess, etcdClient } from "../../../core/plan/common/etcd-access.ts";
-import { checkInCluster } from "../../../core/plan/repair/check-in-cluster.ts";
-import { decideRestarts } from "../../../core/plan/common/restarts.ts";
-import { withInCluster } from "../../../core/plan/next-step/with-in-cluster.ts";
 import { worstFirst, findWorstSeverity } from "../../../core/checks/check.ts";
 import type { Facts } from "../../../core/checks/facts.ts";
+import { adaptToOpenRotations } from "../../../core/checks/nodes/open-rotation.ts";
 import {
   etcdClusterFindings,
   etcdClusterProofs,
@@ -20,7 +10,17 @@ import {
 import { nodeProofs, sweepProofs } from "../../../core/checks/verify/proofs.ts";
 import { sweepFindings } from "../../../core/checks/verify/sweep-findings.ts";
 import { verify } from "../../../core/checks/verify/verify.ts";
-import { adaptToOpenRotations } from "../../../core/checks/nodes/open-rotation.ts";
+import type { CheckResult } from "../../../core/model/checks/check.ts";
+import type { VerificationResult, RunningState } from "../../../core/model/checks/verification.ts";
+import { wholeCluster } from "../../../core/model/cluster/in-cluster.ts";
+import type { LiveFacts } from "../../../core/model/cluster/live.ts";
+import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { AppError } from "../../../core/model/errors.ts";
+import { etcdAccess, etcdClient } from "../../../core/plan/common/etcd-access.ts";
+import { decideRestarts } from "../../../core/plan/common/restarts.ts";
+import { withInCluster } from "../../../core/plan/next-step/with-in-cluster.ts";
+import { checkInCluster } from "../../../core/plan/repair/check-in-cluster.ts";
 import {
   type ApiCheckResults,
   type ClusterHealth,
@@ -29,11 +29,11 @@ import {
   readClusterHealth,
 } from "../../snapshot/api/cluster-health.ts";
 import { readApiOutage, readPeers } from "../../snapshot/evidence.ts";
-import type { Needs, Snapshot, SnapshotWithFacts } from "../../snapshot/snapshot.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
+import type { Needs, Snapshot, SnapshotWithFacts } from "../../snapshot/snapshot.ts";
 import { type Target, findOtherCluster } from "../../target/target.ts";
-import { checkTarget, evaluateSnapshot, withSelectedCluster } from "../check/check.ts";
 import { type CheckRequest, withNextStep } from "../check/check-result.ts";
+import { checkTarget, evaluateSnapshot, withSelectedCluster } from "../check/check.ts";
 import { evaluateCopies } from "./verify-copies.ts";
 
 export type VerifyRequest = CheckRequest & Pick<HealthRequest, "isReadOnly" | "signal">;

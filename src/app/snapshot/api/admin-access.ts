@@ -1,12 +1,12 @@
 // The API checks of `verify`, made with a node's admin kubeconfig: a test write, and the search for failing cluster components.
-import { type LiveFacts, formatEndpointUrl } from "../../../core/model/cluster/live.ts";
+import type { Facts } from "../../../core/checks/facts.ts";
 import type {
   ObservationResult,
   RunningState,
   ClusterScan,
 } from "../../../core/model/checks/verification.ts";
+import { type LiveFacts, formatEndpointUrl } from "../../../core/model/cluster/live.ts";
 import { findAdminKubeconfig } from "../../../core/plan/common/live-steps.ts";
-import type { Facts } from "../../../core/checks/facts.ts";
 import type { ShareLists } from "../../../drivers/kubernetes/shared-lists.ts";
 import type { Dial } from "../../../drivers/network/dial.ts";
 import { systemRandomness } from "../../../drivers/system/system-ports.ts";

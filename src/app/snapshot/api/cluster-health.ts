@@ -1,27 +1,27 @@
 // Reads what `verify` needs from the API. Three readers run in parallel and share their lists.
-import type { Pod } from "../../../core/model/cluster/pod.ts";
-import type { ApiAccess } from "../../../core/model/plan/live-step.ts";
-import type { LiveFacts } from "../../../core/model/cluster/live.ts";
-import type { BrokenTrust } from "../../../core/model/cluster/pod-trust.ts";
-import type { CopyStage, Survey } from "../../../core/model/plan/stage.ts";
-import type {
-  ClusterScan,
-  ObservationResult,
-  RunningState,
-} from "../../../core/model/checks/verification.ts";
-import { draftStages } from "../../../core/plan/copies/stages.ts";
 import {
   type HeldTrust,
   findBrokenTrust,
   findHeldTrust,
   listTrustDomains,
 } from "../../../core/checks/verify/pod-trust.ts";
-import { openProbes } from "../../../drivers/network/probes.ts";
+import type {
+  ClusterScan,
+  ObservationResult,
+  RunningState,
+} from "../../../core/model/checks/verification.ts";
+import type { LiveFacts } from "../../../core/model/cluster/live.ts";
+import type { BrokenTrust } from "../../../core/model/cluster/pod-trust.ts";
+import type { Pod } from "../../../core/model/cluster/pod.ts";
+import type { ApiAccess } from "../../../core/model/plan/live-step.ts";
+import type { CopyStage, Survey } from "../../../core/model/plan/stage.ts";
+import { draftStages } from "../../../core/plan/copies/stages.ts";
 import {
   type ShareLists,
   createSharedLists,
   streamedResources,
 } from "../../../drivers/kubernetes/shared-lists.ts";
+import { openProbes } from "../../../drivers/network/probes.ts";
 import type { LiveNodePorts } from "../../../engine/ports/live.ts";
 import type { SearchObserver } from "../../../engine/stages/survey.ts";
 import { inParallel, maxConcurrentNodes } from "../../in-parallel.ts";

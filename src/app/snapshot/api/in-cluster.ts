@@ -1,19 +1,19 @@
 // Reads the certificates inside a target's cluster: with the operator's kubeconfig, or with the admin kubeconfig of a node.
 import { resolve } from "node:path";
+import { collectConfirmedNames } from "../../../core/checks/in-cluster/confirm-csrs.ts";
+import type { InClusterFacts } from "../../../core/checks/in-cluster/facts.ts";
 import type { KubeconfigSelection } from "../../../core/model/cluster/cluster.ts";
+import type { InClusterScope } from "../../../core/model/cluster/in-cluster.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
-import type { InClusterScope } from "../../../core/model/cluster/in-cluster.ts";
 import type { ApiPlace } from "../../../core/model/plan/stage.ts";
 import { findServers } from "../../../core/plan/copies/stages.ts";
-import type { InClusterFacts } from "../../../core/checks/in-cluster/facts.ts";
 import { readWithKubeconfig } from "../../../drivers/kubernetes/in-cluster/read-connection.ts";
 import { tryReadInCluster, emptyFacts } from "../../../drivers/kubernetes/in-cluster/read-in-cluster.ts";
 import type { ShareLists } from "../../../drivers/kubernetes/shared-lists.ts";
 import { selectedKubeconfig, type Target } from "../../target/target.ts";
-import type { SnapshotWithFacts } from "../snapshot.ts";
 import { withSnapshot } from "../read-snapshot.ts";
-import { collectConfirmedNames } from "../../../core/checks/in-cluster/confirm-csrs.ts";
+import type { SnapshotWithFacts } from "../snapshot.ts";
 
 export interface InClusterRequest {
   /** ms since the epoch. */

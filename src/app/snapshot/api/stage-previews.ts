@@ -1,7 +1,7 @@
 // Reads the API objects that the stages of a renewal would change.
 import type { LiveFacts } from "../../../core/model/cluster/live.ts";
-import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import type { CopyStage, Survey } from "../../../core/model/plan/stage.ts";
+import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import { unreachedSurvey } from "../../../core/plan/copies/stage-plan.ts";
 import { draftStages } from "../../../core/plan/copies/stages.ts";
 import type { ShareLists } from "../../../drivers/kubernetes/shared-lists.ts";

@@ -1,10 +1,4 @@
 // Waits until every running process accepts the keys that the files trust, and refuses the others (ADR 0034).
-import { parseManifest } from "../../../core/formats/manifest.ts";
-import { fileAddress, type NodeName } from "../../../core/model/address.ts";
-import { AppError, isAppError } from "../../../core/model/errors.ts";
-import type { KeyState, ListenerProbe, RotatedKey } from "../../../core/model/plan/key-rotation.ts";
-import { hostPort, type ProcessSlot } from "../../../core/model/cluster/live.ts";
-import type { PrivateKey } from "../../../core/pki/keys.ts";
 import type { Facts } from "../../../core/checks/facts.ts";
 import {
   isProbeFailing,
@@ -17,16 +11,22 @@ import {
   type ProcessFlags,
   type TokenTest,
 } from "../../../core/checks/key-rotation/probe-targets.ts";
+import { parseManifest } from "../../../core/formats/manifest.ts";
+import { fileAddress, type NodeName } from "../../../core/model/address.ts";
+import { hostPort, type ProcessSlot } from "../../../core/model/cluster/live.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { AppError, isAppError } from "../../../core/model/errors.ts";
+import type { KeyState, ListenerProbe, RotatedKey } from "../../../core/model/plan/key-rotation.ts";
+import { makeReason } from "../../../core/model/reason.ts";
+import type { PrivateKey } from "../../../core/pki/keys.ts";
+import { withProbe } from "../../../drivers/kubernetes/probes/probe.ts";
+import { reviewProbeToken } from "../../../drivers/kubernetes/probes/review-token.ts";
+import type { ListenerAccess } from "../../../drivers/network/client-auth.ts";
 import type { Dial } from "../../../drivers/network/dial.ts";
 import type { Timer } from "../../../engine/ports/live.ts";
 import type { Store } from "../../../engine/ports/store.ts";
 import type { NodeSnapshot } from "../snapshot.ts";
 import { probeCertificate } from "./probe-certificate.ts";
-import { toFailureReason } from "../../../core/model/error-reason.ts";
-import { makeReason } from "../../../core/model/reason.ts";
-import { reviewProbeToken } from "../../../drivers/kubernetes/probes/review-token.ts";
-import type { ListenerAccess } from "../../../drivers/network/client-auth.ts";
-import { withProbe } from "../../../drivers/kubernetes/probes/probe.ts";
 
 /** Kubernetes 1.20 reloads its CA files once a minute. */
 const timeoutMs = 100_000;

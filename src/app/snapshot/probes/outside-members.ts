@@ -1,10 +1,10 @@
 // Probes the etcd members on nodes that a plan does not include, because the plan may need them to reach a quorum.
+import type { Facts } from "../../../core/checks/facts.ts";
+import { countVoters } from "../../../core/checks/nodes/quorum.ts";
 import type { Endpoint } from "../../../core/model/cluster/live.ts";
 import type { MemberReading, OutsideMember } from "../../../core/model/cluster/quorum.ts";
 import type { StoredMember } from "../../../core/model/pki/inventory.ts";
 import { isExpired } from "../../../core/model/pki/validity.ts";
-import type { Facts } from "../../../core/checks/facts.ts";
-import { countVoters } from "../../../core/checks/nodes/quorum.ts";
 import type { NodeSnapshot } from "../snapshot.ts";
 
 /**

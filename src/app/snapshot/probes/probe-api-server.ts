@@ -1,11 +1,11 @@
 // Connects to the node's API server and, if it is unhealthy, to the processes that it depends on.
-import type { ApiOutage } from "../../../core/model/checks/outage.ts";
+import type { Facts } from "../../../core/checks/facts.ts";
 import {
   describeOutage,
   findOwnedApiEndpoint,
   presentsExpired,
 } from "../../../core/checks/nodes/api-outage.ts";
-import type { Facts } from "../../../core/checks/facts.ts";
+import type { ApiOutage } from "../../../core/model/checks/outage.ts";
 import { discoverLive } from "../../../drivers/discovery/processes/live.ts";
 import { componentStarts } from "../../../drivers/discovery/processes/local-processes.ts";
 import { openProbes } from "../../../drivers/network/probes.ts";

@@ -1,18 +1,18 @@
 // Tests one listener with client certificates of the old and the new CA. The certificates and their keys exist only in memory.
 import { randomBytes } from "node:crypto";
 import { createSecureContext, type SecureContext } from "node:tls";
-import type { ListenerProbe, RotatedKey } from "../../../core/model/plan/key-rotation.ts";
+import type { Facts } from "../../../core/checks/facts.ts";
+import { evaluateResponse, type ProbeOutcome } from "../../../core/checks/key-rotation/probe-results.ts";
+import type { CertificateTest } from "../../../core/checks/key-rotation/probe-targets.ts";
+import { probeValidityMs } from "../../../core/checks/key-rotation/probe-token.ts";
 import { getOrCompute, memoize } from "../../../core/model/memoize.ts";
+import type { ListenerProbe, RotatedKey } from "../../../core/model/plan/key-rotation.ts";
 import { makeReason } from "../../../core/model/reason.ts";
 import { type Certificate, parseCertificate } from "../../../core/pki/certificate.ts";
 import { equalBytes } from "../../../core/pki/der.ts";
 import { issueLeaf } from "../../../core/pki/issue-from-scratch.ts";
 import type { PrivateKey } from "../../../core/pki/keys.ts";
 import { encodePem, parsePem } from "../../../core/pki/pem.ts";
-import type { Facts } from "../../../core/checks/facts.ts";
-import { evaluateResponse, type ProbeOutcome } from "../../../core/checks/key-rotation/probe-results.ts";
-import type { CertificateTest } from "../../../core/checks/key-rotation/probe-targets.ts";
-import { probeValidityMs } from "../../../core/checks/key-rotation/probe-token.ts";
 import {
   type ListenerAccess,
   readRequestedCaNames,

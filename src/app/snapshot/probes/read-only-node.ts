@@ -1,13 +1,13 @@
 // Probes a node of a read-only distribution. It only fetches the certificates that the standard listeners present.
+import type { Facts } from "../../../core/checks/facts.ts";
+import { isStored } from "../../../core/checks/verify/verify.ts";
+import type { RunningState } from "../../../core/model/checks/verification.ts";
 import type {
   ProcessFacts,
   ProcessSlot,
   ServedFacts,
   ServingEndpoint,
 } from "../../../core/model/cluster/live.ts";
-import type { RunningState } from "../../../core/model/checks/verification.ts";
-import type { Facts } from "../../../core/checks/facts.ts";
-import { isStored } from "../../../core/checks/verify/verify.ts";
 import type { Probes } from "../../../engine/ports/live.ts";
 
 /**

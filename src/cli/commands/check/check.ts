@@ -1,21 +1,20 @@
 // `perennial check`.
 import { basename } from "node:path";
-import { checkTarget, checkCollected, hasSelectedCluster } from "../../../app/queries/check/check.ts";
 import type { CheckRequest } from "../../../app/queries/check/check-result.ts";
+import { checkTarget, checkCollected, hasSelectedCluster } from "../../../app/queries/check/check.ts";
 import { toolVersion } from "../../../app/version.ts";
-import type { CheckResult } from "../../../core/model/checks/check.ts";
 import { withSharedAuthorities } from "../../../core/checks/nodes/shared-authorities.ts";
+import type { CheckResult } from "../../../core/model/checks/check.ts";
 import { checkToJson } from "../../../report/json/check-json.ts";
 import { renderCheck } from "../../../report/text/checks/check-text.ts";
-import { parseDuration, parseTimestampOption } from "../../options/durations.ts";
 import { exitCodeOfFindings } from "../../exit-codes.ts";
+import { parseDuration, parseTimestampOption } from "../../options/durations.ts";
 import {
   refuseScope,
   type ScopeOptions,
   withScopeArguments,
   parseScope,
 } from "../../options/in-cluster-options.ts";
-import type { Io } from "../../terminal/io.ts";
 import { type NodeOptions, nodeArguments } from "../../options/options.ts";
 import { loadFactsNode, parseProfileChoice } from "../../options/requests.ts";
 import {
@@ -27,6 +26,7 @@ import {
   printOutcomes,
   loadKubeconfigText,
 } from "../../options/targets.ts";
+import type { Io } from "../../terminal/io.ts";
 import { whileReading } from "../../terminal/status-line.ts";
 
 export interface CheckOptions extends NodeOptions, ScopeOptions {

@@ -1,18 +1,18 @@
 // `perennial collect`: prints a node's facts for `check --facts`. With `--bundle`, it writes a support archive with the facts of
 // all nodes and the output of several commands.
-import { unattendedVariable } from "../../../app/target/kube-session.ts";
 import { resolve } from "node:path";
-import { extractBundle } from "../../../report/commands/saved-files.ts";
 import { type BundledText, packTexts } from "../../../app/queries/diagnose/bundle.ts";
 import { collectFacts, collectScript } from "../../../app/target/collect.ts";
+import { unattendedVariable } from "../../../app/target/kube-session.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { foreignText, makeReason } from "../../../core/model/reason.ts";
 import { cliMessages } from "../../../report/cli-messages.ts";
+import { extractBundle } from "../../../report/commands/saved-files.ts";
 import { formatError } from "../../../report/text/error-text.ts";
 import { exitCodes } from "../../exit-codes.ts";
-import type { Io } from "../../terminal/io.ts";
 import { type NodeOptions, nodeArguments } from "../../options/options.ts";
 import { withTarget } from "../../options/targets.ts";
+import type { Io } from "../../terminal/io.ts";
 import { writeOut } from "../../terminal/write-out.ts";
 import type { CommandRunner } from "../command-parts.ts";
 

@@ -3,9 +3,9 @@ import { findCopies } from "../../../app/queries/copies.ts";
 import type { CopiesResult } from "../../../core/model/pki/copies.ts";
 import { copiesToJson, renderCopies } from "../../../report/text/checks/copies-text.ts";
 import { exitCodes } from "../../exit-codes.ts";
-import type { Io } from "../../terminal/io.ts";
 import type { NodeOptions } from "../../options/options.ts";
 import { eachTarget, printOutcomes } from "../../options/targets.ts";
+import type { Io } from "../../terminal/io.ts";
 import { whileReading } from "../../terminal/status-line.ts";
 
 export interface CopiesOptions extends NodeOptions {

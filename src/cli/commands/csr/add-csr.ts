@@ -1,9 +1,5 @@
 // Defines the subcommands of `csr`.
 import { type Command, Option } from "commander";
-import { addChangeOptions, type CommandContext, output, withGivenFlags } from "../command-parts.ts";
-import type { RequestCommandOptions } from "./csr.ts";
-import type { RenewCommandOptions } from "../renew/renew.ts";
-import type { RepairCommandOptions } from "../repair/repair.ts";
 import {
   addClusterOption,
   addInstallOptions,
@@ -12,7 +8,11 @@ import {
   addPlanningOptions,
   addSelectionOptions,
 } from "../../options/options.ts";
+import { addChangeOptions, type CommandContext, output, withGivenFlags } from "../command-parts.ts";
 import { addMigrateKubelets } from "../reconfigure/add-reconfigure.ts";
+import type { RenewCommandOptions } from "../renew/renew.ts";
+import type { RepairCommandOptions } from "../repair/repair.ts";
+import type { RequestCommandOptions } from "./csr.ts";
 
 export function addCsr(program: Command, context: CommandContext): void {
   const { io, messages, done } = context;

@@ -1,23 +1,21 @@
 // `perennial csr generate`: writes certificate signing requests (CSRs) for an external CA, and prints the next steps.
 import { join } from "node:path";
-import { encodeDecision } from "../../../core/model/run/encode-records.ts";
 import type { SigningRequest } from "../../../app/operations/renew/pending-requests.ts";
 import { requestCertificates, type CsrResult } from "../../../app/operations/renew/signing-requests.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { Decision } from "../../../core/model/plan/decision.ts";
 import { makeReason } from "../../../core/model/reason.ts";
+import { encodeDecision } from "../../../core/model/run/encode-records.ts";
 import type { SkippedCertificate } from "../../../core/plan/renew/skipped-certificates.ts";
-import { actionLines } from "../../../report/text/action-text.ts";
 import { replaceLostKeys } from "../../../report/catalog/rotation/advice.ts";
 import { cliMessages } from "../../../report/cli-messages.ts";
-import { renderReasons } from "../../../report/text/plans/plan-text.ts";
 import { safeText } from "../../../report/escape.ts";
+import { actionLines } from "../../../report/text/action-text.ts";
+import { renderReasons } from "../../../report/text/plans/plan-text.ts";
 import { formatTable } from "../../../report/text/table.ts";
 import { toolCommand } from "../../../report/tool-command.ts";
-import { commandLine } from "../../options/command-line.ts";
 import { exitCodes } from "../../exit-codes.ts";
-import { findRepair } from "../repair/find-repair.ts";
-import type { Io } from "../../terminal/io.ts";
+import { commandLine } from "../../options/command-line.ts";
 import {
   defaultWithin,
   type PlanningOptions,
@@ -26,6 +24,8 @@ import {
 } from "../../options/options.ts";
 import { buildRenewRequest } from "../../options/requests.ts";
 import { withTarget } from "../../options/targets.ts";
+import type { Io } from "../../terminal/io.ts";
+import { findRepair } from "../repair/find-repair.ts";
 
 export interface RequestCommandOptions extends RenewOptions {
   readonly out: string;

@@ -1,18 +1,17 @@
 // `perennial diagnose [FILE...|-]`.
-import { diagnoseNode } from "../../../app/queries/diagnose/diagnose.ts";
 import { type Diagnoses, diagnoseTarget } from "../../../app/queries/diagnose/diagnose-places.ts";
+import { diagnoseNode } from "../../../app/queries/diagnose/diagnose.ts";
 import { toolVersion } from "../../../app/version.ts";
+import { needsAttention } from "../../../core/checks/diagnose/diagnose.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import { foreignText } from "../../../core/model/reason.ts";
-import { needsAttention } from "../../../core/checks/diagnose/diagnose.ts";
 import { cliMessages } from "../../../report/cli-messages.ts";
 import {
   clusterDiagnosesToJson,
   renderClusterDiagnoses,
 } from "../../../report/text/checks/cluster-diagnoses.ts";
-import { parseDuration } from "../../options/durations.ts";
 import { exitCodes } from "../../exit-codes.ts";
-import type { Io } from "../../terminal/io.ts";
+import { parseDuration } from "../../options/durations.ts";
 import { type NodeOptions, nodeArguments } from "../../options/options.ts";
 import { loadFactsNode, parseProfileChoice } from "../../options/requests.ts";
 import {
@@ -22,6 +21,7 @@ import {
   singleOutcome,
   printOutcomes,
 } from "../../options/targets.ts";
+import type { Io } from "../../terminal/io.ts";
 import { whileReading } from "../../terminal/status-line.ts";
 
 export interface DiagnoseOptions extends NodeOptions {

@@ -1,26 +1,26 @@
 // `perennial init`: writes the cluster file of the cluster that a node belongs to.
 import { writeFileSync } from "node:fs";
 import { basename, dirname, isAbsolute, relative, resolve } from "node:path";
-import { isProfilePath } from "../../../core/profile/is-profile-path.ts";
-import { parseCluster } from "../../../app/target/cluster-files.ts";
 import { type NamedNode, draftCluster, type InitOutcome } from "../../../app/queries/init.ts";
+import { parseCluster } from "../../../app/target/cluster-files.ts";
+import { clusterNamePattern } from "../../../core/config/config-values.ts";
 import type { SourcedValue, DraftNode } from "../../../core/model/cluster/cluster-draft.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import { foreignText, makeReason } from "../../../core/model/reason.ts";
-import { clusterNamePattern } from "../../../core/config/config-values.ts";
-import { cliMessages } from "../../../report/cli-messages.ts";
-import { renderClusterDraft } from "../../../report/text/checks/cluster-draft.ts";
-import { safeText } from "../../../report/escape.ts";
+import { isProfilePath } from "../../../core/profile/is-profile-path.ts";
 import { renewalArguments } from "../../../report/catalog/next-step/advice.ts";
+import { cliMessages } from "../../../report/cli-messages.ts";
+import { safeText } from "../../../report/escape.ts";
 import { shellQuote } from "../../../report/shell.ts";
+import { renderClusterDraft } from "../../../report/text/checks/cluster-draft.ts";
 import { toolCommand } from "../../../report/tool-command.ts";
-import { parseDuration } from "../../options/durations.ts";
 import { exitCodes } from "../../exit-codes.ts";
-import type { Io } from "../../terminal/io.ts";
-import { whileReading } from "../../terminal/status-line.ts";
+import { parseDuration } from "../../options/durations.ts";
 import type { NodeOptions } from "../../options/options.ts";
 import { defaultWithin, nodeArguments } from "../../options/options.ts";
 import { withTarget } from "../../options/targets.ts";
+import type { Io } from "../../terminal/io.ts";
+import { whileReading } from "../../terminal/status-line.ts";
 
 const defaultOut = "cluster.yaml";
 

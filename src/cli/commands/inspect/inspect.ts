@@ -14,9 +14,9 @@ import { foreignText } from "../../../core/model/reason.ts";
 import { cliMessages } from "../../../report/cli-messages.ts";
 import { renderJson, renderYaml } from "../../../report/json/data-text.ts";
 import { inspectToJson, renderInspect } from "../../../report/text/checks/inspect-text.ts";
+import { exitCodes } from "../../exit-codes.ts";
 import { parseTimestampOption } from "../../options/durations.ts";
 import { loadFactsNode } from "../../options/requests.ts";
-import { exitCodes } from "../../exit-codes.ts";
 import type { Io } from "../../terminal/io.ts";
 
 export interface InspectOptions {

@@ -1,9 +1,9 @@
 // Defines the command `job`, which renews a hosted control plane from inside its cluster.
 import type { Command } from "commander";
 import { toolVersion } from "../../../app/version.ts";
+import { collect, defaultWithin } from "../../options/options.ts";
 import type { CommandContext } from "../command-parts.ts";
 import type { JobOptions } from "./job.ts";
-import { collect, defaultWithin } from "../../options/options.ts";
 
 /** Once a day, at night. Most runs find nothing to renew. */
 const usualSchedule = "17 3 * * *";

@@ -1,29 +1,29 @@
 // `perennial job`: prints the Job's manifests, writes them as a kustomize base, or applies them and follows the Job.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { applyObjects, metadataName } from "../../../app/target/job-objects.ts";
-import { isProfilePath } from "../../../core/profile/is-profile-path.ts";
-import { apiProfileIds, findProfile, isReadOnly } from "../../../app/target/profile-registry.ts";
+import type { JobManifests } from "../../../app/operations/job/job-manifests.ts";
+import { planJob } from "../../../app/operations/job/job.ts";
 import { type HostedConnection, connectHostedTarget } from "../../../app/target/api-place.ts";
 import { followJob } from "../../../app/target/follow-job.ts";
-import { planJob } from "../../../app/operations/job/job.ts";
-import type { JobManifests } from "../../../app/operations/job/job-manifests.ts";
+import { applyObjects, metadataName } from "../../../app/target/job-objects.ts";
 import { systemTimer } from "../../../app/target/live.ts";
+import { apiProfileIds, findProfile, isReadOnly } from "../../../app/target/profile-registry.ts";
 import { closeTarget } from "../../../app/target/target.ts";
 import { AppError } from "../../../core/model/errors.ts";
-import type { Json } from "../../../core/model/untrusted-json.ts";
 import { foreignText } from "../../../core/model/reason.ts";
+import type { Json } from "../../../core/model/untrusted-json.ts";
+import { isProfilePath } from "../../../core/profile/is-profile-path.ts";
 import { cliMessages } from "../../../report/cli-messages.ts";
-import { renderYaml } from "../../../report/json/data-text.ts";
 import { safeText } from "../../../report/escape.ts";
+import { renderYaml } from "../../../report/json/data-text.ts";
+import { programName } from "../../../report/program-name.ts";
 import { shellQuote } from "../../../report/shell.ts";
 import { exitCodeOfSignal, exitCodes } from "../../exit-codes.ts";
 import { getKubeSession } from "../../options/kube-session.ts";
-import type { Io } from "../../terminal/io.ts";
 import { defaultWithin, type NodeOptions } from "../../options/options.ts";
 import { parseProfileChoice, buildRenewRequest } from "../../options/requests.ts";
+import type { Io } from "../../terminal/io.ts";
 import { writeOut } from "../../terminal/write-out.ts";
-import { programName } from "../../../report/program-name.ts";
 
 export interface JobOptions extends NodeOptions {
   readonly within: string;

@@ -3,8 +3,10 @@ import { issueKubeconfig } from "../../../app/operations/access/issue.ts";
 import { refreshKubeconfigs } from "../../../app/operations/access/refresh.ts";
 import { formatSubject } from "../../../core/checks/certificates/issued-users.ts";
 import { AppError } from "../../../core/model/errors.ts";
+import { findOtherServer } from "../../../core/plan/access/contexts.ts";
 import type { RefreshedContext } from "../../../core/plan/access/refreshed-files.ts";
 import { type CliMessages, cliMessages } from "../../../report/cli-messages.ts";
+import { setServerCommand } from "../../../report/commands/change-address.ts";
 import { safeText } from "../../../report/escape.ts";
 import { exitCodes } from "../../exit-codes.ts";
 import { confirm } from "../../operation/confirm.ts";
@@ -13,8 +15,6 @@ import { isDryRun, type NodeOptions } from "../../options/options.ts";
 import { withTarget } from "../../options/targets.ts";
 import type { Io } from "../../terminal/io.ts";
 import { checkNewFile, writeNewFile } from "../../terminal/write-out.ts";
-import { setServerCommand } from "../../../report/commands/change-address.ts";
-import { findOtherServer } from "../../../core/plan/access/contexts.ts";
 
 export interface RefreshOptions extends NodeOptions {
   readonly yes?: boolean;

@@ -13,20 +13,20 @@ import {
   areAllHostsHealthy as areHostsWell,
 } from "../../../lab/hosts-status.ts";
 import { hostsUp } from "../../../lab/hosts-up.ts";
-import type { LabRuntime } from "../../../lab/lab-node.ts";
 import { type Lab, readLabFromOutside } from "../../../lab/lab-file.ts";
+import type { LabRuntime } from "../../../lab/lab-node.ts";
 import { rehearseUp } from "../../../lab/rehearsal/rehearse-up.ts";
 import { runLabComponent } from "../../../lab/run-component.ts";
 import { type HostStatus, type LabComponentStatus, labStatus } from "../../../lab/status.ts";
 import { labUp } from "../../../lab/up.ts";
 import { cliMessages } from "../../../report/cli-messages.ts";
-import { reasonText } from "../../../report/reason-text.ts";
 import type { Language } from "../../../report/language.ts";
+import { reasonText } from "../../../report/reason-text.ts";
 import { renderSubstitutions } from "../../../report/text/runs/rehearsal-text.ts";
-import { exitCodes } from "../../exit-codes.ts";
-import type { Io } from "../../terminal/io.ts";
-import { parseTimestampOption } from "../../options/durations.ts";
 import { plainTool } from "../../../report/tool-command.ts";
+import { exitCodes } from "../../exit-codes.ts";
+import { parseTimestampOption } from "../../options/durations.ts";
+import type { Io } from "../../terminal/io.ts";
 
 export interface LabOptions {
   readonly dir: string;

@@ -1,8 +1,8 @@
 // Generates the man page from the command definitions, so that it always matches `--help`.
 import type { Command, Option } from "commander";
 import { toolVersion } from "../../../app/version.ts";
-import type { CommandMessages } from "../command-parts.ts";
 import { helpExamples } from "../../terminal/help-examples.ts";
+import type { CommandMessages } from "../command-parts.ts";
 
 /** Escapes the characters that are special in roff: backslashes, hyphens, and a leading dot or apostrophe. */
 function safe(text: string): string {

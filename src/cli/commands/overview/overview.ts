@@ -2,13 +2,13 @@
 // only the local API server. If a kubeconfig selects the cluster, it checks the inside of the cluster too.
 import { type Overview, readOverview } from "../../../app/queries/overview.ts";
 import { renderOverview } from "../../../report/text/checks/overview-text.ts";
-import { parseDuration } from "../../options/durations.ts";
 import { exitCodeOfFindings, exitCodes } from "../../exit-codes.ts";
+import { parseDuration } from "../../options/durations.ts";
 import { parseScope } from "../../options/in-cluster-options.ts";
-import type { Io } from "../../terminal/io.ts";
-import { whileReading } from "../../terminal/status-line.ts";
 import type { NodeOptions } from "../../options/options.ts";
 import { eachTarget, printOutcomes, type QueryResult, loadKubeconfigText } from "../../options/targets.ts";
+import type { Io } from "../../terminal/io.ts";
+import { whileReading } from "../../terminal/status-line.ts";
 
 export interface OverviewCommandOptions extends NodeOptions {
   readonly within: string;

@@ -1,24 +1,24 @@
 // `perennial change-address` and `csr migrate-kubelets`.
-import type { AddressRequest } from "../../../core/plan/reconfigure/resolve-change.ts";
-import { AppError } from "../../../core/model/errors.ts";
-import type { Io } from "../../terminal/io.ts";
-import type { Plan } from "../../../core/model/plan/plan.ts";
-import type { PlanRequest } from "../../../app/operations/renew/plan.ts";
-import { type PlanningOptions, isDryRun } from "../../options/options.ts";
-import { type RenewCommandOptions, parseRenewal } from "../renew/renew.ts";
-import type { Replacement } from "../../../core/model/plan/reconfiguration.ts";
-import type { Target } from "../../../app/target/target.ts";
-import { exitCodes } from "../../exit-codes.ts";
-import { foreignText, makeReason } from "../../../core/model/reason.ts";
-import { hostPort } from "../../../core/model/cluster/live.ts";
-import { operationText } from "../../../report/text/plans/operation-text.ts";
 import { planAddressChangeFor, planKubeletServingFor } from "../../../app/operations/reconfigure/plan.ts";
+import type { PlanRequest } from "../../../app/operations/renew/plan.ts";
+import type { Target } from "../../../app/target/target.ts";
+import { toCanonicalIp, tryParseEndpoint } from "../../../core/formats/hosts.ts";
+import { hostPort } from "../../../core/model/cluster/live.ts";
+import { AppError } from "../../../core/model/errors.ts";
+import type { Plan } from "../../../core/model/plan/plan.ts";
+import type { Replacement } from "../../../core/model/plan/reconfiguration.ts";
+import { foreignText, makeReason } from "../../../core/model/reason.ts";
+import type { AddressRequest } from "../../../core/plan/reconfigure/resolve-change.ts";
+import { operationText } from "../../../report/text/plans/operation-text.ts";
+import { exitCodes } from "../../exit-codes.ts";
 import { printPlan, showAndApply } from "../../operation/plan-output.ts";
 import { refuseOutsideWindow, withJsonErrors } from "../../operation/run-output.ts";
-import { resumeFirst } from "../runs/runs.ts";
-import { toCanonicalIp, tryParseEndpoint } from "../../../core/formats/hosts.ts";
-import { whileReading } from "../../terminal/status-line.ts";
+import { type PlanningOptions, isDryRun } from "../../options/options.ts";
 import { withTarget } from "../../options/targets.ts";
+import type { Io } from "../../terminal/io.ts";
+import { whileReading } from "../../terminal/status-line.ts";
+import { type RenewCommandOptions, parseRenewal } from "../renew/renew.ts";
+import { resumeFirst } from "../runs/runs.ts";
 
 export type ReconfigureOptions = RenewCommandOptions & PlanningOptions & { readonly endpoint?: string };
 

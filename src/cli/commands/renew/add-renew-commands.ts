@@ -1,5 +1,7 @@
 // Defines the commands `plan`, `renew` and `apply`.
 import { type Command, Option } from "commander";
+import type { PlanOptions } from "../../operation/plan-output.ts";
+import { addClusterOption, addPlanningOptions, addRunOptions } from "../../options/options.ts";
 import {
   addChangeOptions,
   type CommandContext,
@@ -9,8 +11,6 @@ import {
   renewCommand,
 } from "../command-parts.ts";
 import type { ApplyOptions, RenewCommandOptions } from "./renew.ts";
-import { addClusterOption, addPlanningOptions, addRunOptions } from "../../options/options.ts";
-import type { PlanOptions } from "../../operation/plan-output.ts";
 
 export function addRenewCommands(program: Command, { io, messages: words, done }: CommandContext): void {
   const load = () => import("./renew.ts");

@@ -1,37 +1,32 @@
 // `perennial plan`, `renew` and `apply`.
+import { type Renewal, renewTarget } from "../../../app/operations/renew/renew.ts";
 import {
   type PlannedRenewal,
   type RenewalRequest,
   planRenewal,
 } from "../../../app/operations/renew/renewal.ts";
-import { scriptCommands } from "../../../report/commands/saved-files.ts";
-import { planCapabilities } from "../../../core/model/cluster/profile-ref.ts";
-import { isProfilePath } from "../../../core/profile/is-profile-path.ts";
 import { refuseWhileOpen, dryRunPlan } from "../../../app/operations/run/apply.ts";
 import { readInputFile } from "../../../app/read-input-file.ts";
 import type { Target } from "../../../app/target/target.ts";
-import { type Renewal, renewTarget } from "../../../app/operations/renew/renew.ts";
-import { AppError } from "../../../core/model/errors.ts";
 import { tryParseRepairTarget } from "../../../core/model/cluster/in-cluster.ts";
+import { planCapabilities } from "../../../core/model/cluster/profile-ref.ts";
+import { AppError } from "../../../core/model/errors.ts";
 import type { Plan, RenewRequest } from "../../../core/model/plan/plan.ts";
 import { foreignText, makeReason } from "../../../core/model/reason.ts";
-import { findSkippedCertificates } from "../../../core/plan/renew/skipped-certificates.ts";
-import { hasChanges, installSteps } from "../../../core/plan/common/steps.ts";
 import { parsePlan } from "../../../core/plan/common/parse-plan.ts";
+import { hasChanges, installSteps } from "../../../core/plan/common/steps.ts";
+import { findSkippedCertificates } from "../../../core/plan/renew/skipped-certificates.ts";
+import { isProfilePath } from "../../../core/profile/is-profile-path.ts";
 import { cliMessages } from "../../../report/cli-messages.ts";
+import { scriptCommands } from "../../../report/commands/saved-files.ts";
 import { safeText } from "../../../report/escape.ts";
+import { renderScript } from "../../../report/script/render-script.ts";
 import { nextStepLines } from "../../../report/text/checks/next-step-text.ts";
 import { otherNodesLine } from "../../../report/text/checks/unchecked-text.ts";
 import { toolCommand } from "../../../report/tool-command.ts";
-import { renderScript } from "../../../report/script/render-script.ts";
-import { firstSelection } from "../../options/copies-request.ts";
 import { exitCodes } from "../../exit-codes.ts";
-import type { Io } from "../../terminal/io.ts";
-import { reportRemainingProblems } from "../../operation/remaining-problems.ts";
 import { reportLeftOut } from "../../operation/left-out.ts";
-import { parseMinReadyOption, parseBatch } from "../../options/min-ready.ts";
 import { type PrintNext, withNextStepLast } from "../../operation/next-step-last.ts";
-import { isDryRun, nodeArguments, type NodeOptions, type PlanningOptions } from "../../options/options.ts";
 import {
   withAbsoluteRoot,
   planExitCode,
@@ -39,15 +34,20 @@ import {
   showAndApply,
   printPlan,
 } from "../../operation/plan-output.ts";
-import type { RepairOptions } from "../repair/repair-options.ts";
+import { reportRemainingProblems } from "../../operation/remaining-problems.ts";
+import { refuseOutsideWindow, withJsonErrors, type RunCommandOptions } from "../../operation/run-output.ts";
+import { firstSelection } from "../../options/copies-request.ts";
+import { parseMinReadyOption, parseBatch } from "../../options/min-ready.ts";
+import { isDryRun, nodeArguments, type NodeOptions, type PlanningOptions } from "../../options/options.ts";
 import { parseArchiveOptions, buildRenewRequest } from "../../options/requests.ts";
 import { withRunTarget, withTarget } from "../../options/targets.ts";
-import { findRepair, refuseSuspendFlag } from "../repair/find-repair.ts";
+import type { Io } from "../../terminal/io.ts";
+import { whileReading } from "../../terminal/status-line.ts";
 import { writeOut } from "../../terminal/write-out.ts";
 import { externalCaAdvice, runCsrCommand } from "../csr/csr.ts";
+import { findRepair, refuseSuspendFlag } from "../repair/find-repair.ts";
+import type { RepairOptions } from "../repair/repair-options.ts";
 import { resumeFirst } from "../runs/runs.ts";
-import { refuseOutsideWindow, withJsonErrors, type RunCommandOptions } from "../../operation/run-output.ts";
-import { whileReading } from "../../terminal/status-line.ts";
 
 export async function runPlanCommand(
   names: readonly string[],

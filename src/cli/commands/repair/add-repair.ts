@@ -1,8 +1,8 @@
 // Defines the command `repair`.
 import type { Command } from "commander";
+import { addClusterOption, collect, defaultWithin } from "../../options/options.ts";
 import { addChangeOptions, type CommandContext, liveCommand, withGivenFlags } from "../command-parts.ts";
 import type { RepairCommandOptions } from "./repair.ts";
-import { addClusterOption, collect, defaultWithin } from "../../options/options.ts";
 
 export function addRepair(program: Command, { io, messages, done }: CommandContext): void {
   addChangeOptions(addClusterOption(liveCommand(program, "repair", messages), messages), messages)

@@ -1,8 +1,8 @@
 // Decides whether the arguments of `plan` and `renew` select a repair inside the cluster, or certificates on nodes.
 import { type SortedNames, sortNames } from "../../../app/operations/repair/repair-targets.ts";
 import type { Target } from "../../../app/target/target.ts";
-import { AppError } from "../../../core/model/errors.ts";
 import { formatRepairTarget, type RepairTarget } from "../../../core/model/cluster/in-cluster.ts";
+import { AppError } from "../../../core/model/errors.ts";
 import { foreignText } from "../../../core/model/reason.ts";
 import { flags } from "../../../report/flags.ts";
 import { messagesFor } from "../../../report/messages.ts";

@@ -1,6 +1,7 @@
 // Validates the options of a repair inside the cluster, and enforces the approvals that `--yes` does not give.
 import type { SortedNames } from "../../../app/operations/repair/repair-targets.ts";
-import { AppError } from "../../../core/model/errors.ts";
+import { isNamedWorkload } from "../../../core/checks/restart/select-restart.ts";
+import { formatObjectName } from "../../../core/model/cluster/api-object.ts";
 import {
   formatRepairTarget,
   isCsrTarget,
@@ -8,18 +9,17 @@ import {
   repairTargetFor,
   tryParseRepairTarget,
 } from "../../../core/model/cluster/in-cluster.ts";
+import { AppError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { Repair } from "../../../core/model/plan/repair.ts";
+import { foreignText } from "../../../core/model/reason.ts";
 import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
 import { safeText } from "../../../report/escape.ts";
 import { flags } from "../../../report/flags.ts";
 import { messagesFor } from "../../../report/messages.ts";
 import { shellQuote } from "../../../report/shell.ts";
-import type { Io } from "../../terminal/io.ts";
 import { type NodeOptions, nodeArguments } from "../../options/options.ts";
-import { formatObjectName } from "../../../core/model/cluster/api-object.ts";
-import { foreignText } from "../../../core/model/reason.ts";
-import { isNamedWorkload } from "../../../core/checks/restart/select-restart.ts";
+import type { Io } from "../../terminal/io.ts";
 
 export interface RepairOptions extends NodeOptions {
   /** The long names of the options on the command line. */

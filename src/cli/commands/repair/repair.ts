@@ -1,23 +1,34 @@
 // `perennial repair` and `csr approve`, and `plan` and `apply` for their objects.
 import { planRepairFor } from "../../../app/operations/repair/plan-repair-for.ts";
 import type { SortedNames } from "../../../app/operations/repair/repair-targets.ts";
-import { applySinglePlan } from "../../../app/operations/single-plan.ts";
 import { dryRunPlan, refuseUnfinishedRun, refuseWhileOpen } from "../../../app/operations/run/apply.ts";
+import { applySinglePlan } from "../../../app/operations/single-plan.ts";
 import type { Target } from "../../../app/target/target.ts";
 import { formatRepairTarget, type RepairTarget } from "../../../core/model/cluster/in-cluster.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { Repair } from "../../../core/model/plan/repair.ts";
-import type { RepairPlan } from "../../../core/plan/repair/to-plan.ts";
 import { hasChanges } from "../../../core/plan/common/steps.ts";
+import type { RepairPlan } from "../../../core/plan/repair/to-plan.ts";
 import { cliMessages } from "../../../report/cli-messages.ts";
 import { repairVerb } from "../../../report/commands/repair-targets.ts";
 import { shellQuote } from "../../../report/shell.ts";
-import { confirm } from "../../operation/confirm.ts";
 import { exitCodes } from "../../exit-codes.ts";
-import { refuseHostedProfile } from "./find-repair.ts";
-import type { Io } from "../../terminal/io.ts";
-import { isDryRun } from "../../options/options.ts";
+import { confirm } from "../../operation/confirm.ts";
 import { type PlanOptions, planText, printPlan, withAbsoluteRoot } from "../../operation/plan-output.ts";
+import {
+  reportRun,
+  type RunCommandOptions,
+  runWithProgress,
+  refuseOutsideWindow,
+  withJsonErrors,
+} from "../../operation/run-output.ts";
+import { isDryRun } from "../../options/options.ts";
+import { buildRenewRequest } from "../../options/requests.ts";
+import { withRunTarget, withTarget } from "../../options/targets.ts";
+import type { Io } from "../../terminal/io.ts";
+import { whileReading } from "../../terminal/status-line.ts";
+import { resumeFirst } from "../runs/runs.ts";
+import { refuseHostedProfile } from "./find-repair.ts";
 import {
   refuseSuspension,
   refuseUnusedOptions,
@@ -28,17 +39,6 @@ import {
   parseCsrNames,
   parseRepairNames,
 } from "./repair-options.ts";
-import { buildRenewRequest } from "../../options/requests.ts";
-import {
-  reportRun,
-  type RunCommandOptions,
-  runWithProgress,
-  refuseOutsideWindow,
-  withJsonErrors,
-} from "../../operation/run-output.ts";
-import { withRunTarget, withTarget } from "../../options/targets.ts";
-import { whileReading } from "../../terminal/status-line.ts";
-import { resumeFirst } from "../runs/runs.ts";
 
 interface RepairCall<T> {
   readonly options: RepairOptions & T;

@@ -2,7 +2,6 @@
 import type { Command } from "commander";
 import { AppError } from "../../../core/model/errors.ts";
 import { foreignText } from "../../../core/model/reason.ts";
-import { type CommandContext, type CommandMessages, liveCommand, output } from "../command-parts.ts";
 import {
   addClusterOption,
   addLiveOptions,
@@ -10,6 +9,7 @@ import {
   addRunOptions,
   collect,
 } from "../../options/options.ts";
+import { type CommandContext, type CommandMessages, liveCommand, output } from "../command-parts.ts";
 import type { RotateCommandOptions } from "./rotate-options.ts";
 
 export function addRotate(program: Command, { io, messages: words, done }: CommandContext): void {

@@ -3,15 +3,15 @@ import type { RotateOptions, StartRequest } from "../../../app/operations/rotate
 import { AppError } from "../../../core/model/errors.ts";
 import { rotatedKeyNames } from "../../../core/model/plan/key-rotation.ts";
 import { foreignText } from "../../../core/model/reason.ts";
+import type { RotationPreview } from "../../../core/plan/rotation/preview.ts";
 import { safeText } from "../../../report/escape.ts";
 import { flags } from "../../../report/flags.ts";
 import { rotationMessages } from "../../../report/text/plans/rotation-text.ts";
-import { parseWorkload } from "../../options/copies-request.ts";
-import type { Io } from "../../terminal/io.ts";
-import type { NodeOptions, PlanningOptions } from "../../options/options.ts";
 import type { RunCommandOptions } from "../../operation/run-output.ts";
+import { parseWorkload } from "../../options/copies-request.ts";
+import type { NodeOptions, PlanningOptions } from "../../options/options.ts";
+import type { Io } from "../../terminal/io.ts";
 import { checkNewFile } from "../../terminal/write-out.ts";
-import type { RotationPreview } from "../../../core/plan/rotation/preview.ts";
 
 export interface RotateCommandOptions extends NodeOptions, RunCommandOptions, PlanningOptions {
   readonly output: string;

@@ -1,17 +1,17 @@
 // Prints the preview, the progress and the result of a key rotation, and chooses the exit code.
-import type { RotateOptions, RotationResult } from "../../../app/operations/rotate/request.ts";
 import { readAdminKubeconfig } from "../../../app/operations/rotate/admin-kubeconfig.ts";
+import type { RotateOptions, RotationResult } from "../../../app/operations/rotate/request.ts";
 import { hasOpenRotation } from "../../../app/operations/rotate/rotation-runs.ts";
 import type { Target } from "../../../app/target/target.ts";
-import { encodeError } from "../../../core/model/run/encode-records.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import type { RotationEvent, RotationMark } from "../../../core/model/plan/key-rotation.ts";
+import { encodeError } from "../../../core/model/run/encode-records.ts";
 import type { RotationPreview } from "../../../core/plan/rotation/preview.ts";
 import { rotateKeysCommand } from "../../../report/catalog/rotation/advice.ts";
 import { cliMessages } from "../../../report/cli-messages.ts";
-import { formatError, renderError } from "../../../report/text/error-text.ts";
 import { safeText } from "../../../report/escape.ts";
 import { recordToJson, statusToJson } from "../../../report/json/rotation-json.ts";
+import { formatError, renderError } from "../../../report/text/error-text.ts";
 import {
   closingLines,
   eventLine,
@@ -23,14 +23,14 @@ import {
 } from "../../../report/text/plans/rotation-text.ts";
 import { type Tool, toolCommand } from "../../../report/tool-command.ts";
 import { exitCodeOfError, exitCodes } from "../../exit-codes.ts";
-import type { Io } from "../../terminal/io.ts";
-import { parseMinReadyOption } from "../../options/min-ready.ts";
-import { nodeArguments } from "../../options/options.ts";
 import { planText } from "../../operation/plan-output.ts";
-import { parseStageOptions, type RotateCommandOptions } from "./rotate-options.ts";
 import { reportUnfinishedRollback } from "../../operation/run-failure.ts";
 import { openRunDisplay, reportRun, type PauseDisplay, runResultToJson } from "../../operation/run-output.ts";
+import { parseMinReadyOption } from "../../options/min-ready.ts";
+import { nodeArguments } from "../../options/options.ts";
+import type { Io } from "../../terminal/io.ts";
 import { writeNewFile } from "../../terminal/write-out.ts";
+import { parseStageOptions, type RotateCommandOptions } from "./rotate-options.ts";
 
 export interface RotationContext {
   readonly options: RotateCommandOptions;

@@ -6,21 +6,24 @@ import {
   readProgressOfRun,
   selectForRollback,
 } from "../../../app/operations/rotate/rotation-runs.ts";
+import type { RunResult } from "../../../app/operations/run/apply.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { inheritOptions } from "../../../core/plan/rotation/approval.ts";
-import type { RunResult } from "../../../app/operations/run/apply.ts";
-import { rotateKeysCommand } from "../../../report/catalog/rotation/advice.ts";
-import { renderError } from "../../../report/text/error-text.ts";
-import { safeText } from "../../../report/escape.ts";
 import { wordForExpired } from "../../../report/catalog/message-parts.ts";
+import { rotateKeysCommand } from "../../../report/catalog/rotation/advice.ts";
+import { safeText } from "../../../report/escape.ts";
+import { messagesFor } from "../../../report/messages.ts";
+import { renderError } from "../../../report/text/error-text.ts";
 import {
   rotationMessages,
   stageLine,
   rollbackRestartLines,
 } from "../../../report/text/plans/rotation-text.ts";
-import { commandLine } from "../../options/command-line.ts";
 import { confirm } from "../../operation/confirm.ts";
+import { runResultToJson } from "../../operation/run-output.ts";
+import { commandLine } from "../../options/command-line.ts";
 import { nodeArguments } from "../../options/options.ts";
+import type { OperationCommands } from "../runs/operations.ts";
 import { formatStageOptions, parseStageOptions, type RotateCommandOptions } from "./rotate-options.ts";
 import {
   print,
@@ -30,9 +33,6 @@ import {
   runStages,
   toolFor,
 } from "./rotate-output.ts";
-import { runResultToJson } from "../../operation/run-output.ts";
-import type { OperationCommands } from "../runs/operations.ts";
-import { messagesFor } from "../../../report/messages.ts";
 
 export const rotationCommands: OperationCommands = {
   /** Continues with the options of the newest run. A rollback that needs consent advises `rollback`, because `resume` does not prompt. */

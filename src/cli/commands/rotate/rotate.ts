@@ -8,12 +8,14 @@ import type { RotationPreview } from "../../../core/plan/rotation/preview.ts";
 import { renderJson } from "../../../report/json/data-text.ts";
 import { statusToJson } from "../../../report/json/rotation-json.ts";
 import { nextLines, rotationMessages, statusLines } from "../../../report/text/plans/rotation-text.ts";
-import { commandLine } from "../../options/command-line.ts";
-import { confirm, confirmClock } from "../../operation/confirm.ts";
 import { exitCodes } from "../../exit-codes.ts";
-import type { Io } from "../../terminal/io.ts";
+import { confirm, confirmClock } from "../../operation/confirm.ts";
+import { withJsonErrors } from "../../operation/run-output.ts";
+import { commandLine } from "../../options/command-line.ts";
 import { translateKubeadmArgs } from "../../options/kubeadm-syntax.ts";
 import { isDryRun } from "../../options/options.ts";
+import { withTarget } from "../../options/targets.ts";
+import type { Io } from "../../terminal/io.ts";
 import {
   checkKubeconfigOut,
   parseStageOptions,
@@ -29,8 +31,6 @@ import {
   toolFor,
   writeKubeconfig,
 } from "./rotate-output.ts";
-import { withJsonErrors } from "../../operation/run-output.ts";
-import { withTarget } from "../../options/targets.ts";
 
 /** Ends a dry run at the point of approval. */
 class DryRunEnd extends Error {}

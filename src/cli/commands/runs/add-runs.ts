@@ -1,11 +1,11 @@
 // Defines the commands `resume`, `rollback` and `runs`.
 import { type Command, Option } from "commander";
-import { addStageOptions } from "../rotate/add-rotate.ts";
-import { type CommandContext, alwaysVerbose, liveCommand, output } from "../command-parts.ts";
-import type { StoredRunOptions } from "./operations.ts";
-import type { PruneOptions, RunsOptions, RunsReportOptions } from "./runs.ts";
 import { addOptionAliases } from "../../options/option-aliases.ts";
 import { addClusterOption, addNodeOptions, addRunOptions } from "../../options/options.ts";
+import { type CommandContext, alwaysVerbose, liveCommand, output } from "../command-parts.ts";
+import { addStageOptions } from "../rotate/add-rotate.ts";
+import type { StoredRunOptions } from "./operations.ts";
+import type { PruneOptions, RunsOptions, RunsReportOptions } from "./runs.ts";
 
 export function addRuns(program: Command, { io, messages: words, done }: CommandContext): void {
   const load = () => import("./runs.ts");

@@ -2,9 +2,9 @@
 import type { Interrupted } from "../../../app/operations/run-operation.ts";
 import type { OperationRun } from "../../../app/snapshot/stored-runs.ts";
 import type { Target } from "../../../app/target/target.ts";
-import type { Io } from "../../terminal/io.ts";
-import type { NodeOptions, PlanningOptions } from "../../options/options.ts";
 import type { RunCommandOptions } from "../../operation/run-output.ts";
+import type { NodeOptions, PlanningOptions } from "../../options/options.ts";
+import type { Io } from "../../terminal/io.ts";
 
 export type StoredRunOptions = NodeOptions &
   RunCommandOptions &

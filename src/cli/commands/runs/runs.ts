@@ -1,6 +1,4 @@
 // `perennial resume`, `rollback`, `runs list|show|report|close|prune`.
-import { resumeSinglePlan } from "../../../app/operations/single-plan.ts";
-import type { OperationRun } from "../../../app/snapshot/stored-runs.ts";
 import {
   closeOpenRun,
   prunableRuns,
@@ -11,38 +9,40 @@ import {
   refuseForeignRun,
   findRunToUndo,
 } from "../../../app/operations/run/runs.ts";
-import type { Target } from "../../../app/target/target.ts";
-import { renderFinding } from "../../../report/text/checks/finding-text.ts";
-import { cliMessages } from "../../../report/cli-messages.ts";
-import { renderJson, renderYaml } from "../../../report/json/data-text.ts";
-import { safeText } from "../../../report/escape.ts";
-import { messagesFor } from "../../../report/messages.ts";
-import { operationText } from "../../../report/text/plans/operation-text.ts";
-import { renderRunReport } from "../../../report/text/runs/run-report.ts";
-import { renderPrunable, renderRun, renderRuns } from "../../../report/text/runs/runs-text.ts";
-import { toolCommand } from "../../../report/tool-command.ts";
-import { readAsMonths } from "../../../core/model/duration.ts";
-import { parseDuration } from "../../options/durations.ts";
-import { AppError } from "../../../core/model/errors.ts";
-import { type OperationKind, findOperationKind } from "../../../core/model/plan/plan.ts";
-import { foreignText, makeReason } from "../../../core/model/reason.ts";
-import { confirm } from "../../operation/confirm.ts";
-import { exitCodes } from "../../exit-codes.ts";
-import type { Io } from "../../terminal/io.ts";
-import { parseMinReadyOption } from "../../options/min-ready.ts";
-import type { PrintNext } from "../../operation/next-step-last.ts";
-import { type NodeOptions, nodeArguments } from "../../options/options.ts";
-import { withJsonErrors, runWithProgress } from "../../operation/run-output.ts";
+import { resumeSinglePlan } from "../../../app/operations/single-plan.ts";
 import {
   findTargetOfRun,
   listSelectedRuns,
   clusterRunsOn,
   listRunsWithCopies,
 } from "../../../app/queries/selected-runs.ts";
+import type { OperationRun } from "../../../app/snapshot/stored-runs.ts";
+import type { Target } from "../../../app/target/target.ts";
+import { readAsMonths } from "../../../core/model/duration.ts";
+import { AppError } from "../../../core/model/errors.ts";
+import { type OperationKind, findOperationKind } from "../../../core/model/plan/plan.ts";
+import { foreignText, makeReason } from "../../../core/model/reason.ts";
+import { cliMessages } from "../../../report/cli-messages.ts";
+import { safeText } from "../../../report/escape.ts";
+import { renderJson, renderYaml } from "../../../report/json/data-text.ts";
+import { messagesFor } from "../../../report/messages.ts";
+import { renderFinding } from "../../../report/text/checks/finding-text.ts";
+import { operationText } from "../../../report/text/plans/operation-text.ts";
+import { renderRunReport } from "../../../report/text/runs/run-report.ts";
+import { renderPrunable, renderRun, renderRuns } from "../../../report/text/runs/runs-text.ts";
+import { toolCommand } from "../../../report/tool-command.ts";
+import { exitCodes } from "../../exit-codes.ts";
+import { confirm } from "../../operation/confirm.ts";
+import type { PrintNext } from "../../operation/next-step-last.ts";
+import { withJsonErrors, runWithProgress } from "../../operation/run-output.ts";
+import { reportResume, singlePlanCommands } from "../../operation/single-plan.ts";
+import { parseDuration } from "../../options/durations.ts";
+import { parseMinReadyOption } from "../../options/min-ready.ts";
+import { type NodeOptions, nodeArguments } from "../../options/options.ts";
 import { withRunTarget } from "../../options/targets.ts";
+import type { Io } from "../../terminal/io.ts";
 import { writeOut } from "../../terminal/write-out.ts";
 import type { OperationCommands, StoredRunOptions } from "./operations.ts";
-import { reportResume, singlePlanCommands } from "../../operation/single-plan.ts";
 
 export function runResume(run: string | undefined, options: StoredRunOptions, io: Io): Promise<number> {
   // Reject an invalid value before any node is contacted.

@@ -1,7 +1,5 @@
 // Defines the command `serve`, and the hidden command with which it plans and runs operations.
 import type { Command } from "commander";
-import { type CommandContext, output } from "../command-parts.ts";
-import type { ServeOptions } from "./serve.ts";
 import {
   collect,
   addClusterOption,
@@ -9,7 +7,9 @@ import {
   addNodeOptions,
   addRunOptions,
 } from "../../options/options.ts";
+import { type CommandContext, output } from "../command-parts.ts";
 import type { ServeOperationOptions } from "./serve-operation.ts";
+import type { ServeOptions } from "./serve.ts";
 
 export function addServe(program: Command, { io, messages: words, done }: CommandContext): void {
   program

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { homedir, userInfo, hostname } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { readSecretSetting } from "../../../app/target/cluster-files.ts";
+import { type LabelSelector, selectorExample, tryParseSelector } from "../../../core/model/cluster/labels.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import { foreignText } from "../../../core/model/reason.ts";
 import { machineClock } from "../../../daemon/clock.ts";
@@ -13,23 +14,22 @@ import { type DaemonOptions, startDaemon, type Daemon } from "../../../daemon/da
 import { startHttp } from "../../../daemon/http/start-http.ts";
 import { createLocalEngine } from "../../../daemon/jobs/local-engine.ts";
 import { createPgBossEngine } from "../../../daemon/jobs/pg-boss-engine.ts";
-import { readNotifyConfig, type NotifyConfig } from "../../../daemon/notify/config.ts";
 import { createLog, errorFields, type Log } from "../../../daemon/log.ts";
+import { type DaemonSettings, defaultSettings } from "../../../daemon/model/settings.ts";
+import { readNotifyConfig, type NotifyConfig } from "../../../daemon/notify/config.ts";
+import { escapeControls } from "../../../daemon/notify/message.ts";
+import { sendTestMessage } from "../../../daemon/notify/test-message.ts";
 import { defaultSimulated, simulate } from "../../../daemon/simulation/clusters.ts";
 import { locateSqliteFile } from "../../../daemon/store/import-v1.ts";
 import { openPostgresql } from "../../../daemon/store/postgresql.ts";
 import { openSqlite } from "../../../daemon/store/sqlite.ts";
-import { type RulesForm, daemonRulesForms, renderAlertRules } from "../../../report/metrics/alert-rules.ts";
 import { cliMessages } from "../../../report/cli-messages.ts";
+import { type RulesForm, daemonRulesForms, renderAlertRules } from "../../../report/metrics/alert-rules.ts";
 import { serveMessages } from "../../../report/text/checks/cluster-status-text.ts";
-import { exitCodes } from "../../exit-codes.ts";
-import type { Io } from "../../terminal/io.ts";
-import { escapeControls } from "../../../daemon/notify/message.ts";
-import { sendTestMessage } from "../../../daemon/notify/test-message.ts";
 import { notificationMessages } from "../../../report/text/notification-text.ts";
-import { type LabelSelector, selectorExample, tryParseSelector } from "../../../core/model/cluster/labels.ts";
-import { type DaemonSettings, defaultSettings } from "../../../daemon/model/settings.ts";
+import { exitCodes } from "../../exit-codes.ts";
 import { parseDuration } from "../../options/durations.ts";
+import type { Io } from "../../terminal/io.ts";
 
 export interface ServeOptions extends SettingsOptions {
   readonly listen: string;

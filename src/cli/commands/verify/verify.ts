@@ -2,17 +2,17 @@
 import { type VerifyResult, verifyTarget } from "../../../app/queries/verify/verify.ts";
 import { toolVersion } from "../../../app/version.ts";
 import { renderVerify, verifyToJson } from "../../../report/text/checks/verify-text.ts";
-import { parseDuration } from "../../options/durations.ts";
 import { exitCodeOfFindings } from "../../exit-codes.ts";
+import { parseDuration } from "../../options/durations.ts";
 import {
   parseScope,
   refuseScope,
   type ScopeOptions,
   withScopeArguments,
 } from "../../options/in-cluster-options.ts";
-import type { Io } from "../../terminal/io.ts";
 import type { NodeOptions } from "../../options/options.ts";
 import { eachTarget, printOutcomes, loadKubeconfigText } from "../../options/targets.ts";
+import type { Io } from "../../terminal/io.ts";
 import { whileReading } from "../../terminal/status-line.ts";
 
 export interface VerifyOptions extends NodeOptions, ScopeOptions {

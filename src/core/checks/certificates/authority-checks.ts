@@ -1,18 +1,18 @@
 // Checks a stored CA: its dates, its key and its structure. Pure.
-import { subjectKeyIdMissing } from "./strict-client-checks.ts";
-import { countMembersIfExpired } from "../nodes/several-members.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
+import { expiresWithin, isExpired, isValidForDecades, isNotYetValid } from "../../model/pki/validity.ts";
 import { publicKeyFingerprint } from "../../pki/fingerprints.ts";
-import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { formatName, parseName } from "../../pki/names.ts";
+import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { isAuthority, isSignedBy } from "../../pki/verify.ts";
 import { type AuthorityFacts, type Facts, findAuthorityWithKey, workerFlag } from "../facts.ts";
 import { createFindingFactory } from "../finding-factory.ts";
+import { countMembersIfExpired } from "../nodes/several-members.ts";
+import type { CheckOptions } from "../readable-slot.ts";
 import { hasMatchingKey } from "./issuer-checks.ts";
 import { objectFindings } from "./object-checks.ts";
-import type { CheckOptions } from "../readable-slot.ts";
 import { authorityRenamed } from "./renamed-authority.ts";
-import { expiresWithin, isExpired, isValidForDecades, isNotYetValid } from "../../model/pki/validity.ts";
+import { subjectKeyIdMissing } from "./strict-client-checks.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

@@ -1,6 +1,9 @@
 // Runs all checks on one stored certificate. Each check is named after the problem that it finds and returns its findings.
-import { authorityKeyIdMissing, subjectEqualsIssuer } from "./strict-client-checks.ts";
 import type { AnyFinding, Severity } from "../../model/checks/finding.ts";
+import { expiresWithin, isExpired, isValidForDecades, isNotYetValid } from "../../model/pki/validity.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+import { equalBytes } from "../../pki/der.ts";
+import { formatName, parseName } from "../../pki/names.ts";
 import {
   type Facts,
   type SlotFacts,
@@ -10,8 +13,9 @@ import {
   findAuthorityWithKey,
   workerFlag,
 } from "../facts.ts";
-import { truncationRepair } from "./truncated-certificate.ts";
 import { createFindingFactory } from "../finding-factory.ts";
+import { withObstacle } from "../obstacle.ts";
+import { type SlotCheck, type CheckContext, addressOf, type ReadableSlot } from "../readable-slot.ts";
 import {
   anomalies,
   commonNameUnexpected,
@@ -32,13 +36,6 @@ import {
   trustedFileDiffers,
 } from "./issuer-checks.ts";
 import { clientIsNoLink, checkPreviousCluster, detectPreviousCluster } from "./kubeconfig-checks.ts";
-import { type SlotCheck, type CheckContext, addressOf, type ReadableSlot } from "../readable-slot.ts";
-import { withObstacle } from "../obstacle.ts";
-import { absentOrUnusable, keyProblems, truncated } from "./stored-checks.ts";
-import type { Certificate } from "../../pki/certificate.ts";
-import { equalBytes } from "../../pki/der.ts";
-import { formatName, parseName } from "../../pki/names.ts";
-import { findUnreadableOriginal, findOriginalSlot } from "./originals.ts";
 import {
   findKubeletRepair,
   isKubeletServer,
@@ -46,8 +43,11 @@ import {
   kubeletVerification,
   type KubeletVerification,
 } from "./kubelet-serving.ts";
+import { findUnreadableOriginal, findOriginalSlot } from "./originals.ts";
 import { isRotationOverdue, isRotatingAutomatically } from "./rotation.ts";
-import { expiresWithin, isExpired, isValidForDecades, isNotYetValid } from "../../model/pki/validity.ts";
+import { absentOrUnusable, keyProblems, truncated } from "./stored-checks.ts";
+import { authorityKeyIdMissing, subjectEqualsIssuer } from "./strict-client-checks.ts";
+import { truncationRepair } from "./truncated-certificate.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

@@ -1,8 +1,7 @@
 // Finds the properties of an old certificate that contradict its role, which a renewal corrects instead of copying. Pure.
-import { isSelfIssued, isSignedBy, looksSelfSigned } from "../../pki/verify.ts";
+import { attempt, isAppError } from "../../model/errors.ts";
 import type { ExpectedIdentity } from "../../model/pki/inventory.ts";
 import type { Correction } from "../../model/plan/certificate-step.ts";
-import { attempt, isAppError } from "../../model/errors.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
 import {
@@ -12,9 +11,10 @@ import {
   subjectAltNames,
 } from "../../pki/extensions.ts";
 import { commonName, formatName, nameStringFaults, organizations, parseName } from "../../pki/names.ts";
+import { isSelfIssued, isSignedBy, looksSelfSigned } from "../../pki/verify.ts";
 import { type Facts, findSigningAuthority, type SlotFacts } from "../facts.ts";
-import { isLoopback, withoutFormerAddresses } from "./former-addresses.ts";
 import { findOtherNode } from "../nodes/other-node.ts";
+import { isLoopback, withoutFormerAddresses } from "./former-addresses.ts";
 
 export interface SanValue {
   readonly kind: "dns" | "ip";

@@ -1,17 +1,17 @@
 // Finds the files that would stop a Kubernetes component at its next start. A running process hides such damage. Pure.
 import { type Address, fileAddress } from "../../model/address.ts";
 import type { FindingCode } from "../../model/checks/finding.ts";
-import { type CertificateSlot, isIssued, type NodeInventory } from "../../model/pki/inventory.ts";
 import { type Component, isSigningFile, type NamedFile } from "../../model/cluster/processes.ts";
+import { type CertificateSlot, isIssued, type NodeInventory } from "../../model/pki/inventory.ts";
 import type { Certificate } from "../../pki/certificate.ts";
-import { checkSlot } from "./certificate-checks.ts";
-import { isKubeletSlot } from "../nodes/consumers.ts";
 import type { Facts, SlotFacts, Stored } from "../facts.ts";
 import { isFixedByRenewal } from "../fixed-by-renewal.ts";
-import { hasMatchingKey } from "./issuer-checks.ts";
+import { isKubeletSlot } from "../nodes/consumers.ts";
 import { addressOf } from "../readable-slot.ts";
-import { isWithoutCertificate } from "./stored-checks.ts";
 import { hasSystemCode, isForbidden } from "../unreadable.ts";
+import { checkSlot } from "./certificate-checks.ts";
+import { hasMatchingKey } from "./issuer-checks.ts";
+import { isWithoutCertificate } from "./stored-checks.ts";
 
 interface FileFault {
   readonly address: Address;

@@ -1,13 +1,13 @@
 // Checks the content of a certificate: names, usages, structure, and the permissions that it grants.
 import type { AnyFinding } from "../../model/checks/finding.ts";
+import { isExpired } from "../../model/pki/validity.ts";
 import type { Correction } from "../../model/plan/certificate-step.ts";
 import { basicConstraints, extendedKeyUsages, subjectAltNames } from "../../pki/extensions.ts";
 import { commonName, formatName, nameStringFaults, organizations, parseName } from "../../pki/names.ts";
 import { isSignedBy } from "../../pki/verify.ts";
+import type { ReadableSlot } from "../readable-slot.ts";
 import { findCorrections } from "./correction.ts";
 import { withoutFormerAddresses } from "./former-addresses.ts";
-import type { ReadableSlot } from "../readable-slot.ts";
-import { isExpired } from "../../model/pki/validity.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

@@ -1,12 +1,13 @@
 // Checks a certificate's key, its issuer, and the CA that its kubeconfig trusts.
 import type { AnyFinding } from "../../model/checks/finding.ts";
+import { isIssued, type SlotId } from "../../model/pki/inventory.ts";
+import { expiresWithin, isExpired, isNotYetValid } from "../../model/pki/validity.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { publicKeyFingerprint } from "../../pki/fingerprints.ts";
-import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { formatName, parseName } from "../../pki/names.ts";
+import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { isAuthority, isSignedBy } from "../../pki/verify.ts";
-import { expiresWithin, isExpired, isNotYetValid } from "../../model/pki/validity.ts";
 import {
   type AuthorityFacts,
   type Facts,
@@ -16,10 +17,9 @@ import {
   findSigningAuthority,
 } from "../facts.ts";
 import { createFindingFactory } from "../finding-factory.ts";
-import { findOriginalSlot } from "./originals.ts";
 import type { CheckContext, ReadableSlot } from "../readable-slot.ts";
+import { findOriginalSlot } from "./originals.ts";
 import { isRenamed } from "./renamed-authority.ts";
-import { isIssued, type SlotId } from "../../model/pki/inventory.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

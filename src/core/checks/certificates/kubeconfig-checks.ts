@@ -1,12 +1,12 @@
 // Checks kubeconfigs for a previous cluster's credentials, an outdated address, and a client certificate that cannot rotate.
 // Pure.
 import type { AnyFinding } from "../../model/checks/finding.ts";
-import { findAddressChanges } from "./former-addresses.ts";
 import type { Facts, SlotFacts } from "../facts.ts";
 import { createFindingFactory } from "../finding-factory.ts";
+import type { ReadableSlot } from "../readable-slot.ts";
+import { findAddressChanges } from "./former-addresses.ts";
 import { trustsAnother } from "./issuer-checks.ts";
 import { findOriginalSlot } from "./originals.ts";
-import type { ReadableSlot } from "../readable-slot.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

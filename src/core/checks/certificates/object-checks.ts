@@ -1,9 +1,9 @@
 // Checks the attributes of a file, regardless of its content: mode, owner and symlinks. Pure.
 import type { AnyFinding } from "../../model/checks/finding.ts";
-import type { Facts, ObjectFacts, SlotFacts } from "../facts.ts";
-import { createFindingFactory } from "../finding-factory.ts";
 import { expiresWithin } from "../../model/pki/validity.ts";
 import { octal } from "../../model/run/file-record.ts";
+import type { Facts, ObjectFacts, SlotFacts } from "../facts.ts";
+import { createFindingFactory } from "../finding-factory.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

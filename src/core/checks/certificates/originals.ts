@@ -1,7 +1,7 @@
 // Finds the certificate that a copy was made from, by its key or by its subject and signature.
 import type { Certificate } from "../../pki/certificate.ts";
-import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { commonName, parseName } from "../../pki/names.ts";
+import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { isSignedBy } from "../../pki/verify.ts";
 import { type Facts, type SlotFacts, findSigningAuthority } from "../facts.ts";
 

@@ -6,10 +6,10 @@ import {
   currentUser,
 } from "../../formats/kubeconfig.ts";
 import type { Certificate } from "../../pki/certificate.ts";
-import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { commonName, parseName } from "../../pki/names.ts";
-import { chainsToAnchor } from "./issuer-checks.ts";
+import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { certificatesIn } from "../observe.ts";
+import { chainsToAnchor } from "./issuer-checks.ts";
 
 export interface OwnContext {
   readonly user: KubeconfigUser | undefined;

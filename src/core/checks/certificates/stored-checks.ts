@@ -1,13 +1,13 @@
 // Checks whether a stored certificate or its key is missing, unreadable, damaged or truncated.
 import type { AnyFinding } from "../../model/checks/finding.ts";
-import type { KubeletRestartRepair } from "./kubelet-serving.ts";
+import type { Reason } from "../../model/reason.ts";
+import { findVolatileDirectory } from "../../model/volatile-directory.ts";
 import type { CertificateFacts, SlotFacts, Stored } from "../facts.ts";
 import { createFindingFactory } from "../finding-factory.ts";
 import { withObstacle } from "../obstacle.ts";
 import { type CheckContext, type ReadableSlot, addressOf } from "../readable-slot.ts";
+import type { KubeletRestartRepair } from "./kubelet-serving.ts";
 import { isReplacedByDirectory, isTruncatedLeaf, type TruncationRepair } from "./truncated-certificate.ts";
-import { findVolatileDirectory } from "../../model/volatile-directory.ts";
-import type { Reason } from "../../model/reason.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

@@ -7,9 +7,9 @@
 //   a2luZCBmaWxlCnBhdGgg...                 base64 of the section
 //   @3 end 4039223812 1120                  POSIX cksum and length of the base64 without line breaks
 //   === perennial facts end 54 ===          number of sections
+import { decodeTextFile } from "../../formats/text-form.ts";
 import { AppError } from "../../model/errors.ts";
 import type { FactsDamage } from "../../model/faults.ts";
-import { decodeTextFile } from "../../formats/text-form.ts";
 
 export interface CollectedSection {
   readonly number: number;

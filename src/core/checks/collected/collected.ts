@@ -1,7 +1,7 @@
 // Parses the sections of collected facts into a node's files, directories, logs and served certificates.
 import { parseRunning } from "../../formats/running-commands.ts";
-import { AppError } from "../../model/errors.ts";
 import type { RunningCommand } from "../../model/cluster/processes.ts";
+import { AppError } from "../../model/errors.ts";
 import { type Reason, foreignText } from "../../model/reason.ts";
 import { type CollectedSection, parseCollectedText } from "./collected-text.ts";
 

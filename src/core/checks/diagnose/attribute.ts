@@ -1,7 +1,7 @@
 // Decides whose certificate a symptom concerns, from the program and host that wrote the line and from the addresses and ports in it.
-import { sharedCapabilities } from "../../model/cluster/capabilities.ts";
 import type { Attribution } from "../../model/checks/attribution.ts";
 import type { Symptom } from "../../model/checks/diagnosis.ts";
+import { sharedCapabilities } from "../../model/cluster/capabilities.ts";
 import { isRefusal } from "./certificate-rejections.ts";
 import { listsNamesOfOwnKubelet, listsNamesOfOwnServer } from "./evaluate-names.ts";
 import {

@@ -1,8 +1,8 @@
 // Derives causes from log symptoms and node facts, most certain first. Pure: the current time comes from the facts.
 import type { DiagnoseResult, Diagnosis, Symptom } from "../../model/checks/diagnosis.ts";
 import { compareDiagnoses, type DiagnosisDraft, mergeDrafts } from "./draft.ts";
-import { type NewestLine, diagnoseFromFacts } from "./from-facts.ts";
 import { evaluateSymptom } from "./evaluate.ts";
+import { type NewestLine, diagnoseFromFacts } from "./from-facts.ts";
 import { correctUnaffected } from "./impact.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
 import { findUnrelatedCauses } from "./unrelated-findings.ts";

@@ -11,8 +11,8 @@ import type {
   DiagnosisStep,
   Symptom,
 } from "../../model/checks/diagnosis.ts";
-import { distinctBy } from "../../model/distinct.ts";
 import type { Explanation } from "../../model/checks/explanation.ts";
+import { distinctBy } from "../../model/distinct.ts";
 import type { UnreadableInput } from "../../model/unreadable-input.ts";
 import { rankImpact, listImpacts, listUnaffected } from "./impact.ts";
 import type { NodeKnowledge } from "./knowledge.ts";

@@ -1,6 +1,7 @@
 // Evaluates component-specific symptoms: etcd timeouts, kubelet credentials, missing files, rejected logins and refused
 // connections.
 import type { Evidence, Symptom } from "../../model/checks/diagnosis.ts";
+import { listenerOn } from "../nodes/consumers.ts";
 import { type DiagnosisDraft, logEvidence } from "./draft.ts";
 import { etcdPath } from "./impact.ts";
 import {
@@ -17,9 +18,8 @@ import {
   findSlotByPath,
   slotsNamed,
 } from "./knowledge.ts";
-import { findLastError } from "./outage-draft.ts";
 import { isStartupError, isObsoleteError } from "./obsolete-errors.ts";
-import { listenerOn } from "../nodes/consumers.ts";
+import { findLastError } from "./outage-draft.ts";
 
 const kubeletNames: readonly string[] = ["kubelet.conf", "kubelet-client"];
 

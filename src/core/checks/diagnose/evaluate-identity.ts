@@ -2,8 +2,9 @@
 import type { CauseCode, Evidence, Symptom } from "../../model/checks/diagnosis.ts";
 import type { FindingCode } from "../../model/checks/finding.ts";
 import { isExpired } from "../../model/pki/validity.ts";
-import type { SlotFacts } from "../facts.ts";
 import { trustsAnother } from "../certificates/issuer-checks.ts";
+import type { SlotFacts } from "../facts.ts";
+import { findCandidateSlotNames } from "./candidate-slots.ts";
 import { type DiagnosisDraft, logEvidence } from "./draft.ts";
 import {
   type NodeKnowledge,
@@ -17,7 +18,6 @@ import {
   findSlotByPath,
   slotsNamed,
 } from "./knowledge.ts";
-import { findCandidateSlotNames } from "./candidate-slots.ts";
 import { isStartupError, isObsoleteError } from "./obsolete-errors.ts";
 
 export function evaluateKeyMismatch(symptom: Symptom, node: NodeKnowledge | null): readonly DiagnosisDraft[] {

@@ -3,9 +3,9 @@ import type { Evidence, Symptom } from "../../model/checks/diagnosis.ts";
 import { subjectAltNames } from "../../pki/extensions.ts";
 import { tryParseIpAddress } from "../../pki/ip-address.ts";
 import type { SlotFacts } from "../facts.ts";
+import { findCandidateSlotNames } from "./candidate-slots.ts";
 import { type DiagnosisDraft, logEvidence } from "./draft.ts";
 import { type NodeKnowledge, toConcernedCertificate, storedLeaf, slotsNamed } from "./knowledge.ts";
-import { findCandidateSlotNames } from "./candidate-slots.ts";
 import { canonicalizeHost, isEtcdMember, isLoopback, isThisNode } from "./node-addresses.ts";
 
 const cause = "wrong-name";

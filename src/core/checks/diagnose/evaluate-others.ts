@@ -1,12 +1,12 @@
 // Diagnoses logged errors that concern another host or program, or that do not show whose certificate is affected.
 import type { Attribution } from "../../model/checks/attribution.ts";
 import type { CauseCode, Service, DiagnosisStep, Symptom } from "../../model/checks/diagnosis.ts";
+import { isRefusal } from "./certificate-rejections.ts";
 import { type DiagnosisDraft, logEvidence } from "./draft.ts";
 import { evaluateService } from "./evaluate-services.ts";
 import { type NodeKnowledge, adminFile, slotsNamed } from "./knowledge.ts";
 import { isClusterEndpoint, isEtcdMember, isLoopback, isThisNode } from "./node-addresses.ts";
 import { findNamespace } from "./programs.ts";
-import { isRefusal } from "./certificate-rejections.ts";
 
 type Other = Extract<Attribution, { readonly owner: "host" | "program" }>;
 

@@ -1,9 +1,9 @@
 // Evaluates certificates of other services, such as registries, webhooks, web pages and meshes. The node's files are not
 // involved.
 import type { Service, Symptom } from "../../model/checks/diagnosis.ts";
+import { isRefusal } from "./certificate-rejections.ts";
 import { type DiagnosisDraft, logEvidence } from "./draft.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
-import { isRefusal } from "./certificate-rejections.ts";
 
 /**
  * Diagnoses a rejected certificate of a service outside the control plane, such as a registry or a webhook. Returns null if the

@@ -1,7 +1,9 @@
 // Evaluates time-related symptoms: expired or not yet valid certificates, old certificates held in memory, and wrong clocks.
 import type { Evidence, Symptom } from "../../model/checks/diagnosis.ts";
+import { isExpired } from "../../model/pki/validity.ts";
 import { type AuthorityFacts, isSlotExpired, type SlotFacts } from "../facts.ts";
 import { findExpiredIssuer } from "../owner-procedures.ts";
+import { findCandidateSlotNames } from "./candidate-slots.ts";
 import { type DiagnosisDraft, logEvidence } from "./draft.ts";
 import {
   type NodeKnowledge,
@@ -14,8 +16,6 @@ import {
   findSlotByPath,
   slotsNamed,
 } from "./knowledge.ts";
-import { isExpired } from "../../model/pki/validity.ts";
-import { findCandidateSlotNames } from "./candidate-slots.ts";
 import { isObsoleteError, wasStartedAfter } from "./obsolete-errors.ts";
 import { mayInvolveKubeletServer } from "./unrelated-findings.ts";
 

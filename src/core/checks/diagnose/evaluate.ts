@@ -1,32 +1,10 @@
 // Evaluates one symptom against the facts: its cause, the affected certificates, and whether the facts confirm it.
-import { evaluateJoin } from "./evaluate-join.ts";
-import { evaluateFormerAddress } from "./moved-server.ts";
-import { evaluateStrictClient } from "./strict-clients.ts";
-import { weighAgainstFiles } from "./weigh-against-files.ts";
 import type { Attribution } from "../../model/checks/attribution.ts";
 import type { CauseCode, Symptom, SymptomCode } from "../../model/checks/diagnosis.ts";
 import { tryParseIpAddress } from "../../pki/ip-address.ts";
 import { attribute, attributeLineAlone } from "./attribute.ts";
-import { explain } from "./explain.ts";
-import {
-  evaluateOtherClient,
-  evaluateOtherServer,
-  evaluateUnattributed,
-  reassign,
-} from "./evaluate-others.ts";
-import { isEtcdMember, isLoopback, isThisNode } from "./node-addresses.ts";
-import { applyHistory } from "./superseded-failures.ts";
-import { isOwnProgram } from "./programs.ts";
 import { isRefusal } from "./certificate-rejections.ts";
-import { evaluateClock, evaluateExpired, evaluateLoopback, evaluateNotYetValid } from "./evaluate-time.ts";
-import {
-  evaluateUnknownAuthority,
-  evaluateBrokenFile,
-  evaluateKeyMismatch,
-  evaluateVerificationFailure,
-  evaluatePeerRejection,
-  evaluateUsage,
-} from "./evaluate-identity.ts";
+import { type DiagnosisDraft, logEvidence } from "./draft.ts";
 import {
   evaluateBootstrap,
   evaluateEtcdTimeout,
@@ -36,16 +14,38 @@ import {
   evaluateOtherNode,
   evaluateUnauthorized,
 } from "./evaluate-components.ts";
-import { isStartupError } from "./obsolete-errors.ts";
+import {
+  evaluateUnknownAuthority,
+  evaluateBrokenFile,
+  evaluateKeyMismatch,
+  evaluateVerificationFailure,
+  evaluatePeerRejection,
+  evaluateUsage,
+} from "./evaluate-identity.ts";
+import { evaluateJoin } from "./evaluate-join.ts";
 import { evaluateNameMismatch } from "./evaluate-names.ts";
+import {
+  evaluateOtherClient,
+  evaluateOtherServer,
+  evaluateUnattributed,
+  reassign,
+} from "./evaluate-others.ts";
 import {
   evaluateMesh,
   evaluateMeshConfiguration,
   evaluateService,
   evaluateWeb,
 } from "./evaluate-services.ts";
-import { type DiagnosisDraft, logEvidence } from "./draft.ts";
+import { evaluateClock, evaluateExpired, evaluateLoopback, evaluateNotYetValid } from "./evaluate-time.ts";
+import { explain } from "./explain.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
+import { evaluateFormerAddress } from "./moved-server.ts";
+import { isEtcdMember, isLoopback, isThisNode } from "./node-addresses.ts";
+import { isStartupError } from "./obsolete-errors.ts";
+import { isOwnProgram } from "./programs.ts";
+import { evaluateStrictClient } from "./strict-clients.ts";
+import { applyHistory } from "./superseded-failures.ts";
+import { weighAgainstFiles } from "./weigh-against-files.ts";
 
 export type SymptomEvaluator = (symptom: Symptom, node: NodeKnowledge | null) => readonly DiagnosisDraft[];
 

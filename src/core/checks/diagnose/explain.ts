@@ -1,6 +1,4 @@
 // Adds the details from a log line to a diagnosis: the specific cause, who presented the certificate, and a step toward the remedy.
-import { compareTokenKeysStep } from "./token-keys.ts";
-import { withAddedNames } from "../../model/cluster/owner.ts";
 import type { DiagnosisStep, Symptom } from "../../model/checks/diagnosis.ts";
 import type {
   Explanation,
@@ -8,10 +6,12 @@ import type {
   CertificatePresenter,
   LineFault,
 } from "../../model/checks/explanation.ts";
+import { withAddedNames } from "../../model/cluster/owner.ts";
 import type { DiagnosisDraft } from "./draft.ts";
 import { findHolder, isAnonymous, isApiServerName } from "./holder.ts";
 import { type NodeKnowledge, slotsNamed } from "./knowledge.ts";
 import { isLoopback, isThisNode } from "./node-addresses.ts";
+import { compareTokenKeysStep } from "./token-keys.ts";
 
 interface ExplanationInput {
   readonly symptom: Symptom;

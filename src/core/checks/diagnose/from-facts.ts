@@ -1,8 +1,5 @@
 // Derives diagnoses from the node's data alone, without logs: findings that cause failures, the kubelet's client certificates, the
 // clock and API outages.
-import { diagnoseBootstrap } from "./evaluate-join.ts";
-import { diagnoseMovedServer, isFormerAddress } from "./moved-server.ts";
-import { diagnoseNonstandard } from "./strict-clients.ts";
 import type { CauseCode } from "../../model/checks/diagnosis.ts";
 import type { AnyFinding, FindingCode } from "../../model/checks/finding.ts";
 import { isSlotExpired, type SlotFacts } from "../facts.ts";
@@ -11,6 +8,7 @@ import { isPermissionFinding } from "../unreadable.ts";
 import { clockEvidence, isOnlyActivityGap } from "./clock-evidence.ts";
 import { clockToleranceMs } from "./clock-tolerance.ts";
 import type { DiagnosisDraft } from "./draft.ts";
+import { diagnoseBootstrap } from "./evaluate-join.ts";
 import {
   type NodeKnowledge,
   toConcernedCertificate,
@@ -20,7 +18,9 @@ import {
   slotCertificatePath,
   slotsNamed,
 } from "./knowledge.ts";
+import { diagnoseMovedServer, isFormerAddress } from "./moved-server.ts";
 import { diagnoseApiOutage } from "./outage-draft.ts";
+import { diagnoseNonstandard } from "./strict-clients.ts";
 
 /** The cause for each finding. Other findings, such as those about modes, copies and permissions, cause no errors in logs. */
 const causes: Partial<Readonly<Record<FindingCode, CauseCode>>> = {

@@ -1,12 +1,12 @@
 // Defines what `diagnose` knows about a node, with shared helpers that look up slots and turn findings into evidence.
 import type { AffectedCertificate, Evidence, LogEvidence } from "../../model/checks/diagnosis.ts";
 import type { AnyFinding, FindingCode } from "../../model/checks/finding.ts";
+import type { NextStep } from "../../model/checks/next-step.ts";
 import type { ApiOutage } from "../../model/checks/outage.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { chainsToAnchor } from "../certificates/issuer-checks.ts";
 import type { AuthorityFacts, Facts, SlotFacts } from "../facts.ts";
 import { roleOfSlot } from "./slot-roles.ts";
-import type { NextStep } from "../../model/checks/next-step.ts";
 
 /** The start and end of a run, in ms since the epoch. */
 export interface RunInterval {

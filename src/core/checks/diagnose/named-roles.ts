@@ -1,12 +1,12 @@
 // Infers the role of a certificate file from the processes that refer to it.
 import type { AffectedCertificate } from "../../model/checks/diagnosis.ts";
 import type { NamedFile, ConfiguredProcess } from "../../model/cluster/processes.ts";
-import type { Facts } from "../facts.ts";
 import {
   isWithheldOnExpiry,
   kubeletServerName,
   kubeletVerification,
 } from "../certificates/kubelet-serving.ts";
+import type { Facts } from "../facts.ts";
 import { roleOfSlot } from "./slot-roles.ts";
 
 /** Maps a component, file role and purpose to the name of the equivalent kubeadm slot. */

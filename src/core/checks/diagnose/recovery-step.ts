@@ -1,8 +1,8 @@
 // Converts the recommended next step for the stored certificates (core/plan/next-step/next-step.ts) into a step that `diagnose` can display.
-import { replacesAuthority } from "../../model/cluster/owner.ts";
 import type { DiagnosisStep } from "../../model/checks/diagnosis.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { NextStep, Renewal } from "../../model/checks/next-step.ts";
+import { replacesAuthority } from "../../model/cluster/owner.ts";
 import { clockEvidence, isOnlyActivityGap } from "./clock-evidence.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
 

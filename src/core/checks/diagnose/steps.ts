@@ -1,13 +1,13 @@
 // Chooses the next step for a diagnosed cause. The choice takes the node's findings into account, and is never a renewal that would
 // be refused.
-import { otherFaultStep } from "./other-fault-step.ts";
-import { compareTokenKeysStep } from "./token-keys.ts";
 import type { CauseCode, Diagnosis, Service, DiagnosisStep } from "../../model/checks/diagnosis.ts";
 import { memberCountBeyondNode } from "../nodes/several-members.ts";
-import { isOtherFault } from "./unrelated-failures.ts";
 import { type NodeKnowledge, storedLeaf, slotCertificatePath, slotsNamed, adminFile } from "./knowledge.ts";
+import { otherFaultStep } from "./other-fault-step.ts";
 import { recoveryStep } from "./recovery-step.ts";
 import { listLoadingComponents, restartStep } from "./restart-step.ts";
+import { compareTokenKeysStep } from "./token-keys.ts";
+import { isOtherFault } from "./unrelated-failures.ts";
 
 /** A diagnosis whose next step has not been chosen yet. */
 export type DiagnosisWithoutStep = Omit<Diagnosis, "step">;

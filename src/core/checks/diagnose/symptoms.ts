@@ -8,10 +8,10 @@ import type {
   SymptomParams,
   TokenFault,
 } from "../../model/checks/diagnosis.ts";
+import { parseCertificateRejection } from "./certificate-rejections.ts";
 import { parseConnectionParties, parseTargetServer, identifyService } from "./connection-parties.ts";
 import { findLineError } from "./line-errors.ts";
 import { findUnrelatedFailure } from "./unrelated-failures.ts";
-import { parseCertificateRejection } from "./certificate-rejections.ts";
 
 /** The symptom found in one log line. */
 export interface LineSymptom extends Pick<Symptom, "code" | "params"> {

@@ -2,9 +2,10 @@
 import { fileAddress } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { CertificateLocation, InClusterCertificateRow } from "../../model/checks/in-cluster-result.ts";
-import type { UncheckedItem } from "../../model/plan/stage.ts";
 import type { AccessCertificate, AccessFailure, AccessRole } from "../../model/checks/stored-finding.ts";
 import { expiresWithin, isExpired, isNotYetValid } from "../../model/pki/validity.ts";
+import type { UncheckedItem } from "../../model/plan/stage.ts";
+import type { Reason } from "../../model/reason.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { formatName, parseName } from "../../pki/names.ts";
@@ -14,7 +15,6 @@ import { certificateRow } from "./certificate-row.ts";
 import type { ConnectionFacts, InClusterFacts } from "./facts.ts";
 import { findIssuer } from "./needed-certificates.ts";
 import { hasServerName } from "./tls-fault.ts";
-import type { Reason } from "../../model/reason.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

@@ -1,7 +1,7 @@
 // Determines which requests make the API server call a backend, and what happens to them if the call fails.
 import { formatResource, type Resource } from "../../model/cluster/api-object.ts";
-import { distinct } from "../../model/distinct.ts";
 import type { CallEffect } from "../../model/cluster/in-cluster.ts";
+import { distinct } from "../../model/distinct.ts";
 import type { AdmissionSettings, Caller, Labels, LabelSelector } from "./facts.ts";
 
 /** The resources whose writes a cluster needs most, in that order. */

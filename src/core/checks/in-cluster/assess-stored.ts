@@ -1,17 +1,17 @@
 // Decides for each certificate in a Secret or ConfigMap whether its expiry date needs an operator's attention.
+import type { ImplicitUse } from "../../model/checks/stored-finding.ts";
 import { formatObjectName } from "../../model/cluster/api-object.ts";
 import type { CertificateOwner } from "../../model/cluster/in-cluster.ts";
-import type { ImplicitUse } from "../../model/checks/stored-finding.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
+import { commonName, parseName } from "../../pki/names.ts";
+import { isAuthority } from "../../pki/verify.ts";
 import type { BackendDiagnosis } from "./diagnosis.ts";
 import type { InClusterFacts, StoredObject } from "./facts.ts";
 import { findNeededCertificates } from "./needed-certificates.ts";
-import { findCertificateOwner, renewalDeadline } from "./owners.ts";
-import { commonName, parseName } from "../../pki/names.ts";
-import { isAuthority } from "../../pki/verify.ts";
 import { matchesPattern, type ObjectPattern } from "./object-pattern.ts";
 import type { OwnerId } from "./owner-table.ts";
+import { findCertificateOwner, renewalDeadline } from "./owners.ts";
 
 export interface NeededCertificate {
   readonly certificate: Certificate;

@@ -5,11 +5,12 @@ import type {
   RepairableBackend,
   BackendOutage,
 } from "../../model/checks/backend-findings.ts";
-import { formatWorkload } from "../../model/cluster/workload.ts";
-import { distinct, distinctBy } from "../../model/distinct.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import { formatRepairTarget, repairTargetFor, type TlsFault } from "../../model/cluster/in-cluster.ts";
+import { formatWorkload } from "../../model/cluster/workload.ts";
+import { distinct, distinctBy } from "../../model/distinct.ts";
 import { expiresWithin } from "../../model/pki/validity.ts";
+import type { Reason } from "../../model/reason.ts";
 import {
   callersInScope,
   findOutage,
@@ -22,7 +23,6 @@ import type { BackendDiagnosis, CallerDiagnosis, CallerProblem } from "./diagnos
 import { mergeEffects, rankEffect, severityOfEffects } from "./effects.ts";
 import type { InClusterFacts } from "./facts.ts";
 import { objectFindingFactory } from "./object-finding.ts";
-import type { Reason } from "../../model/reason.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

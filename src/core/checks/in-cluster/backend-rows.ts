@@ -1,8 +1,8 @@
 // Lists the callers of each backend, and the certificates in their bundles, in its Secret and on its pods. Pure.
+import type { CallerRow, InClusterCertificateRow } from "../../model/checks/in-cluster-result.ts";
 import { formatObjectName } from "../../model/cluster/api-object.ts";
 import { formatWorkload } from "../../model/cluster/workload.ts";
 import { distinctBy } from "../../model/distinct.ts";
-import type { CallerRow, InClusterCertificateRow } from "../../model/checks/in-cluster-result.ts";
 import type { UncheckedItem } from "../../model/plan/stage.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { isSignedBy } from "../../pki/verify.ts";

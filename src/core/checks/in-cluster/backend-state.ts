@@ -1,6 +1,6 @@
 // The conclusions about a backend that its findings and its rows share.
-import { formatObjectName } from "../../model/cluster/api-object.ts";
 import type { BackendOutage } from "../../model/checks/backend-findings.ts";
+import { formatObjectName } from "../../model/cluster/api-object.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import type { BackendDiagnosis, CallerDiagnosis } from "./diagnosis.ts";
 import type { Backend, InClusterFacts } from "./facts.ts";

@@ -1,12 +1,12 @@
 // Reports the pending CSRs of kubelets: those that can be approved, those that must not be, and stuck client CSRs. Pure.
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { CsrObjection } from "../../model/pki/kubelet-csr.ts";
+import { isConfirmed } from "./confirm-csrs.ts";
+import { listUnconfirmedNames } from "./csr-names.ts";
 import type { CsrReview } from "./diagnosis.ts";
 import type { CsrFacts } from "./facts.ts";
 import { objectFindingFactory } from "./object-finding.ts";
 import { kubeletServingSigner, reviewKubeletCsrs } from "./review-csrs.ts";
-import { isConfirmed } from "./confirm-csrs.ts";
-import { listUnconfirmedNames } from "./csr-names.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

@@ -1,7 +1,7 @@
 // Ranks the effects of a failing backend, and derives the severity of a finding from them.
-import { distinct, distinctBy } from "../../model/distinct.ts";
 import type { Severity } from "../../model/checks/finding.ts";
 import type { CallEffect } from "../../model/cluster/in-cluster.ts";
+import { distinct, distinctBy } from "../../model/distinct.ts";
 import { rankResource } from "./admission.ts";
 
 const ordinaryResource = rankResource("");

@@ -5,6 +5,7 @@ import { accessFindings, accessRows } from "./access-findings.ts";
 import { assessStored } from "./assess-stored.ts";
 import { backendFindings } from "./backend-findings.ts";
 import { backendCertificateRows, callerRows, listFailedProbes } from "./backend-rows.ts";
+import { listConfirmedCsrs } from "./confirm-csrs.ts";
 import { countServingCsrs, csrFindings } from "./csr-findings.ts";
 import { diagnoseBackends } from "./diagnose-backends.ts";
 import type { BackendDiagnosis } from "./diagnosis.ts";
@@ -12,7 +13,6 @@ import { rankEffect } from "./effects.ts";
 import type { InClusterFacts } from "./facts.ts";
 import { storedFindings, storedRows } from "./stored-findings.ts";
 import { suspendedFindings } from "./suspended-findings.ts";
-import { listConfirmedCsrs } from "./confirm-csrs.ts";
 
 const worstFirst: readonly Severity[] = ["critical", "warning", "info"];
 

@@ -1,9 +1,9 @@
 // The facts that are read from a cluster's API. They contain certificates and public keys, and never a private key.
 import type { ObjectOwner, ObjectRef } from "../../model/cluster/api-object.ts";
-import type { Workload } from "../../model/cluster/workload.ts";
 import type { BackendAddress, CallerRef, InClusterScope } from "../../model/cluster/in-cluster.ts";
-import type { Reason } from "../../model/reason.ts";
+import type { Workload } from "../../model/cluster/workload.ts";
 import type { UncheckedItem } from "../../model/plan/stage.ts";
+import type { Reason } from "../../model/reason.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 
 export type Labels = Readonly<Record<string, string>>;

@@ -1,5 +1,4 @@
 // Creates findings that concern the cluster's API instead of a node.
-import type { ObjectName } from "../../model/cluster/api-object.ts";
 import type {
   AnyFinding,
   Finding,
@@ -7,6 +6,7 @@ import type {
   FindingParams,
   Severity,
 } from "../../model/checks/finding.ts";
+import type { ObjectName } from "../../model/cluster/api-object.ts";
 
 /** Returns a function that creates findings with this name. `object` is null if a finding concerns several objects. */
 export function objectFindingFactory(

@@ -5,12 +5,12 @@ import type { InClusterCertificateRow } from "../../model/checks/in-cluster-resu
 import type { ImplicitUse, StoredCertificate } from "../../model/checks/stored-finding.ts";
 import { expiresWithin, isExpired } from "../../model/pki/validity.ts";
 import type { Certificate } from "../../pki/certificate.ts";
+import { commonName, parseName } from "../../pki/names.ts";
 import { isAuthority, isSignedBy } from "../../pki/verify.ts";
 import { createFindingFactory } from "../finding-factory.ts";
 import { alarmingCertificates, groupCopies, type StoredAssessment } from "./assess-stored.ts";
 import { certificateRow, formatBoundedName } from "./certificate-row.ts";
 import type { InClusterFacts } from "./facts.ts";
-import { commonName, parseName } from "../../pki/names.ts";
 
 /** Several objects: the names of the first ones, and the number of all. */
 interface ObjectList {

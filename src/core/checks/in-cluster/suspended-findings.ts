@@ -1,8 +1,8 @@
 // Finds the webhooks that a repair has suspended and not restored. The mark is in the cluster, so every operator sees it. Pure.
-import { formatObjectName, isSameObject, type ObjectRef } from "../../model/cluster/api-object.ts";
-import { distinctBy } from "../../model/distinct.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
+import { formatObjectName, isSameObject, type ObjectRef } from "../../model/cluster/api-object.ts";
 import { formatRepairTarget, repairTargetFor } from "../../model/cluster/in-cluster.ts";
+import { distinctBy } from "../../model/distinct.ts";
 import { type Suspension, suspensionAnnotation } from "../../model/plan/repair.ts";
 import type { Caller } from "./facts.ts";
 import { objectFindingFactory } from "./object-finding.ts";

@@ -1,8 +1,8 @@
 // Prepares a file for `inspect`: converts text to UTF-8, passes DER through, and identifies other formats. Pure.
 import { Buffer } from "node:buffer";
 import { decodeBase64 } from "../../formats/base64.ts";
-import type { UnsupportedFormat } from "../../model/unreadable-input.ts";
 import { detectTextForm, decodeTextFile, formHeadBytes } from "../../formats/text-form.ts";
+import type { UnsupportedFormat } from "../../model/unreadable-input.ts";
 
 /** A format that must be opened or unpacked with another program. */
 export type OpaqueFormat = UnsupportedFormat | "pkcs12" | "java-keystore" | "gzip";

@@ -1,9 +1,9 @@
 // Extracts the values of Secrets and ConfigMaps from kubectl's YAML or JSON output, for single objects and lists. Pure.
-import { attempt, isAppError } from "../../model/errors.ts";
-import { type Json, arrayOrEmpty, objectOrEmpty, stringOrEmpty } from "../../model/untrusted-json.ts";
 import { decodeBase64 } from "../../formats/base64.ts";
 import { parseYaml } from "../../formats/yaml/yaml-source.ts";
 import { isNull, type YamlNode } from "../../formats/yaml/yaml-tree.ts";
+import { attempt, isAppError } from "../../model/errors.ts";
+import { type Json, arrayOrEmpty, objectOrEmpty, stringOrEmpty } from "../../model/untrusted-json.ts";
 
 /** One data value of a Secret or ConfigMap. */
 export interface ObjectValue {

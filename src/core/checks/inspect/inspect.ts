@@ -1,9 +1,9 @@
 // Lists everything in a file, with positions, for `inspect`. Pure. Damage is reported in the result and never thrown.
+import { type Kubeconfig, parseKubeconfig } from "../../formats/kubeconfig.ts";
+import { toReasonWithLine } from "../../model/error-reason.ts";
 import { type AppError, attempt, isAppError } from "../../model/errors.ts";
 import type { InspectResult, InspectedItem } from "../../model/pki/inspect.ts";
-import { toReasonWithLine } from "../../model/error-reason.ts";
 import { makeReason } from "../../model/reason.ts";
-import { type Kubeconfig, parseKubeconfig } from "../../formats/kubeconfig.ts";
 import { type Certificate, parseCertificate } from "../../pki/certificate.ts";
 import {
   authorityKeyId,

@@ -1,7 +1,7 @@
 // Decides which certificate files carry the cross-signed certificate of a rotated CA. Pure.
 import type { Address } from "../../model/address.ts";
-import type { RotatedKey, RotationRecord } from "../../model/plan/key-rotation.ts";
 import { isExpired } from "../../model/pki/validity.ts";
+import type { RotatedKey, RotationRecord } from "../../model/plan/key-rotation.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { extendedKeyUsages } from "../../pki/extensions.ts";

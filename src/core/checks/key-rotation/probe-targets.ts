@@ -1,6 +1,6 @@
 // Decides which listeners are tested for a rotated key, and with which identity.
-import type { RotatedKeyName } from "../../model/plan/key-rotation.ts";
 import { type Endpoint, hostPort, type LiveFacts, type ProcessSlot } from "../../model/cluster/live.ts";
+import type { RotatedKeyName } from "../../model/plan/key-rotation.ts";
 import { type Reason, makeReason } from "../../model/reason.ts";
 import { commonName, parseName } from "../../pki/names.ts";
 import type { Facts } from "../facts.ts";

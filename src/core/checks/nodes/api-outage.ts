@@ -1,7 +1,7 @@
 // Uses probes of a running node to decide whether its API server is down for a reason other than the stored certificates.
 import type { AnyFinding, FindingParams } from "../../model/checks/finding.ts";
-import { type Endpoint, type ServedFacts, hostPort } from "../../model/cluster/live.ts";
 import type { ApiOutage } from "../../model/checks/outage.ts";
+import { type Endpoint, type ServedFacts, hostPort } from "../../model/cluster/live.ts";
 import { isExpired } from "../../model/pki/validity.ts";
 import type { Facts } from "../facts.ts";
 

@@ -1,8 +1,8 @@
 // Detects a clock that is far ahead, which makes valid certificates look expired. The clock is compared with the machine's last
 // recorded activity. Pure.
 import { addressAt } from "../../model/address.ts";
-import type { InactivityWitness, ClockAhead } from "../../model/cluster/clock.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
+import type { InactivityWitness, ClockAhead } from "../../model/cluster/clock.ts";
 import { isExpired } from "../../model/pki/validity.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import type { Facts } from "../facts.ts";

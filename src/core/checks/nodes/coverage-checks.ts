@@ -2,14 +2,14 @@
 // missing manifests, a kubelet that does not rotate, and certificates managed by another tool. Pure.
 import { addressAt, fileAddress } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
+import type { Owner } from "../../model/cluster/owner.ts";
 import type { NodeInventory } from "../../model/pki/inventory.ts";
 import { expiresWithin, isExpired } from "../../model/pki/validity.ts";
+import type { Reason } from "../../model/reason.ts";
+import { getRotationState } from "../certificates/rotation.ts";
+import { providesApiAddress } from "../diagnose/named-roles.ts";
 import type { Facts, SlotFacts } from "../facts.ts";
 import { createFindingFactory, type FindingSubject } from "../finding-factory.ts";
-import { providesApiAddress } from "../diagnose/named-roles.ts";
-import { getRotationState } from "../certificates/rotation.ts";
-import type { Owner } from "../../model/cluster/owner.ts";
-import type { Reason } from "../../model/reason.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

@@ -3,8 +3,8 @@
 import type { CertificateSlot } from "../../model/pki/inventory.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
-import { type Facts, namedAuthority, type SlotFacts } from "../facts.ts";
 import { chainsToAnchor, hasMatchingKey } from "../certificates/issuer-checks.ts";
+import { type Facts, namedAuthority, type SlotFacts } from "../facts.ts";
 
 /** Parses a path such as `/etc/ssl/etcd/ssl/member-NODE.pem`. `prefix` is the part before the node's name. */
 export function parseInstallerPath(path: string): { readonly prefix: string; readonly node: string } | null {

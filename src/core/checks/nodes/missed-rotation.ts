@@ -1,7 +1,8 @@
 // Finds workers that were offline when a key rotation finished. A worker has no rotation record, so only its CAs reveal that. Pure.
+import type { NodeName } from "../../model/address.ts";
+import type { AnyFinding } from "../../model/checks/finding.ts";
 import { distinctBy } from "../../model/distinct.ts";
 import { memoize } from "../../model/memoize.ts";
-import type { AnyFinding } from "../../model/checks/finding.ts";
 import { isExpired } from "../../model/pki/validity.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { commonName, formatName, parseName } from "../../pki/names.ts";
@@ -9,7 +10,6 @@ import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { isSelfIssued } from "../../pki/verify.ts";
 import { type AuthorityFacts, type Facts, workerFlag } from "../facts.ts";
 import { createFindingFactory } from "../finding-factory.ts";
-import type { NodeName } from "../../model/address.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

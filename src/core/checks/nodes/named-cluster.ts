@@ -1,7 +1,7 @@
 // Decides whether a kubeconfig names the cluster of the nodes that were read. Pure.
-import type { AnyFinding } from "../../model/checks/finding.ts";
-import type { CheckResult } from "../../model/checks/check.ts";
 import { fileAddress } from "../../model/address.ts";
+import type { CheckResult } from "../../model/checks/check.ts";
+import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { NamedCluster } from "../../model/cluster/named-cluster.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";

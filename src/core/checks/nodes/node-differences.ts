@@ -1,6 +1,6 @@
 // Finds CAs and service account keys that differ between the nodes of a cluster. Pure.
-import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { NodeName } from "../../model/address.ts";
+import type { AnyFinding } from "../../model/checks/finding.ts";
 import { authorityIdentity, sha256Hex } from "../../pki/fingerprints.ts";
 import type { AuthorityFacts, Facts, KeyPairFacts } from "../facts.ts";
 import { createFindingFactory } from "../finding-factory.ts";

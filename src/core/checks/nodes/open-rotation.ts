@@ -1,12 +1,12 @@
 // Reports key rotations that are not finished.
 import { formatAddress } from "../../model/address.ts";
-import { distinctBy } from "../../model/distinct.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
+import { distinctBy } from "../../model/distinct.ts";
+import type { RotatedKeyName } from "../../model/plan/key-rotation.ts";
 import type { Facts } from "../facts.ts";
 import { createFindingFactory } from "../finding-factory.ts";
 import { listOpenRecords } from "../key-rotation/ca-history.ts";
 import { listMissingChains } from "../key-rotation/chain.ts";
-import type { RotatedKeyName } from "../../model/plan/key-rotation.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

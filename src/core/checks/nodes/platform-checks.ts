@@ -1,11 +1,11 @@
 // Reports the platform that manages the cluster: its name, its token-based kubeconfigs, and the reason why a node is skipped, if
 // any.
-import type { Facts } from "../facts.ts";
 import { fileAddress } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
-import type { NodeInventory } from "../../model/pki/inventory.ts";
-import { createFindingFactory } from "../finding-factory.ts";
 import type { PlatformSkipReason, PlatformFacts } from "../../model/cluster/platform.ts";
+import type { NodeInventory } from "../../model/pki/inventory.ts";
+import type { Facts } from "../facts.ts";
+import { createFindingFactory } from "../finding-factory.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

@@ -1,7 +1,7 @@
 // Decides from the status of etcd's members whether a run may continue and whether a member may be stopped. Pure.
 import type { NodeName } from "../../model/address.ts";
-import { distinct } from "../../model/distinct.ts";
 import type { MemberReading, MemberStatus, EtcdGateProblem } from "../../model/cluster/quorum.ts";
+import { distinct } from "../../model/distinct.ts";
 import { foreignText } from "../../model/reason.ts";
 
 /** The number of entries that a healthy member may lag behind during writes. etcd's own warning starts at 5,000. */

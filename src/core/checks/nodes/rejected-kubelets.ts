@@ -1,7 +1,7 @@
 // Reports self-signed kubelets in a cluster whose API servers verify kubelets with the cluster CA. Pure.
-import { createFindingFactory } from "../finding-factory.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { Facts } from "../facts.ts";
+import { createFindingFactory } from "../finding-factory.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

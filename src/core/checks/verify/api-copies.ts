@@ -1,14 +1,14 @@
 // Converts the search for outdated copies in the cluster's API into findings and verification results. Pure.
 import { fileAddress } from "../../model/address.ts";
-import { formatObjectName, type ObjectOwner } from "../../model/cluster/api-object.ts";
-import { groupByRestartOrder, type Workload } from "../../model/cluster/workload.ts";
 import type { AnyFinding, Severity } from "../../model/checks/finding.ts";
-import type { QuerySource } from "./sweep-findings.ts";
-import type { DueLeaf, StaleCopy, StaleWorkload, Survey } from "../../model/plan/stage.ts";
 import type { VerificationResult } from "../../model/checks/verification.ts";
-import { createFindingFactory } from "../finding-factory.ts";
+import { formatObjectName, type ObjectOwner } from "../../model/cluster/api-object.ts";
 import type { BrokenTrust } from "../../model/cluster/pod-trust.ts";
+import { groupByRestartOrder, type Workload } from "../../model/cluster/workload.ts";
 import { formatWorkload } from "../../model/cluster/workload.ts";
+import type { DueLeaf, StaleCopy, StaleWorkload, Survey } from "../../model/plan/stage.ts";
+import { createFindingFactory } from "../finding-factory.ts";
+import type { QuerySource } from "./sweep-findings.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

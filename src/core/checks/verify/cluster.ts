@@ -1,8 +1,8 @@
 // Checks whether etcd's members form one healthy cluster, and converts a member's status for `verify`. Pure.
 import { fileAddress, type NodeName } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
-import type { EtcdClient, MemberReading, MemberStatus, EtcdGateProblem } from "../../model/cluster/quorum.ts";
 import type { EtcdReport, ObservationResult, VerificationResult } from "../../model/checks/verification.ts";
+import type { EtcdClient, MemberReading, MemberStatus, EtcdGateProblem } from "../../model/cluster/quorum.ts";
 import { createFindingFactory } from "../finding-factory.ts";
 import { findEtcdInstability, checkEtcdQuorum, countVoters } from "../nodes/quorum.ts";
 

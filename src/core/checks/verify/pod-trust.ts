@@ -1,12 +1,12 @@
 // Finds the pods whose CA cannot verify the API servers or etcd, and those whose client certificate these servers reject. Pure.
 import { blocksInField } from "../../codec/object-field.ts";
 import { type ApiObject, formatObjectName, isReconciled } from "../../model/cluster/api-object.ts";
+import type { LiveFacts } from "../../model/cluster/live.ts";
+import type { BrokenTrust } from "../../model/cluster/pod-trust.ts";
 import type { Pod } from "../../model/cluster/pod.ts";
 import { formatWorkload, type Workload } from "../../model/cluster/workload.ts";
 import { distinctBy } from "../../model/distinct.ts";
 import type { RotationRecord } from "../../model/plan/key-rotation.ts";
-import type { LiveFacts } from "../../model/cluster/live.ts";
-import type { BrokenTrust } from "../../model/cluster/pod-trust.ts";
 import { type Certificate, tryParseCertificate } from "../../pki/certificate.ts";
 import { extendedKeyUsages } from "../../pki/extensions.ts";
 import { isAuthority, isSignedBy, keyMatches, verifyChain } from "../../pki/verify.ts";

@@ -1,5 +1,4 @@
 // Builds the table that `verify` prints: the result of each check of a running node, with its evidence.
-import type { LiveFacts, ProcessSlot, ServingEndpoint } from "../../model/cluster/live.ts";
 import type {
   ObservationResult,
   VerificationResult,
@@ -7,11 +6,12 @@ import type {
   RunningState,
   ClusterScan,
 } from "../../model/checks/verification.ts";
+import type { LiveFacts, ProcessSlot, ServingEndpoint } from "../../model/cluster/live.ts";
+import { isExpired } from "../../model/pki/validity.ts";
+import { type Reason, foreignText, makeReason } from "../../model/reason.ts";
 import type { Facts } from "../facts.ts";
 import { classifyFailure } from "./stopped-failures.ts";
 import { isStored, shownEndpoint, storedFor } from "./verify.ts";
-import { isExpired } from "../../model/pki/validity.ts";
-import { type Reason, foreignText, makeReason } from "../../model/reason.ts";
 
 const notQueried = { code: "not-asked" } as const satisfies VerificationEvidence;
 

@@ -1,5 +1,6 @@
 // Reports processes that still hold an old certificate in memory after it was renewed on disk.
 import type { AnyFinding } from "../../model/checks/finding.ts";
+import type { RunningState } from "../../model/checks/verification.ts";
 import type {
   StaleProcessReason,
   LiveFacts,
@@ -8,10 +9,9 @@ import type {
   Startability,
   SupervisorRef,
 } from "../../model/cluster/live.ts";
-import type { RunningState } from "../../model/checks/verification.ts";
 import type { Facts } from "../facts.ts";
-import { findReloadSupport } from "../restart/reloads.ts";
 import type { createFindingFactory } from "../finding-factory.ts";
+import { findReloadSupport } from "../restart/reloads.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

@@ -2,10 +2,10 @@
 import { fileAddress } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { ObservationResult, ClusterScan } from "../../model/checks/verification.ts";
+import type { Workload } from "../../model/cluster/workload.ts";
 import type { Reason } from "../../model/reason.ts";
 import { createFindingFactory } from "../finding-factory.ts";
 import { classifyFailure } from "./stopped-failures.ts";
-import type { Workload } from "../../model/cluster/workload.ts";
 
 /** The kubeconfig that was used to query the API, and the node that has it. */
 export interface QuerySource {

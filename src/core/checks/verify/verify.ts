@@ -1,6 +1,7 @@
 // Finds problems with the running processes of a node. Stored files are covered by `check`. Pure.
 import { type Address, addressAt } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
+import type { RunningState } from "../../model/checks/verification.ts";
 import {
   hostPort,
   type ProcessSlot,
@@ -9,23 +10,22 @@ import {
   type SupervisorRef,
 } from "../../model/cluster/live.ts";
 import type { Owner } from "../../model/cluster/owner.ts";
-import type { RunningState } from "../../model/checks/verification.ts";
-import { sha256Hex } from "../../pki/fingerprints.ts";
+import type { EtcdClient } from "../../model/cluster/quorum.ts";
+import { isExpired } from "../../model/pki/validity.ts";
+import { type Reason, foreignText, noReason } from "../../model/reason.ts";
 import type { Certificate } from "../../pki/certificate.ts";
-import { type Facts, isSlotExpired } from "../facts.ts";
-import { findConsumerKind } from "../nodes/consumers.ts";
-import { createFindingFactory } from "../finding-factory.ts";
+import { sha256Hex } from "../../pki/fingerprints.ts";
 import {
   kubeletVerification,
   isWithheldOnExpiry,
   kubeletServerName,
 } from "../certificates/kubelet-serving.ts";
+import { type Facts, isSlotExpired } from "../facts.ts";
+import { createFindingFactory } from "../finding-factory.ts";
+import { findConsumerKind } from "../nodes/consumers.ts";
 import { findReloadSupport } from "../restart/reloads.ts";
 import { checkStaleProcess, describeSupervisor } from "./stale-process.ts";
 import { sweepFindings } from "./sweep-findings.ts";
-import { isExpired } from "../../model/pki/validity.ts";
-import type { EtcdClient } from "../../model/cluster/quorum.ts";
-import { type Reason, foreignText, noReason } from "../../model/reason.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {

@@ -1,8 +1,8 @@
 // Changes single values of a YAML or JSON text, and preserves all other bytes.
 import { AppError } from "../../model/errors.ts";
-import type { YamlMap, YamlNode, YamlScalar } from "./yaml-tree.ts";
 import { makeReason } from "../../model/reason.ts";
 import { parseYaml } from "./yaml-source.ts";
+import type { YamlMap, YamlNode, YamlScalar } from "./yaml-tree.ts";
 
 /**
  * Replaces each scalar with the result of `change`. `setting` is the scalar's key, the `name` next to a `value`, or the flag that

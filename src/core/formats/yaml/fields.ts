@@ -1,6 +1,6 @@
 // Typed fields of manifests and of the kubelet's configuration.
-import { type Reason, foreignText, makeReason } from "../../model/reason.ts";
 import { AppError } from "../../model/errors.ts";
+import { type Reason, foreignText, makeReason } from "../../model/reason.ts";
 import { child, toBoolean } from "./yaml-tree.ts";
 import type { YamlMap, YamlNode } from "./yaml-tree.ts";
 

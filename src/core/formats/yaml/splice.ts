@@ -1,12 +1,12 @@
 // Replaces the embedded certificates and keys of a kubeconfig, and preserves all other bytes of the file.
-import { type Reason, makeReason } from "../../model/reason.ts";
 import { Buffer } from "node:buffer";
 import { AppError, assertNever } from "../../model/errors.ts";
+import { type Reason, makeReason } from "../../model/reason.ts";
 import { decodeBase64, encodeBase64 } from "../base64.ts";
 import { readNamedEntries, parseKubeconfigTree, readKubeconfig } from "../kubeconfig.ts";
+import type { NamedEntry } from "../kubeconfig.ts";
 import { decodeYaml } from "./yaml-source.ts";
 import { child, type YamlNode } from "./yaml-tree.ts";
-import type { NamedEntry } from "../kubeconfig.ts";
 import type { YamlMap, YamlScalar } from "./yaml-tree.ts";
 
 export interface KubeconfigEdits {

@@ -1,6 +1,6 @@
 // The size limits for YAML input, and the error for invalid or oversized input.
-import type { Reason } from "../../model/reason.ts";
 import { AppError } from "../../model/errors.ts";
+import type { Reason } from "../../model/reason.ts";
 
 /** The size and complexity limits for parsing one YAML text: `YamlLimits` with all defaults applied. */
 export interface YamlBounds {

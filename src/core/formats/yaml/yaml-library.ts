@@ -4,9 +4,9 @@ import type { Alias, CST, Document, ErrorCode, ParsedNode, Scalar, YAMLMap, YAML
 import { AppError } from "../../model/errors.ts";
 import { makeReason, type Reason } from "../../model/reason.ts";
 import { malformedYaml } from "./yaml-bounds.ts";
+import type { YamlBounds } from "./yaml-bounds.ts";
 import { loadYaml } from "./yaml-package.cjs";
 import { asShared, isNull } from "./yaml-tree.ts";
-import type { YamlBounds } from "./yaml-bounds.ts";
 import type { Placed, YamlList, YamlMap, YamlNode, YamlScalar, YamlStyle } from "./yaml-tree.ts";
 
 /**

@@ -1,6 +1,5 @@
 // A webhook or aggregated API that a finding is about, and the planner's verdict on its repair. Times are ms since the epoch.
 import type { ObjectRef } from "../cluster/api-object.ts";
-import type { Workload } from "../cluster/workload.ts";
 import type {
   BackendAddress,
   CallEffect,
@@ -9,6 +8,7 @@ import type {
   RepairTarget,
   TlsFault,
 } from "../cluster/in-cluster.ts";
+import type { Workload } from "../cluster/workload.ts";
 import type { RepairRefusal } from "../plan/repair.ts";
 
 /** A repair that the planner has accepted. It needs `--suspend-webhooks` unless `suspended` is empty. */

@@ -1,10 +1,10 @@
 // The result of `check`: rows like those of kubeadm, additional copies, and findings. `report` renders it.
-import type { Capabilities } from "../cluster/capabilities.ts";
 import type { NodeName } from "../address.ts";
+import type { Capabilities } from "../cluster/capabilities.ts";
+import type { SkippedNodes } from "../cluster/named-cluster.ts";
+import type { Management, Origin, SlotId } from "../pki/inventory.ts";
 import type { AnyFinding, Severity } from "./finding.ts";
 import type { InClusterResult } from "./in-cluster-result.ts";
-import type { Management, Origin, SlotId } from "../pki/inventory.ts";
-import type { SkippedNodes } from "../cluster/named-cluster.ts";
 import type { NextStep } from "./next-step.ts";
 import type { ApiOutage } from "./outage.ts";
 

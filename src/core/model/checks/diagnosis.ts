@@ -1,18 +1,18 @@
 // Types for `diagnose`: the causes that a node's logs and facts indicate, with certainty and evidence. `report` renders them.
-import type { EtcdClient } from "../cluster/quorum.ts";
-import type { KubeletBootstrap, SettingLocation } from "../cluster/installation.ts";
-import type { ManualSigning } from "../cluster/owner.ts";
-import type { Attribution } from "./attribution.ts";
+import type { ClockAhead } from "../cluster/clock.ts";
 import type { NodeConnection } from "../cluster/cluster.ts";
+import type { KubeletBootstrap, SettingLocation } from "../cluster/installation.ts";
+import type { MoveAdvice } from "../cluster/moved-node.ts";
+import type { ManualSigning } from "../cluster/owner.ts";
+import type { EtcdClient } from "../cluster/quorum.ts";
+import type { SlotId } from "../pki/inventory.ts";
+import type { Reason } from "../reason.ts";
+import type { UnreadableInput } from "../unreadable-input.ts";
+import type { Attribution } from "./attribution.ts";
 import type { Explanation, LineFault } from "./explanation.ts";
 import type { FindingCode } from "./finding.ts";
-import type { SlotId } from "../pki/inventory.ts";
-import type { ApiOutage } from "./outage.ts";
-import type { UnreadableInput } from "../unreadable-input.ts";
 import type { Renewal, RepairFilesStep } from "./next-step.ts";
-import type { Reason } from "../reason.ts";
-import type { ClockAhead } from "../cluster/clock.ts";
-import type { MoveAdvice } from "../cluster/moved-node.ts";
+import type { ApiOutage } from "./outage.ts";
 
 /** One log line, without the wrapping added by the journal, syslog or container runtime. */
 export interface LogLine {

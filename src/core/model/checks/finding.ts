@@ -1,8 +1,8 @@
 // Findings: the problems that checks report, each a code with typed parameters. `report` renders the messages.
-import type { KubeletBootstrap } from "../cluster/installation.ts";
 import type { Address, NodeName } from "../address.ts";
-import type { SlotId } from "../pki/inventory.ts";
+import type { KubeletBootstrap } from "../cluster/installation.ts";
 import type { Owner } from "../cluster/owner.ts";
+import type { SlotId } from "../pki/inventory.ts";
 import type { Refusal } from "../plan/refusal.ts";
 
 export type Severity = "info" | "warning" | "critical";

@@ -1,6 +1,5 @@
 // The result of checking the inside of a cluster: plain data for tables, JSON and metrics. Times are ms since the epoch.
 import type { ObjectRef } from "../cluster/api-object.ts";
-import type { AnyFinding } from "./finding.ts";
 import {
   type BackendAddress,
   type CallEffect,
@@ -10,8 +9,9 @@ import {
   type TlsFault,
   callerStatuses,
 } from "../cluster/in-cluster.ts";
-import type { Reason } from "../reason.ts";
 import type { UncheckedItem } from "../plan/stage.ts";
+import type { Reason } from "../reason.ts";
+import type { AnyFinding } from "./finding.ts";
 
 /** Where a certificate was found. */
 export type CertificateLocation =

@@ -1,9 +1,9 @@
 // The single action that is recommended to the operator. All commands take this recommendation from core/plan/next-step/next-step.ts.
 import type { NodeName } from "../address.ts";
-import type { AnyFinding } from "./finding.ts";
-import type { Refusal } from "../plan/refusal.ts";
-import type { RenewRequest } from "../plan/plan.ts";
 import type { MoveAdvice } from "../cluster/moved-node.ts";
+import type { RenewRequest } from "../plan/plan.ts";
+import type { Refusal } from "../plan/refusal.ts";
+import type { AnyFinding } from "./finding.ts";
 
 export type NextStep = {
   /**

@@ -1,9 +1,9 @@
 // The state of a running node as `verify` observed it. Problems are reported separately, as findings.
 import type { NodeName } from "../address.ts";
-import type { Workload } from "../cluster/workload.ts";
-import type { SlotId } from "../pki/inventory.ts";
 import type { LiveFacts, RestartDecision } from "../cluster/live.ts";
 import type { EtcdClient } from "../cluster/quorum.ts";
+import type { Workload } from "../cluster/workload.ts";
+import type { SlotId } from "../pki/inventory.ts";
 import type { Reason } from "../reason.ts";
 
 /** The result of one query during verification: the value, or the reason why there is no value. */

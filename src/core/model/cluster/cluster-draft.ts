@@ -1,7 +1,7 @@
 // The draft of a cluster file: the values discovered on one node, each with its source.
 import type { NodeName } from "../address.ts";
-import type { NodeRole } from "./cluster.ts";
 import type { Reason } from "../reason.ts";
+import type { NodeRole } from "./cluster.ts";
 
 export type ClusterSource =
   /** A file of the node; `field` is a flag or a key in it. */

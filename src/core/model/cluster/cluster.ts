@@ -1,9 +1,9 @@
 // A cluster as the operator describes it in `cluster.yaml`: its nodes and how to connect to each.
+import type { NodeName } from "../address.ts";
+import type { ConfigProblem } from "../config-problem.ts";
 import type { ObjectName } from "./api-object.ts";
 import type { InClusterScope } from "./in-cluster.ts";
 import type { RenewalPolicy } from "./renewal-policy.ts";
-import type { NodeName } from "../address.ts";
-import type { ConfigProblem } from "../config-problem.ts";
 
 export type NodeRole = "control-plane" | "etcd" | "worker";
 

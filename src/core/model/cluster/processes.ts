@@ -1,7 +1,7 @@
 // The control-plane processes found in a node's configuration, and the files that each refers to.
-import type { SettingLocation } from "./installation.ts";
 import type { NodeName } from "../address.ts";
 import type { Reason } from "../reason.ts";
+import type { SettingLocation } from "./installation.ts";
 
 export const components = [
   "kube-apiserver",

@@ -1,7 +1,7 @@
 // The status that the members of one etcd cluster report at one point in time.
 import type { NodeName } from "../address.ts";
-import type { Container } from "./live.ts";
 import type { Reason } from "../reason.ts";
+import type { Container } from "./live.ts";
 
 /** The status that one etcd member reported. IDs and indexes are decimal strings, because they have 64 bits. */
 export interface MemberStatus {

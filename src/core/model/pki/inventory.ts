@@ -1,14 +1,14 @@
 // The inventory of a cluster: its certificate locations, CAs, key pairs and the processes that load them, and how each was
 // discovered.
-import type { Installation } from "../cluster/installation.ts";
-import type { Capabilities } from "../cluster/capabilities.ts";
-import type { ProfileRef } from "../cluster/profile-ref.ts";
 import type { Address, NodeName } from "../address.ts";
-import type { PlatformFacts } from "../cluster/platform.ts";
-import type { Owner, OwnerProcedure } from "../cluster/owner.ts";
-import type { ConfiguredProcess } from "../cluster/processes.ts";
-import type { Reason } from "../reason.ts";
+import type { Capabilities } from "../cluster/capabilities.ts";
+import type { Installation } from "../cluster/installation.ts";
 import type { LostAddress } from "../cluster/moved-node.ts";
+import type { Owner, OwnerProcedure } from "../cluster/owner.ts";
+import type { PlatformFacts } from "../cluster/platform.ts";
+import type { ConfiguredProcess } from "../cluster/processes.ts";
+import type { ProfileRef } from "../cluster/profile-ref.ts";
+import type { Reason } from "../reason.ts";
 
 /**
  * The ID of a certificate location (a "slot"), in the form `NODE/NAME`. Examples: `m1/apiserver`, `m1/admin.conf`,

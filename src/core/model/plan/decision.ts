@@ -1,7 +1,7 @@
 // A plan's decision for each certificate, with the reasons: renew it, update it as a copy (`follow`), or keep it.
-import type { Refusal } from "./refusal.ts";
 import type { SlotId } from "../pki/inventory.ts";
 import type { Reason } from "../reason.ts";
+import type { Refusal } from "./refusal.ts";
 
 export type RenewReason =
   | { readonly code: "expired"; readonly notAfter: number }

@@ -1,13 +1,13 @@
 // Converts refusals from the stable JSON format of plan files and of a child process's output. Other code uses typed refusals.
-import type { Decision } from "./decision.ts";
-import type { StoredDecision, StoredError, StoredPlan } from "../run/encode-records.ts";
-import { listSeparator, type StoredRefusal } from "./encode-refusal.ts";
-import { AppError } from "../errors.ts";
 import type { NotStartable } from "../cluster/live.ts";
-import type { Plan } from "./plan.ts";
-import type { Refusal } from "./refusal.ts";
-import type { RefusalCode } from "./refusal-fields.ts";
 import { decodeReason, decodeReasons } from "../decode-reason.ts";
+import { AppError } from "../errors.ts";
+import type { StoredDecision, StoredError, StoredPlan } from "../run/encode-records.ts";
+import type { Decision } from "./decision.ts";
+import { listSeparator, type StoredRefusal } from "./encode-refusal.ts";
+import type { Plan } from "./plan.ts";
+import type { RefusalCode } from "./refusal-fields.ts";
+import type { Refusal } from "./refusal.ts";
 
 type Stored = Pick<StoredRefusal, "slot" | "address" | "detail">;
 

@@ -1,10 +1,10 @@
 // Converts a refusal to the stable format of plan files, journals and JSON output. decode-refusal.ts reads that format.
-import type { CodedError } from "../errors.ts";
 import type { ProcessFacts } from "../cluster/live.ts";
-import { callForRefusal, type Refusal, type RefusalTable, refusedNames } from "./refusal.ts";
-import type { RefusalCode, SigningBundleNotice } from "./refusal-fields.ts";
-import type { Reason } from "../reason.ts";
 import type { BudgetName } from "../cluster/live.ts";
+import type { CodedError } from "../errors.ts";
+import type { Reason } from "../reason.ts";
+import type { RefusalCode, SigningBundleNotice } from "./refusal-fields.ts";
+import { callForRefusal, type Refusal, type RefusalTable, refusedNames } from "./refusal.ts";
 
 /**
  * A refusal in the stable format of plan files and JSON output. The meaning of `slot`, `address` and `detail` depends on the

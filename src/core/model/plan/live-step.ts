@@ -1,8 +1,8 @@
 // The plan steps that act on a running node: etcd snapshots, restarts, health gates and live verification.
 import type { NodeName } from "../address.ts";
-import type { SlotId } from "../pki/inventory.ts";
 import type { Endpoint, HealthCheck, ProcessCommands } from "../cluster/live.ts";
 import type { MinReady } from "../cluster/readiness.ts";
+import type { SlotId } from "../pki/inventory.ts";
 
 /** How to connect to an etcd member, even if its certificates have expired. */
 export interface EtcdAccess {

@@ -1,7 +1,7 @@
 // The step of a plan that is left to the operator.
 import type { NodeName } from "../address.ts";
-import type { ApiCopy } from "../pki/inventory.ts";
 import type { PlatformRole } from "../cluster/platform.ts";
+import type { ApiCopy } from "../pki/inventory.ts";
 
 /**
  * A step that the operator performs manually after a run: updating a Kubernetes API object that holds a copy of a renewed

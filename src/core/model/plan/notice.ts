@@ -1,12 +1,12 @@
 // Notices of a plan: its side effects, and the work that is left to the operator.
-import type { Refusal } from "./refusal.ts";
+import type { ClockAhead } from "../cluster/clock.ts";
+import type { PlatformFacts } from "../cluster/platform.ts";
 import type { ApiPod, SlotId } from "../pki/inventory.ts";
+import type { Reason } from "../reason.ts";
 import type { Correction } from "./certificate-step.ts";
 import type { ValiditySource } from "./lifetime.ts";
-import type { PlatformFacts } from "../cluster/platform.ts";
-import type { Reason } from "../reason.ts";
-import type { ClockAhead } from "../cluster/clock.ts";
 import type { SigningBundleNotice } from "./refusal-fields.ts";
+import type { Refusal } from "./refusal.ts";
 
 export type Notice =
   /** The clock may be ahead, in which case nothing may be due. */

@@ -1,10 +1,19 @@
 // The plan: names, serials, revisions and reasons, but no keys. A run does only what its plan contains.
-import type { ProfileRef } from "../cluster/profile-ref.ts";
 import type { NodeName } from "../address.ts";
-import type { Decision } from "./decision.ts";
-import type { Refusal } from "./refusal.ts";
-import type { SlotId } from "../pki/inventory.ts";
+import type { ObjectName } from "../cluster/api-object.ts";
 import type { CommandsByProcess, RestartDecision } from "../cluster/live.ts";
+import type { ProfileRef } from "../cluster/profile-ref.ts";
+import type { SlotId } from "../pki/inventory.ts";
+import type { GuardedRecord, PlannedRecord } from "../run/file-record.ts";
+import type {
+  RemovePendingKeyStep,
+  InstallStep,
+  IssueStep,
+  ReuseCertificateStep,
+} from "./certificate-step.ts";
+import type { Decision } from "./decision.ts";
+import type { RotationMark } from "./key-rotation.ts";
+import type { ValiditySource } from "./lifetime.ts";
 import type {
   RestartStep,
   GateStep,
@@ -13,15 +22,11 @@ import type {
   ReadyStep,
   SnapshotStep,
 } from "./live-step.ts";
-import type {
-  RemovePendingKeyStep,
-  InstallStep,
-  IssueStep,
-  ReuseCertificateStep,
-} from "./certificate-step.ts";
-import type { Notice } from "./notice.ts";
 import type { ManualStep } from "./manual-step.ts";
-import type { ObjectName } from "../cluster/api-object.ts";
+import type { Notice } from "./notice.ts";
+import type { Reconfiguration, ReconfigurationStep, SettingsEdit } from "./reconfiguration.ts";
+import type { Refusal } from "./refusal.ts";
+import type { Repair, RepairStep } from "./repair.ts";
 import type {
   CopiesMode,
   RestartWorkloadStep,
@@ -30,11 +35,6 @@ import type {
   UpdateObjectStep,
   FollowKeysStep,
 } from "./stage.ts";
-import type { Repair, RepairStep } from "./repair.ts";
-import type { RotationMark } from "./key-rotation.ts";
-import type { GuardedRecord, PlannedRecord } from "../run/file-record.ts";
-import type { ValiditySource } from "./lifetime.ts";
-import type { Reconfiguration, ReconfigurationStep, SettingsEdit } from "./reconfiguration.ts";
 
 /** The lifetime of a new leaf certificate, as in kubeadm. */
 export const defaultValiditySeconds = 365 * 86_400;

@@ -1,8 +1,8 @@
 // The parts of a plan that changes settings in addition to certificates: addresses, or how kubelets get theirs (ADR 0039).
-import type { ApiAccess, GateMember } from "./live-step.ts";
-import type { Endpoint } from "../cluster/live.ts";
 import type { NodeName } from "../address.ts";
 import type { ObjectRef } from "../cluster/api-object.ts";
+import type { Endpoint } from "../cluster/live.ts";
+import type { ApiAccess, GateMember } from "./live-step.ts";
 
 export interface Replacement {
   readonly from: string;

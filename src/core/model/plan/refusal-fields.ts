@@ -1,9 +1,9 @@
 // The codes of refusals, and the fields of each. A refusal can contain an error and an error can contain refusals, so these types
 // take the type of the error as a parameter. refusal.ts and errors.ts supply it.
 import type { NodeName } from "../address.ts";
+import type { StoredCapabilities } from "../cluster/capabilities.ts";
 import type { BudgetName, NotStartable, ProcessFacts } from "../cluster/live.ts";
 import type { Reason } from "../reason.ts";
-import type { StoredCapabilities } from "../cluster/capabilities.ts";
 
 /** `withoutKubeadm` is set if the certificate's node has no kubeadm, which could otherwise recreate it. */
 interface Installer {

@@ -1,7 +1,7 @@
 // Refusals: the reasons why Perennial declines to plan or run an operation (exit code 4). encode-refusal.ts defines their stored
 // format.
-import type { RefusalCode, RefusalWithError } from "./refusal-fields.ts";
 import type { CodedError } from "../errors.ts";
+import type { RefusalCode, RefusalWithError } from "./refusal-fields.ts";
 
 /** One reason why Perennial refuses to plan or run an operation. */
 export type Refusal<C extends RefusalCode = RefusalCode> = RefusalWithError<CodedError, C>;

@@ -1,6 +1,5 @@
 // The steps and refusals of a plan that repairs a webhook or an aggregated API, or approves kubelet CSRs (ADR 0033).
 import type { ObjectRef } from "../cluster/api-object.ts";
-import type { NamingReason, Workload } from "../cluster/workload.ts";
 import type {
   BackendAddress,
   CallEffect,
@@ -9,6 +8,7 @@ import type {
   RepairTarget,
   TlsFault,
 } from "../cluster/in-cluster.ts";
+import type { NamingReason, Workload } from "../cluster/workload.ts";
 import type { CsrObjection } from "../pki/kubelet-csr.ts";
 import type { Reason } from "../reason.ts";
 import type { ApiPlace } from "./stage.ts";

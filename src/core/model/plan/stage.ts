@@ -3,9 +3,9 @@ import type { NodeName } from "../address.ts";
 import type { FieldRef, ObjectName, ObjectOwner, ObjectRef, Resource } from "../cluster/api-object.ts";
 import type { Workload } from "../cluster/workload.ts";
 import type { SlotId } from "../pki/inventory.ts";
-import type { ApiAccess } from "./live-step.ts";
-import type { Template } from "./certificate-step.ts";
 import type { Reason } from "../reason.ts";
+import type { Template } from "./certificate-step.ts";
+import type { ApiAccess } from "./live-step.ts";
 import type { ReissuedLeaf, ReissueRefusal, ReissueRule } from "./reissue.ts";
 
 export const copiesModes = ["known", "all", "none"] as const;

@@ -1,7 +1,7 @@
 // Converts plans, decisions and errors to their stable JSON format. Serialize them only through these functions.
+import { type AppError, type CodedError, codedError } from "../errors.ts";
 import type { Decision } from "../plan/decision.ts";
 import { encodeRefusal, type StoredRefusal } from "../plan/encode-refusal.ts";
-import { type AppError, type CodedError, codedError } from "../errors.ts";
 import type { Notice } from "../plan/notice.ts";
 import type { Plan } from "../plan/plan.ts";
 import type { Refusal } from "../plan/refusal.ts";

@@ -2,15 +2,15 @@
 import type { NodeName } from "../address.ts";
 import type { ObjectRef } from "../cluster/api-object.ts";
 import type { AvailabilityWarning } from "../cluster/availability.ts";
+import type { ReadyCount } from "../cluster/readiness.ts";
 import type { Workload } from "../cluster/workload.ts";
-import type { Reason } from "../reason.ts";
-import type { Stage } from "../plan/stage.ts";
 import type { NodeFailureOutcome } from "../faults.ts";
 import type { PhaseId, Step } from "../plan/plan.ts";
-import type { ReadyCount } from "../cluster/readiness.ts";
+import type { Stage } from "../plan/stage.ts";
+import type { Reason } from "../reason.ts";
 import type { RepairEvent } from "./repair-event.ts";
-import type { Archive, IssuedCertificateInfo, Snapshot } from "./run.ts";
 import type { RunId, RunOutcome } from "./run-state.ts";
+import type { Archive, IssuedCertificateInfo, Snapshot } from "./run.ts";
 
 export type RunEvent =
   | { readonly type: "run-started"; readonly run: RunId; readonly steps: number }

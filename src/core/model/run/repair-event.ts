@@ -1,7 +1,7 @@
 // Progress events of a repair inside the cluster (ADR 0033).
 import type { ObjectRef } from "../cluster/api-object.ts";
-import type { Workload } from "../cluster/workload.ts";
 import type { BackendAddress, CallerRef } from "../cluster/in-cluster.ts";
+import type { Workload } from "../cluster/workload.ts";
 import type { EditObjectStep } from "../plan/repair.ts";
 
 /** An event of a repair. A rollback emits the same events, after `rollback-started`. */

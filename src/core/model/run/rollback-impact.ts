@@ -1,8 +1,8 @@
 // The expected consequences of rolling back a run, for the confirmation prompt and the final report.
 import type { NodeName } from "../address.ts";
 import type { SlotId } from "../pki/inventory.ts";
-import type { RunId } from "./run-state.ts";
 import type { Reason } from "../reason.ts";
+import type { RunId } from "./run-state.ts";
 
 /**
  * A certificate in a run's backup that has expired since the run replaced it. A rollback would restore this expired certificate.

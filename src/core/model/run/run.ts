@@ -1,8 +1,8 @@
 // Runs: the journal's entries, and the summaries derived from them.
-import type { StoredRefusal } from "../plan/encode-refusal.ts";
 import type { NodeName } from "../address.ts";
 import type { MinReady, ReadyCount } from "../cluster/readiness.ts";
 import type { SlotId } from "../pki/inventory.ts";
+import type { StoredRefusal } from "../plan/encode-refusal.ts";
 import type { StagePlan } from "../plan/plan.ts";
 import type { Stage } from "../plan/stage.ts";
 import type { BackupMetadata } from "./file-record.ts";

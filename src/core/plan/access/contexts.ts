@@ -1,10 +1,10 @@
 // Resolves every context in the operator's kubeconfig files to its cluster and user entries. Pure.
-import type { KubeconfigFile } from "../../formats/kubeconfig-input.ts";
-import type { Kubeconfig, KubeconfigContext } from "../../formats/kubeconfig.ts";
-import type { Certificate } from "../../pki/certificate.ts";
-import type { AppError } from "../../model/errors.ts";
 import { isLoopback } from "../../checks/certificates/former-addresses.ts";
 import { toEndpointHost } from "../../formats/hosts.ts";
+import type { KubeconfigFile } from "../../formats/kubeconfig-input.ts";
+import type { Kubeconfig, KubeconfigContext } from "../../formats/kubeconfig.ts";
+import type { AppError } from "../../model/errors.ts";
+import type { Certificate } from "../../pki/certificate.ts";
 
 /** An entry of a kubeconfig: its file, and its position in its list. */
 export interface Entry {

@@ -1,9 +1,9 @@
 // Finds the certificate of an issuing CA in its file, which may be a bundle.
-import { parseAddress } from "../../model/parse-address.ts";
 import { AppError } from "../../model/errors.ts";
+import { parseAddress } from "../../model/parse-address.ts";
 import type { SlotId } from "../../model/pki/inventory.ts";
-import { type Reason, makeReason } from "../../model/reason.ts";
 import type { IssueStep, CertificateStep } from "../../model/plan/certificate-step.ts";
+import { type Reason, makeReason } from "../../model/reason.ts";
 import { parseCertificate, type Certificate } from "../../pki/certificate.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
 import { parsePem } from "../../pki/pem.ts";

@@ -1,9 +1,9 @@
 // Builds the notices about CAs that are due but not renewed, and about renewed CAs that other nodes also hold.
+import type { AuthorityFacts, Facts } from "../../checks/facts.ts";
 import { countMembersIfExpired } from "../../checks/nodes/several-members.ts";
+import { expiresWithin, isExpired } from "../../model/pki/validity.ts";
 import type { Notice } from "../../model/plan/notice.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
-import { expiresWithin, isExpired } from "../../model/pki/validity.ts";
-import type { AuthorityFacts, Facts } from "../../checks/facts.ts";
 import { isDefaultSelection } from "../common/named.ts";
 
 interface AuthorityNoticeInput {

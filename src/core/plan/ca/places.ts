@@ -1,14 +1,14 @@
 // Finds every object on the nodes that holds the certificate of a renewed CA, and adds it to the plan's writes.
-import { formatAddress } from "../../model/address.ts";
-import type { Anchor, Content, RenewRequest } from "../../model/plan/plan.ts";
-import type { Refusal } from "../../model/plan/refusal.ts";
-import { isIssued } from "../../model/pki/inventory.ts";
-import type { Certificate } from "../../pki/certificate.ts";
 import type { AuthorityFacts, Facts, ObjectFacts, SlotFacts } from "../../checks/facts.ts";
-import { linkRefusals } from "../renew/refusals.ts";
-import type { PlannedWrite } from "../common/planned-write.ts";
 import { rootCaIdentity } from "../../codec/anchors.ts";
 import { anchorsOf } from "../../codec/content.ts";
+import { formatAddress } from "../../model/address.ts";
+import { isIssued } from "../../model/pki/inventory.ts";
+import type { Anchor, Content, RenewRequest } from "../../model/plan/plan.ts";
+import type { Refusal } from "../../model/plan/refusal.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+import type { PlannedWrite } from "../common/planned-write.ts";
+import { linkRefusals } from "../renew/refusals.ts";
 
 /** A PEM file or kubeconfig that contains certificates. */
 interface CertificateFile {

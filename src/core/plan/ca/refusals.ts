@@ -1,17 +1,17 @@
 // Finds the reasons why a CA certificate cannot be renewed with its existing key.
+import { hasMatchingKey } from "../../checks/certificates/issuer-checks.ts";
+import type { AuthorityFacts, Facts } from "../../checks/facts.ts";
+import { nodeDifferences } from "../../checks/nodes/node-differences.ts";
 import { formatAddress } from "../../model/address.ts";
-import { type Reason, foreignText, makeReason } from "../../model/reason.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
+import { type Reason, foreignText, makeReason } from "../../model/reason.ts";
 import { publicKeyFingerprint } from "../../pki/fingerprints.ts";
 import { formatName, parseName } from "../../pki/names.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { isSignedBy } from "../../pki/verify.ts";
-import { hasMatchingKey } from "../../checks/certificates/issuer-checks.ts";
-import type { AuthorityFacts, Facts } from "../../checks/facts.ts";
-import { nodeDifferences } from "../../checks/nodes/node-differences.ts";
-import { cannotSign, locateRefusedSlot } from "../renew/refusals.ts";
 import { oldAuthorityPath } from "../recreate/decide.ts";
 import { missingAuthority } from "../recreate/refusals.ts";
+import { cannotSign, locateRefusedSlot } from "../renew/refusals.ts";
 
 /** Returns the reason why a CA cannot be renewed, or null if it can. */
 export function renewalObstacle(facts: Facts, authority: AuthorityFacts): Refusal | null {

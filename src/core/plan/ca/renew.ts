@@ -1,10 +1,13 @@
 // Renews CA certificates with their existing keys. Certificates that they signed stay valid, and every copy of the old CA
 // certificate is replaced.
+import { hasMatchingKey } from "../../checks/certificates/issuer-checks.ts";
+import type { AuthorityFacts, Facts } from "../../checks/facts.ts";
+import { rootCaIdentity } from "../../codec/anchors.ts";
 import { formatAddress } from "../../model/address.ts";
 import { AppError } from "../../model/errors.ts";
-import type { Notice } from "../../model/plan/notice.ts";
-import type { AuthorityStep } from "../common/steps.ts";
+import { expiresWithin } from "../../model/pki/validity.ts";
 import type { RenewedAuthority } from "../../model/plan/certificate-step.ts";
+import type { Notice } from "../../model/plan/notice.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { authorityKeyId } from "../../pki/extensions.ts";
@@ -12,8 +15,9 @@ import { formatKeySpec, readKeySpec } from "../../pki/keys.ts";
 import { formatName, parseName } from "../../pki/names.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { isSignedBy } from "../../pki/verify.ts";
-import { hasMatchingKey } from "../../checks/certificates/issuer-checks.ts";
-import type { AuthorityFacts, Facts } from "../../checks/facts.ts";
+import { isDefaultSelection } from "../common/named.ts";
+import { buildSlotTemplate } from "../common/slot-template.ts";
+import type { AuthorityStep } from "../common/steps.ts";
 import {
   mergePreparedAuthorities,
   noAuthorities,
@@ -21,11 +25,7 @@ import {
   withAuthority,
 } from "../recreate/authorities.ts";
 import { authorityFields } from "../recreate/recreate.ts";
-import { expiresWithin } from "../../model/pki/validity.ts";
-import { isDefaultSelection } from "../common/named.ts";
-import { buildSlotTemplate } from "../common/slot-template.ts";
 import { renewalObstacle } from "./refusals.ts";
-import { rootCaIdentity } from "../../codec/anchors.ts";
 
 /**
  * Plans the renewal of the requested CAs, and of CAs that are due for renewal if the profile renews them automatically.

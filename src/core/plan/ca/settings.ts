@@ -1,7 +1,7 @@
 // Updates the values in settings files that change when a node's CA is renewed.
+import type { Facts, SettingFacts } from "../../checks/facts.ts";
 import { formatAddress } from "../../model/address.ts";
 import type { Notice } from "../../model/plan/notice.ts";
-import type { Facts, SettingFacts } from "../../checks/facts.ts";
 import type { PlannedWrite } from "../common/planned-write.ts";
 
 /** Returns the writes that update a distribution's settings files when a CA is renewed, one for each file with changed values. */

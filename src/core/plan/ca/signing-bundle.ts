@@ -1,10 +1,10 @@
 // Detects a controller-manager that would fail to restart because its signing certificate file holds several certificates. Pure.
 // Source: kubernetes/pkg/controller/certificates/signer/ca_provider.go ("expected 1 certificate").
+import type { Facts } from "../../checks/facts.ts";
 import type { NodeName } from "../../model/address.ts";
 import type { ProcessFacts } from "../../model/cluster/live.ts";
 import type { Notice } from "../../model/plan/notice.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
-import type { Facts } from "../../checks/facts.ts";
 
 const consumer = "kube-controller-manager";
 

@@ -10,28 +10,27 @@
 //   single   swap, prove, restarts
 //   last     verify the running processes on all control-plane nodes ─▶ count ready nodes, if workers were restarted
 //   workers  in batches: swap, prove, restart the kubelet, verify, wait until the node is ready
+import { type Facts, isSlotRefused } from "../../checks/facts.ts";
 import {
   sortByRestartOrder,
   controllerManagerConsumer,
   findConsumerKind,
 } from "../../checks/nodes/consumers.ts";
+import { checkEtcdQuorum, quorumSize } from "../../checks/nodes/quorum.ts";
 import type { NodeName } from "../../model/address.ts";
-import type { CodedError } from "../../model/errors.ts";
 import type { LiveFacts, LiveInventory, ProcessSlot } from "../../model/cluster/live.ts";
-import type { RestartStep, GateMember, GateStep, PlanCluster } from "../../model/plan/live-step.ts";
-import type { Phase, PhaseId, Step } from "../../model/plan/plan.ts";
 import type { MemberReading, OutsideMember } from "../../model/cluster/quorum.ts";
 import type { BatchSize, MinReady } from "../../model/cluster/readiness.ts";
+import type { CodedError } from "../../model/errors.ts";
+import type { RestartStep, GateMember, GateStep, PlanCluster } from "../../model/plan/live-step.ts";
+import type { Phase, PhaseId, Step } from "../../model/plan/plan.ts";
 import type { Reason } from "../../model/reason.ts";
-import { type Facts, isSlotRefused } from "../../checks/facts.ts";
-import { checkEtcdQuorum, quorumSize } from "../../checks/nodes/quorum.ts";
+import type { SignedInstall } from "../external-ca/match-signed-certificates.ts";
+import { type FileSteps, buildPhase } from "./build-phase.ts";
 import { deferCertificates } from "./defer-certificates.ts";
 import { findDelayedKubeconfigs, isDelayedStep } from "./delayed-kubeconfigs.ts";
 import { etcdAccess } from "./etcd-access.ts";
 import type { LiveSteps } from "./live-steps.ts";
-import { isUnverified } from "./steps.ts";
-import type { SignedInstall } from "../external-ca/match-signed-certificates.ts";
-import { type FileSteps, buildPhase } from "./build-phase.ts";
 import {
   type ReadinessApis,
   resolveBatchSize,
@@ -41,6 +40,7 @@ import {
   countToleratedFailures,
   nodeReady,
 } from "./readiness.ts";
+import { isUnverified } from "./steps.ts";
 import { listStaleIssuers } from "./token-keys.ts";
 
 /**

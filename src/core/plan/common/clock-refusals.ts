@@ -1,9 +1,9 @@
 // Detects a wrong node clock from past events with future timestamps and from machines that report a different time.
+import { type AuthorityFacts, type Facts, type SlotFacts, findSigningAuthority } from "../../checks/facts.ts";
 import { fileAddress, formatAddress } from "../../model/address.ts";
 import type { ClockWitness } from "../../model/cluster/clock.ts";
 import { assertNever } from "../../model/errors.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
-import { type AuthorityFacts, type Facts, type SlotFacts, findSigningAuthority } from "../../checks/facts.ts";
 import { locateRefusedSlot } from "../renew/refusals.ts";
 
 /** The maximum clock skew expected within a cluster. New certificates are backdated by the same amount. */

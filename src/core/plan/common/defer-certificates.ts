@@ -1,12 +1,12 @@
 // Moves the certificates that etcd and the API do not need behind their recovery, so that an outage does not wait for those keys
 // (ADR 0003). Pure.
-import { slotsOfContent, sourcesOfContent } from "../../codec/content.ts";
-import type { IssueStep } from "../../model/plan/certificate-step.ts";
-import type { SlotId } from "../../model/pki/inventory.ts";
-import type { LiveFacts } from "../../model/cluster/live.ts";
-import type { Phase, Plan, Step } from "../../model/plan/plan.ts";
 import { isClient } from "../../checks/nodes/consumers.ts";
 import { isAtLeast } from "../../checks/restart/reloads.ts";
+import { slotsOfContent, sourcesOfContent } from "../../codec/content.ts";
+import type { LiveFacts } from "../../model/cluster/live.ts";
+import type { SlotId } from "../../model/pki/inventory.ts";
+import type { IssueStep } from "../../model/plan/certificate-step.ts";
+import type { Phase, Plan, Step } from "../../model/plan/plan.ts";
 import { allSteps, liveSources, objectsOfTemplate } from "./steps.ts";
 
 /** Rearranges the phases of the outage order. All backups stay at the beginning. */

@@ -1,10 +1,10 @@
 // Delays a controller-manager's new kubeconfig until enough nodes are ready. The kubelet keeps restarting a failed
 // controller-manager, so delaying only the planned restart would have no effect. Pure.
+import { type Facts, isSlotRefused } from "../../checks/facts.ts";
 import { controllerManagerConsumer } from "../../checks/nodes/consumers.ts";
 import { formatAddress } from "../../model/address.ts";
 import type { LiveFacts } from "../../model/cluster/live.ts";
 import type { Step } from "../../model/plan/plan.ts";
-import { type Facts, isSlotRefused } from "../../checks/facts.ts";
 import { hasReason, noReason } from "../../model/reason.ts";
 
 /**

@@ -1,7 +1,7 @@
 // Computes the digest of a plan, which the operator approves and the engine verifies.
-import { sha256Hex } from "../../pki/fingerprints.ts";
 import type { Plan } from "../../model/plan/plan.ts";
 import { isReason } from "../../model/reason.ts";
+import { sha256Hex } from "../../pki/fingerprints.ts";
 
 /** The fields of a plan that are the same in memory and in a plan file. */
 type Covered = Omit<Plan, "decisions" | "notices" | "refusals">;

@@ -1,12 +1,12 @@
 // Determines how to connect to a node's etcd member: endpoints, trusted CA and client identity.
+import { hasMatchingKey } from "../../checks/certificates/issuer-checks.ts";
+import { type AuthorityFacts, type Facts, type SlotFacts, findSigningAuthority } from "../../checks/facts.ts";
 import { formatAddress, type NodeName } from "../../model/address.ts";
-import { parseAddress } from "../../model/parse-address.ts";
 import { type Container, type LiveFacts, formatEndpointUrl } from "../../model/cluster/live.ts";
 import type { EtcdClient } from "../../model/cluster/quorum.ts";
+import { parseAddress } from "../../model/parse-address.ts";
 import type { EtcdAccess } from "../../model/plan/live-step.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
-import { type AuthorityFacts, type Facts, type SlotFacts, findSigningAuthority } from "../../checks/facts.ts";
-import { hasMatchingKey } from "../../checks/certificates/issuer-checks.ts";
 import type { SignedInstall } from "../external-ca/match-signed-certificates.ts";
 
 /** Returns the connection details of the node's etcd member, or null if there is no member or its CA is unknown. */

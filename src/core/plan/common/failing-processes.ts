@@ -1,6 +1,6 @@
 // Determines which processes of a node fail because of expired certificates. Pure.
-import type { Profile } from "../../profile/profile.ts";
 import { sortByRestartOrder, findConsumerKind } from "../../checks/nodes/consumers.ts";
+import type { Profile } from "../../profile/profile.ts";
 import { nonVitalSlotNames } from "./still-expired.ts";
 
 export interface NodeExpiryState {

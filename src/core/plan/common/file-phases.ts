@@ -1,5 +1,15 @@
 // Builds the phases that change files: back up, archive, issue, stage, replace and verify.
+import { findUnlinkedKubeletClient, isRotatedName } from "../../checks/certificates/kubeconfig-checks.ts";
+import { type Facts, type ObjectFacts, type SlotFacts, findSigningAuthority } from "../../checks/facts.ts";
+import { replacesKey } from "../../codec/content.ts";
 import { type Address, formatAddress, type NodeName } from "../../model/address.ts";
+import type { SlotId } from "../../model/pki/inventory.ts";
+import type {
+  Correction,
+  IssueStep,
+  CertificateStep,
+  ReuseCertificateStep,
+} from "../../model/plan/certificate-step.ts";
 import type {
   ArchiveStep,
   BackUpStep,
@@ -10,31 +20,21 @@ import type {
   Step,
   SwapStep,
 } from "../../model/plan/plan.ts";
-import type { SlotId } from "../../model/pki/inventory.ts";
-import type {
-  Correction,
-  IssueStep,
-  CertificateStep,
-  ReuseCertificateStep,
-} from "../../model/plan/certificate-step.ts";
-import { type Facts, type ObjectFacts, type SlotFacts, findSigningAuthority } from "../../checks/facts.ts";
-import { findUnlinkedKubeletClient, isRotatedName } from "../../checks/certificates/kubeconfig-checks.ts";
+import { plannedRecord } from "../../model/run/file-record.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { formatKeySpec, readKeySpec, parseKeySpec } from "../../pki/keys.ts";
 import { formatName, parseName } from "../../pki/names.ts";
-import { keepsKey, chooseValiditySeconds } from "./preserved-properties.ts";
 import { issuedHere } from "../ca/authority.ts";
-import { namesToAdd, toPkiCorrection, withCorrection } from "../renew/corrections.ts";
-import { isAuthorityStep } from "./steps.ts";
 import type { SignedInstall } from "../external-ca/match-signed-certificates.ts";
+import { installStep } from "../external-ca/signed-plan.ts";
 import { isLost, originalSlot } from "../recreate/decide.ts";
 import { authorityFields } from "../recreate/recreate.ts";
-import { installStep } from "../external-ca/signed-plan.ts";
+import { namesToAdd, toPkiCorrection, withCorrection } from "../renew/corrections.ts";
 import { findIssuingSlot } from "../renew/shared-leaves.ts";
-import { buildSlotTemplate } from "./slot-template.ts";
 import type { PlannedWrite } from "./planned-write.ts";
-import { replacesKey } from "../../codec/content.ts";
-import { plannedRecord } from "../../model/run/file-record.ts";
+import { keepsKey, chooseValiditySeconds } from "./preserved-properties.ts";
+import { buildSlotTemplate } from "./slot-template.ts";
+import { isAuthorityStep } from "./steps.ts";
 
 export interface FileParts {
   /** The issue steps for renewed CAs and for recreated CAs and certificates. */

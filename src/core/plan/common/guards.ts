@@ -1,11 +1,11 @@
 // Builds a plan's preconditions (guards): the files and Secrets that must be unchanged when the plan runs.
+import { findOriginalSlot } from "../../checks/certificates/originals.ts";
+import { type Facts, type ObjectFacts, type SlotFacts, findSigningAuthority } from "../../checks/facts.ts";
 import { formatAddress } from "../../model/address.ts";
 import type { Guard } from "../../model/plan/plan.ts";
-import { type Facts, type ObjectFacts, type SlotFacts, findSigningAuthority } from "../../checks/facts.ts";
-import { findOriginalSlot } from "../../checks/certificates/originals.ts";
-import { trustObjects } from "./trust.ts";
-import type { PlannedWrite } from "./planned-write.ts";
 import { guardedRecord } from "../../model/run/file-record.ts";
+import type { PlannedWrite } from "./planned-write.ts";
+import { trustObjects } from "./trust.ts";
 
 /**
  * Returns the preconditions of a plan: the expected state of each file or Secret that the plan writes or reads. The inputs

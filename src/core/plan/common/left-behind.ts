@@ -1,11 +1,11 @@
 // Reports where an old certificate stays in use after a run: other hard links to its file, programs that were not found, and failed
 // units. Pure.
+import { isKubeletServer } from "../../checks/certificates/kubelet-serving.ts";
+import type { Facts, SlotFacts } from "../../checks/facts.ts";
 import type { RestartDecision } from "../../model/cluster/live.ts";
 import type { Notice } from "../../model/plan/notice.ts";
-import type { Facts, SlotFacts } from "../../checks/facts.ts";
-import { isKubeletServer } from "../../checks/certificates/kubelet-serving.ts";
-import type { PlannedNodeState } from "./still-expired.ts";
 import type { PlannedWrite } from "./planned-write.ts";
+import type { PlannedNodeState } from "./still-expired.ts";
 
 /**
  * Returns notices about hard links to files that the plan replaces. A file is replaced by a rename, so its other hard links keep

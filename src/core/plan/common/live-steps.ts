@@ -1,6 +1,8 @@
 // Builds the steps for a node's running processes: the etcd snapshot, the restarts and the final verification.
+import { refusesServer } from "../../checks/certificates/issuer-checks.ts";
+import { type Facts, type ObjectFacts, findSigningAuthority, isSlotRefused } from "../../checks/facts.ts";
+import { findConsumerKind } from "../../checks/nodes/consumers.ts";
 import { type Address, formatAddress } from "../../model/address.ts";
-import type { SlotId } from "../../model/pki/inventory.ts";
 import type {
   CommandsByProcess,
   HealthCheck,
@@ -10,7 +12,7 @@ import type {
   RestartDecision,
 } from "../../model/cluster/live.ts";
 import type { OutsideMember } from "../../model/cluster/quorum.ts";
-import type { Refusal } from "../../model/plan/refusal.ts";
+import type { SlotId } from "../../model/pki/inventory.ts";
 import type {
   RestartStep,
   EtcdAccess,
@@ -19,18 +21,16 @@ import type {
   SnapshotStep,
 } from "../../model/plan/live-step.ts";
 import type { Notice } from "../../model/plan/notice.ts";
-import { type Facts, type ObjectFacts, findSigningAuthority, isSlotRefused } from "../../checks/facts.ts";
-import type { SignedInstall } from "../external-ca/match-signed-certificates.ts";
-import { findPodLogins } from "./mounted-copies.ts";
-import { canSign, etcdAccess } from "./etcd-access.ts";
+import type { Refusal } from "../../model/plan/refusal.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
-import { findConsumerKind } from "../../checks/nodes/consumers.ts";
-import { refusesServer } from "../../checks/certificates/issuer-checks.ts";
+import { signingRefusals } from "../ca/signing-bundle.ts";
+import type { SignedInstall } from "../external-ca/match-signed-certificates.ts";
 import { isLost } from "../recreate/decide.ts";
 import { findRecreatedUser } from "../recreate/recreate.ts";
-import { signingRefusals } from "../ca/signing-bundle.ts";
+import { canSign, etcdAccess } from "./etcd-access.ts";
 import { failedUnitNotices } from "./left-behind.ts";
 import { loopbackNotices } from "./loopback.ts";
+import { findPodLogins } from "./mounted-copies.ts";
 import { decideRestarts, dependsOnLocalEtcd } from "./restarts.ts";
 import {
   findUnusableSlot,

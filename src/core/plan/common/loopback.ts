@@ -1,8 +1,8 @@
 // Handles the loopback certificate, which an API server generates at startup for requests to itself. It exists only in memory, so
 // only a restart replaces it.
+import { isAtLeast } from "../../checks/restart/reloads.ts";
 import type { ProcessFacts, ProcessSlot, RestartReason } from "../../model/cluster/live.ts";
 import type { Notice } from "../../model/plan/notice.ts";
-import { isAtLeast } from "../../checks/restart/reloads.ts";
 import type { PlannedNodeState } from "./still-expired.ts";
 
 const dayMs = 86_400_000;

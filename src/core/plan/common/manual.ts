@@ -1,11 +1,11 @@
 // Builds the manual steps that update copies of renewed certificates in the cluster's API, and platform notices and refusals.
+import type { Facts, SlotFacts } from "../../checks/facts.ts";
 import type { PlatformFacts } from "../../model/cluster/platform.ts";
-import type { ManualStep } from "../../model/plan/manual-step.ts";
 import type { ApiCopy } from "../../model/pki/inventory.ts";
+import type { ManualStep } from "../../model/plan/manual-step.ts";
+import type { Notice } from "../../model/plan/notice.ts";
 import type { Plan } from "../../model/plan/plan.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
-import type { Notice } from "../../model/plan/notice.ts";
-import type { Facts, SlotFacts } from "../../checks/facts.ts";
 
 /**
  * Returns one manual step for each Kubernetes API object that holds a copy of a renewed certificate, in execution order.

@@ -1,10 +1,10 @@
 // Finds the certificate copies that pods mount. A pod that reads only a copy must be restarted when that copy is replaced. Pure.
-import { formatAddress } from "../../model/address.ts";
-import type { SlotId } from "../../model/pki/inventory.ts";
-import type { LiveFacts } from "../../model/cluster/live.ts";
-import type { Phase } from "../../model/plan/plan.ts";
-import type { Facts } from "../../checks/facts.ts";
 import { findOriginalSlot } from "../../checks/certificates/originals.ts";
+import type { Facts } from "../../checks/facts.ts";
+import { formatAddress } from "../../model/address.ts";
+import type { LiveFacts } from "../../model/cluster/live.ts";
+import type { SlotId } from "../../model/pki/inventory.ts";
+import type { Phase } from "../../model/plan/plan.ts";
 
 /**
  * Returns the IDs of the certificate copies that a plan replaces and that a pod or another process reads. `files` are the

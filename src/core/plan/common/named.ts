@@ -1,8 +1,8 @@
 // Interprets the operator's selection: certificate names, paths, added SANs, or the default selection.
-import type { CertificateSlot } from "../../model/pki/inventory.ts";
-import type { RenewRequest } from "../../model/plan/plan.ts";
 import type { Facts } from "../../checks/facts.ts";
 import { tryParseObjectName, formatResource, isSameObject } from "../../model/cluster/api-object.ts";
+import type { CertificateSlot } from "../../model/pki/inventory.ts";
+import type { RenewRequest } from "../../model/plan/plan.ts";
 
 /** Checks whether the operator selected this certificate by its kubeadm name or by its ID. */
 export function isNamed(slot: CertificateSlot, request: Pick<RenewRequest, "names">): boolean {

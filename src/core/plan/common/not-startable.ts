@@ -1,12 +1,12 @@
 // Refuses a plan that would stop a process that Perennial cannot start again. Pure.
-import type { Refusal } from "../../model/plan/refusal.ts";
+import { findSigningAuthority, isExternallyManaged } from "../../checks/facts.ts";
+import { formatAddress } from "../../model/address.ts";
 import type { BudgetName, LiveFacts, NotStartable } from "../../model/cluster/live.ts";
 import type { Notice } from "../../model/plan/notice.ts";
-import { formatAddress } from "../../model/address.ts";
-import { findSigningAuthority, isExternallyManaged } from "../../checks/facts.ts";
+import type { Refusal } from "../../model/plan/refusal.ts";
+import { locateRefusedSlot } from "../renew/refusals.ts";
 import { loadedSlots } from "./kubelet-pair.ts";
 import type { LiveSteps } from "./live-steps.ts";
-import { locateRefusedSlot } from "../renew/refusals.ts";
 import { isHealthy, type PlannedNodeState, staysExpired, vitalSlots } from "./still-expired.ts";
 
 /**

@@ -1,13 +1,13 @@
 // Parses a saved plan. The digest protects its integrity, so the structure is validated only enough to compute the digest.
-import { decodePlan } from "../../model/plan/decode-refusal.ts";
-import type { StoredPlan } from "../../model/run/encode-records.ts";
-import { type Reason, makeReason } from "../../model/reason.ts";
-import { AppError } from "../../model/errors.ts";
-import type { Plan } from "../../model/plan/plan.ts";
-import { isObject } from "../../model/untrusted-json.ts";
-import { isIntact } from "./digest.ts";
-import { findRepairDefect } from "../repair/validate-repair.ts";
 import { decodeTextFile } from "../../formats/text-form.ts";
+import { AppError } from "../../model/errors.ts";
+import { decodePlan } from "../../model/plan/decode-refusal.ts";
+import type { Plan } from "../../model/plan/plan.ts";
+import { type Reason, makeReason } from "../../model/reason.ts";
+import type { StoredPlan } from "../../model/run/encode-records.ts";
+import { isObject } from "../../model/untrusted-json.ts";
+import { findRepairDefect } from "../repair/validate-repair.ts";
+import { isIntact } from "./digest.ts";
 
 const limitBytes = 4 * 1024 * 1024;
 const lists = ["decisions", "notices", "refusals", "guards", "phases"] as const;

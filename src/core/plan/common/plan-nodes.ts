@@ -1,15 +1,18 @@
 // Adds process restarts and verification to a plan's file changes, orders the nodes, and collects the resulting notices and
 // refusals.
+import type { Facts } from "../../checks/facts.ts";
 import { controllerManagerConsumer } from "../../checks/nodes/consumers.ts";
+import { checkEtcdQuorum, quorumSize } from "../../checks/nodes/quorum.ts";
 import type { NodeName } from "../../model/address.ts";
-import type { Refusal } from "../../model/plan/refusal.ts";
-import type { SlotId } from "../../model/pki/inventory.ts";
 import type { CommandsByProcess, LiveFacts, RestartReason } from "../../model/cluster/live.ts";
+import type { SlotId } from "../../model/pki/inventory.ts";
 import type { PlanCluster } from "../../model/plan/live-step.ts";
 import type { Notice } from "../../model/plan/notice.ts";
 import type { Phase } from "../../model/plan/plan.ts";
-import type { Facts } from "../../checks/facts.ts";
-import { checkEtcdQuorum, quorumSize } from "../../checks/nodes/quorum.ts";
+import type { Refusal } from "../../model/plan/refusal.ts";
+import type { SignedInstall } from "../external-ca/match-signed-certificates.ts";
+import { buildForgetSteps } from "../external-ca/signed-plan.ts";
+import { refuseDamagedRestarts } from "../renew/damaged-restarts.ts";
 import {
   arrange,
   planWorkerBatches,
@@ -19,13 +22,10 @@ import {
   outageMembers,
   snapshotNode,
 } from "./arrange.ts";
-import { refuseDamagedRestarts } from "../renew/damaged-restarts.ts";
+import { buildPhase } from "./build-phase.ts";
 import { type LiveSteps, liveSteps, noLiveSteps } from "./live-steps.ts";
 import { findWrittenCopies } from "./mounted-copies.ts";
 import { refuseWithoutKubelet, startNotices, startRefusals } from "./not-startable.ts";
-import type { SignedInstall } from "../external-ca/match-signed-certificates.ts";
-import { buildPhase } from "./build-phase.ts";
-import { buildForgetSteps } from "../external-ca/signed-plan.ts";
 import { refuseMissingMembers, refuseUnreachableQuorum } from "./quorum-refusals.ts";
 import { type ReadinessApis, findReadinessApis, defaultMinReady } from "./readiness.ts";
 import { listStaleIssuers } from "./token-keys.ts";

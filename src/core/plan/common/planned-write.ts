@@ -1,7 +1,7 @@
 // Describes an object that a plan writes and how its content is produced.
+import type { ObjectFacts } from "../../checks/facts.ts";
 import { type Address, formatAddress } from "../../model/address.ts";
 import type { Content } from "../../model/plan/plan.ts";
-import type { ObjectFacts } from "../../checks/facts.ts";
 import type { SettingsEdit } from "../../model/plan/reconfiguration.ts";
 
 export interface PlannedWrite {

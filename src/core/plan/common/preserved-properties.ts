@@ -1,7 +1,7 @@
 // Decides when a renewal keeps a certificate's existing key or lifetime instead of applying the defaults.
+import type { SlotFacts } from "../../checks/facts.ts";
 import type { CertificateSlot } from "../../model/pki/inventory.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
-import type { SlotFacts } from "../../checks/facts.ts";
 
 /**
  * Checks whether a renewal reuses the existing private key. A key that signs service account tokens is always reused, because

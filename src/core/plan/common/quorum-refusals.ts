@@ -1,8 +1,8 @@
 // Checks whether the reachable nodes are enough to restore etcd's quorum. Pure.
+import { quorumSize, countVoters } from "../../checks/nodes/quorum.ts";
 import type { LiveFacts } from "../../model/cluster/live.ts";
 import type { PlanCluster } from "../../model/plan/live-step.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
-import { quorumSize, countVoters } from "../../checks/nodes/quorum.ts";
 import type { ClusterPlanInput } from "./arrange.ts";
 
 /**

@@ -1,11 +1,11 @@
 // Builds the steps that wait for nodes to become ready: the API servers to query, the threshold and the timeouts. Pure.
-import { formatAddress, type NodeName } from "../../model/address.ts";
-import type { SlotId } from "../../model/pki/inventory.ts";
-import type { LiveFacts } from "../../model/cluster/live.ts";
-import type { ApiAccess, ReadyStep } from "../../model/plan/live-step.ts";
-import type { BatchSize, MinReady } from "../../model/cluster/readiness.ts";
-import { countRequiredNodes } from "../../checks/nodes/readiness.ts";
 import type { Facts, ObjectFacts } from "../../checks/facts.ts";
+import { countRequiredNodes } from "../../checks/nodes/readiness.ts";
+import { formatAddress, type NodeName } from "../../model/address.ts";
+import type { LiveFacts } from "../../model/cluster/live.ts";
+import type { BatchSize, MinReady } from "../../model/cluster/readiness.ts";
+import type { SlotId } from "../../model/pki/inventory.ts";
+import type { ApiAccess, ReadyStep } from "../../model/plan/live-step.ts";
 import { findAdminKubeconfig } from "./live-steps.ts";
 import { staysUnhealthy } from "./still-expired.ts";
 

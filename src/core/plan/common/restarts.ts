@@ -1,17 +1,17 @@
 // Decides which processes are restarted and why. A process of unknown version is assumed not to reload its certificates. Pure.
-import { findConsumerKind } from "../../checks/nodes/consumers.ts";
-import type { SlotId } from "../../model/pki/inventory.ts";
-import type { ProcessFacts, ProcessSlot, RestartDecision, RestartReason } from "../../model/cluster/live.ts";
-import { type Facts, isSlotExpired } from "../../checks/facts.ts";
 import { holdsAuthority } from "../../checks/certificates/authority-holders.ts";
-import { findReloadSupport, reloadsPromptly } from "../../checks/restart/reloads.ts";
-import { loopbackReasons } from "./loopback.ts";
-import { loadedSlots } from "./kubelet-pair.ts";
-import { type PlannedNodeState } from "./still-expired.ts";
-import { trustToCorrect } from "./trust.ts";
-import { hasReason, noReason } from "../../model/reason.ts";
 import { subjectOfRole } from "../../checks/certificates/correction.ts";
+import { type Facts, isSlotExpired } from "../../checks/facts.ts";
+import { findConsumerKind } from "../../checks/nodes/consumers.ts";
+import { findReloadSupport, reloadsPromptly } from "../../checks/restart/reloads.ts";
+import type { ProcessFacts, ProcessSlot, RestartDecision, RestartReason } from "../../model/cluster/live.ts";
+import type { SlotId } from "../../model/pki/inventory.ts";
+import { hasReason, noReason } from "../../model/reason.ts";
+import { loadedSlots } from "./kubelet-pair.ts";
+import { loopbackReasons } from "./loopback.ts";
+import { type PlannedNodeState } from "./still-expired.ts";
 import { tokenKeyReasons } from "./token-keys.ts";
+import { trustToCorrect } from "./trust.ts";
 
 /**
  * Decides for each process whether to restart it, and returns the decisions in restart order. `isGated` means that the run checks

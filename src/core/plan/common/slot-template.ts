@@ -1,7 +1,7 @@
 // Describes the location from which a run reads an old certificate.
+import type { SlotFacts } from "../../checks/facts.ts";
 import { formatAddress } from "../../model/address.ts";
 import type { IssueTemplate, Template } from "../../model/plan/certificate-step.ts";
-import type { SlotFacts } from "../../checks/facts.ts";
 
 export function buildSlotTemplate(slot: SlotFacts): Template {
   const { holder } = slot.slot;

@@ -1,7 +1,7 @@
 // Estimates an upper bound for the disk space that a run needs in its state directory, before anything is written.
-import { encodePlan } from "../../model/run/encode-records.ts";
 import { parseAddress } from "../../model/parse-address.ts";
 import type { Plan } from "../../model/plan/plan.ts";
+import { encodePlan } from "../../model/run/encode-records.ts";
 import { allSteps, removeSteps, swapSteps } from "./steps.ts";
 
 export interface StateSpace {

@@ -1,12 +1,10 @@
 // Functions that select and group the steps of a plan.
+import { singlePartSlot, slotsOfContent } from "../../codec/content.ts";
 import type { Address, NodeName } from "../../model/address.ts";
-import { parseAddress } from "../../model/parse-address.ts";
+import type { CommandsByProcess } from "../../model/cluster/live.ts";
 import { groupBy } from "../../model/group-by.ts";
 import { getOrCompute, memoize } from "../../model/memoize.ts";
-import { isRenewingStage } from "../../model/plan/key-rotation.ts";
-import type { CommandsByProcess } from "../../model/cluster/live.ts";
-import type { RestartStep, EtcdAccess, SnapshotStep } from "../../model/plan/live-step.ts";
-import type { ArchiveStep, Plan, RemoveStep, StageStep, Step, SwapStep } from "../../model/plan/plan.ts";
+import { parseAddress } from "../../model/parse-address.ts";
 import type {
   RemovePendingKeyStep,
   InstallStep,
@@ -16,8 +14,10 @@ import type {
   RenewedAuthority,
   ReuseCertificateStep,
 } from "../../model/plan/certificate-step.ts";
+import { isRenewingStage } from "../../model/plan/key-rotation.ts";
+import type { RestartStep, EtcdAccess, SnapshotStep } from "../../model/plan/live-step.ts";
+import type { ArchiveStep, Plan, RemoveStep, StageStep, Step, SwapStep } from "../../model/plan/plan.ts";
 import { type Stage, isCopyStage } from "../../model/plan/stage.ts";
-import { singlePartSlot, slotsOfContent } from "../../codec/content.ts";
 
 /** A step that renews a CA certificate. */
 export type AuthorityStep = IssueStep & { readonly template: RenewedAuthority };

@@ -1,12 +1,12 @@
 // Finds the certificates that remain expired or damaged after a plan. The plan does not require them to be served, or their
 // processes to be healthy.
-import type { SlotId } from "../../model/pki/inventory.ts";
-import type { LiveFacts, ProcessSlot, RestartReason } from "../../model/cluster/live.ts";
-import { isKubeletSlot, neededBy } from "../../checks/nodes/consumers.ts";
 import { findLoadFault } from "../../checks/certificates/damaged-files.ts";
 import { type Facts, isSlotExpired } from "../../checks/facts.ts";
-import { loadedSlots } from "./kubelet-pair.ts";
+import { isKubeletSlot, neededBy } from "../../checks/nodes/consumers.ts";
 import { rootCaIdentity } from "../../codec/anchors.ts";
+import type { LiveFacts, ProcessSlot, RestartReason } from "../../model/cluster/live.ts";
+import type { SlotId } from "../../model/pki/inventory.ts";
+import { loadedSlots } from "./kubelet-pair.ts";
 
 /** The names of the certificates that can expire without failing the health check of the process that loads them. */
 export const nonVitalSlotNames: readonly string[] = [

@@ -1,9 +1,6 @@
 // Finds kubeconfigs that embed a different CA or an older certificate of the node's CA, and decides which ones a renewal
 // corrects.
-import { formatAddress } from "../../model/address.ts";
-import type { RenewReason } from "../../model/plan/decision.ts";
-import type { RenewRequest } from "../../model/plan/plan.ts";
-import { expiresWithin } from "../../model/pki/validity.ts";
+import { findOutdatedTrust, refusesServer } from "../../checks/certificates/issuer-checks.ts";
 import {
   type AuthorityFacts,
   type Facts,
@@ -11,7 +8,10 @@ import {
   type SlotFacts,
   findSigningAuthority,
 } from "../../checks/facts.ts";
-import { findOutdatedTrust, refusesServer } from "../../checks/certificates/issuer-checks.ts";
+import { formatAddress } from "../../model/address.ts";
+import { expiresWithin } from "../../model/pki/validity.ts";
+import type { RenewReason } from "../../model/plan/decision.ts";
+import type { RenewRequest } from "../../model/plan/plan.ts";
 
 export interface TrustToCorrect {
   readonly object: ObjectFacts;

@@ -1,36 +1,4 @@
 // Verifies that the files of a plan are consistent with each other, both before they replace the old files and afterwards.
-import { toReasonWithLine } from "../../model/error-reason.ts";
-import { type Reason, makeReason } from "../../model/reason.ts";
-import { equalBytes } from "../../pki/der.ts";
-import type { Certificate } from "../../pki/certificate.ts";
-import { extendedKeyUsages, type SanEntry, subjectAltNames } from "../../pki/extensions.ts";
-import { repairNameStrings } from "../../pki/names.ts";
-import { derivePublicKey } from "../../pki/derive-public-key.ts";
-import { encodeLeafSubject } from "../../pki/issue-from-scratch.ts";
-import { isSignedBy, keyMatches } from "../../pki/verify.ts";
-import { parseKubeconfig } from "../../formats/kubeconfig.ts";
-import { AppError } from "../../model/errors.ts";
-import type { SlotId } from "../../model/pki/inventory.ts";
-import type { IssueStep, CertificateStep, ReuseCertificateStep } from "../../model/plan/certificate-step.ts";
-import type { Plan, StageStep } from "../../model/plan/plan.ts";
-import type { IssuedCertificateInfo } from "../../model/run/run.ts";
-import { toPkiCorrection } from "../renew/corrections.ts";
-import { authoritySlotOf, findAuthority, issuedHere } from "../ca/authority.ts";
-import { sha256Hex } from "../../pki/fingerprints.ts";
-import {
-  type AuthorityStep,
-  installSteps,
-  isAuthorityStep,
-  issueSteps,
-  stageSteps,
-  takeSteps,
-} from "./steps.ts";
-import { isTemplate } from "./slot-template.ts";
-import {
-  verifyIdentityKept,
-  verifyInstalled,
-  type InstalledObject,
-} from "../external-ca/verify-installed.ts";
 import {
   type ExtractedPart,
   anchorsIn,
@@ -39,8 +7,40 @@ import {
   getsCertificate,
   slotsOfContent,
 } from "../../codec/content.ts";
-import { certificateAt, extractCertificatePem } from "../../codec/pem.ts";
 import { embeddedCertificate } from "../../codec/kubeconfig.ts";
+import { certificateAt, extractCertificatePem } from "../../codec/pem.ts";
+import { parseKubeconfig } from "../../formats/kubeconfig.ts";
+import { toReasonWithLine } from "../../model/error-reason.ts";
+import { AppError } from "../../model/errors.ts";
+import type { SlotId } from "../../model/pki/inventory.ts";
+import type { IssueStep, CertificateStep, ReuseCertificateStep } from "../../model/plan/certificate-step.ts";
+import type { Plan, StageStep } from "../../model/plan/plan.ts";
+import { type Reason, makeReason } from "../../model/reason.ts";
+import type { IssuedCertificateInfo } from "../../model/run/run.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+import { equalBytes } from "../../pki/der.ts";
+import { derivePublicKey } from "../../pki/derive-public-key.ts";
+import { extendedKeyUsages, type SanEntry, subjectAltNames } from "../../pki/extensions.ts";
+import { sha256Hex } from "../../pki/fingerprints.ts";
+import { encodeLeafSubject } from "../../pki/issue-from-scratch.ts";
+import { repairNameStrings } from "../../pki/names.ts";
+import { isSignedBy, keyMatches } from "../../pki/verify.ts";
+import { authoritySlotOf, findAuthority, issuedHere } from "../ca/authority.ts";
+import {
+  verifyIdentityKept,
+  verifyInstalled,
+  type InstalledObject,
+} from "../external-ca/verify-installed.ts";
+import { toPkiCorrection } from "../renew/corrections.ts";
+import { isTemplate } from "./slot-template.ts";
+import {
+  type AuthorityStep,
+  installSteps,
+  isAuthorityStep,
+  issueSteps,
+  stageSteps,
+  takeSteps,
+} from "./steps.ts";
 
 export interface SetToVerify {
   readonly plan: Plan;

@@ -1,4 +1,5 @@
 // Finds the outdated certificates in an API object, and the certificates on the nodes that replace them.
+import { readPem } from "../../checks/key-rotation/ca-history.ts";
 import { blocksInField, changeField } from "../../codec/object-field.ts";
 import { type ApiObject, type Field, isSameObject } from "../../model/cluster/api-object.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
@@ -18,7 +19,6 @@ import { commonName, organizations, parseName } from "../../pki/names.ts";
 import { encodePem, type PemBlock } from "../../pki/pem.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { canSignFor, isSignedBy } from "../../pki/verify.ts";
-import { readPem } from "../../checks/key-rotation/ca-history.ts";
 
 /** A certificate on the nodes from which copies in Kubernetes API objects are updated. */
 export interface CopySource extends Pick<RuleAuthority, "isExternal" | "retired"> {

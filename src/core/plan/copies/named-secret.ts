@@ -1,4 +1,5 @@
 // Decides what `renew secret/NAMESPACE/NAME` changes in that Secret, or why it refuses.
+import { readPem } from "../../checks/key-rotation/ca-history.ts";
 import { hashFields } from "../../codec/object-field.ts";
 import { type ApiObject, isSameObject } from "../../model/cluster/api-object.ts";
 import { distinctBy } from "../../model/distinct.ts";
@@ -7,7 +8,6 @@ import type { CopyRule } from "../../model/plan/stage.ts";
 import { subjectAltNames } from "../../pki/extensions.ts";
 import { authorityIdentity, sha256Hex } from "../../pki/fingerprints.ts";
 import { formatName, parseName } from "../../pki/names.ts";
-import { readPem } from "../../checks/key-rotation/ca-history.ts";
 import { type CopyMatch, type CopySource, type CopySources, isPending, matchObject } from "./match.ts";
 import { findReissuable, type Reissuable } from "./reissue.ts";
 import type { FoundCopy } from "./select.ts";

@@ -1,6 +1,6 @@
 // Decides which options of `renew` resolve a finding about the cluster's API.
-import type { Workload } from "../../model/cluster/workload.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
+import type { Workload } from "../../model/cluster/workload.ts";
 import type { StaleCopy } from "../../model/plan/stage.ts";
 import { decideRestart } from "./select.ts";
 

@@ -1,13 +1,13 @@
 // Decides which outdated API objects a stage of a run updates, and which workloads it restarts.
-import { hashFields } from "../../codec/object-field.ts";
-import { type ApiObject, type FieldRef, formatObjectName } from "../../model/cluster/api-object.ts";
-import type { PublishedCa } from "../../model/pki/ca-copies.ts";
-import { type Pod, volumeDelayMs } from "../../model/cluster/pod.ts";
-import { groupByWorkload } from "../../model/cluster/workload.ts";
 import { isNamedWorkload, selectRestart } from "../../checks/restart/select-restart.ts";
-import type { CopyRule, StaleCopy, StaleWorkload, WorkloadRule } from "../../model/plan/stage.ts";
 import { isUnpublished } from "../../checks/verify/api-copies.ts";
 import { availableSince } from "../../checks/verify/old-ca.ts";
+import { hashFields } from "../../codec/object-field.ts";
+import { type ApiObject, type FieldRef, formatObjectName } from "../../model/cluster/api-object.ts";
+import { type Pod, volumeDelayMs } from "../../model/cluster/pod.ts";
+import { groupByWorkload } from "../../model/cluster/workload.ts";
+import type { PublishedCa } from "../../model/pki/ca-copies.ts";
+import type { CopyRule, StaleCopy, StaleWorkload, WorkloadRule } from "../../model/plan/stage.ts";
 import {
   changedFields,
   isPending,

@@ -1,11 +1,22 @@
 // Decides which stages update the Kubernetes API after the nodes are renewed, and which objects each stage selects.
+import { hasMatchingKey } from "../../checks/certificates/issuer-checks.ts";
+import type { Facts, AuthorityFacts } from "../../checks/facts.ts";
+import {
+  findOpenKey,
+  findRetiredPem,
+  listRotatedPems,
+  readPem,
+} from "../../checks/key-rotation/ca-history.ts";
 import { formatAddress } from "../../model/address.ts";
 import type { ObjectName } from "../../model/cluster/api-object.ts";
 import type { KubeconfigSelection } from "../../model/cluster/cluster.ts";
 import type { LiveFacts } from "../../model/cluster/live.ts";
+import type { ApiCopy } from "../../model/pki/inventory.ts";
+import { expiresWithin } from "../../model/pki/validity.ts";
+import type { RotationRecord } from "../../model/plan/key-rotation.ts";
 import type { ApiAccess } from "../../model/plan/live-step.ts";
 import type { Plan, RenewRequest } from "../../model/plan/plan.ts";
-import type { ApiCopy } from "../../model/pki/inventory.ts";
+import type { ReissueRule, ReissueSigner } from "../../model/plan/reissue.ts";
 import type {
   CopyRule,
   ObjectSelector,
@@ -17,24 +28,13 @@ import type {
 } from "../../model/plan/stage.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { authorityIdentity, sha256Hex } from "../../pki/fingerprints.ts";
-import type { Facts, AuthorityFacts } from "../../checks/facts.ts";
+import { formatKeySpec, parseKeySpec } from "../../pki/keys.ts";
 import { digestOfPlan } from "../common/digest.ts";
 import { findAdminKubeconfig } from "../common/live-steps.ts";
 import { isNamed } from "../common/named.ts";
-import { allSteps } from "../common/steps.ts";
 import { buildSlotTemplate } from "../common/slot-template.ts";
+import { allSteps } from "../common/steps.ts";
 import { hasWork } from "./stage-plan.ts";
-import type { RotationRecord } from "../../model/plan/key-rotation.ts";
-import {
-  findOpenKey,
-  findRetiredPem,
-  listRotatedPems,
-  readPem,
-} from "../../checks/key-rotation/ca-history.ts";
-import type { ReissueRule, ReissueSigner } from "../../model/plan/reissue.ts";
-import { expiresWithin } from "../../model/pki/validity.ts";
-import { formatKeySpec, parseKeySpec } from "../../pki/keys.ts";
-import { hasMatchingKey } from "../../checks/certificates/issuer-checks.ts";
 
 const clusterInfo = { group: "", resource: "configmaps", namespace: "kube-public", name: "cluster-info" };
 /** TKEStack's ClusterCredential resource, whose objects the `platform-copies` stage updates. */

@@ -1,16 +1,22 @@
 // Matches certificates signed by an external CA to the pending CSRs by public key, regardless of file names, and validates them.
+import { type Facts, type ObjectFacts, type SlotFacts, findSigningAuthority } from "../../checks/facts.ts";
 import { type NodeName, formatAddress } from "../../model/address.ts";
-import type { Refusal } from "../../model/plan/refusal.ts";
-import type { SlotsAt } from "../../model/plan/refusal-fields.ts";
+import { type AppError, isAppError, attempt } from "../../model/errors.ts";
 import { type SlotId, isIssued } from "../../model/pki/inventory.ts";
 import type { PendingRequest } from "../../model/pki/pending.ts";
+import { isExpired, isNotYetValid } from "../../model/pki/validity.ts";
 import type { Notice } from "../../model/plan/notice.ts";
+import type { SlotsAt } from "../../model/plan/refusal-fields.ts";
+import type { Refusal } from "../../model/plan/refusal.ts";
+import { type Reason, makeReason } from "../../model/reason.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import type { CertificationRequest } from "../../pki/csr.ts";
 import { basicConstraints } from "../../pki/extensions.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
+import { commonName, parseName } from "../../pki/names.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
-import { type Facts, type ObjectFacts, type SlotFacts, findSigningAuthority } from "../../checks/facts.ts";
+import { verifyChain, type ChainResult } from "../../pki/verify.ts";
+import { withCorrection } from "../renew/corrections.ts";
 import {
   subjectText,
   type CertificateIdentity,
@@ -18,12 +24,6 @@ import {
   compareWithOldIdentity,
   type IdentityDifference,
 } from "./identity-difference.ts";
-import { type AppError, isAppError, attempt } from "../../model/errors.ts";
-import { commonName, parseName } from "../../pki/names.ts";
-import { verifyChain, type ChainResult } from "../../pki/verify.ts";
-import { withCorrection } from "../renew/corrections.ts";
-import { isExpired, isNotYetValid } from "../../model/pki/validity.ts";
-import { type Reason, makeReason } from "../../model/reason.ts";
 
 /** A file returned by an external CA. */
 export interface SignedCertificateFile {

@@ -1,10 +1,10 @@
 // Parses the stored record of a pending CSR. A damaged record is treated as absent.
 import { attempt, isAppError } from "../../model/errors.ts";
 import type { PendingRequest } from "../../model/pki/pending.ts";
+import { tryParseJsonBytes } from "../../model/untrusted-json.ts";
 import { isSelfSignedRequest, parseRequest, type CertificationRequest } from "../../pki/csr.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
 import { parsePem } from "../../pki/pem.ts";
-import { tryParseJsonBytes } from "../../model/untrusted-json.ts";
 
 export interface ParsedPending {
   readonly record: PendingRequest;

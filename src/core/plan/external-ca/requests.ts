@@ -1,15 +1,17 @@
 // Determines the CSRs to create for an external CA, one for each selected certificate, or the reasons why they cannot be created.
-import type { Refusal } from "../../model/plan/refusal.ts";
+import { findSigningAuthority, isExternallyManaged, type Facts, type SlotFacts } from "../../checks/facts.ts";
+import type { NodeName } from "../../model/address.ts";
+import { isIssued } from "../../model/pki/inventory.ts";
 import type { Decision } from "../../model/plan/decision.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
-import { requestedExtensions } from "../../pki/renew-extensions.ts";
-import type { Certificate } from "../../pki/certificate.ts";
+import type { Refusal } from "../../model/plan/refusal.ts";
 import { type Reason, makeReason } from "../../model/reason.ts";
+import type { Certificate } from "../../pki/certificate.ts";
 import { formatKeySpec, readKeySpec, parseKeySpec } from "../../pki/keys.ts";
-import { findSigningAuthority, isExternallyManaged, type Facts, type SlotFacts } from "../../checks/facts.ts";
 import { repairNameStrings } from "../../pki/names.ts";
+import { requestedExtensions } from "../../pki/renew-extensions.ts";
+import { isNamed } from "../common/named.ts";
 import { namesToAdd, toPkiCorrection, withCorrection } from "../renew/corrections.ts";
-import { findReissueObstacle } from "../renew/template-obstacles.ts";
 import {
   keyRefusals,
   locateRefusedSlot,
@@ -18,11 +20,9 @@ import {
   tokenKeyAddress,
   withCapabilities,
 } from "../renew/refusals.ts";
-import { isNamed } from "../common/named.ts";
 import { select } from "../renew/select.ts";
-import { isIssued } from "../../model/pki/inventory.ts";
+import { findReissueObstacle } from "../renew/template-obstacles.ts";
 import { refuseUnprovenCsr } from "../renew/worker-identities.ts";
-import type { NodeName } from "../../model/address.ts";
 
 /** The content of the CSR to create for one certificate. */
 export interface PlannedCsr {

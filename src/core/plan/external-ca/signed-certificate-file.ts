@@ -1,16 +1,16 @@
 // Reads the certificates in a file returned by an external CA: PEM with any surrounding text, or one DER certificate.
-import { AppError, attempt, isAppError } from "../../model/errors.ts";
-import { toReasonWithLine } from "../../model/error-reason.ts";
-import { type Reason, makeReason } from "../../model/reason.ts";
-import { parseCertificate, type Certificate } from "../../pki/certificate.ts";
-import { sha256Hex } from "../../pki/fingerprints.ts";
-import { parsePem } from "../../pki/pem.ts";
 import {
   type OpaqueFormat,
   decodeInspectInput,
   cleanPastedText,
   decodePastedBase64,
 } from "../../checks/inspect/inspect-input.ts";
+import { toReasonWithLine } from "../../model/error-reason.ts";
+import { AppError, attempt, isAppError } from "../../model/errors.ts";
+import { type Reason, makeReason } from "../../model/reason.ts";
+import { parseCertificate, type Certificate } from "../../pki/certificate.ts";
+import { sha256Hex } from "../../pki/fingerprints.ts";
+import { parsePem } from "../../pki/pem.ts";
 
 export interface SignedFileContent {
   /** The certificates in file order. An entry is null if it cannot be parsed. */

@@ -1,23 +1,23 @@
 // Builds the decisions, refusals and steps of a plan that installs certificates signed by an external CA.
+import { findSigningAuthority, type Facts, type ObjectFacts, type SlotFacts } from "../../checks/facts.ts";
 import { formatAddress } from "../../model/address.ts";
-import type { Refusal } from "../../model/plan/refusal.ts";
 import type { SlotId } from "../../model/pki/inventory.ts";
-import type { Decision } from "../../model/plan/decision.ts";
 import type {
   SignedCertificateRef,
   RemovePendingKeyStep,
   InstallStep,
   Template,
 } from "../../model/plan/certificate-step.ts";
+import type { Decision } from "../../model/plan/decision.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
+import type { Refusal } from "../../model/plan/refusal.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
 import { formatKeySpec, readKeySpec } from "../../pki/keys.ts";
-import { findSigningAuthority, type Facts, type ObjectFacts, type SlotFacts } from "../../checks/facts.ts";
 import { withCorrection } from "../renew/corrections.ts";
-import { subjectText } from "./identity-difference.ts";
-import type { SignedCertificate, SignedInstall, SignedMatchResult } from "./match-signed-certificates.ts";
 import { keyRefusals, linkRefusals, locateRefusedSlot, sharedKeyRefusals } from "../renew/refusals.ts";
 import { decideCopy, mergeSharedFileRenewals } from "../renew/select.ts";
+import { subjectText } from "./identity-difference.ts";
+import type { SignedCertificate, SignedInstall, SignedMatchResult } from "./match-signed-certificates.ts";
 
 /**
  * Selects the certificates for which an external CA has returned a replacement, and the copies of those certificates. All

@@ -1,14 +1,14 @@
 // Verifies an installed certificate from an external CA: its chain to the stored CA, and its identity.
+import { storedParts } from "../../codec/content.ts";
 import { AppError } from "../../model/errors.ts";
-import { type Reason, makeReason } from "../../model/reason.ts";
-import type { Content } from "../../model/plan/plan.ts";
 import type { InstallStep } from "../../model/plan/certificate-step.ts";
+import type { Content } from "../../model/plan/plan.ts";
+import { type Reason, makeReason } from "../../model/reason.ts";
 import { parseCertificate, type Certificate } from "../../pki/certificate.ts";
 import { parsePem } from "../../pki/pem.ts";
 import { verifyChain } from "../../pki/verify.ts";
 import { findAuthority } from "../ca/authority.ts";
 import { compareWithOldIdentity } from "./identity-difference.ts";
-import { storedParts } from "../../codec/content.ts";
 
 export interface InstalledObject {
   readonly bytes: Uint8Array;

@@ -1,6 +1,4 @@
 // Chooses the repair for the damaged files that would stop a component at its next start, and that no renewal replaces. Pure.
-import type { AnyFinding } from "../../model/checks/finding.ts";
-import type { NextStep, NodeFile, Renewal } from "../../model/checks/next-step.ts";
 import {
   type DamagedFile,
   listDamagedConfiguration,
@@ -10,6 +8,8 @@ import {
   needsRenewal,
 } from "../../checks/certificates/damaged-files.ts";
 import type { Facts } from "../../checks/facts.ts";
+import type { AnyFinding } from "../../model/checks/finding.ts";
+import type { NextStep, NodeFile, Renewal } from "../../model/checks/next-step.ts";
 import { repairSharedFiles, repairSigningKeys } from "../renew/shared-file-repairs.ts";
 import type { SituationWithFacts } from "./situation.ts";
 

@@ -1,8 +1,8 @@
 // Chooses which finding from inside the cluster to resolve first. Pure.
-import { isSameObject } from "../../model/cluster/api-object.ts";
 import type { AffectedBackend, RepairableBackend } from "../../model/checks/backend-findings.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { NextStep } from "../../model/checks/next-step.ts";
+import { isSameObject } from "../../model/cluster/api-object.ts";
 
 /** `findings` are the warnings and critical findings, the most urgent first. */
 export function inClusterStep(findings: readonly AnyFinding[]): NextStep {

@@ -1,16 +1,16 @@
 // Chooses the next step to recommend. A renewal is recommended only if the planner accepts it for the same node data. Pure.
-import type { AnyFinding } from "../../model/checks/finding.ts";
-import type { NextStep } from "../../model/checks/next-step.ts";
-import type { Facts } from "../../checks/facts.ts";
 import { listDamagedFiles } from "../../checks/certificates/damaged-files.ts";
+import type { Facts } from "../../checks/facts.ts";
 import { isEtcdFull } from "../../checks/nodes/api-outage.ts";
 import { isPermissionFinding } from "../../checks/unreadable.ts";
+import type { AnyFinding } from "../../model/checks/finding.ts";
+import type { NextStep } from "../../model/checks/next-step.ts";
 import { repairBeforeRestart, repairBeforeResume, restoreSigningKeys } from "./damage-steps.ts";
 import { fixFilesStep, withBlockingFixes } from "./file-fixes.ts";
 import { inClusterStep, mayUseOldKey, rotationStep } from "./in-cluster-step.ts";
+import { moveStep } from "./move-step.ts";
 import { recoveryStep } from "./recovery-step.ts";
 import { firstCritical, resolve, type Situation } from "./situation.ts";
-import { moveStep } from "./move-step.ts";
 
 /** Returns the one step that the operator should take next. */
 export function nextStep(situation: Situation): NextStep {

@@ -1,14 +1,14 @@
 // Orders the repairs and renewals that the files on the nodes need, and returns the first. Pure.
-import type { AnyFinding } from "../../model/checks/finding.ts";
-import type { FileRepair, NextStep, Renewal } from "../../model/checks/next-step.ts";
 import { type Facts, isSlotExpired } from "../../checks/facts.ts";
 import { isFixedByRenewal, getObstacleCode } from "../../checks/fixed-by-renewal.ts";
-import { repairSharedFiles, replacedAuthorities } from "../renew/shared-file-repairs.ts";
-import { classifyDamagedLeaves } from "./damaged-leaves.ts";
+import type { AnyFinding } from "../../model/checks/finding.ts";
+import type { FileRepair, NextStep, Renewal } from "../../model/checks/next-step.ts";
+import type { Refusal } from "../../model/plan/refusal.ts";
 import { loadedSlots } from "../common/kubelet-pair.ts";
 import { hasChanges } from "../common/steps.ts";
-import { externalAuthorities, signingStep } from "./signing-step.ts";
-import type { Refusal } from "../../model/plan/refusal.ts";
+import { repairSharedFiles, replacedAuthorities } from "../renew/shared-file-repairs.ts";
+import { listLostForRestarts } from "./damage-steps.ts";
+import { classifyDamagedLeaves } from "./damaged-leaves.ts";
 import {
   candidates,
   copiesStep,
@@ -18,9 +18,9 @@ import {
   untracedStep,
   withCorrections,
 } from "./renewal-steps.ts";
-import { repairOf, workerStep } from "./worker-step.ts";
+import { externalAuthorities, signingStep } from "./signing-step.ts";
 import { firstCritical, listFutureDates, resolve, type SituationWithFacts } from "./situation.ts";
-import { listLostForRestarts } from "./damage-steps.ts";
+import { repairOf, workerStep } from "./worker-step.ts";
 
 export function recoveryStep(situation: SituationWithFacts): NextStep {
   const { facts, findings, hasClusterFile } = situation;

@@ -1,13 +1,12 @@
 // Chooses the renewal to recommend. Each one is tried with the planner first. Pure.
-import { sharedCapabilities } from "../../model/cluster/capabilities.ts";
+import { isFixedByRenewal } from "../../checks/fixed-by-renewal.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { NextStep, Peers, Renewal } from "../../model/checks/next-step.ts";
+import { sharedCapabilities } from "../../model/cluster/capabilities.ts";
 import { distinct } from "../../model/distinct.ts";
-import { isFixedByRenewal } from "../../checks/fixed-by-renewal.ts";
-import { findRemedies } from "../copies/remedies.ts";
 import { hasChanges } from "../common/steps.ts";
+import { findRemedies } from "../copies/remedies.ts";
 import { externalAuthorities } from "./signing-step.ts";
-import { renewalOfDue } from "./trial-renewal.ts";
 import {
   isDueAuthority,
   listFutureDates,
@@ -15,6 +14,7 @@ import {
   type SituationWithFacts,
   untracedSlot,
 } from "./situation.ts";
+import { renewalOfDue } from "./trial-renewal.ts";
 
 type RenewStep = Extract<NextStep, { readonly code: "renew" }>;
 

@@ -1,8 +1,8 @@
 // The input from which the next step is chosen, and the selections of findings that several steps need. Pure.
+import type { Facts } from "../../checks/facts.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { NextStep, Peers } from "../../model/checks/next-step.ts";
 import type { ApiOutage } from "../../model/checks/outage.ts";
-import type { Facts } from "../../checks/facts.ts";
 import type { Planner } from "./trial-renewal.ts";
 
 /** The node data and findings from which the operator's next step is chosen. */

@@ -1,14 +1,14 @@
 // Runs the planner on stored files only, to find out whether a renewal would be accepted before recommending it. Pure.
-import { refusedNames } from "../../model/plan/refusal.ts";
-import { attempt, isAppError } from "../../model/errors.ts";
-import type { AnyFinding } from "../../model/checks/finding.ts";
-import { type Renewal, type NodeFile } from "../../model/checks/next-step.ts";
-import { defaultValiditySeconds, type Plan, type RenewRequest } from "../../model/plan/plan.ts";
 import { adoptNamed } from "../../checks/certificates/adoption.ts";
 import { type Facts, type SlotFacts, type Stored } from "../../checks/facts.ts";
+import type { Address } from "../../model/address.ts";
+import type { AnyFinding } from "../../model/checks/finding.ts";
+import { type Renewal, type NodeFile } from "../../model/checks/next-step.ts";
+import { attempt, isAppError } from "../../model/errors.ts";
+import { defaultValiditySeconds, type Plan, type RenewRequest } from "../../model/plan/plan.ts";
+import { refusedNames } from "../../model/plan/refusal.ts";
 import type { ClusterPlanInput } from "../common/arrange.ts";
 import { buildPlan } from "../renew/build.ts";
-import type { Address } from "../../model/address.ts";
 
 /** The planner's input from a cluster file: the workers and the unreachable nodes. */
 export type ClusterScope = Pick<ClusterPlanInput, "unreachable" | "workers">;

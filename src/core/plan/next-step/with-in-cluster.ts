@@ -1,10 +1,10 @@
 // Adds the result of a check inside the cluster to the result of its nodes. Pure.
-import { formatObjectName, type ObjectName } from "../../model/cluster/api-object.ts";
+import { findWorstSeverity, worstFirst } from "../../checks/check.ts";
 import type { CheckResult } from "../../model/checks/check.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { InClusterResult } from "../../model/checks/in-cluster-result.ts";
 import type { NextStep } from "../../model/checks/next-step.ts";
-import { findWorstSeverity, worstFirst } from "../../checks/check.ts";
+import { formatObjectName, type ObjectName } from "../../model/cluster/api-object.ts";
 import { inClusterStep, rotationStep } from "./in-cluster-step.ts";
 
 /** Returns `check` with the findings of `found` that it does not already report, and with the next step for both. */

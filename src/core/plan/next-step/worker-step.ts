@@ -1,9 +1,9 @@
 // Chooses the next step for a worker that was checked without its control plane. Pure.
-import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { TruncationRepair } from "../../checks/certificates/truncated-certificate.ts";
-import type { NextStep } from "../../model/checks/next-step.ts";
 import type { Facts } from "../../checks/facts.ts";
 import { isFixedByRenewal } from "../../checks/fixed-by-renewal.ts";
+import type { AnyFinding } from "../../model/checks/finding.ts";
+import type { NextStep } from "../../model/checks/next-step.ts";
 import { fixFilesStep } from "./file-fixes.ts";
 import { externalAuthorities } from "./signing-step.ts";
 import { isDueAuthority, listFutureDates, resolve, untracedSlot } from "./situation.ts";

@@ -1,23 +1,23 @@
 // Plans the steps of an address change that need the API: ConfigMaps, kube-proxy and the CSRs of kubelets. Pure.
+import { kubeletServerName } from "../../checks/certificates/kubelet-serving.ts";
+import { isSlotExpired } from "../../checks/facts.ts";
+import { replaceHost } from "../../formats/hosts.ts";
+import type { NodeName } from "../../model/address.ts";
+import { distinct } from "../../model/distinct.ts";
 import type { ApiAccess } from "../../model/plan/live-step.ts";
+import type { Phase } from "../../model/plan/plan.ts";
 import {
   type AwaitKubeletStep,
   type NodeMove,
   type RestartProxyStep,
   proxyConfigKeys,
 } from "../../model/plan/reconfiguration.ts";
-import type { NodeName } from "../../model/address.ts";
-import type { Phase } from "../../model/plan/plan.ts";
-import { type ReconfigurationInput, findKubeletSetup, listLostAddresses } from "./input.ts";
-import type { ResolvedChange } from "./resolve-change.ts";
-import { buildConfigurePhase, buildEditConfigStep } from "./draft.ts";
-import { distinct } from "../../model/distinct.ts";
-import { kubeletServerName } from "../../checks/certificates/kubelet-serving.ts";
-import { listSanValues } from "./address-names.ts";
-import { planRequestedServing } from "./kubelet-steps.ts";
-import { replaceHost } from "../../formats/hosts.ts";
 import { toReplacements } from "./address-files.ts";
-import { isSlotExpired } from "../../checks/facts.ts";
+import { listSanValues } from "./address-names.ts";
+import { buildConfigurePhase, buildEditConfigStep } from "./draft.ts";
+import { type ReconfigurationInput, findKubeletSetup, listLostAddresses } from "./input.ts";
+import { planRequestedServing } from "./kubelet-steps.ts";
+import type { ResolvedChange } from "./resolve-change.ts";
 
 export function requestsServing({ facts }: ReconfigurationInput, node: NodeName): boolean {
   return findKubeletSetup(facts, node)?.requestsServing === true;

@@ -1,4 +1,12 @@
 // Selects the files that an address change edits, and finds those in which an old address remains. Pure.
+import type { Facts } from "../../checks/facts.ts";
+import { findConsumerKind } from "../../checks/nodes/consumers.ts";
+import { mentionsHost, toEndpointHost } from "../../formats/hosts.ts";
+import { editServer } from "../../formats/settings-edit.ts";
+import type { NodeName } from "../../model/address.ts";
+import type { Replacement, SettingsEdit } from "../../model/plan/reconfiguration.ts";
+import type { FileEdit } from "../common/planned-write.ts";
+import type { SettingsChange } from "./draft.ts";
 import {
   type ConfiguredNode,
   type ReconfigurationInput,
@@ -7,15 +15,7 @@ import {
   previewEdit,
   refuseReconfiguration,
 } from "./input.ts";
-import type { Facts } from "../../checks/facts.ts";
-import type { FileEdit } from "../common/planned-write.ts";
-import type { NodeName } from "../../model/address.ts";
-import type { Replacement, SettingsEdit } from "../../model/plan/reconfiguration.ts";
 import type { ResolvedChange } from "./resolve-change.ts";
-import type { SettingsChange } from "./draft.ts";
-import { editServer } from "../../formats/settings-edit.ts";
-import { findConsumerKind } from "../../checks/nodes/consumers.ts";
-import { mentionsHost, toEndpointHost } from "../../formats/hosts.ts";
 
 /** Returns the edits of one node. The manifests come last, because the kubelet restarts their pods at once. */
 export function planAddressEdits(

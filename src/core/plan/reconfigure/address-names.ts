@@ -1,14 +1,14 @@
 // Decides which names each certificate gains and loses in an address change. Pure.
+import type { SlotFacts } from "../../checks/facts.ts";
+import { toCanonicalIp, toEndpointHost } from "../../formats/hosts.ts";
+import { distinct } from "../../model/distinct.ts";
 import type { CertificateSlot } from "../../model/pki/inventory.ts";
 import type { IssueStep } from "../../model/plan/certificate-step.ts";
-import type { ReconfigurationInput } from "./input.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
-import type { ResolvedChange } from "./resolve-change.ts";
-import type { SlotFacts } from "../../checks/facts.ts";
-import { distinct } from "../../model/distinct.ts";
-import { select } from "../renew/select.ts";
 import { subjectAltNames } from "../../pki/extensions.ts";
-import { toCanonicalIp, toEndpointHost } from "../../formats/hosts.ts";
+import { select } from "../renew/select.ts";
+import type { ReconfigurationInput } from "./input.ts";
+import type { ResolvedChange } from "./resolve-change.ts";
 
 export interface SanChange {
   readonly slot: CertificateSlot;

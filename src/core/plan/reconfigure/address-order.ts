@@ -3,18 +3,18 @@
 //   rolling  nodes that are down ─▶ moved nodes, the endpoint first ─▶ the rest ─▶ kubeconfigs with a new endpoint ─▶ workers
 //            on a node: update the member ─▶ drain the API server ─▶ replace the files ─▶ restarts
 //   outage   copy etcd's data ─▶ replace all files ─▶ kubelets ─▶ etcd ─▶ update the members ─▶ as in any recovery
-import type { GateMember } from "../../model/plan/live-step.ts";
-import type { NodeMove, UpdateMembersStep } from "../../model/plan/reconfiguration.ts";
 import { type NodeName, formatAddress } from "../../model/address.ts";
+import { groupBy } from "../../model/group-by.ts";
+import type { GateMember } from "../../model/plan/live-step.ts";
 import type { Phase, Plan, Step } from "../../model/plan/plan.ts";
+import type { NodeMove, UpdateMembersStep } from "../../model/plan/reconfiguration.ts";
+import { isDelayedStep } from "../common/delayed-kubeconfigs.ts";
+import { etcdAccess } from "../common/etcd-access.ts";
+import { allSteps } from "../common/steps.ts";
+import { toReplacements } from "./address-files.ts";
+import { buildConfigurePhase, mapNodeSteps } from "./draft.ts";
 import { type ReconfigurationInput, refuseReconfiguration, listLostAddresses } from "./input.ts";
 import type { ResolvedChange } from "./resolve-change.ts";
-import { allSteps } from "../common/steps.ts";
-import { buildConfigurePhase, mapNodeSteps } from "./draft.ts";
-import { etcdAccess } from "../common/etcd-access.ts";
-import { groupBy } from "../../model/group-by.ts";
-import { isDelayedStep } from "../common/delayed-kubeconfigs.ts";
-import { toReplacements } from "./address-files.ts";
 
 export function orderAddressChange(
   input: ReconfigurationInput,

@@ -1,23 +1,23 @@
 // Builds a reconfiguration on top of a renewal, which provides the backups, the certificates and the order of restarts. Pure.
-import { nodeOfStep } from "../common/file-phases.ts";
-import type { ApiAccess } from "../../model/plan/live-step.ts";
-import { AppError } from "../../model/errors.ts";
-import type { ClusterPlanInput } from "../common/arrange.ts";
-import type { EditConfigStep, Reconfiguration, SettingsEdit } from "../../model/plan/reconfiguration.ts";
-import type { FileEdit } from "../common/planned-write.ts";
-import type { LiveFacts } from "../../model/cluster/live.ts";
-import type { NodeName } from "../../model/address.ts";
-import type { Phase, PhaseId, Plan, Step } from "../../model/plan/plan.ts";
-import { type ReconfigurationInput, refuseReconfiguration } from "./input.ts";
-import { buildGuards } from "../common/guards.ts";
-import { buildPhase } from "../common/build-phase.ts";
-import { buildPlan, toClusterInput } from "../renew/build.ts";
-import { digestOfPlan } from "../common/digest.ts";
 import { findConsumerKind } from "../../checks/nodes/consumers.ts";
-import { findReadinessApis } from "../common/readiness.ts";
+import type { NodeName } from "../../model/address.ts";
+import type { LiveFacts } from "../../model/cluster/live.ts";
+import { AppError } from "../../model/errors.ts";
 import { groupBy } from "../../model/group-by.ts";
+import type { ApiAccess } from "../../model/plan/live-step.ts";
+import type { Phase, PhaseId, Plan, Step } from "../../model/plan/plan.ts";
+import type { EditConfigStep, Reconfiguration, SettingsEdit } from "../../model/plan/reconfiguration.ts";
+import type { ClusterPlanInput } from "../common/arrange.ts";
+import { buildPhase } from "../common/build-phase.ts";
+import { digestOfPlan } from "../common/digest.ts";
+import { nodeOfStep } from "../common/file-phases.ts";
+import { buildGuards } from "../common/guards.ts";
+import type { FileEdit } from "../common/planned-write.ts";
+import { findReadinessApis } from "../common/readiness.ts";
 import { listNodeSteps } from "../common/steps.ts";
 import { replacedSlots } from "../copies/stages.ts";
+import { buildPlan, toClusterInput } from "../renew/build.ts";
+import { type ReconfigurationInput, refuseReconfiguration } from "./input.ts";
 
 export interface SettingsChange extends FileEdit {
   /** The processes on the file's node that must be restarted. */

@@ -1,15 +1,15 @@
 // What the planners of `change-address` and `csr migrate-kubelets` know about a cluster, in addition to the facts of a renewal.
-import { AppError, attempt, isAppError } from "../../model/errors.ts";
-import type { CsrFacts } from "../../checks/in-cluster/facts.ts";
 import type { Facts, ObjectFacts } from "../../checks/facts.ts";
+import type { CsrFacts } from "../../checks/in-cluster/facts.ts";
+import { editSettings } from "../../formats/settings-edit.ts";
+import type { NodeName } from "../../model/address.ts";
 import type { KubeletSetup } from "../../model/cluster/installation.ts";
 import type { LiveFacts, ProcessSlot } from "../../model/cluster/live.ts";
-import type { NodeName } from "../../model/address.ts";
-import type { PlanFrame } from "../renew/build.ts";
-import type { ReconfigurationRefusal } from "../../model/reconfiguration-refusal.ts";
+import { AppError, attempt, isAppError } from "../../model/errors.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
 import type { SettingsEdit } from "../../model/plan/reconfiguration.ts";
-import { editSettings } from "../../formats/settings-edit.ts";
+import type { ReconfigurationRefusal } from "../../model/reconfiguration-refusal.ts";
+import type { PlanFrame } from "../renew/build.ts";
 
 export interface SettingsFile {
   /** `other` is a file that is only searched for old addresses. */

@@ -1,14 +1,14 @@
 // Plans the approval and the verification of the serving certificates that kubelets request. Pure.
-import type { AwaitKubeletStep, RequestedServing } from "../../model/plan/reconfiguration.ts";
-import { type ConfiguredNode, findProcess } from "./input.ts";
 import type { Facts } from "../../checks/facts.ts";
-import type { LiveFacts } from "../../model/cluster/live.ts";
 import { type NodeName, fileAddress, formatAddress } from "../../model/address.ts";
-import type { Phase, Plan } from "../../model/plan/plan.ts";
-import { allSteps } from "../common/steps.ts";
-import { buildConfigurePhase, isRestartOf, mapNodeSteps } from "./draft.ts";
-import { clusterCaName } from "../copies/select.ts";
+import type { LiveFacts } from "../../model/cluster/live.ts";
 import { distinct } from "../../model/distinct.ts";
+import type { Phase, Plan } from "../../model/plan/plan.ts";
+import type { AwaitKubeletStep, RequestedServing } from "../../model/plan/reconfiguration.ts";
+import { allSteps } from "../common/steps.ts";
+import { clusterCaName } from "../copies/select.ts";
+import { buildConfigurePhase, isRestartOf, mapNodeSteps } from "./draft.ts";
+import { type ConfiguredNode, findProcess } from "./input.ts";
 
 /** Returns null if the node has no kubelet or no cluster CA. */
 export function planRequestedServing(

@@ -1,21 +1,14 @@
 // Plans `change-address`: moves nodes to new addresses, or the cluster to a new control-plane endpoint (ADR 0039). Pure.
-import type { RestartStep } from "../../model/plan/live-step.ts";
-import type { NodeMove } from "../../model/plan/reconfiguration.ts";
-import type { Endpoint, LiveFacts } from "../../model/cluster/live.ts";
-import { type NodeName, formatAddress } from "../../model/address.ts";
-import type { Plan } from "../../model/plan/plan.ts";
-import { type SettingsChange, completeReconfiguration, draftReconfiguration, mapNodeSteps } from "./draft.ts";
-import { type ReconfigurationInput, findProcess, refuseReconfiguration, listLostAddresses } from "./input.ts";
-import type { ResolvedChange } from "./resolve-change.ts";
-import { distinct } from "../../model/distinct.ts";
-import { findRetiredHost, planSanChanges, requestSanChanges, withoutOldNames } from "./address-names.ts";
-import { listLeftovers, planAddressEdits } from "./address-files.ts";
-import { makeReason } from "../../model/reason.ts";
-import { orderAddressChange } from "./address-order.ts";
-import { withKubeletSteps, withoutKubeletListener } from "./kubelet-steps.ts";
-import { replaceHost } from "../../formats/hosts.ts";
-import { replacedSlots } from "../copies/stages.ts";
 import { controllerManagerConsumer, isClient } from "../../checks/nodes/consumers.ts";
+import { replaceHost } from "../../formats/hosts.ts";
+import { type NodeName, formatAddress } from "../../model/address.ts";
+import type { Endpoint, LiveFacts } from "../../model/cluster/live.ts";
+import { distinct } from "../../model/distinct.ts";
+import type { RestartStep } from "../../model/plan/live-step.ts";
+import type { Plan } from "../../model/plan/plan.ts";
+import type { NodeMove } from "../../model/plan/reconfiguration.ts";
+import { makeReason } from "../../model/reason.ts";
+import { replacedSlots } from "../copies/stages.ts";
 import {
   planApiChanges,
   planKubeletSteps,
@@ -23,6 +16,13 @@ import {
   requestsServing,
   listWaitingKubelets,
 } from "./address-api.ts";
+import { listLeftovers, planAddressEdits } from "./address-files.ts";
+import { findRetiredHost, planSanChanges, requestSanChanges, withoutOldNames } from "./address-names.ts";
+import { orderAddressChange } from "./address-order.ts";
+import { type SettingsChange, completeReconfiguration, draftReconfiguration, mapNodeSteps } from "./draft.ts";
+import { type ReconfigurationInput, findProcess, refuseReconfiguration, listLostAddresses } from "./input.ts";
+import { withKubeletSteps, withoutKubeletListener } from "./kubelet-steps.ts";
+import type { ResolvedChange } from "./resolve-change.ts";
 
 /** @throws AppError `refused`, `reconfiguration-refused` */
 export function planAddressChange(

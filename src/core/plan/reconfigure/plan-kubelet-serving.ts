@@ -1,5 +1,19 @@
 // Plans `csr migrate-kubelets`: one node after the other gets `serverTLSBootstrap` and a certificate from the cluster CA. Pure.
+import type { Facts } from "../../checks/facts.ts";
+import { createNameCheck } from "../../checks/in-cluster/csr-names.ts";
+import { controllerManagerConsumer } from "../../checks/nodes/consumers.ts";
+import { isAtLeast } from "../../checks/restart/reloads.ts";
+import type { NodeName } from "../../model/address.ts";
+import type { Plan } from "../../model/plan/plan.ts";
 import type { AwaitKubeletStep } from "../../model/plan/reconfiguration.ts";
+import { toClusterInput } from "../renew/build.ts";
+import {
+  type SettingsChange,
+  buildConfigurePhase,
+  buildEditConfigStep,
+  completeReconfiguration,
+  draftReconfiguration,
+} from "./draft.ts";
 import {
   type ConfiguredNode,
   type ReconfigurationInput,
@@ -10,21 +24,7 @@ import {
   refuseReconfiguration,
   requireAllNodes,
 } from "./input.ts";
-import type { Facts } from "../../checks/facts.ts";
-import type { NodeName } from "../../model/address.ts";
-import type { Plan } from "../../model/plan/plan.ts";
-import {
-  type SettingsChange,
-  buildConfigurePhase,
-  buildEditConfigStep,
-  completeReconfiguration,
-  draftReconfiguration,
-} from "./draft.ts";
-import { controllerManagerConsumer } from "../../checks/nodes/consumers.ts";
-import { createNameCheck } from "../../checks/in-cluster/csr-names.ts";
-import { isAtLeast } from "../../checks/restart/reloads.ts";
 import { planRequestedServing, withKubeletSteps, withoutKubeletListener } from "./kubelet-steps.ts";
-import { toClusterInput } from "../renew/build.ts";
 
 const edit = { form: "server-tls-bootstrap" } as const;
 

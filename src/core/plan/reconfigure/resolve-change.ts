@@ -1,4 +1,12 @@
 // Assigns the requested addresses to nodes, and refuses the layouts that `change-address` cannot handle. Pure.
+import { findAddressChanges } from "../../checks/certificates/former-addresses.ts";
+import { quorumSize } from "../../checks/nodes/quorum.ts";
+import { replaceHost, toCanonicalIp, toEndpointHost } from "../../formats/hosts.ts";
+import type { NodeName } from "../../model/address.ts";
+import { distinct } from "../../model/distinct.ts";
+import type { NodeMove, Redirect, Replacement } from "../../model/plan/reconfiguration.ts";
+import { buildPlanCluster } from "../common/arrange.ts";
+import { toClusterInput } from "../renew/build.ts";
 import {
   type ConfiguredNode,
   type ReconfigurationInput,
@@ -8,15 +16,7 @@ import {
   listLostAddresses,
   listReportedNames,
 } from "./input.ts";
-import type { NodeMove, Redirect, Replacement } from "../../model/plan/reconfiguration.ts";
-import { buildPlanCluster } from "../common/arrange.ts";
-import { distinct } from "../../model/distinct.ts";
-import { quorumSize } from "../../checks/nodes/quorum.ts";
-import { replaceHost, toCanonicalIp, toEndpointHost } from "../../formats/hosts.ts";
-import { toClusterInput } from "../renew/build.ts";
 import { type EndpointRequest, listEndpoints, resolveEndpoint } from "./resolve-endpoint.ts";
-import type { NodeName } from "../../model/address.ts";
-import { findAddressChanges } from "../../checks/certificates/former-addresses.ts";
 
 export interface AddressRequest {
   readonly moves: readonly Replacement[];

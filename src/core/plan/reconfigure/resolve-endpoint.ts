@@ -1,9 +1,9 @@
 // Finds the control-plane endpoint that an address change replaces. Pure.
+import { mentionsHost, toEndpointHost, tryParseEndpoint } from "../../formats/hosts.ts";
+import { hostPort } from "../../model/cluster/live.ts";
+import { distinct } from "../../model/distinct.ts";
 import type { NodeMove, Replacement } from "../../model/plan/reconfiguration.ts";
 import { type ReconfigurationInput, refuseReconfiguration } from "./input.ts";
-import { distinct } from "../../model/distinct.ts";
-import { hostPort } from "../../model/cluster/live.ts";
-import { mentionsHost, toEndpointHost, tryParseEndpoint } from "../../formats/hosts.ts";
 
 export interface EndpointRequest {
   /** Null if it is taken from the kubeconfigs. */

@@ -1,14 +1,4 @@
 // Recreates missing CAs for `--recreate-ca`: restores the old CA if a copy is found, and otherwise generates a new one.
-import { formatAddress } from "../../model/address.ts";
-import { AppError } from "../../model/errors.ts";
-import type { Refusal } from "../../model/plan/refusal.ts";
-import type { AuthoritySlot } from "../../model/pki/inventory.ts";
-import type { Notice } from "../../model/plan/notice.ts";
-import type { IssueStep } from "../../model/plan/certificate-step.ts";
-import type { RenewRequest } from "../../model/plan/plan.ts";
-import { isAuthority } from "../../pki/extensions.ts";
-import { formatKeySpec, parseKeySpec } from "../../pki/keys.ts";
-import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { hasMatchingKey } from "../../checks/certificates/issuer-checks.ts";
 import type {
   AuthorityFacts,
@@ -18,9 +8,19 @@ import type {
   AuthorityBackup,
 } from "../../checks/facts.ts";
 import { observe } from "../../checks/observe.ts";
+import { formatAddress } from "../../model/address.ts";
+import { AppError } from "../../model/errors.ts";
+import type { AuthoritySlot } from "../../model/pki/inventory.ts";
+import { isExpired } from "../../model/pki/validity.ts";
+import type { IssueStep } from "../../model/plan/certificate-step.ts";
+import type { Notice } from "../../model/plan/notice.ts";
+import type { RenewRequest } from "../../model/plan/plan.ts";
+import type { Refusal } from "../../model/plan/refusal.ts";
+import { isAuthority } from "../../pki/extensions.ts";
+import { formatKeySpec, parseKeySpec } from "../../pki/keys.ts";
+import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { type PlannedWrite, absentObject } from "../common/planned-write.ts";
 import { authorityFields } from "./recreate.ts";
-import { isExpired } from "../../model/pki/validity.ts";
 
 /** kubeadm's CA lifetime (app/constants: CACertificateValidity). */
 const validitySeconds = 10 * 365 * 86_400;

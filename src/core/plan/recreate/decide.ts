@@ -1,8 +1,6 @@
 // Decides whether a missing or truncated certificate is recreated, and if not, why.
-import { formatAddress } from "../../model/address.ts";
-import type { CertificateSlot } from "../../model/pki/inventory.ts";
-import type { Decision, IdentityGap } from "../../model/plan/decision.ts";
-import type { RenewRequest } from "../../model/plan/plan.ts";
+import { findOriginalSlot } from "../../checks/certificates/originals.ts";
+import { isTruncatedLeaf } from "../../checks/certificates/truncated-certificate.ts";
 import {
   type AuthorityFacts,
   type Facts,
@@ -10,8 +8,10 @@ import {
   findSigningAuthority,
   isExternallyManaged,
 } from "../../checks/facts.ts";
-import { findOriginalSlot } from "../../checks/certificates/originals.ts";
-import { isTruncatedLeaf } from "../../checks/certificates/truncated-certificate.ts";
+import { formatAddress } from "../../model/address.ts";
+import type { CertificateSlot } from "../../model/pki/inventory.ts";
+import type { Decision, IdentityGap } from "../../model/plan/decision.ts";
+import type { RenewRequest } from "../../model/plan/plan.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { resolveMissingIdentity } from "./identity.ts";
 import { kubeconfigServer } from "./recreate.ts";

@@ -1,14 +1,14 @@
 // Determines the identity of a missing certificate: from an old copy if possible, otherwise from the profile, flags and other
 // files.
+import type { Facts, SlotFacts } from "../../checks/facts.ts";
 import { formatAddress, localPart } from "../../model/address.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
 import type { ExpectedSan } from "../../model/pki/inventory.ts";
-import type { IdentityGap } from "../../model/plan/decision.ts";
 import type { IssueTemplate, NamedSource } from "../../model/plan/certificate-step.ts";
-import { encodeGeneralName, subjectAltNames } from "../../pki/extensions.ts";
+import type { IdentityGap } from "../../model/plan/decision.ts";
 import { equalBytes } from "../../pki/der.ts";
+import { encodeGeneralName, subjectAltNames } from "../../pki/extensions.ts";
 import { encodeLeafSubject } from "../../pki/issue-from-scratch.ts";
-import type { Facts, SlotFacts } from "../../checks/facts.ts";
 import { type OldCertificate, findOldCertificate } from "./old-certificate.ts";
 
 export interface RecreatedIdentity {

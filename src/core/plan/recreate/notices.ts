@@ -1,7 +1,7 @@
 // Builds the notices about recreated certificates and about files that stay missing.
-import type { Notice } from "../../model/plan/notice.ts";
-import type { IssueStep } from "../../model/plan/certificate-step.ts";
 import type { Facts, SlotFacts } from "../../checks/facts.ts";
+import type { IssueStep } from "../../model/plan/certificate-step.ts";
+import type { Notice } from "../../model/plan/notice.ts";
 
 export function recreationNotices(
   facts: Facts,

@@ -1,15 +1,15 @@
 // Chooses the template for a missing certificate: the latest old copy that has the same role and was signed by the stored CA.
+import { type Facts, type SlotFacts, findSigningAuthority, type BackupFile } from "../../checks/facts.ts";
+import { certificatesIn } from "../../checks/observe.ts";
+import { type Kubeconfig, parseKubeconfig } from "../../formats/kubeconfig.ts";
 import { formatAddress } from "../../model/address.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
 import type { Template } from "../../model/plan/certificate-step.ts";
-import { type Kubeconfig, parseKubeconfig } from "../../formats/kubeconfig.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { isAuthority } from "../../pki/extensions.ts";
 import { readKeySpec } from "../../pki/keys.ts";
 import { commonName, organizations, parseName } from "../../pki/names.ts";
 import { isSignedBy } from "../../pki/verify.ts";
-import { type Facts, type SlotFacts, findSigningAuthority, type BackupFile } from "../../checks/facts.ts";
-import { certificatesIn } from "../../checks/observe.ts";
 
 export interface OldCertificate {
   readonly backup: BackupFile;

@@ -1,12 +1,5 @@
 // Builds the issue step and the files that recreate a missing certificate.
-import { type Address, fileAddress, formatAddress } from "../../model/address.ts";
-import type { Content, RenewRequest } from "../../model/plan/plan.ts";
-import type { IssueStep } from "../../model/plan/certificate-step.ts";
-import { currentUser } from "../../formats/kubeconfig.ts";
-import { equalBytes } from "../../pki/der.ts";
-import { sha256Hex } from "../../pki/fingerprints.ts";
-import { formatKeySpec, readKeySpec, parseKeySpec } from "../../pki/keys.ts";
-import { formatName, parseName } from "../../pki/names.ts";
+import { isLoopback } from "../../checks/certificates/former-addresses.ts";
 import {
   type AuthorityFacts,
   type Facts,
@@ -15,13 +8,20 @@ import {
   findSigningAuthority,
   workerFlag,
 } from "../../checks/facts.ts";
+import { isKubeletSlot } from "../../checks/nodes/consumers.ts";
 import { certificatesIn } from "../../checks/observe.ts";
+import { listContentUsers } from "../../codec/content.ts";
+import { currentUser } from "../../formats/kubeconfig.ts";
+import { type Address, fileAddress, formatAddress } from "../../model/address.ts";
+import type { IssueStep } from "../../model/plan/certificate-step.ts";
+import type { Content, RenewRequest } from "../../model/plan/plan.ts";
+import { equalBytes } from "../../pki/der.ts";
+import { sha256Hex } from "../../pki/fingerprints.ts";
+import { formatKeySpec, readKeySpec, parseKeySpec } from "../../pki/keys.ts";
+import { formatName, parseName } from "../../pki/names.ts";
 import { issuedHere } from "../ca/authority.ts";
 import { type PlannedWrite, absentObject } from "../common/planned-write.ts";
 import { type RecreatedIdentity, resolveMissingIdentity } from "./identity.ts";
-import { listContentUsers } from "../../codec/content.ts";
-import { isKubeletSlot } from "../../checks/nodes/consumers.ts";
-import { isLoopback } from "../../checks/certificates/former-addresses.ts";
 
 export interface Recreation {
   readonly issue: IssueStep;

@@ -1,9 +1,9 @@
 // Refuses a plan if a CA is missing, because its certificates cannot be issued.
+import { type AuthorityFacts, type Facts, findSigningAuthority } from "../../checks/facts.ts";
 import { formatAddress } from "../../model/address.ts";
-import type { Refusal } from "../../model/plan/refusal.ts";
 import type { Decision } from "../../model/plan/decision.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
-import { type AuthorityFacts, type Facts, findSigningAuthority } from "../../checks/facts.ts";
+import type { Refusal } from "../../model/plan/refusal.ts";
 
 /**
  * Returns one reason to refuse the plan for each missing CA. A CA that `--recreate-ca` could recreate is excluded:

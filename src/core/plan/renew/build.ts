@@ -1,26 +1,28 @@
 // Builds a plan from facts and a request: decisions, refusals, guards, and the steps of each phase. Pure.
-import type { Decision } from "../../model/plan/decision.ts";
-import type { Refusal } from "../../model/plan/refusal.ts";
-import type { IssueStep } from "../../model/plan/certificate-step.ts";
-import type { Notice } from "../../model/plan/notice.ts";
-import type { Plan, RenewRequest } from "../../model/plan/plan.ts";
 import type { Facts, ObjectFacts, SlotFacts } from "../../checks/facts.ts";
 import { clockAhead } from "../../checks/nodes/clock-ahead.ts";
-import { digestOfPlan } from "../common/digest.ts";
+import type { IssueStep } from "../../model/plan/certificate-step.ts";
+import type { Decision } from "../../model/plan/decision.ts";
+import type { Notice } from "../../model/plan/notice.ts";
+import type { Plan, RenewRequest } from "../../model/plan/plan.ts";
+import type { Refusal } from "../../model/plan/refusal.ts";
+import { authorityNotices } from "../ca/notices.ts";
+import { linkedAnchors, withAnchors } from "../ca/places.ts";
+import { renewAuthorities } from "../ca/renew.ts";
+import { settingNotices, planSettingWrites } from "../ca/settings.ts";
+import type { ClusterPlanInput } from "../common/arrange.ts";
 import { clockRefusals } from "../common/clock-refusals.ts";
-import { externalEtcdNotices } from "./external-etcd.ts";
+import { digestOfPlan } from "../common/digest.ts";
 import { filePhases } from "../common/file-phases.ts";
 import { buildGuards } from "../common/guards.ts";
-import type { ClusterPlanInput } from "../common/arrange.ts";
-import { type NodesPlanInput, planNodePhases } from "../common/plan-nodes.ts";
-import type { LiveNodeInput, LiveSteps } from "../common/live-steps.ts";
 import { hardLinkNotices, podRestartNotices, unknownReaderNotices } from "../common/left-behind.ts";
-import { sansFor } from "../common/named.ts";
-import { manifestRefusals, planManifestRestores } from "./manifest-missing.ts";
+import type { LiveNodeInput, LiveSteps } from "../common/live-steps.ts";
 import { manualSteps, platformNotices, platformRefusals } from "../common/manual.ts";
-import { reportOmittedNodes, adjustForOmittedNodes } from "./omitted-nodes.ts";
-import { buildRenewalNotices, renewedAuthorities } from "./notices.ts";
+import { sansFor } from "../common/named.ts";
+import { type NodesPlanInput, planNodePhases } from "../common/plan-nodes.ts";
+import { type PlannedWrite, type FileEdit, withEdits } from "../common/planned-write.ts";
 import type { SignedMatchResult } from "../external-ca/match-signed-certificates.ts";
+import { selectSigned, signedRefusals, sourceObjects } from "../external-ca/signed-plan.ts";
 import {
   mergePreparedAuthorities,
   type PreparedAuthorities,
@@ -29,19 +31,17 @@ import {
 import { isLost } from "../recreate/decide.ts";
 import { recreationNotices } from "../recreate/notices.ts";
 import { recreate } from "../recreate/recreate.ts";
+import { externalEtcdNotices } from "./external-etcd.ts";
+import { manifestRefusals, planManifestRestores } from "./manifest-missing.ts";
+import { buildRenewalNotices, renewedAuthorities } from "./notices.ts";
+import { reportOmittedNodes, adjustForOmittedNodes } from "./omitted-nodes.ts";
 import { findSelectionRefusals, withCapabilities } from "./refusals.ts";
-import { authorityNotices } from "../ca/notices.ts";
-import { settingNotices, planSettingWrites } from "../ca/settings.ts";
-import { linkedAnchors, withAnchors } from "../ca/places.ts";
-import { renewAuthorities } from "../ca/renew.ts";
 import { select } from "./select.ts";
-import { unsharedRefusals } from "./shared-leaves.ts";
 import { substituteRenewedSlots, mapSharedFileSlots } from "./shared-files.ts";
-import { selectSigned, signedRefusals, sourceObjects } from "../external-ca/signed-plan.ts";
+import { unsharedRefusals } from "./shared-leaves.ts";
 import { unprovenIdentities, type WorkerScope, refuseUnprovenCsr } from "./worker-identities.ts";
-import { type PlannedWrite, type FileEdit, withEdits } from "../common/planned-write.ts";
-import { wrongSharedFiles } from "./wrong-shared-files.ts";
 import { planObjectWrites } from "./written-objects.ts";
+import { wrongSharedFiles } from "./wrong-shared-files.ts";
 
 export interface PlanFrame {
   readonly toolVersion: string;

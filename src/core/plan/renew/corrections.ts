@@ -1,13 +1,13 @@
 // Converts a plan's corrections into options for issuing a certificate, and lists the SANs that a renewal adds.
-import type { Correction, IssueStep } from "../../model/plan/certificate-step.ts";
+import { findCorrections } from "../../checks/certificates/correction.ts";
+import type { Facts, SlotFacts } from "../../checks/facts.ts";
 import type { CertificateSlot } from "../../model/pki/inventory.ts";
+import type { Correction, IssueStep } from "../../model/plan/certificate-step.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { subjectAltNames } from "../../pki/extensions.ts";
 import { encodeLeafSubject } from "../../pki/issue-from-scratch.ts";
 import type { Correction as PkiCorrection } from "../../pki/issue.ts";
-import { findCorrections } from "../../checks/certificates/correction.ts";
-import type { Facts, SlotFacts } from "../../checks/facts.ts";
 import { sansFor } from "../common/named.ts";
 
 /** Converts the subject and extension changes that a plan specifies into the options for issuing a certificate. */

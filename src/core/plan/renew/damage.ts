@@ -1,6 +1,6 @@
 // Describes why a stored certificate cannot be read. Pure.
-import { type Reason, makeReason } from "../../model/reason.ts";
 import type { CertificateFacts, Stored } from "../../checks/facts.ts";
+import { type Reason, makeReason } from "../../model/reason.ts";
 
 /**
  * Returns the reason why a certificate is unreadable. For a truncated file, the reason states that it is truncated and

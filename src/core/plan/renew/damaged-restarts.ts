@@ -1,11 +1,11 @@
 // Refuses to restart a process that could not load its CA or service account key files. Pure.
-import { formatAddress } from "../../model/address.ts";
-import { distinctBy } from "../../model/distinct.ts";
-import type { LiveFacts } from "../../model/cluster/live.ts";
-import type { Phase } from "../../model/plan/plan.ts";
-import type { Refusal } from "../../model/plan/refusal.ts";
 import { listDamagedSharedFiles } from "../../checks/certificates/damaged-files.ts";
 import type { Facts } from "../../checks/facts.ts";
+import { formatAddress } from "../../model/address.ts";
+import type { LiveFacts } from "../../model/cluster/live.ts";
+import { distinctBy } from "../../model/distinct.ts";
+import type { Phase } from "../../model/plan/plan.ts";
+import type { Refusal } from "../../model/plan/refusal.ts";
 import { listNodeSteps } from "../common/steps.ts";
 import { refuseSharedFile } from "./wrong-shared-files.ts";
 

@@ -1,6 +1,6 @@
 // Warns about an external etcd that runs on none of the plan's nodes.
-import type { Notice } from "../../model/plan/notice.ts";
 import type { Facts, SlotFacts } from "../../checks/facts.ts";
+import type { Notice } from "../../model/plan/notice.ts";
 
 /**
  * Returns a notice that lists the external etcd servers, which the plan does not cover. Returns an empty list if the plan

@@ -1,7 +1,7 @@
 // Reports certificates whose lifetime a renewal changes.
+import { findSigningAuthority, type Facts, plannedExpiry, type SlotFacts } from "../../checks/facts.ts";
 import type { Notice } from "../../model/plan/notice.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
-import { findSigningAuthority, type Facts, plannedExpiry, type SlotFacts } from "../../checks/facts.ts";
 import { chooseValiditySeconds } from "../common/preserved-properties.ts";
 
 type LifetimeChange = Extract<Notice, { readonly code: "lifetime-changes" }>;

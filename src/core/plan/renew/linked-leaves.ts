@@ -1,7 +1,7 @@
 // Prevents a symlink to a certificate that no profile lists from blocking the renewal of other certificates. Pure.
+import type { Facts } from "../../checks/facts.ts";
 import type { Decision } from "../../model/plan/decision.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
-import type { Facts } from "../../checks/facts.ts";
 import { isNamed } from "../common/named.ts";
 import { linkRefusals } from "./refusals.ts";
 

@@ -1,9 +1,9 @@
 // Handles static pod manifests that were moved away: the plan restores them, or is refused before anything is written. Pure.
+import type { Facts, ObjectFacts } from "../../checks/facts.ts";
 import { formatAddress } from "../../model/address.ts";
 import type { LiveFacts } from "../../model/cluster/live.ts";
 import type { Notice } from "../../model/plan/notice.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
-import type { Facts, ObjectFacts } from "../../checks/facts.ts";
 import { absentObject, type PlannedWrite } from "../common/planned-write.ts";
 
 /**

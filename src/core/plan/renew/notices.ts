@@ -1,9 +1,7 @@
 // Builds the notices to read before approving a plan, such as capped lifetimes, needed restarts and loose file modes.
-import { type Permissions, keyMode, octal } from "../../model/run/file-record.ts";
-import { formatAddress } from "../../model/address.ts";
-import { findVolatileDirectory } from "../../model/volatile-directory.ts";
-import type { Notice } from "../../model/plan/notice.ts";
-import type { RenewRequest } from "../../model/plan/plan.ts";
+import { holdsAuthority } from "../../checks/certificates/authority-holders.ts";
+import { findUnlinkedKubeletClient } from "../../checks/certificates/kubeconfig-checks.ts";
+import { kubeletVerification } from "../../checks/certificates/kubelet-serving.ts";
 import {
   type AuthorityFacts,
   type Facts,
@@ -12,15 +10,17 @@ import {
   type ObjectFacts,
   plannedExpiry,
 } from "../../checks/facts.ts";
+import { sortByRestartOrder } from "../../checks/nodes/consumers.ts";
+import { countMembersIfExpired } from "../../checks/nodes/several-members.ts";
+import { formatAddress } from "../../model/address.ts";
+import type { Notice } from "../../model/plan/notice.ts";
+import type { RenewRequest } from "../../model/plan/plan.ts";
+import { type Permissions, keyMode, octal } from "../../model/run/file-record.ts";
+import { findVolatileDirectory } from "../../model/volatile-directory.ts";
+import { signingBundle } from "../ca/signing-bundle.ts";
 import { keepsKey, chooseValiditySeconds } from "../common/preserved-properties.ts";
 import { withCorrection } from "./corrections.ts";
 import { lifetimeNotices } from "./lifetimes.ts";
-import { findUnlinkedKubeletClient } from "../../checks/certificates/kubeconfig-checks.ts";
-import { signingBundle } from "../ca/signing-bundle.ts";
-import { countMembersIfExpired } from "../../checks/nodes/several-members.ts";
-import { sortByRestartOrder } from "../../checks/nodes/consumers.ts";
-import { kubeletVerification } from "../../checks/certificates/kubelet-serving.ts";
-import { holdsAuthority } from "../../checks/certificates/authority-holders.ts";
 
 interface Changed {
   readonly renewed: readonly SlotFacts[];

@@ -1,10 +1,10 @@
 // Reports cluster nodes that a plan lacks because they are unreachable or not in the cluster file. Pure.
+import type { Facts } from "../../checks/facts.ts";
+import { isManagerUnread } from "../../checks/nodes/platform-checks.ts";
 import type { Notice } from "../../model/plan/notice.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
-import type { Facts } from "../../checks/facts.ts";
 import type { ClusterPlanInput } from "../common/arrange.ts";
 import { refuseUnreachableNode } from "../common/plan-nodes.ts";
-import { isManagerUnread } from "../../checks/nodes/platform-checks.ts";
 
 /**
  * Changes the advice for a missing CA key if the key may be on a node that the plan does not include. The usual advice is

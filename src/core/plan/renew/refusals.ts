@@ -1,20 +1,6 @@
 // Finds the reasons to refuse a plan (exit code 4). A refusal names the object and the cause; src/report adds the advice.
-import { encodeCapabilities, sharedCapabilities } from "../../model/cluster/capabilities.ts";
-import { type Reason, foreignText, makeReason } from "../../model/reason.ts";
-import { formatAddress } from "../../model/address.ts";
-import type { Refusal } from "../../model/plan/refusal.ts";
-import type { SlotsAt } from "../../model/plan/refusal-fields.ts";
-import type { Decision } from "../../model/plan/decision.ts";
-import type { RenewRequest } from "../../model/plan/plan.ts";
-import type { Certificate } from "../../pki/certificate.ts";
-import { keyUsage } from "../../pki/extensions.ts";
-import { isAuthority } from "../../pki/verify.ts";
 import { hasMatchingKey } from "../../checks/certificates/issuer-checks.ts";
-import { keepsKey } from "../common/preserved-properties.ts";
-import { isWorkersOnly } from "../../checks/obstacle.ts";
-import { formatOwnerProcedure } from "../../checks/format-owner-procedure.ts";
 import { findUnreadableOriginal, findOriginalSlot } from "../../checks/certificates/originals.ts";
-import { countMembersIfExpired } from "../../checks/nodes/several-members.ts";
 import {
   type AuthorityFacts,
   type Facts,
@@ -22,13 +8,27 @@ import {
   findSigningAuthority,
   isExternallyManaged,
 } from "../../checks/facts.ts";
+import { formatOwnerProcedure } from "../../checks/format-owner-procedure.ts";
+import { countMembersIfExpired } from "../../checks/nodes/several-members.ts";
+import { isWorkersOnly } from "../../checks/obstacle.ts";
+import { formatAddress } from "../../model/address.ts";
+import { encodeCapabilities, sharedCapabilities } from "../../model/cluster/capabilities.ts";
+import { isIssued } from "../../model/pki/inventory.ts";
+import { expiresWithin, isExpired } from "../../model/pki/validity.ts";
+import type { Decision } from "../../model/plan/decision.ts";
+import type { RenewRequest } from "../../model/plan/plan.ts";
+import type { SlotsAt } from "../../model/plan/refusal-fields.ts";
+import type { Refusal } from "../../model/plan/refusal.ts";
+import { type Reason, foreignText, makeReason } from "../../model/reason.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+import { keyUsage } from "../../pki/extensions.ts";
+import { isAuthority } from "../../pki/verify.ts";
+import { isNamed } from "../common/named.ts";
+import { keepsKey } from "../common/preserved-properties.ts";
 import { decideMissing } from "../recreate/decide.ts";
 import { missingAuthorities, missingAuthority } from "../recreate/refusals.ts";
 import { describeCertificateDamage } from "./damage.ts";
 import { findTemplateDefect, findReissueObstacle } from "./template-obstacles.ts";
-import { isNamed } from "../common/named.ts";
-import { expiresWithin, isExpired } from "../../model/pki/validity.ts";
-import { isIssued } from "../../model/pki/inventory.ts";
 
 /** Returns the reasons why the selected renewals must not be carried out. */
 export function findSelectionRefusals(

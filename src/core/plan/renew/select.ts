@@ -1,31 +1,14 @@
 // Decides for each certificate whether it is renewed, updated from its source certificate, or kept, and records the reason.
-import type { NodeName } from "../../model/address.ts";
-import { AppError } from "../../model/errors.ts";
-import type { Decision, KeepReason, RenewReason } from "../../model/plan/decision.ts";
-import type { RenewRequest } from "../../model/plan/plan.ts";
-import { hasMatchingKey, chainsToAnchor } from "../../checks/certificates/issuer-checks.ts";
 import { adoptUntraced } from "../../checks/certificates/adoption.ts";
-import { isWorkersOnly } from "../../checks/obstacle.ts";
-import { formatOwnerProcedure } from "../../checks/format-owner-procedure.ts";
+import { findCorrections } from "../../checks/certificates/correction.ts";
+import { hasMatchingKey, chainsToAnchor } from "../../checks/certificates/issuer-checks.ts";
 import { isKubeletServer } from "../../checks/certificates/kubelet-serving.ts";
-import { findOtherNode } from "../../checks/nodes/other-node.ts";
-import { isRotationOverdue, isRotatingAutomatically } from "../../checks/certificates/rotation.ts";
 import {
   type Original,
   findUnreadableOriginal,
   findOriginalSlot,
 } from "../../checks/certificates/originals.ts";
-import { isNamed, sansFor, namesOnNodes } from "../common/named.ts";
-import { describeCertificateDamage } from "./damage.ts";
-import { decideMissing, isMissing, oldAuthorityPath, recreatedOriginal } from "../recreate/decide.ts";
-import { findTemplateDefect, findReissueObstacle } from "./template-obstacles.ts";
-import { slotStorageKey, skipUnsignable } from "./skip-unsignable.ts";
-import { extendToSharedSlots } from "./shared-leaves.ts";
-import { trustReasons } from "../common/trust.ts";
-import { withoutLinkedLeaves } from "./linked-leaves.ts";
-import { withoutUnprovenIdentities } from "./worker-identities.ts";
-import type { Certificate } from "../../pki/certificate.ts";
-import { extendedKeyUsages } from "../../pki/extensions.ts";
+import { isRotationOverdue, isRotatingAutomatically } from "../../checks/certificates/rotation.ts";
 import {
   type CertificateFacts,
   type Facts,
@@ -33,9 +16,26 @@ import {
   findSigningAuthority,
   isExternallyManaged,
 } from "../../checks/facts.ts";
+import { formatOwnerProcedure } from "../../checks/format-owner-procedure.ts";
+import { findOtherNode } from "../../checks/nodes/other-node.ts";
+import { isWorkersOnly } from "../../checks/obstacle.ts";
+import type { NodeName } from "../../model/address.ts";
+import { AppError } from "../../model/errors.ts";
 import { expiresWithin, isExpired, isNotYetValid } from "../../model/pki/validity.ts";
+import type { Decision, KeepReason, RenewReason } from "../../model/plan/decision.ts";
+import type { RenewRequest } from "../../model/plan/plan.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+import { extendedKeyUsages } from "../../pki/extensions.ts";
 import { looksSelfSigned } from "../../pki/verify.ts";
-import { findCorrections } from "../../checks/certificates/correction.ts";
+import { isNamed, sansFor, namesOnNodes } from "../common/named.ts";
+import { trustReasons } from "../common/trust.ts";
+import { decideMissing, isMissing, oldAuthorityPath, recreatedOriginal } from "../recreate/decide.ts";
+import { describeCertificateDamage } from "./damage.ts";
+import { withoutLinkedLeaves } from "./linked-leaves.ts";
+import { extendToSharedSlots } from "./shared-leaves.ts";
+import { slotStorageKey, skipUnsignable } from "./skip-unsignable.ts";
+import { findTemplateDefect, findReissueObstacle } from "./template-obstacles.ts";
+import { withoutUnprovenIdentities } from "./worker-identities.ts";
 
 /**
  * Decides for each certificate whether to renew it, and returns the decisions in inventory order. Optional certificates that are

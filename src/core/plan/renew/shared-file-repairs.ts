@@ -1,12 +1,6 @@
 // Finds the correct copy of a CA or of the service account keys, for a node on which that file is missing or wrong. These files are
 // never recreated. Pure.
-import type { Address } from "../../model/address.ts";
-import type { AnyFinding } from "../../model/checks/finding.ts";
-import type { FileRepair, NodeFile } from "../../model/checks/next-step.ts";
-import type { Certificate } from "../../pki/certificate.ts";
-import { isSamePublicKey, readPublicKey } from "../../pki/public-keys.ts";
-import { isSignedByKey } from "../../pki/signatures.ts";
-import { isSignedBy } from "../../pki/verify.ts";
+import { listMissingSigningKeys } from "../../checks/certificates/signing-key.ts";
 import {
   type AuthorityFacts,
   type Facts,
@@ -16,7 +10,13 @@ import {
   type SlotFacts,
 } from "../../checks/facts.ts";
 import { hasMissedRotation } from "../../checks/nodes/missed-rotation.ts";
-import { listMissingSigningKeys } from "../../checks/certificates/signing-key.ts";
+import type { Address } from "../../model/address.ts";
+import type { AnyFinding } from "../../model/checks/finding.ts";
+import type { FileRepair, NodeFile } from "../../model/checks/next-step.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+import { isSamePublicKey, readPublicKey } from "../../pki/public-keys.ts";
+import { isSignedByKey } from "../../pki/signatures.ts";
+import { isSignedBy } from "../../pki/verify.ts";
 
 /** A suggested repair for a CA or service account key file, or `lost` if no node has a usable copy of the file. */
 export type SharedFileRepair = FileRepair | { readonly code: "lost"; readonly file: NodeFile };

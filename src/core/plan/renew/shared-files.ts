@@ -1,9 +1,9 @@
 // Handles certificates that are stored in the same files, as etcd's server and peer certificates can be. Only one is renewed, and it
 // represents the others when running processes are checked.
-import type { Decision } from "../../model/plan/decision.ts";
-import type { SlotId } from "../../model/pki/inventory.ts";
-import type { LiveFacts } from "../../model/cluster/live.ts";
 import type { Facts } from "../../checks/facts.ts";
+import type { LiveFacts } from "../../model/cluster/live.ts";
+import type { SlotId } from "../../model/pki/inventory.ts";
+import type { Decision } from "../../model/plan/decision.ts";
 import { slotStorageKey } from "./skip-unsignable.ts";
 
 /**

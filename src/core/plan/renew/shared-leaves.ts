@@ -1,10 +1,10 @@
 // Handles certificates that several nodes share. They are issued once and renewed on all nodes together.
-import type { Decision } from "../../model/plan/decision.ts";
-import type { SlotId } from "../../model/pki/inventory.ts";
 import type { Facts, SlotFacts } from "../../checks/facts.ts";
+import { sharesCertificate } from "../../checks/nodes/shared-certificates.ts";
+import type { SlotId } from "../../model/pki/inventory.ts";
+import type { Decision } from "../../model/plan/decision.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
 import { locateRefusedSlot } from "./refusals.ts";
-import { sharesCertificate } from "../../checks/nodes/shared-certificates.ts";
 
 /**
  * Extends the renewal of a certificate that several nodes share to all of these nodes, even if a node's current copy is

@@ -1,12 +1,12 @@
 // Refuses a lifetime with which a new certificate would be due for renewal as soon as it is issued.
-import { AppError } from "../../model/errors.ts";
-import type { Plan, RenewRequest } from "../../model/plan/plan.ts";
-import type { LifetimeSource } from "../../model/plan/lifetime.ts";
 import {
   defaultRenewalPolicy,
   minLifetimeSeconds,
   type RenewalPolicy,
 } from "../../model/cluster/renewal-policy.ts";
+import { AppError } from "../../model/errors.ts";
+import type { LifetimeSource } from "../../model/plan/lifetime.ts";
+import type { Plan, RenewRequest } from "../../model/plan/plan.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { allSteps } from "../common/steps.ts";
 

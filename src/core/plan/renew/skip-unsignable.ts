@@ -1,8 +1,8 @@
 // Removes the renewals that cannot be signed from the selection, so that one bad CA or encrypted key does not block the others.
-import type { Refusal } from "../../model/plan/refusal.ts";
+import type { Facts } from "../../checks/facts.ts";
 import type { Decision } from "../../model/plan/decision.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
-import type { Facts } from "../../checks/facts.ts";
+import type { Refusal } from "../../model/plan/refusal.ts";
 import { isDefaultSelection } from "../common/named.ts";
 import { renewalRefusals } from "./refusals.ts";
 

@@ -1,12 +1,12 @@
 // Detects certificates that cannot be the template for their replacement, because a renewal would reproduce their defect.
-import { type Reason, makeReason } from "../../model/reason.ts";
+import { findCorrections } from "../../checks/certificates/correction.ts";
+import type { CertificateFacts, Facts, SlotFacts } from "../../checks/facts.ts";
 import { formatAddress } from "../../model/address.ts";
 import { isAppError, attempt } from "../../model/errors.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
+import { type Reason, makeReason } from "../../model/reason.ts";
 import { basicConstraints } from "../../pki/extensions.ts";
 import { readKeySpec } from "../../pki/keys.ts";
-import { findCorrections } from "../../checks/certificates/correction.ts";
-import type { CertificateFacts, Facts, SlotFacts } from "../../checks/facts.ts";
 
 /**
  * Returns the reason why a stored certificate cannot serve as the template for its replacement, or null if it can. A certificate

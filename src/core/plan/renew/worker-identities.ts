@@ -1,6 +1,9 @@
 // Prevents a run from issuing a certificate to a worker for an identity that the worker does not already have. Pure. Root on a
 // worker controls every file there. If a renewal copied any subject that it found, a self-signed `O=system:masters` certificate
 // would be reissued by the cluster's CA.
+import { findCorrections } from "../../checks/certificates/correction.ts";
+import { hasMatchingKey, chainsToAnchor } from "../../checks/certificates/issuer-checks.ts";
+import { type AuthorityFacts, findSigningAuthority, type Facts, type SlotFacts } from "../../checks/facts.ts";
 import type { NodeName } from "../../model/address.ts";
 import type { Decision } from "../../model/plan/decision.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
@@ -8,12 +11,9 @@ import type { Refusal } from "../../model/plan/refusal.ts";
 import { subjectAltNames } from "../../pki/extensions.ts";
 import { encodeLeafSubject } from "../../pki/issue-from-scratch.ts";
 import { commonName, formatName, organizations, parseName } from "../../pki/names.ts";
-import { findCorrections } from "../../checks/certificates/correction.ts";
-import { type AuthorityFacts, findSigningAuthority, type Facts, type SlotFacts } from "../../checks/facts.ts";
-import { hasMatchingKey, chainsToAnchor } from "../../checks/certificates/issuer-checks.ts";
-import { namesToAdd } from "./corrections.ts";
 import { isNamed } from "../common/named.ts";
 import { resolveMissingIdentity } from "../recreate/identity.ts";
+import { namesToAdd } from "./corrections.ts";
 import { locateRefusedSlot } from "./refusals.ts";
 
 export interface WorkerScope {

@@ -1,13 +1,13 @@
 // Determines the objects that a plan writes for renewed certificates and their copies, and the content of each.
+import type { Facts, ObjectFacts, SlotFacts } from "../../checks/facts.ts";
 import { formatAddress } from "../../model/address.ts";
 import type { CertificateSlot, SlotId } from "../../model/pki/inventory.ts";
 import type { Content, RenewRequest } from "../../model/plan/plan.ts";
-import type { Facts, ObjectFacts, SlotFacts } from "../../checks/facts.ts";
-import { keepsKey } from "../common/preserved-properties.ts";
-import type { SignedInstall } from "../external-ca/match-signed-certificates.ts";
-import { trustReasons, trustToCorrect } from "../common/trust.ts";
-import { isLost, originalSlot } from "../recreate/decide.ts";
 import { type PlannedWrite, absentObject } from "../common/planned-write.ts";
+import { keepsKey } from "../common/preserved-properties.ts";
+import { trustReasons, trustToCorrect } from "../common/trust.ts";
+import type { SignedInstall } from "../external-ca/match-signed-certificates.ts";
+import { isLost, originalSlot } from "../recreate/decide.ts";
 
 /** The options that affect how keys and certificates are written. */
 type WriteOptions = Pick<RenewRequest, "keepKey" | "withinSeconds"> & {

@@ -1,9 +1,9 @@
 // Refuses to renew on a node whose CA or service account keys are not those of its cluster. Pure.
+import type { Facts } from "../../checks/facts.ts";
+import { nodeDifferences } from "../../checks/nodes/node-differences.ts";
 import { type Address, fileAddress, formatAddress } from "../../model/address.ts";
 import type { Decision } from "../../model/plan/decision.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
-import type { Facts } from "../../checks/facts.ts";
-import { nodeDifferences } from "../../checks/nodes/node-differences.ts";
 import { repairNamed } from "./shared-file-repairs.ts";
 
 /**

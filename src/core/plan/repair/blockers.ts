@@ -1,10 +1,10 @@
 // Finds the webhooks that would reject a write that a repair needs, because they fail now or during their own restart.
-import { formatWorkload } from "../../model/cluster/workload.ts";
-import { distinct } from "../../model/distinct.ts";
 import { type AdmissionRequest, mayIntercept } from "../../checks/in-cluster/admission.ts";
 import { findOutage } from "../../checks/in-cluster/backend-state.ts";
 import type { BackendDiagnosis } from "../../checks/in-cluster/diagnosis.ts";
 import type { Backend, Caller, InClusterFacts, ObjectMetadata } from "../../checks/in-cluster/facts.ts";
+import { formatWorkload } from "../../model/cluster/workload.ts";
+import { distinct } from "../../model/distinct.ts";
 
 /** Returns the fail-closed webhooks of a backend that the API server cannot call. */
 export function findFailingWebhooks({ backend, callers }: BackendDiagnosis): readonly Caller[] {

@@ -1,13 +1,13 @@
 // Evaluates the inside of a cluster, and runs the planner so that only an accepted repair is advised (ADR 0029). Pure.
-import type { AcceptedRepair, BackendRemedy } from "../../model/checks/backend-findings.ts";
-import { distinctBy } from "../../model/distinct.ts";
-import type { AnyFinding } from "../../model/checks/finding.ts";
-import { formatRepairTarget, type RepairTarget, repairTargetFor } from "../../model/cluster/in-cluster.ts";
-import type { InClusterResult } from "../../model/checks/in-cluster-result.ts";
-import type { RepairRefusal } from "../../model/plan/repair.ts";
 import { diagnoseBackends } from "../../checks/in-cluster/diagnose-backends.ts";
 import { evaluateInCluster } from "../../checks/in-cluster/evaluate.ts";
 import type { InClusterFacts } from "../../checks/in-cluster/facts.ts";
+import type { AcceptedRepair, BackendRemedy } from "../../model/checks/backend-findings.ts";
+import type { AnyFinding } from "../../model/checks/finding.ts";
+import type { InClusterResult } from "../../model/checks/in-cluster-result.ts";
+import { formatRepairTarget, type RepairTarget, repairTargetFor } from "../../model/cluster/in-cluster.ts";
+import { distinctBy } from "../../model/distinct.ts";
+import type { RepairRefusal } from "../../model/plan/repair.ts";
 import { planRepair } from "./plan-repair.ts";
 
 /** Returns the complete result for `check`, `verify` and the daemon. */

@@ -1,18 +1,18 @@
 // Chooses the smallest change that repairs the backends that share one serving Secret.
-import { backendServerName } from "../../model/cluster/in-cluster.ts";
-import type { IssueServingStep, SecretKeyRef } from "../../model/plan/repair.ts";
-import { defaultValiditySeconds } from "../../model/plan/plan.ts";
-import { expiresWithin, isNotYetValid } from "../../model/pki/validity.ts";
-import type { Certificate } from "../../pki/certificate.ts";
-import { isAuthority, isSignedBy, keyMatches, verifyChain } from "../../pki/verify.ts";
 import type { BackendDiagnosis } from "../../checks/in-cluster/diagnosis.ts";
 import type { Caller, InClusterFacts, StoredObject } from "../../checks/in-cluster/facts.ts";
 import { findCertificateOwner } from "../../checks/in-cluster/owners.ts";
 import { isSameCertificate, secretsIn } from "../../checks/in-cluster/serving-secret.ts";
 import { findLeafFault, findPairFault } from "../../checks/in-cluster/tls-fault.ts";
+import { backendServerName } from "../../model/cluster/in-cluster.ts";
+import { expiresWithin, isNotYetValid } from "../../model/pki/validity.ts";
+import { defaultValiditySeconds } from "../../model/plan/plan.ts";
+import type { IssueServingStep, SecretKeyRef } from "../../model/plan/repair.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+import { isAuthority, isSignedBy, keyMatches, verifyChain } from "../../pki/verify.ts";
 import { breaksOnRestart, chooseTemplate, type Template } from "./choose-template.ts";
-import { toPem } from "./values.ts";
 import type { BackendGroup } from "./select-backends.ts";
+import { toPem } from "./values.ts";
 
 export type Method =
   | { readonly name: "restart" }

@@ -1,8 +1,8 @@
 // Chooses the certificate whose subject, names and CA a new serving certificate keeps.
-import { backendServerName } from "../../model/cluster/in-cluster.ts";
 import type { BackendDiagnosis, ServingSecret } from "../../checks/in-cluster/diagnosis.ts";
 import { listServed } from "../../checks/in-cluster/replaced-secret.ts";
 import { hasServerName, verifyServing } from "../../checks/in-cluster/tls-fault.ts";
+import { backendServerName } from "../../model/cluster/in-cluster.ts";
 import type { BackendGroup } from "./select-backends.ts";
 
 export type Template = Pick<ServingSecret, "leaf" | "intermediates">;

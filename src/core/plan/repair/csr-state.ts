@@ -1,10 +1,10 @@
 // Compares a CertificateSigningRequest with the step that approves it.
+import type { CsrFacts } from "../../checks/in-cluster/facts.ts";
+import { reviewKubeletCsrs } from "../../checks/in-cluster/review-csrs.ts";
 import { readPointer } from "../../codec/json-fields.ts";
 import type { ObjectRef } from "../../model/cluster/api-object.ts";
 import type { ApproveCsrStep } from "../../model/plan/repair.ts";
 import { arrayOrEmpty, type Json, objectOrEmpty } from "../../model/untrusted-json.ts";
-import type { CsrFacts } from "../../checks/in-cluster/facts.ts";
-import { reviewKubeletCsrs } from "../../checks/in-cluster/review-csrs.ts";
 import { isPlannedObject } from "./object-values.ts";
 
 export function csrRef({ name }: Pick<ApproveCsrStep, "name">): ObjectRef {

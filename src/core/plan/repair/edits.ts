@@ -1,13 +1,13 @@
 // Lists the fields that a repair writes, with the values that they must have when the run starts.
-import { distinctBy } from "../../model/distinct.ts";
-import type { EditObjectStep, FieldEdit, ValuePart } from "../../model/plan/repair.ts";
-import { isExpired } from "../../model/pki/validity.ts";
-import type { Certificate } from "../../pki/certificate.ts";
-import { sha256Hex } from "../../pki/fingerprints.ts";
-import { isAuthority, isSignedBy, keyMatches, verifyChain } from "../../pki/verify.ts";
 import type { ServingSecret } from "../../checks/in-cluster/diagnosis.ts";
 import type { Caller, ObjectMetadata, StoredField, StoredObject } from "../../checks/in-cluster/facts.ts";
 import { isCaField, isSameCertificate, servedLeaf } from "../../checks/in-cluster/serving-secret.ts";
+import { distinctBy } from "../../model/distinct.ts";
+import { isExpired } from "../../model/pki/validity.ts";
+import type { EditObjectStep, FieldEdit, ValuePart } from "../../model/plan/repair.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+import { sha256Hex } from "../../pki/fingerprints.ts";
+import { isAuthority, isSignedBy, keyMatches, verifyChain } from "../../pki/verify.ts";
 import { type Method, verifyingCallers } from "./choose-method.ts";
 import type { BackendGroup } from "./select-backends.ts";
 import { dataPointer, toParts } from "./values.ts";

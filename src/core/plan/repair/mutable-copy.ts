@@ -1,7 +1,7 @@
 // Relates an immutable Secret to the mutable copy that an operator creates so that it can be repaired. Pure.
-import { formatObjectName, type ObjectRef } from "../../model/cluster/api-object.ts";
 import type { InClusterFacts } from "../../checks/in-cluster/facts.ts";
 import { secretsIn } from "../../checks/in-cluster/serving-secret.ts";
+import { formatObjectName, type ObjectRef } from "../../model/cluster/api-object.ts";
 
 export function mutableCopyName({ name }: Pick<ObjectRef, "name">): string {
   return `${name}-mutable`;

@@ -1,13 +1,13 @@
 // Plans the repair of the backends that share one serving Secret, or explains why it is refused.
-import { formatObjectName } from "../../model/cluster/api-object.ts";
-import type { RepairTarget } from "../../model/cluster/in-cluster.ts";
-import type { RepairRefusal } from "../../model/plan/repair.ts";
-import { keyMatches } from "../../pki/verify.ts";
 import { listMissingSecrets } from "../../checks/in-cluster/backend-state.ts";
 import type { BackendDiagnosis } from "../../checks/in-cluster/diagnosis.ts";
 import type { InClusterFacts, StoredObject } from "../../checks/in-cluster/facts.ts";
 import { listMounted, mayLoadUnknownPair } from "../../checks/in-cluster/replaced-secret.ts";
 import { hasKey, secretsIn } from "../../checks/in-cluster/serving-secret.ts";
+import { formatObjectName } from "../../model/cluster/api-object.ts";
+import type { RepairTarget } from "../../model/cluster/in-cluster.ts";
+import type { RepairRefusal } from "../../model/plan/repair.ts";
+import { keyMatches } from "../../pki/verify.ts";
 import { findSelfIntercepting } from "./blockers.ts";
 import { chooseMethod, needsRestart } from "./choose-method.ts";
 import { breaksOnRestart } from "./choose-template.ts";

@@ -1,6 +1,16 @@
 // Plans the repair of named webhooks, CRDs and APIServices, and the approval of kubelet CSRs (ADR 0033).
-import { distinct, distinctBy } from "../../model/distinct.ts";
+import type { AdmissionRequest } from "../../checks/in-cluster/admission.ts";
+import { diagnoseBackends } from "../../checks/in-cluster/diagnose-backends.ts";
+import type { BackendDiagnosis } from "../../checks/in-cluster/diagnosis.ts";
+import type { Caller, InClusterFacts, StoredObject, Backend } from "../../checks/in-cluster/facts.ts";
+import { reviewKubeletCsrs } from "../../checks/in-cluster/review-csrs.ts";
+import { isSameCertificate, secretsIn } from "../../checks/in-cluster/serving-secret.ts";
+import { isNamedWorkload } from "../../checks/restart/select-restart.ts";
+import { certificateAt } from "../../codec/pem.ts";
+import type { ObjectName } from "../../model/cluster/api-object.ts";
 import type { RepairTarget } from "../../model/cluster/in-cluster.ts";
+import { findNamingReason, groupByWorkload, formatWorkload } from "../../model/cluster/workload.ts";
+import { distinct, distinctBy } from "../../model/distinct.ts";
 import type {
   BackendRepair,
   Repair,
@@ -9,9 +19,9 @@ import type {
   AdoptedCa,
   ApproveCsrStep,
 } from "../../model/plan/repair.ts";
-import { diagnoseBackends } from "../../checks/in-cluster/diagnose-backends.ts";
-import type { BackendDiagnosis } from "../../checks/in-cluster/diagnosis.ts";
-import type { Caller, InClusterFacts, StoredObject, Backend } from "../../checks/in-cluster/facts.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+import { sha256Hex } from "../../pki/fingerprints.ts";
+import { formatName, parseName } from "../../pki/names.ts";
 import {
   findBlockers,
   findFailingWebhooks,
@@ -20,22 +30,12 @@ import {
   restartRequests,
   updateRequests,
 } from "./blockers.ts";
+import { isKnownCa, verifyingCallers } from "./choose-method.ts";
 import { planSuspension } from "./edits.ts";
 import { findReplacedSecret } from "./mutable-copy.ts";
 import { planGroup, type PlannedGroup } from "./plan-group.ts";
 import { listGuards, orderSteps } from "./repair-steps.ts";
 import { selectBackends, isNamedBy, listWorkloads, refuseUnread } from "./select-backends.ts";
-import type { ObjectName } from "../../model/cluster/api-object.ts";
-import { findNamingReason, groupByWorkload, formatWorkload } from "../../model/cluster/workload.ts";
-import { isNamedWorkload } from "../../checks/restart/select-restart.ts";
-import { certificateAt } from "../../codec/pem.ts";
-import type { Certificate } from "../../pki/certificate.ts";
-import { sha256Hex } from "../../pki/fingerprints.ts";
-import { formatName, parseName } from "../../pki/names.ts";
-import { isSameCertificate, secretsIn } from "../../checks/in-cluster/serving-secret.ts";
-import { isKnownCa, verifyingCallers } from "./choose-method.ts";
-import type { AdmissionRequest } from "../../checks/in-cluster/admission.ts";
-import { reviewKubeletCsrs } from "../../checks/in-cluster/review-csrs.ts";
 
 export interface RepairRequest {
   readonly targets: readonly RepairTarget[];

@@ -1,7 +1,7 @@
 // Orders the steps of a repair so that every `caBundle` trusts what the pods serve at each moment (ADR 0033).
 import { formatObjectName } from "../../model/cluster/api-object.ts";
-import { distinct, distinctBy } from "../../model/distinct.ts";
 import { backendServerName, formatBackend } from "../../model/cluster/in-cluster.ts";
+import { distinct, distinctBy } from "../../model/distinct.ts";
 import type { EditObjectStep, IssueServingStep, ObjectGuard, RepairStep } from "../../model/plan/repair.ts";
 import type { PlannedEdit } from "./edits.ts";
 import type { PlannedGroup } from "./plan-group.ts";

@@ -1,10 +1,10 @@
 // Resolves the name of a webhook, CRD or APIService to the backends that a repair changes.
-import { distinct } from "../../model/distinct.ts";
-import { groupByWorkload, type Workload } from "../../model/cluster/workload.ts";
-import { type RepairTarget, repairTargetFor } from "../../model/cluster/in-cluster.ts";
-import type { RepairRefusal } from "../../model/plan/repair.ts";
 import type { BackendDiagnosis, ServingSecret } from "../../checks/in-cluster/diagnosis.ts";
 import type { Backend, Caller, InClusterFacts } from "../../checks/in-cluster/facts.ts";
+import { type RepairTarget, repairTargetFor } from "../../model/cluster/in-cluster.ts";
+import { groupByWorkload, type Workload } from "../../model/cluster/workload.ts";
+import { distinct } from "../../model/distinct.ts";
+import type { RepairRefusal } from "../../model/plan/repair.ts";
 
 /** The backends that load one Secret. They are repaired together, because a new certificate affects all of them. */
 export interface BackendGroup {

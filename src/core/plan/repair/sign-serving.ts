@@ -1,12 +1,12 @@
 // Signs the serving certificate of a repair, and the certificate of its CA if that is new or renewed.
+import { findLeafFault } from "../../checks/in-cluster/tls-fault.ts";
+import { certificateAt } from "../../codec/pem.ts";
 import type { IssueServingStep } from "../../model/plan/repair.ts";
 import { type Certificate, parseCertificate } from "../../pki/certificate.ts";
 import { isAuthority } from "../../pki/extensions.ts";
 import { issueAuthority } from "../../pki/issue-from-scratch.ts";
 import { renewAuthority, renewCertificate } from "../../pki/issue.ts";
 import type { PrivateKey } from "../../pki/keys.ts";
-import { certificateAt } from "../../codec/pem.ts";
-import { findLeafFault } from "../../checks/in-cluster/tls-fault.ts";
 
 export interface ServingInputs {
   readonly key: PrivateKey;

@@ -1,8 +1,8 @@
 // Validates the repair in a plan. A digest shows that a plan is unchanged, but not that Perennial wrote it.
 import { formatObjectName, formatResource, isSameObject } from "../../model/cluster/api-object.ts";
 import type { Plan } from "../../model/plan/plan.ts";
-import { makeReason, type Reason } from "../../model/reason.ts";
 import { type EditObjectStep, isRepairStep, type Repair, type RepairStep } from "../../model/plan/repair.ts";
+import { makeReason, type Reason } from "../../model/reason.ts";
 import { arrayOrEmpty, objectOrEmpty } from "../../model/untrusted-json.ts";
 import { findInvalidField } from "./repair-schema.ts";
 

@@ -1,6 +1,6 @@
 // Detects nodes that have missed stages of a key rotation. Pure.
-import type { RotationRecord } from "../../model/plan/key-rotation.ts";
 import type { Facts } from "../../checks/facts.ts";
+import type { RotationRecord } from "../../model/plan/key-rotation.ts";
 import type { RotationFiles } from "./files.ts";
 import { listKeyPlaces, listTrustHolders } from "./holders.ts";
 

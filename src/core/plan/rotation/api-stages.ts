@@ -1,11 +1,11 @@
 // Adds to the run of a key rotation the stages that make the API and the running processes follow its files. Pure.
+import type { Facts } from "../../checks/facts.ts";
 import type { RotationMark } from "../../model/plan/key-rotation.ts";
 import type { Plan, RenewRequest } from "../../model/plan/plan.ts";
 import type { Stage } from "../../model/plan/stage.ts";
-import type { Facts } from "../../checks/facts.ts";
-import { buildPlanHeader, type PlanFrame } from "../renew/build.ts";
-import { findServers, replacedSlots, type StageInput } from "../copies/stages.ts";
 import { digestOfPlan } from "../common/digest.ts";
+import { findServers, replacedSlots, type StageInput } from "../copies/stages.ts";
+import { buildPlanHeader, type PlanFrame } from "../renew/build.ts";
 
 /** Long enough for a leader election, and for an API server to reload its CA files. */
 const gate = { path: "/readyz", timeoutSeconds: 180, otherwise: "stop" } as const;

@@ -2,8 +2,8 @@
 import { withDescription } from "../../codec/described-block.ts";
 import { certificateAt } from "../../codec/pem.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
-import type { RotatedKey } from "../../model/plan/key-rotation.ts";
 import { memoize } from "../../model/memoize.ts";
+import type { RotatedKey } from "../../model/plan/key-rotation.ts";
 import { type Certificate, parseCertificate } from "../../pki/certificate.ts";
 import { concatBytes, equalBytes } from "../../pki/der.ts";
 import { encodePem, parsePem, type PemBlock, replacePemBlocks } from "../../pki/pem.ts";

@@ -1,7 +1,7 @@
 // The file changes and restarts of one stage of a key rotation.
+import type { ObjectFacts } from "../../checks/facts.ts";
 import type { NodeName } from "../../model/address.ts";
 import type { SlotId } from "../../model/pki/inventory.ts";
-import type { ObjectFacts } from "../../checks/facts.ts";
 
 /** The complete new content of one file. If the file does not exist yet, `object` describes it as absent. */
 export interface SuppliedWrite {

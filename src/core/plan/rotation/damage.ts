@@ -1,9 +1,4 @@
 // Stops a rotation while a Kubernetes component could not survive a restart. Pure.
-import { formatAddress } from "../../model/address.ts";
-import { distinct } from "../../model/distinct.ts";
-import { AppError } from "../../model/errors.ts";
-import type { RotatedKey, RotationRecord } from "../../model/plan/key-rotation.ts";
-import type { RunId } from "../../model/run/run-state.ts";
 import {
   type DamagedFile,
   listDamagedFiles,
@@ -12,6 +7,11 @@ import {
 } from "../../checks/certificates/damaged-files.ts";
 import { type Facts, isSlotExpired } from "../../checks/facts.ts";
 import { nodeDifferences } from "../../checks/nodes/node-differences.ts";
+import { formatAddress } from "../../model/address.ts";
+import { distinct } from "../../model/distinct.ts";
+import { AppError } from "../../model/errors.ts";
+import type { RotatedKey, RotationRecord } from "../../model/plan/key-rotation.ts";
+import type { RunId } from "../../model/run/run-state.ts";
 import type { StageChanges } from "./changes.ts";
 import type { StageProgress } from "./stage-progress.ts";
 

@@ -1,8 +1,8 @@
 // Collects the edits of one stage, so that a file that holds several rotated keys is written once.
+import type { ObjectFacts } from "../../checks/facts.ts";
 import type { NodeName } from "../../model/address.ts";
 import type { RotatedKey } from "../../model/plan/key-rotation.ts";
 import { equalBytes } from "../../pki/der.ts";
-import type { ObjectFacts } from "../../checks/facts.ts";
 import { realPath, type RotationFile } from "./files.ts";
 
 export interface DraftWrite {

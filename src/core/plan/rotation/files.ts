@@ -1,8 +1,8 @@
 // Lists the files that a key rotation reads and writes. Pure.
+import type { Facts, ObjectFacts } from "../../checks/facts.ts";
 import { type Address, formatAddress } from "../../model/address.ts";
 import { distinctBy } from "../../model/distinct.ts";
 import { standbyKeyPath } from "../../model/plan/key-rotation.ts";
-import type { Facts, ObjectFacts } from "../../checks/facts.ts";
 import { listKeyCandidates, listRecordAddresses, listSigners, listTrustCandidates } from "./locations.ts";
 
 export interface RotationFile {

@@ -1,15 +1,15 @@
 // Finds by content the files that trust a rotated key, and the files that store its private key. Pure.
+import type { Facts, ObjectFacts } from "../../checks/facts.ts";
 import { parseKubeconfig } from "../../formats/kubeconfig.ts";
 import { spliceKubeconfig } from "../../formats/yaml/splice.ts";
 import { type Address, formatAddress } from "../../model/address.ts";
-import { parseAddress } from "../../model/parse-address.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
-import type { RotatedKey } from "../../model/plan/key-rotation.ts";
 import { memoize } from "../../model/memoize.ts";
+import { parseAddress } from "../../model/parse-address.ts";
+import type { RotatedKey } from "../../model/plan/key-rotation.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { derivePublicKey } from "../../pki/derive-public-key.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
-import type { Facts, ObjectFacts } from "../../checks/facts.ts";
 import { absentObject } from "../common/planned-write.ts";
 import { holdsKey, type KeyAge, readSpki } from "./bundle.ts";
 import { distinctFiles, fileAt, type RotationFile, type RotationFiles, standbyAddress } from "./files.ts";

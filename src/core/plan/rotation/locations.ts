@@ -1,12 +1,12 @@
 // Derives from the inventory where a key rotation looks for trusted keys, private keys and its record. Pure.
+import type { Facts, SlotFacts } from "../../checks/facts.ts";
+import { controllerManagerConsumer } from "../../checks/nodes/consumers.ts";
 import { type Address, fileAddress, formatAddress, type NodeName } from "../../model/address.ts";
+import { type FileRole, isSigningFile, type NamedFile } from "../../model/cluster/processes.ts";
 import { distinctBy } from "../../model/distinct.ts";
 import type { NodeInventory, SlotId } from "../../model/pki/inventory.ts";
 import { rotationRecordPath } from "../../model/plan/key-rotation.ts";
-import { type FileRole, isSigningFile, type NamedFile } from "../../model/cluster/processes.ts";
 import { isAuthority } from "../../pki/verify.ts";
-import { controllerManagerConsumer } from "../../checks/nodes/consumers.ts";
-import type { Facts, SlotFacts } from "../../checks/facts.ts";
 
 /** A file or database row that may trust a rotated key. Its content decides whether it does. */
 export interface TrustCandidate {

@@ -1,4 +1,5 @@
 // Issues or validates the CA certificate that replaces a rotated one, and its cross-signed certificate.
+import { certificatesIn } from "../../checks/observe.ts";
 import { AppError } from "../../model/errors.ts";
 import type { RotationRefusal } from "../../model/plan/key-rotation.ts";
 import { type Certificate, parseCertificate } from "../../pki/certificate.ts";
@@ -18,7 +19,6 @@ import { issueCertificate } from "../../pki/issue.ts";
 import type { PrivateKey } from "../../pki/keys.ts";
 import { commonName, encodeName, parseName } from "../../pki/names.ts";
 import { isSignedBy, keyMatches } from "../../pki/verify.ts";
-import { certificatesIn } from "../../checks/observe.ts";
 
 export interface NewCaRequest {
   readonly old: Certificate;

@@ -1,6 +1,6 @@
 // Lists what can stop working before `rotate finish` because of the files on the nodes. Pure.
-import type { RotationNotice, RotationRecord } from "../../model/plan/key-rotation.ts";
 import type { Facts } from "../../checks/facts.ts";
+import type { RotationNotice, RotationRecord } from "../../model/plan/key-rotation.ts";
 import { listOutsideVerifiers } from "./outside-tokens.ts";
 
 export function listRotationNotices(

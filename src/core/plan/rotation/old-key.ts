@@ -1,13 +1,13 @@
 // Identifies the key that a rotation replaces, and refuses layouts that a rotation would break. Pure.
+import { type Facts, type KeyFacts, type Stored, workerFlag } from "../../checks/facts.ts";
 import { type Address, fileAddress, formatAddress, type NodeName } from "../../model/address.ts";
+import { isSigningFile } from "../../model/cluster/processes.ts";
 import { AppError } from "../../model/errors.ts";
 import { type RotatedKey, type RotatedKeyName, rotatedKeyNames } from "../../model/plan/key-rotation.ts";
-import { isSigningFile } from "../../model/cluster/processes.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { parsePem } from "../../pki/pem.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { isAuthority, isSelfIssued } from "../../pki/verify.ts";
-import { type Facts, type KeyFacts, type Stored, workerFlag } from "../../checks/facts.ts";
 import { holdsKey } from "./bundle.ts";
 import { fileAt, type RotationFiles } from "./files.ts";
 import { listKeyPlaces } from "./holders.ts";

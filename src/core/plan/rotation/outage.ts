@@ -1,9 +1,9 @@
 // Decides how a key rotation handles expired certificates. Pure.
+import type { Facts } from "../../checks/facts.ts";
 import { distinct } from "../../model/distinct.ts";
 import type { SlotId } from "../../model/pki/inventory.ts";
-import type { RotatedKeyName, RotationRecord, RotationRefusal } from "../../model/plan/key-rotation.ts";
 import { isExpired } from "../../model/pki/validity.ts";
-import type { Facts } from "../../checks/facts.ts";
+import type { RotatedKeyName, RotationRecord, RotationRefusal } from "../../model/plan/key-rotation.ts";
 import { select } from "../renew/select.ts";
 import type { WorkerScope } from "../renew/worker-identities.ts";
 import { listOldLeaves } from "./progress.ts";

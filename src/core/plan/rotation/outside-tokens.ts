@@ -1,8 +1,8 @@
 // Finds the systems outside the cluster that sign or verify service account tokens, from the API servers' flags. Pure.
+import type { Facts } from "../../checks/facts.ts";
+import type { TokenSettings } from "../../model/cluster/processes.ts";
 import { distinctBy } from "../../model/distinct.ts";
 import type { Dependant, RotationRecord } from "../../model/plan/key-rotation.ts";
-import type { TokenSettings } from "../../model/cluster/processes.ts";
-import type { Facts } from "../../checks/facts.ts";
 import type { RotationFiles } from "./files.ts";
 import { listKeyPlaces } from "./holders.ts";
 

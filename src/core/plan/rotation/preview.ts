@@ -1,4 +1,5 @@
 // Describes the stages of a rotation before they run.
+import type { RestartPreview } from "../../checks/key-rotation/api-workloads.ts";
 import type {
   Dependant,
   RotationRecord,
@@ -6,7 +7,6 @@ import type {
   RotationStatus,
 } from "../../model/plan/key-rotation.ts";
 import type { Plan } from "../../model/plan/plan.ts";
-import type { RestartPreview } from "../../checks/key-rotation/api-workloads.ts";
 import { digestOf } from "../common/digest.ts";
 
 /** What the operator approves. */

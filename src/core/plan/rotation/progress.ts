@@ -1,4 +1,7 @@
 // Derives the progress of a key rotation from the files. Pure.
+import { adoptKubeletServing } from "../../checks/certificates/adoption.ts";
+import { findOriginalSlot } from "../../checks/certificates/originals.ts";
+import type { Facts, SlotFacts } from "../../checks/facts.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
 import { isIssued } from "../../model/pki/inventory.ts";
 import type {
@@ -11,9 +14,6 @@ import type {
 import { extendedKeyUsages } from "../../pki/extensions.ts";
 import { type PrivateKey, readPrivateKey } from "../../pki/keys.ts";
 import { isSignedBy, keyMatches } from "../../pki/verify.ts";
-import { adoptKubeletServing } from "../../checks/certificates/adoption.ts";
-import type { Facts, SlotFacts } from "../../checks/facts.ts";
-import { findOriginalSlot } from "../../checks/certificates/originals.ts";
 import { type KeyAge, parseCa } from "./bundle.ts";
 import type { RotationFiles } from "./files.ts";
 import { listKeyPlaces, listTrustHolders } from "./holders.ts";

@@ -1,4 +1,5 @@
 // Reads and writes the file that marks an open key rotation. Pure.
+import type { Facts } from "../../checks/facts.ts";
 import { formatAddress } from "../../model/address.ts";
 import { AppError, attempt, isAppError } from "../../model/errors.ts";
 import { type RotatedKey, rotatedKeyNames, type RotationRecord } from "../../model/plan/key-rotation.ts";
@@ -6,7 +7,6 @@ import { arrayOrEmpty, objectOrEmpty, tryParseJsonBytes } from "../../model/untr
 import { parseCertificate } from "../../pki/certificate.ts";
 import { parsePem } from "../../pki/pem.ts";
 import { readPublicKey } from "../../pki/public-keys.ts";
-import type { Facts } from "../../checks/facts.ts";
 import type { RotationFiles } from "./files.ts";
 import { listRecordAddresses } from "./locations.ts";
 

@@ -1,11 +1,4 @@
 // Decides which certificates in Secrets a key rotation reissues. Pure.
-import { blocksInField, changeField } from "../../codec/object-field.ts";
-import type { ApiObject, Field } from "../../model/cluster/api-object.ts";
-import type { Dependant } from "../../model/plan/key-rotation.ts";
-import { equalBytes } from "../../pki/der.ts";
-import { sha256Hex } from "../../pki/fingerprints.ts";
-import { formatName, parseName } from "../../pki/names.ts";
-import type { PemBlock } from "../../pki/pem.ts";
 import {
   describeHeld,
   findCopyDependants,
@@ -15,6 +8,13 @@ import {
   planCopyUpdate,
 } from "../../checks/key-rotation/api-bundles.ts";
 import type { KeyPolicy } from "../../checks/key-rotation/pod-credentials.ts";
+import { blocksInField, changeField } from "../../codec/object-field.ts";
+import type { ApiObject, Field } from "../../model/cluster/api-object.ts";
+import type { Dependant } from "../../model/plan/key-rotation.ts";
+import { equalBytes } from "../../pki/der.ts";
+import { sha256Hex } from "../../pki/fingerprints.ts";
+import { formatName, parseName } from "../../pki/names.ts";
+import type { PemBlock } from "../../pki/pem.ts";
 import { findReissuable, type ReissuableLeaf } from "../copies/reissue.ts";
 import type { KeyAge } from "./bundle.ts";
 

@@ -1,4 +1,5 @@
 // Decides where a rotation pauses, and which dependants block a stage.
+import { quorumSize } from "../../checks/nodes/quorum.ts";
 import {
   type BlindSpot,
   type Dependant,
@@ -7,7 +8,6 @@ import {
   type RotationStage,
   rotationStages,
 } from "../../model/plan/key-rotation.ts";
-import { quorumSize } from "../../checks/nodes/quorum.ts";
 
 /** Checks whether only `rotate finish` may start a stage. With `--revoke-now`, the old CA is distrusted before the pause. */
 export function needsFinish(

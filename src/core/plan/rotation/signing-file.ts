@@ -1,9 +1,9 @@
 // Gives the controller-manager a file with only its signing certificate while the CA file is a bundle. Pure.
+import type { Facts } from "../../checks/facts.ts";
+import { certificatesIn } from "../../checks/observe.ts";
 import { formatAddress } from "../../model/address.ts";
 import { AppError } from "../../model/errors.ts";
 import type { RotatedKey } from "../../model/plan/key-rotation.ts";
-import type { Facts } from "../../checks/facts.ts";
-import { certificatesIn } from "../../checks/observe.ts";
 import { absentObject } from "../common/planned-write.ts";
 import { encodePublicHalf, holdsKey, type KeyAge } from "./bundle.ts";
 import type { Draft } from "./draft.ts";

@@ -1,18 +1,18 @@
 // Computes the file changes and restarts of the stages of a key rotation that are not renewals. Pure.
+import type { Facts, ObjectFacts } from "../../checks/facts.ts";
+import { withJsonFields } from "../../formats/yaml/json-fields.ts";
 import { formatAddress } from "../../model/address.ts";
 import { AppError } from "../../model/errors.ts";
 import type { RotatedKey, RotatedKeyName, RotationRecord } from "../../model/plan/key-rotation.ts";
 import { encodePrivateKey, formatFor, type PrivateKey } from "../../pki/keys.ts";
 import { parsePem } from "../../pki/pem.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
-import type { Facts, ObjectFacts } from "../../checks/facts.ts";
 import { readSpki } from "./bundle.ts";
 import type { StageChanges, SuppliedWrite } from "./changes.ts";
 import { type RotationFiles, fileAt } from "./files.ts";
 import { findPrivateKey } from "./progress.ts";
 import { type ComposedStage, draftRecords, draftStage } from "./stage-drafts.ts";
 import { listReaderSlots, listStageRestarts } from "./stage-restarts.ts";
-import { withJsonFields } from "../../formats/yaml/json-fields.ts";
 
 export interface StageRequest {
   readonly record: RotationRecord;

@@ -1,8 +1,8 @@
 // Determines the edits that the files still need for a stage of a key rotation. A completed stage has none. Pure.
-import { assertNever } from "../../model/errors.ts";
-import type { RotatedKey, RotationRecord } from "../../model/plan/key-rotation.ts";
 import type { Facts } from "../../checks/facts.ts";
 import { isOpenRevocation, listMissingChains } from "../../checks/key-rotation/chain.ts";
+import { assertNever } from "../../model/errors.ts";
+import type { RotatedKey, RotationRecord } from "../../model/plan/key-rotation.ts";
 import { absentObject } from "../common/planned-write.ts";
 import {
   addCrossCertificate,

@@ -1,13 +1,12 @@
 // Builds the plan of a rotation stage whose file contents are already known. Pure.
+import type { Facts, ObjectFacts } from "../../checks/facts.ts";
 import { formatAddress, type NodeName } from "../../model/address.ts";
-import type { RotationMark } from "../../model/plan/key-rotation.ts";
 import type { LiveFacts } from "../../model/cluster/live.ts";
+import type { RotationMark } from "../../model/plan/key-rotation.ts";
 import type { Phase, Plan, RenewRequest, Step } from "../../model/plan/plan.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
-import type { Facts, ObjectFacts } from "../../checks/facts.ts";
 import { orderNodes } from "../common/arrange.ts";
 import { buildPhase } from "../common/build-phase.ts";
-import { buildPlanHeader, type PlanFrame, toClusterInput } from "../renew/build.ts";
 import { clockRefusals } from "../common/clock-refusals.ts";
 import { digestOfPlan } from "../common/digest.ts";
 import { filePhases } from "../common/file-phases.ts";
@@ -16,6 +15,7 @@ import { hardLinkNotices } from "../common/left-behind.ts";
 import { planNodePhases } from "../common/plan-nodes.ts";
 import type { PlannedWrite } from "../common/planned-write.ts";
 import { removeStepId } from "../common/steps.ts";
+import { buildPlanHeader, type PlanFrame, toClusterInput } from "../renew/build.ts";
 import type { StageChanges, SuppliedWrite } from "./changes.ts";
 
 export interface SuppliedStage {

@@ -1,15 +1,15 @@
 // Determines the processes that a stage of a key rotation restarts. Pure.
-import { distinct } from "../../model/distinct.ts";
-import type { Consumer, NodeInventory, SlotId } from "../../model/pki/inventory.ts";
-import type { RotatedKey, RotatedKeyName, RotationRecord } from "../../model/plan/key-rotation.ts";
 import { holdsAuthority } from "../../checks/certificates/authority-holders.ts";
+import type { Facts, ObjectFacts, SlotFacts } from "../../checks/facts.ts";
 import {
   controllerManagerConsumer as controllerManager,
   findConsumerKind,
   isKubeletSlot,
 } from "../../checks/nodes/consumers.ts";
-import type { Facts, ObjectFacts, SlotFacts } from "../../checks/facts.ts";
 import { isAtLeast } from "../../checks/restart/reloads.ts";
+import { distinct } from "../../model/distinct.ts";
+import type { Consumer, NodeInventory, SlotId } from "../../model/pki/inventory.ts";
+import type { RotatedKey, RotatedKeyName, RotationRecord } from "../../model/plan/key-rotation.ts";
 import type { StageChanges } from "./changes.ts";
 import type { Draft } from "./draft.ts";
 import { realPath } from "./files.ts";

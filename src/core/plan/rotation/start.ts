@@ -1,4 +1,5 @@
 // Checks that keys can be rotated, and creates the record of a new rotation.
+import type { Facts } from "../../checks/facts.ts";
 import { AppError } from "../../model/errors.ts";
 import {
   type RotatedKey,
@@ -8,7 +9,6 @@ import {
 } from "../../model/plan/key-rotation.ts";
 import { type KeySpec, type PrivateKey, readKeySpec } from "../../pki/keys.ts";
 import { encodePem } from "../../pki/pem.ts";
-import type { Facts } from "../../checks/facts.ts";
 import type { RotationFiles } from "./files.ts";
 import { acceptSuppliedCa, crossSign, issueNewCa, type SuppliedCa } from "./new-ca.ts";
 import { checkLayout, findOldKey, listStoredKeys } from "./old-key.ts";

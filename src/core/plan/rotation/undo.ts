@@ -1,4 +1,5 @@
 // Decides whether, and with which checks, the runs of a key rotation can be undone. Pure.
+import type { Facts } from "../../checks/facts.ts";
 import {
   type Dependant,
   listIndispensableKeys,
@@ -8,7 +9,6 @@ import {
   rotationStages,
 } from "../../model/plan/key-rotation.ts";
 import type { RunId, RunState } from "../../model/run/run-state.ts";
-import type { Facts } from "../../checks/facts.ts";
 import { listOldLeaves } from "./progress.ts";
 
 export interface StageRun {

@@ -1,20 +1,20 @@
 // The routes that change a cluster, a plan or a run. Each needs its role for the cluster concerned.
+import type { Context } from "hono";
 import * as v from "valibot";
-import type { ClusterFilter, Service, Requester } from "../../service.ts";
-import type { Role } from "../../views/documents.ts";
-import { approvalRequestSchema } from "../../views/schemas/plan.ts";
-import { hasRoleFor } from "../bindings.ts";
-import { refusal } from "../refusal.ts";
-import { type Caller, defineRoute, type Route, type Env } from "../route.ts";
-import { getOwnerKey } from "../identity.ts";
-import { text } from "../../views/schemas/common.ts";
-import { operationRequestSchema } from "../../views/schemas/operation.ts";
 import {
   operationOptionNames,
   type OperationRequest,
   operationTraits,
 } from "../../../core/model/plan/operation-request.ts";
-import type { Context } from "hono";
+import type { ClusterFilter, Service, Requester } from "../../service.ts";
+import type { Role } from "../../views/documents.ts";
+import { text } from "../../views/schemas/common.ts";
+import { operationRequestSchema } from "../../views/schemas/operation.ts";
+import { approvalRequestSchema } from "../../views/schemas/plan.ts";
+import { hasRoleFor } from "../bindings.ts";
+import { getOwnerKey } from "../identity.ts";
+import { refusal } from "../refusal.ts";
+import { type Caller, defineRoute, type Route, type Env } from "../route.ts";
 
 const change = { method: "POST", role: "approver" } as const;
 

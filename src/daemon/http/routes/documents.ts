@@ -1,6 +1,8 @@
 // The routes that read clusters, plans, runs and the history. Each returns only what the caller may see.
 import * as v from "valibot";
 import type { Service } from "../../service.ts";
+import type { HistoryQuery } from "../../store/history.ts";
+import type { HistoryPage } from "../../views/documents.ts";
 import { clusterViewSchema, searchHitSchema } from "../../views/schemas/cluster.ts";
 import { describe, text } from "../../views/schemas/common.ts";
 import { historyPageSchema } from "../../views/schemas/history.ts";
@@ -10,8 +12,6 @@ import { runRowSchema, runViewSchema } from "../../views/schemas/run.ts";
 import type { Access } from "../access.ts";
 import type { Events } from "../events.ts";
 import { defineRoute, type Route } from "../route.ts";
-import type { HistoryQuery } from "../../store/history.ts";
-import type { HistoryPage } from "../../views/documents.ts";
 
 const read = { method: "GET", role: "viewer" } as const;
 

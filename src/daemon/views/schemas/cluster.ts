@@ -11,8 +11,8 @@ import {
   texts,
   timestamp,
 } from "./common.ts";
-import { clusterRowSchema } from "./overview.ts";
 import { offeredOperationSchema } from "./operation.ts";
+import { clusterRowSchema } from "./overview.ts";
 import { planRowSchema } from "./plan.ts";
 
 export const shownFindingSchema = describe(

@@ -1,17 +1,17 @@
 // Adopts leaf certificates that no profile lists, making them renewable if a process uses them and a CA of the cluster signed
 // them.
-import { addressAt } from "../../../core/model/address.ts";
-import { attempt, isAppError } from "../../../core/model/errors.ts";
-import type { AuthoritySlot, CertificateSlot, Holder } from "../../../core/model/pki/inventory.ts";
-import { parseKubeconfig } from "../../../core/formats/kubeconfig.ts";
-import type { Certificate } from "../../../core/pki/certificate.ts";
-import { equalBytes } from "../../../core/pki/der.ts";
-import { commonName, parseName } from "../../../core/pki/names.ts";
-import { isAuthority, isSignedBy } from "../../../core/pki/verify.ts";
 import { adoptedSlot } from "../../../core/checks/certificates/adoption.ts";
 import { chainsToAnchor } from "../../../core/checks/certificates/issuer-checks.ts";
 import { isRotatedName } from "../../../core/checks/certificates/kubeconfig-checks.ts";
 import { certificatesIn } from "../../../core/checks/observe.ts";
+import { parseKubeconfig } from "../../../core/formats/kubeconfig.ts";
+import { addressAt } from "../../../core/model/address.ts";
+import { attempt, isAppError } from "../../../core/model/errors.ts";
+import type { AuthoritySlot, CertificateSlot, Holder } from "../../../core/model/pki/inventory.ts";
+import type { Certificate } from "../../../core/pki/certificate.ts";
+import { equalBytes } from "../../../core/pki/der.ts";
+import { commonName, parseName } from "../../../core/pki/names.ts";
+import { isAuthority, isSignedBy } from "../../../core/pki/verify.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
 import { readCertificateFile } from "./find-issuer.ts";
 import { findKey } from "./pem-copies.ts";

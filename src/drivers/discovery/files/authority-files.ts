@@ -1,7 +1,7 @@
 // Finds a CA's certificate and key, from process flags, conventional file names or the operator's parameters.
+import type { ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { Origin } from "../../../core/model/pki/inventory.ts";
-import type { ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
 import { foreignText, makeReason } from "../../../core/model/reason.ts";
 import { parsePem } from "../../../core/pki/pem.ts";
 import { type AuthorityDescription, etcdPeerAuthority, substitute } from "../../../core/profile/profile.ts";

@@ -1,9 +1,9 @@
 // Decides which files of other programs belong to the cluster. A web server's public certificate, for example, does not.
+import { chainsToAnchor } from "../../../core/checks/certificates/issuer-checks.ts";
 import type { NamedFile, ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
 import type { Certificate } from "../../../core/pki/certificate.ts";
 import { commonName, parseName } from "../../../core/pki/names.ts";
 import { isAuthority } from "../../../core/pki/verify.ts";
-import { chainsToAnchor } from "../../../core/checks/certificates/issuer-checks.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
 import { readCertificateFile } from "./find-issuer.ts";
 

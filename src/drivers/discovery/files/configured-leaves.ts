@@ -1,6 +1,7 @@
 // Finds the cluster's leaf certificates and kubeconfigs that other programs refer to in their configuration files, scripts or
 // command lines.
 import { posix } from "node:path";
+import { certificatesIn } from "../../../core/checks/observe.ts";
 import {
   configurationOptions,
   configurationPaths,
@@ -9,14 +10,13 @@ import {
 } from "../../../core/formats/configuration-text.ts";
 import { currentUser, parseKubeconfig } from "../../../core/formats/kubeconfig.ts";
 import { runsPerennial } from "../../../core/formats/script-text.ts";
+import type { NamedFile, ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
 import { attempt, isAppError } from "../../../core/model/errors.ts";
 import type { Certificate } from "../../../core/pki/certificate.ts";
-import { certificatesIn } from "../../../core/checks/observe.ts";
-import type { NamedFile, ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
+import type { FoundCommand } from "../processes/commands.ts";
 import { isSelfSigned } from "./adopt.ts";
 import { isClusterLeaf } from "./cluster-clients.ts";
-import type { FoundCommand } from "../processes/commands.ts";
 import { readCertificateFile } from "./find-issuer.ts";
 import { findKey } from "./pem-copies.ts";
 import { type Reference, referencedTexts } from "./referenced-texts.ts";

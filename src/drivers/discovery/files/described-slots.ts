@@ -1,17 +1,17 @@
 // Builds the certificate locations (slots) that a profile lists, using the paths in the flags of the node's processes.
 import { posix } from "node:path";
 import { addressAt } from "../../../core/model/address.ts";
-import type { AuthoritySlot, CertificateSlot, KeyPairSlot } from "../../../core/model/pki/inventory.ts";
 import type { ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
+import type { AuthoritySlot, CertificateSlot, KeyPairSlot } from "../../../core/model/pki/inventory.ts";
 import type { AuthorityDescription, CertificateDescription, Profile } from "../../../core/profile/profile.ts";
 import { type Discovery, flagPath, expandPathTemplate } from "../context.ts";
+import type { EtcdTopology } from "../processes/etcd-topology.ts";
+import { isEtcdRunByUnit } from "../profile-parts.ts";
+import { findAuthorityFiles, findSigningKey } from "./authority-files.ts";
 import { expectedNames, san, deduplicateSans } from "./expected-names.ts";
-import { orderOrganizationSets } from "./recreate-roles.ts";
 import { observedSlot, nullIfEmpty } from "./observed-slot.ts";
 import { expandPattern, firstPresent } from "./patterns.ts";
-import type { EtcdTopology } from "../processes/etcd-topology.ts";
-import { findAuthorityFiles, findSigningKey } from "./authority-files.ts";
-import { isEtcdRunByUnit } from "../profile-parts.ts";
+import { orderOrganizationSets } from "./recreate-roles.ts";
 
 export async function authoritySlot(
   discovery: Discovery,

@@ -1,9 +1,9 @@
 // Finds the CA that signed a certificate when the profile cannot know it. One CA may sign everything, or servers and clients may
 // have separate CAs.
-import type { AuthoritySlot } from "../../../core/model/pki/inventory.ts";
-import type { Certificate } from "../../../core/pki/certificate.ts";
 import { chainsToAnchor } from "../../../core/checks/certificates/issuer-checks.ts";
 import { certificatesIn } from "../../../core/checks/observe.ts";
+import type { AuthoritySlot } from "../../../core/model/pki/inventory.ts";
+import type { Certificate } from "../../../core/pki/certificate.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
 
 /** Returns the name of the first CA in `authorities` that signed the certificate. Null if none did or it cannot be read. */

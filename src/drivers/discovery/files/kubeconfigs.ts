@@ -1,20 +1,21 @@
 // Discovers kubeconfigs: those in the profile, copies in home directories, and unlisted ones next to them.
 import { posix } from "node:path";
-import { addressAt } from "../../../core/model/address.ts";
-import { attempt, isAppError } from "../../../core/model/errors.ts";
-import type { CertificateSlot, Holder, Management, Origin } from "../../../core/model/pki/inventory.ts";
+import { chainsToAnchor } from "../../../core/checks/certificates/issuer-checks.ts";
+import { type OwnContext, ownContext } from "../../../core/checks/certificates/own-context.ts";
+import { certificatesIn } from "../../../core/checks/observe.ts";
 import {
   type Kubeconfig,
   type KubeconfigUser,
   currentUser,
   parseKubeconfig,
 } from "../../../core/formats/kubeconfig.ts";
+import { addressAt } from "../../../core/model/address.ts";
+import { toReasonWithLine } from "../../../core/model/error-reason.ts";
+import { attempt, isAppError } from "../../../core/model/errors.ts";
+import type { CertificateSlot, Holder, Management, Origin } from "../../../core/model/pki/inventory.ts";
+import { hasReason } from "../../../core/model/reason.ts";
 import type { Certificate } from "../../../core/pki/certificate.ts";
-import { chainsToAnchor } from "../../../core/checks/certificates/issuer-checks.ts";
-import { certificatesIn } from "../../../core/checks/observe.ts";
-import { type OwnContext, ownContext } from "../../../core/checks/certificates/own-context.ts";
 import type { KubeconfigDescription } from "../../../core/profile/profile.ts";
-import { findAuthorityFiles } from "./authority-files.ts";
 import {
   type Discovery,
   flagPath,
@@ -22,12 +23,11 @@ import {
   type DiscoveryContext,
   expandPathTemplate,
 } from "../context.ts";
+import { findAuthorityFiles } from "./authority-files.ts";
 import { readCertificateFile } from "./find-issuer.ts";
 import { anyIdentity, nullIfEmpty } from "./observed-slot.ts";
 import { expandPattern } from "./patterns.ts";
 import { orderOrganizationSets } from "./recreate-roles.ts";
-import { toReasonWithLine } from "../../../core/model/error-reason.ts";
-import { hasReason } from "../../../core/model/reason.ts";
 
 export interface FoundKubeconfigs {
   readonly slots: readonly CertificateSlot[];

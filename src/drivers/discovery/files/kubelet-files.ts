@@ -1,21 +1,21 @@
 // Reads the kubelet's configuration and flags, and finds its client certificate.
 import { posix } from "node:path";
-import { addressAt } from "../../../core/model/address.ts";
-import { attempt, isAppError } from "../../../core/model/errors.ts";
-import type { CertificateSlot, DiscoveryNote } from "../../../core/model/pki/inventory.ts";
-import { toReasonWithLine } from "../../../core/model/error-reason.ts";
+import { readFlags } from "../../../core/formats/command-line.ts";
 import {
   type KubeletConfig,
   parseKubeletConfig,
   parseKubeletFlags,
 } from "../../../core/formats/kubelet-config.ts";
-import { readFlags } from "../../../core/formats/command-line.ts";
+import { addressAt } from "../../../core/model/address.ts";
+import { toReasonWithLine } from "../../../core/model/error-reason.ts";
+import { attempt, isAppError } from "../../../core/model/errors.ts";
+import type { CertificateSlot, DiscoveryNote } from "../../../core/model/pki/inventory.ts";
 import { type KubeconfigDescription, type Profile, substitute } from "../../../core/profile/profile.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
-import { readUnitCommands } from "../processes/commands.ts";
 import { type Discovery, expandPathTemplate } from "../context.ts";
-import { observedSlot } from "./observed-slot.ts";
+import { readUnitCommands } from "../processes/commands.ts";
 import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
+import { observedSlot } from "./observed-slot.ts";
 
 export interface KubeletSettings {
   /** The path of the configuration file. */

@@ -1,9 +1,9 @@
 // Finds the kubelet's serving certificate and determines how it is renewed (cmd/kubelet/app/server.go: InitializeTLS;
 // pkg/kubelet/certificate).
-import type { CertificateSlot, Origin } from "../../../core/model/pki/inventory.ts";
 import { kubeletServerName } from "../../../core/checks/certificates/kubelet-serving.ts";
-import { adoptSlot, type AdoptionContext, isSelfSigned } from "./adopt.ts";
+import type { CertificateSlot, Origin } from "../../../core/model/pki/inventory.ts";
 import { type Discovery, expandPathTemplate } from "../context.ts";
+import { adoptSlot, type AdoptionContext, isSelfSigned } from "./adopt.ts";
 import { readCertificateFile } from "./find-issuer.ts";
 import { isAbsent, type KubeletSettings } from "./kubelet-files.ts";
 import { observedSlot } from "./observed-slot.ts";

@@ -1,11 +1,11 @@
 // Builds certificate locations (slots) for files that processes refer to but the profile does not list. These files are checked,
 // and reported if missing, but not renewed.
 import { posix } from "node:path";
-import type { CertificateSlot, Origin } from "../../../core/model/pki/inventory.ts";
 import type { NamedFile, ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
+import type { CertificateSlot, Origin } from "../../../core/model/pki/inventory.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
-import { resolvePath } from "./adopt.ts";
 import type { DiscoveryContext } from "../context.ts";
+import { resolvePath } from "./adopt.ts";
 import { readKubeconfigUserSlots } from "./kubeconfigs.ts";
 import { observedSlot } from "./observed-slot.ts";
 

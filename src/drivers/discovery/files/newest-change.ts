@@ -2,8 +2,8 @@
 import { closeSync, lstatSync, readdirSync } from "node:fs";
 import { isAppError } from "../../../core/model/errors.ts";
 import { childPath, openDirectory } from "../../files/directory-handles.ts";
-import { errnoOf } from "../../system/errno.ts";
 import { locate, locateDirectory, openRoot } from "../../files/node-walk.ts";
+import { errnoOf } from "../../system/errno.ts";
 
 export interface NewestChange {
   readonly path: string;

@@ -1,10 +1,10 @@
 // Finds the cluster's kubeconfigs in home directories, for distributions whose certificates Perennial checks but does not renew.
-import type { CertificateSlot } from "../../../core/model/pki/inventory.ts";
-import type { OwnerProcedure } from "../../../core/model/cluster/owner.ts";
-import type { Certificate } from "../../../core/pki/certificate.ts";
-import { equalBytes } from "../../../core/pki/der.ts";
 import { chainsToAnchor } from "../../../core/checks/certificates/issuer-checks.ts";
 import { certificatesIn } from "../../../core/checks/observe.ts";
+import type { OwnerProcedure } from "../../../core/model/cluster/owner.ts";
+import type { CertificateSlot } from "../../../core/model/pki/inventory.ts";
+import type { Certificate } from "../../../core/pki/certificate.ts";
+import { equalBytes } from "../../../core/pki/der.ts";
 import type { DiscoveryContext } from "../context.ts";
 import { readCertificateFile } from "./find-issuer.ts";
 import { readKubeconfig, readKubeconfigUserSlots } from "./kubeconfigs.ts";

@@ -1,7 +1,7 @@
 // Completes the `sign` procedures of a read-only distribution with the node's files, or removes them if the node cannot sign.
+import { certificatesIn } from "../../../core/checks/observe.ts";
 import type { ManualSigning } from "../../../core/model/cluster/owner.ts";
 import type { CertificateSlot } from "../../../core/model/pki/inventory.ts";
-import { certificatesIn } from "../../../core/checks/observe.ts";
 import type { Certificate } from "../../../core/pki/certificate.ts";
 import { extendedKeyUsages, isAuthority, subjectAltNames } from "../../../core/pki/extensions.ts";
 import { isSamePublicKey } from "../../../core/pki/public-keys.ts";

@@ -1,19 +1,19 @@
 // Discovers nodes whose certificates another tool manages. Identifies the distribution and lists its certificates as read-only.
-import { withManualSigning } from "./owned-signing.ts";
-import type { CertificateSlot, DiscoveryNote, NodeInventory } from "../../../core/model/pki/inventory.ts";
 import { readCachedCertificate } from "../../../core/formats/cached-secret.ts";
+import type { CertificateSlot, DiscoveryNote, NodeInventory } from "../../../core/model/pki/inventory.ts";
 import type { OwnedProfile, BuiltinOwned } from "../../../core/profile/owned.ts";
 import { ownerOf } from "../../../core/profile/owned.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
-import { discoverAllProcesses } from "../processes/all-processes.ts";
 import type { DiscoveryContext } from "../context.ts";
+import { discoverAllProcesses } from "../processes/all-processes.ts";
 import { readStaticPodsIn } from "../processes/static-pods.ts";
+import { findIdentifyingFile } from "../recognize.ts";
 import { readKubeconfigUserSlots } from "./kubeconfigs.ts";
 import { namedSlots } from "./named-slots.ts";
 import { observedSlot } from "./observed-slot.ts";
 import { homeCopies } from "./owned-copies.ts";
+import { withManualSigning } from "./owned-signing.ts";
 import { expandPattern } from "./patterns.ts";
-import { findIdentifyingFile } from "../recognize.ts";
 
 export interface FoundOwner extends BuiltinOwned {
   /** The file by which the distribution was recognized. */

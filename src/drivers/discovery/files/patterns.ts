@@ -1,7 +1,7 @@
 // Expands profile paths that contain `*`, such as `/home/*/.kube/config` and `/etc/kubernetes/*.conf`.
-import type { DiscoveryNote } from "../../../core/model/pki/inventory.ts";
 import { addressAt } from "../../../core/model/address.ts";
 import { escapeInvalidUtf8, hasInvalidUtf8 } from "../../../core/model/file-name-encoding.ts";
+import type { DiscoveryNote } from "../../../core/model/pki/inventory.ts";
 import { type DiscoveryContext, expandPathTemplate } from "../context.ts";
 
 /**

@@ -1,10 +1,10 @@
 // Finds copies of a control plane's certificates in other objects of a cluster, by public key rather than by name.
+import { certificatesIn } from "../../../core/checks/observe.ts";
 import { addressAt } from "../../../core/model/address.ts";
+import { attempt, isAppError } from "../../../core/model/errors.ts";
 import type { CertificateSlot } from "../../../core/model/pki/inventory.ts";
 import { readPrivateKey } from "../../../core/pki/keys.ts";
 import { isSamePublicKey } from "../../../core/pki/public-keys.ts";
-import { attempt, isAppError } from "../../../core/model/errors.ts";
-import { certificatesIn } from "../../../core/checks/observe.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
 import type { Discovery } from "../context.ts";
 import { readCertificateFile } from "./find-issuer.ts";

@@ -1,14 +1,14 @@
 // Provides the defaults for recreating a lost certificate: its subject Organization, its SANs, and whether the node needs it.
 // Sources: kubernetes/cmd/kubeadm/app/util/pkiutil (GetAPIServerAltNames, GetEtcdAltNames, GetEtcdPeerAltNames).
-import { componentOrder, type DeclaredConsumer } from "../../../core/profile/declared-consumer.ts";
+import type { RoleDefaults } from "../../../core/checks/facts.ts";
+import { imageVersion } from "../../../core/formats/manifest.ts";
 import type {
   CertificateSlot,
   ExpectedSan,
   NodeInventory,
   SlotId,
 } from "../../../core/model/pki/inventory.ts";
-import { imageVersion } from "../../../core/formats/manifest.ts";
-import type { RoleDefaults } from "../../../core/checks/facts.ts";
+import { componentOrder, type DeclaredConsumer } from "../../../core/profile/declared-consumer.ts";
 import type { VersionedOrganizations } from "../../../core/profile/profile.ts";
 import { type Discovery, flagValue } from "../context.ts";
 import { sansFromUrl, san, deduplicateSans } from "./expected-names.ts";

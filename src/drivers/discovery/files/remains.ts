@@ -1,25 +1,25 @@
 // Discovers what a plan needs to recreate missing files: backups, SANs, server URLs and role defaults. Reads the profile's
 // `backups` locations, the manifests, the kubelet configuration and kubeconfigs.
 import { posix } from "node:path";
-import type { NodeInventory, SlotId } from "../../../core/model/pki/inventory.ts";
-import { readValidityPeriod } from "../../../core/formats/kubeadm-config.ts";
-import { currentUser, parseKubeconfig } from "../../../core/formats/kubeconfig.ts";
-import { attempt, isAppError } from "../../../core/model/errors.ts";
-import type { AuthorityBackup, Facts, BackupFile, RecreationSources } from "../../../core/checks/facts.ts";
 import {
   isTruncatedLeaf,
   isReplacedByDirectory,
 } from "../../../core/checks/certificates/truncated-certificate.ts";
+import type { AuthorityBackup, Facts, BackupFile, RecreationSources } from "../../../core/checks/facts.ts";
+import { readValidityPeriod } from "../../../core/formats/kubeadm-config.ts";
+import { currentUser, parseKubeconfig } from "../../../core/formats/kubeconfig.ts";
+import { urlHost } from "../../../core/model/cluster/live.ts";
+import { attempt, isAppError } from "../../../core/model/errors.ts";
+import type { NodeInventory, SlotId } from "../../../core/model/pki/inventory.ts";
 import type { Profile } from "../../../core/profile/profile.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
 import { type Discovery, flagValue, expandPathTemplate } from "../context.ts";
-import { readPods } from "../processes/static-pods.ts";
-import { applyKubeletDirectories, readKubelet } from "./kubelet-files.ts";
 import { openDiscovery } from "../node.ts";
-import { expandPattern } from "./patterns.ts";
+import { readPods } from "../processes/static-pods.ts";
 import { findBackupLocations, type BackupLocations } from "./backup-locations.ts";
+import { applyKubeletDirectories, readKubelet } from "./kubelet-files.ts";
+import { expandPattern } from "./patterns.ts";
 import { buildRoleDefaults } from "./recreate-roles.ts";
-import { urlHost } from "../../../core/model/cluster/live.ts";
 
 /**
  * Returns the backups and default values from which the node's missing or damaged files can be recreated. Does not search for

@@ -2,9 +2,9 @@
 import { posix } from "node:path";
 import type { CertificateSlot, NodeInventory } from "../../../core/model/pki/inventory.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
-import { resolveHolderLocation } from "./adopt.ts";
 import type { DiscoveryContext } from "../context.ts";
 import { findSlotsAt } from "../processes/readers.ts";
+import { resolveHolderLocation } from "./adopt.ts";
 import { slotsInFile, usesKeyOfOther } from "./stored-credentials.ts";
 
 /**

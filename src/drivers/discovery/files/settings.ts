@@ -1,18 +1,18 @@
 // Reads the files that configure a node's addresses and its kubelet.
+import { distinct } from "../../../core/model/distinct.ts";
+import type { NodeSettings, SettingsFile } from "../../../core/plan/reconfigure/input.ts";
+import type { Profile } from "../../../core/profile/profile.ts";
+import type { NodeView } from "../../../engine/ports/node-view.ts";
+import { toAddresses } from "../bound-addresses.ts";
+import { expandPathTemplate, flagValue } from "../context.ts";
+import { readPods } from "../processes/static-pods.ts";
+import { readUnit, unitPath } from "../processes/unit-files.ts";
 import {
   type KubeletSettings,
   applyKubeletDirectories,
   packagedFlags,
   readKubelet,
 } from "./kubelet-files.ts";
-import type { NodeSettings, SettingsFile } from "../../../core/plan/reconfigure/input.ts";
-import type { NodeView } from "../../../engine/ports/node-view.ts";
-import type { Profile } from "../../../core/profile/profile.ts";
-import { distinct } from "../../../core/model/distinct.ts";
-import { expandPathTemplate, flagValue } from "../context.ts";
-import { readPods } from "../processes/static-pods.ts";
-import { readUnit, unitPath } from "../processes/unit-files.ts";
-import { toAddresses } from "../bound-addresses.ts";
 
 /** Files of other programs that often contain the address of a node or of the control plane. */
 const otherFiles = [

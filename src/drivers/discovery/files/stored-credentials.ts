@@ -6,9 +6,9 @@ import type { CertificateSlot, Origin } from "../../../core/model/pki/inventory.
 import { isSamePublicKey } from "../../../core/pki/public-keys.ts";
 import { isAuthority } from "../../../core/pki/verify.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
+import type { DiscoveryContext } from "../context.ts";
 import { resolvePath } from "./adopt.ts";
 import { isBackupName } from "./backup-copies.ts";
-import type { DiscoveryContext } from "../context.ts";
 import { readCertificateFile } from "./find-issuer.ts";
 import { readKubeconfigUserSlots } from "./kubeconfigs.ts";
 import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";

@@ -1,12 +1,14 @@
 // Finds the leaf certificates in the cluster's certificate directories that no known program uses. They are renewed only if the
 // operator specifies them. Kubernetes cannot revoke a client certificate, so one may have been left to expire on purpose.
 import { posix } from "node:path";
+import { parseInstallerPath } from "../../../core/checks/nodes/etcd-installer-files.ts";
 import { hasInvalidUtf8 } from "../../../core/model/file-name-encoding.ts";
 import type { CertificateSlot, NodeInventory } from "../../../core/model/pki/inventory.ts";
 import type { Certificate } from "../../../core/pki/certificate.ts";
 import { commonName, parseName } from "../../../core/pki/names.ts";
-import { parseInstallerPath } from "../../../core/checks/nodes/etcd-installer-files.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
+import { type Discovery, type DiscoveryContext, expandPathTemplate } from "../context.ts";
+import { pathsOfOthers } from "../processes/other-processes.ts";
 import {
   adoptSlot,
   type AdoptionContext,
@@ -17,9 +19,7 @@ import {
 } from "./adopt.ts";
 import { isBackupCopy, isBackupName, isOfOtherNode, type StoredLeaf } from "./backup-copies.ts";
 import { hasClusterIssuer } from "./cluster-clients.ts";
-import { type Discovery, type DiscoveryContext, expandPathTemplate } from "../context.ts";
 import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
-import { pathsOfOthers } from "../processes/other-processes.ts";
 import { slotsInFile, usesKeyOfOther } from "./stored-credentials.ts";
 
 /** The directories that are searched recursively for leaf certificates that no known program uses. */

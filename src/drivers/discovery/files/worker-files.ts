@@ -1,7 +1,7 @@
 // Distinguishes a worker that has a few control-plane files from a control-plane node that lost its manifests.
 import type { CertificateSlot } from "../../../core/model/pki/inventory.ts";
-import { adoptSlot, type AdoptionContext } from "./adopt.ts";
 import { type Discovery, expandPathTemplate } from "../context.ts";
+import { adoptSlot, type AdoptionContext } from "./adopt.ts";
 import { anyIdentity } from "./observed-slot.ts";
 
 /** Operators copy a CA key or an etcd pair to a worker. Only a control-plane node has more such files than this. */

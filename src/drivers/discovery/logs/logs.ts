@@ -4,8 +4,8 @@ import { closeSync, fstatSync, readSync, readdirSync, type Stats } from "node:fs
 import { isAppError } from "../../../core/model/errors.ts";
 import { type Reason, foreignText, isSystemCode } from "../../../core/model/reason.ts";
 import { childPath, openForReading } from "../../files/directory-handles.ts";
-import { errnoOf } from "../../system/errno.ts";
 import { type DirectoryEntry, type Root, locate, locateDirectory, openRoot } from "../../files/node-walk.ts";
+import { errnoOf } from "../../system/errno.ts";
 
 /** The last part of a log file. */
 export interface LogTail {

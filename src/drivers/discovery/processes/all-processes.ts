@@ -1,6 +1,10 @@
 // Discovers all control-plane processes on a node: static pods, systemd units, containers, snaps and plain processes.
 import type { ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
+import type { ProcessDefinition } from "../context.ts";
+import { selectClusterProcesses } from "../files/cluster-clients.ts";
+import { withConfiguredLeaves } from "../files/configured-leaves.ts";
+import type { KubeletSettings } from "../files/kubelet-files.ts";
 import {
   type FoundCommand,
   type UnresolvedCommand,
@@ -10,12 +14,8 @@ import {
   readProcessCommands,
   readUnitCommands,
 } from "./commands.ts";
-import { selectClusterProcesses } from "../files/cluster-clients.ts";
-import { withConfiguredLeaves } from "../files/configured-leaves.ts";
-import type { ProcessDefinition } from "../context.ts";
 import { commandsOfCron } from "./cron-jobs.ts";
 import { commandsOfOthers } from "./other-processes.ts";
-import type { KubeletSettings } from "../files/kubelet-files.ts";
 import { resolveProcessFiles } from "./processes.ts";
 
 export interface ProcessSources {

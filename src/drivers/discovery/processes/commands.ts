@@ -1,21 +1,21 @@
 // Collects command lines from static pods, systemd units, snap argument files, docker containers and running processes.
 // processes.ts extracts the files that they reference.
 import { posix } from "node:path";
-import { isAppError } from "../../../core/model/errors.ts";
-import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
-import type { Component, RunBy, RunningCommand } from "../../../core/model/cluster/processes.ts";
-import { toReasonWithLine } from "../../../core/model/error-reason.ts";
-import type { Reason } from "../../../core/model/reason.ts";
+import { splitWords, unwrapShell } from "../../../core/formats/command-line.ts";
 import { configurationPaths } from "../../../core/formats/configuration-text.ts";
 import { mountedPath, type StaticPod } from "../../../core/formats/manifest.ts";
 import { baseName, findComponentCommand } from "../../../core/formats/program.ts";
 import { mayBeScript, scriptsIn, withAssignments } from "../../../core/formats/script-text.ts";
 import type { Environment } from "../../../core/formats/service-unit.ts";
-import { splitWords, unwrapShell } from "../../../core/formats/command-line.ts";
+import type { Component, RunBy, RunningCommand } from "../../../core/model/cluster/processes.ts";
+import { toReasonWithLine } from "../../../core/model/error-reason.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import type { Reason } from "../../../core/model/reason.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
-import { readUnit, unitDirectories, unitPath } from "./unit-files.ts";
 import { listDirectoryOrEmpty } from "../files/list-directory-or-empty.ts";
 import type { Reference } from "../files/referenced-texts.ts";
+import { readUnit, unitDirectories, unitPath } from "./unit-files.ts";
 
 export interface FoundCommand {
   readonly name: string;

@@ -2,8 +2,8 @@
 // to trigger a renewal.
 import { posix } from "node:path";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
-import type { FoundCommand } from "./commands.ts";
 import { listDirectoryOrEmpty } from "../files/list-directory-or-empty.ts";
+import type { FoundCommand } from "./commands.ts";
 
 export const crontabs: readonly string[] = [
   "/etc/crontab",

@@ -1,8 +1,6 @@
 // Adds the programs that a profile declares as loading certificates (consumers) to a node's discovery results.
 import { parseManifest, type StaticPod } from "../../../core/formats/manifest.ts";
 import { addressAt } from "../../../core/model/address.ts";
-import { AppError, attempt, isAppError } from "../../../core/model/errors.ts";
-import type { CertificateSlot, Consumer, Holder, NodeInventory } from "../../../core/model/pki/inventory.ts";
 import type {
   DeclaredRules,
   HealthCheck,
@@ -10,6 +8,8 @@ import type {
   ProcessSlot,
   ServingEndpoint,
 } from "../../../core/model/cluster/live.ts";
+import { AppError, attempt, isAppError } from "../../../core/model/errors.ts";
+import type { CertificateSlot, Consumer, Holder, NodeInventory } from "../../../core/model/pki/inventory.ts";
 import { foreignText, makeReason } from "../../../core/model/reason.ts";
 import {
   componentOrder,

@@ -1,10 +1,10 @@
 // Finds non-static pods that read the node's certificates, by examining the mounts of their Docker containers.
-import { arrayOrEmpty, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
-import type { CertificateSlot } from "../../../core/model/pki/inventory.ts";
 import type { ProcessSlot } from "../../../core/model/cluster/live.ts";
+import type { CertificateSlot } from "../../../core/model/pki/inventory.ts";
+import { arrayOrEmpty, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
-import { parseContainerJson, dockerContainersDirectory, parseDockerMounts } from "./commands.ts";
 import { listDirectoryOrEmpty } from "../files/list-directory-or-empty.ts";
+import { parseContainerJson, dockerContainersDirectory, parseDockerMounts } from "./commands.ts";
 
 /**
  * Finds the Docker containers of non-static pods that mount one of the given certificates. Skips the containers named in `known`,

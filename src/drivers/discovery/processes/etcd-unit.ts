@@ -1,15 +1,15 @@
 // Discovers an etcd that runs as a systemd unit, from its command line, environment and configuration file.
 import { posix } from "node:path";
-import { toReasonWithLine } from "../../../core/model/error-reason.ts";
-import { makeReason } from "../../../core/model/reason.ts";
-import { addressAt } from "../../../core/model/address.ts";
-import { isAppError } from "../../../core/model/errors.ts";
-import type { DiscoveryNote } from "../../../core/model/pki/inventory.ts";
-import type { NodeView } from "../../../engine/ports/node-view.ts";
 import { type EtcdSettings, etcdConfiguration, etcdSettings } from "../../../core/formats/etcd-settings.ts";
 import { malformed } from "../../../core/formats/yaml/fields.ts";
-import { readRequiredFile, readUnit, unitPath } from "./unit-files.ts";
+import { addressAt } from "../../../core/model/address.ts";
+import { toReasonWithLine } from "../../../core/model/error-reason.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import type { DiscoveryNote } from "../../../core/model/pki/inventory.ts";
+import { makeReason } from "../../../core/model/reason.ts";
+import type { NodeView } from "../../../engine/ports/node-view.ts";
 import { type ProcessDefinition, createSyntheticPod } from "../context.ts";
+import { readRequiredFile, readUnit, unitPath } from "./unit-files.ts";
 
 /**
  * The result of reading etcd's systemd unit. `started` describes the etcd process, and is null if there is no unit or etcd uses no

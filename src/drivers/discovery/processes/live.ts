@@ -1,5 +1,14 @@
 // Discovers the processes on a node: which certificates they load, where they listen and how to check their health.
 import { findConsumerKind, restartOrder, isKubeletSlot } from "../../../core/checks/nodes/consumers.ts";
+import { type Probe, type StaticPod, resolveHostPath } from "../../../core/formats/manifest.ts";
+import type {
+  Endpoint,
+  EtcdSlot,
+  HealthCheck,
+  LiveInventory,
+  ProcessSlot,
+  ServingEndpoint,
+} from "../../../core/model/cluster/live.ts";
 import { tryParseDurationMs } from "../../../core/model/duration.ts";
 import {
   type CertificateSlot,
@@ -9,20 +18,9 @@ import {
   type NodeInventory,
   type SlotId,
 } from "../../../core/model/pki/inventory.ts";
-import type {
-  Endpoint,
-  EtcdSlot,
-  HealthCheck,
-  LiveInventory,
-  ProcessSlot,
-  ServingEndpoint,
-} from "../../../core/model/cluster/live.ts";
-import { type Probe, type StaticPod, resolveHostPath } from "../../../core/formats/manifest.ts";
 import type { Profile } from "../../../core/profile/profile.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
-import { findDependentContainers } from "./dependents.ts";
 import { type Discovery, type ProcessDefinition, flagValue } from "../context.ts";
-import { readPods } from "./static-pods.ts";
 import {
   type KubeletSettings,
   applyKubeletDirectories,
@@ -30,7 +28,9 @@ import {
   runtimeEndpointOf,
   defaultKubeletUnit,
 } from "../files/kubelet-files.ts";
+import { findDependentContainers } from "./dependents.ts";
 import { withRestoredManifests } from "./missing-manifests.ts";
+import { readPods } from "./static-pods.ts";
 
 /**
  * Describes the node's processes: the certificates that they load, their endpoints and their health checks. Derives this

@@ -3,10 +3,10 @@
 import { readFileSync, readdirSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { basename, join } from "node:path";
+import { tlsComponents } from "../../../core/checks/nodes/consumers.ts";
 import { parseBootTime } from "../../system/boot-time.ts";
 import { errnoOf } from "../../system/errno.ts";
 import { parseStat } from "../../system/processes.ts";
-import { tlsComponents } from "../../../core/checks/nodes/consumers.ts";
 
 /** USER_HZ, the tick rate that the kernel reports to user space regardless of its internal rate. */
 const ticksPerSecond = 100;

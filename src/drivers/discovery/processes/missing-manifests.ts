@@ -1,15 +1,15 @@
 // Detects required static pods whose manifest is missing, and searches other directories for the manifest, which has most likely
 // been moved.
 import { posix } from "node:path";
+import { parseManifest } from "../../../core/formats/manifest.ts";
+import type { ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
 import { attempt, isAppError } from "../../../core/model/errors.ts";
 import type { MissingManifest } from "../../../core/model/pki/inventory.ts";
-import type { ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
-import { parseManifest } from "../../../core/formats/manifest.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
 import { type Discovery, flagValue, expandPathTemplate, type ProcessDefinition } from "../context.ts";
-import { isComponentPod } from "./static-pods.ts";
 import { sansFromUrl } from "../files/expected-names.ts";
 import { listDirectoryOrEmpty } from "../files/list-directory-or-empty.ts";
+import { isComponentPod } from "./static-pods.ts";
 
 /** For each control-plane component, returns the manifest of another component that shows that this node needs it. */
 const dependents: Readonly<

@@ -1,8 +1,8 @@
 // Finds the certificates that non-static pods use through hostPath mounts, and records those pods as the certificates' consumers.
 import { posix } from "node:path";
 import { unwrapShell } from "../../../core/formats/command-line.ts";
-import type { CertificateSlot, Consumer } from "../../../core/model/pki/inventory.ts";
 import type { NamedFile, ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
+import type { CertificateSlot, Consumer } from "../../../core/model/pki/inventory.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
 import { resolvePath } from "../files/adopt.ts";
 import { isCredential } from "../files/cluster-clients.ts";

@@ -2,13 +2,13 @@
 // order.
 import { posix } from "node:path";
 import { resolveHostPath } from "../../../core/formats/manifest.ts";
-import type { CertificateSlot, NodeInventory } from "../../../core/model/pki/inventory.ts";
 import type { Endpoint, EtcdSlot, LiveInventory, ProcessSlot } from "../../../core/model/cluster/live.ts";
+import type { CertificateSlot, NodeInventory } from "../../../core/model/pki/inventory.ts";
 import type { Profile } from "../../../core/profile/profile.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
 import { type Discovery, flagValue } from "../context.ts";
-import { readPods } from "./static-pods.ts";
 import { etcdSlot, describeComponentProcess } from "./live.ts";
+import { readPods } from "./static-pods.ts";
 
 /**
  * Describes the processes, endpoints and health checks of a control plane that runs as workloads in another cluster. The host

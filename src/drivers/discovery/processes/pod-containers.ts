@@ -1,10 +1,10 @@
 // Reads the running containers of pods created through the API, such as a DaemonSet's, from containerd's and docker's state
 // files.
-import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 import type { ApiPod, Consumer } from "../../../core/model/pki/inventory.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
-import { parseContainerJson, dockerContainersDirectory, parseDockerMounts, type Volume } from "./commands.ts";
 import { listDirectoryOrEmpty } from "../files/list-directory-or-empty.ts";
+import { parseContainerJson, dockerContainersDirectory, parseDockerMounts, type Volume } from "./commands.ts";
 
 /** The directory in which containerd keeps the OCI bundle of each running container. */
 export const containerdTasks = "/run/containerd/io.containerd.runtime.v2.task/k8s.io";

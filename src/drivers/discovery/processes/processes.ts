@@ -1,18 +1,9 @@
 // Finds the certificates, CAs, kubeconfigs and keys that each process references in its command line and configuration files.
 // named-slots.ts builds slots from the result.
-import { findAnonymousDenial } from "../../../core/formats/anonymous-access.ts";
 import { posix } from "node:path";
-import { attempt, isAppError } from "../../../core/model/errors.ts";
-import { toReasonWithLine } from "../../../core/model/error-reason.ts";
-import { type Reason, foreignText, makeReason } from "../../../core/model/reason.ts";
-import {
-  type FileRole,
-  isSigningFile,
-  type NamedFile,
-  type ConfiguredProcess,
-  type TokenSettings,
-  type UnreadableReference,
-} from "../../../core/model/cluster/processes.ts";
+import type { ObjectReading } from "../../../core/checks/facts.ts";
+import { findAnonymousDenial } from "../../../core/formats/anonymous-access.ts";
+import { readFlags } from "../../../core/formats/command-line.ts";
 import { etcdConfiguration } from "../../../core/formats/etcd-settings.ts";
 import {
   type Setting,
@@ -22,9 +13,18 @@ import {
   findFileReferences,
 } from "../../../core/formats/file-references.ts";
 import { currentUser, parseKubeconfig } from "../../../core/formats/kubeconfig.ts";
-import { readFlags } from "../../../core/formats/command-line.ts";
 import { settingsInYaml } from "../../../core/formats/yaml/yaml-settings.ts";
-import type { ObjectReading } from "../../../core/checks/facts.ts";
+import {
+  type FileRole,
+  isSigningFile,
+  type NamedFile,
+  type ConfiguredProcess,
+  type TokenSettings,
+  type UnreadableReference,
+} from "../../../core/model/cluster/processes.ts";
+import { toReasonWithLine } from "../../../core/model/error-reason.ts";
+import { attempt, isAppError } from "../../../core/model/errors.ts";
+import { type Reason, foreignText, makeReason } from "../../../core/model/reason.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
 import type { FoundCommand } from "./commands.ts";
 

@@ -1,15 +1,15 @@
 // Determines which processes read which certificates, from the paths in their configuration.
 import { fileAddress } from "../../../core/model/address.ts";
+import type { NamedFile, ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
 import {
   type CertificateSlot,
   type Consumer,
   isAdoptable,
   type SlotId,
 } from "../../../core/model/pki/inventory.ts";
-import type { NamedFile, ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
-import { resolvePath } from "../files/adopt.ts";
 import type { Discovery } from "../context.ts";
+import { resolvePath } from "../files/adopt.ts";
 import { qualifiedConsumer } from "./pod-containers.ts";
 
 /** Selects the discovered certificates that are stored in one of `files`. Paths are compared after resolving symbolic links. */

@@ -1,11 +1,11 @@
 // Discovers a control plane that runs as systemd units. Expresses each process's settings as the flags of a manifest, whether
 // they come from the unit, a variable or a configuration file.
-import type { Component, NamedFile } from "../../../core/model/cluster/processes.ts";
-import { isPath } from "../../../core/formats/file-references.ts";
 import { readFlags } from "../../../core/formats/command-line.ts";
+import { isPath } from "../../../core/formats/file-references.ts";
+import type { Component, NamedFile } from "../../../core/model/cluster/processes.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
-import { type FoundCommand, readUnitCommands } from "./commands.ts";
 import { type ProcessDefinition, createSyntheticPod } from "../context.ts";
+import { type FoundCommand, readUnitCommands } from "./commands.ts";
 import { discoverEtcdUnit } from "./etcd-unit.ts";
 import { resolveProcessFiles } from "./processes.ts";
 

@@ -1,17 +1,15 @@
 // Reads the static pod manifests of a node, and matches them with the components of its profile.
 import { posix } from "node:path";
-import { toReasonWithLine } from "../../../core/model/error-reason.ts";
-import { type Reason, makeReason } from "../../../core/model/reason.ts";
-import { addressAt } from "../../../core/model/address.ts";
-import { attempt, isAppError } from "../../../core/model/errors.ts";
-import type { DiscoveryNote } from "../../../core/model/pki/inventory.ts";
-import { hasInvalidUtf8 } from "../../../core/model/file-name-encoding.ts";
-import { findComponentCommand } from "../../../core/formats/program.ts";
 import { type StaticPod, resolveHostPath, parseManifest } from "../../../core/formats/manifest.ts";
+import { findComponentCommand } from "../../../core/formats/program.ts";
+import { addressAt } from "../../../core/model/address.ts";
+import { toReasonWithLine } from "../../../core/model/error-reason.ts";
+import { attempt, isAppError } from "../../../core/model/errors.ts";
+import { hasInvalidUtf8 } from "../../../core/model/file-name-encoding.ts";
+import type { DiscoveryNote } from "../../../core/model/pki/inventory.ts";
+import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import type { Profile } from "../../../core/profile/profile.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
-import { listDirectoryOrEmpty } from "../files/list-directory-or-empty.ts";
-import { discoverEtcdUnit } from "./etcd-unit.ts";
 import {
   type ProcessDefinition,
   type Discovery,
@@ -19,6 +17,8 @@ import {
   expandPathTemplate,
   flagValue,
 } from "../context.ts";
+import { listDirectoryOrEmpty } from "../files/list-directory-or-empty.ts";
+import { discoverEtcdUnit } from "./etcd-unit.ts";
 
 export async function readPods(
   view: NodeView,

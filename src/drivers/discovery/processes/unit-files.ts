@@ -1,5 +1,4 @@
 // Reads systemd units with their drop-ins and environment files, following systemd's rules.
-import { malformed } from "../../../core/formats/yaml/fields.ts";
 import {
   expandUnitCommand,
   type Environment,
@@ -7,8 +6,9 @@ import {
   parseServiceUnit,
   type ServiceUnit,
 } from "../../../core/formats/service-unit.ts";
-import type { NodeView } from "../../../engine/ports/node-view.ts";
+import { malformed } from "../../../core/formats/yaml/fields.ts";
 import { hasReason, makeReason } from "../../../core/model/reason.ts";
+import type { NodeView } from "../../../engine/ports/node-view.ts";
 
 /** The unit search path, in order of precedence (systemd.unit(5)). */
 export const unitDirectories: readonly string[] = [

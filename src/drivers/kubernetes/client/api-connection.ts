@@ -3,13 +3,13 @@ import type { IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { foreignText } from "../../../core/model/reason.ts";
-import { readLimitedBody } from "../../network/read-body.ts";
 import { startCallTimer } from "../../network/call-timer.ts";
 import { unreachable } from "../../network/grpc-connect.ts";
-import type { ApiRequest, ApiTransport, TlsAndCredentials } from "./transport.ts";
+import { readLimitedBody } from "../../network/read-body.ts";
+import { TimeoutError } from "../../system/timeout-error.ts";
 import type { KubeRequestOptions } from "./client.ts";
 import { isUpgraded, parseRetryAfter, parseApiError, type Upgraded } from "./http-responses.ts";
-import { TimeoutError } from "../../system/timeout-error.ts";
+import type { ApiRequest, ApiTransport, TlsAndCredentials } from "./transport.ts";
 
 export interface ApiCallOptions extends KubeRequestOptions {
   readonly limitBytes?: number;

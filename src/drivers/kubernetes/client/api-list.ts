@@ -1,8 +1,8 @@
 // Lists the objects of an API collection, page by page.
 import { isAppError } from "../../../core/model/errors.ts";
 import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
-import type { ApiRequest } from "./transport.ts";
 import type { KubeListOptions, ObjectList } from "./client.ts";
+import type { ApiRequest } from "./transport.ts";
 
 const defaultPageSize = 250;
 

@@ -1,7 +1,7 @@
 // The Kubernetes API client interface that drivers use. It returns unvalidated JSON, which the modules in `resources` parse.
 import type { Duplex } from "node:stream";
-import type { Json } from "../../../core/model/untrusted-json.ts";
 import { isAppError } from "../../../core/model/errors.ts";
+import type { Json } from "../../../core/model/untrusted-json.ts";
 
 export interface KubeRequestOptions {
   readonly signal?: AbortSignal;

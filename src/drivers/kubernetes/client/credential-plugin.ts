@@ -6,13 +6,13 @@ import {
   type EntryLocation,
   kubeconfigUnusable,
 } from "../../../core/formats/cluster-access.ts";
+import { foreignText, isSystemCode, makeReason } from "../../../core/model/reason.ts";
 import {
   type Json,
   objectOrEmpty,
   stringOrEmpty,
   tryParseJsonBytes,
 } from "../../../core/model/untrusted-json.ts";
-import { foreignText, isSystemCode, makeReason } from "../../../core/model/reason.ts";
 import type { Environment } from "./kube-source.ts";
 import { readPem } from "./kubeconfig-files.ts";
 import type { IssuedCredential } from "./login.ts";

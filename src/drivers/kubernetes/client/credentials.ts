@@ -5,13 +5,13 @@ import {
   kubeconfigUnusable,
   type UserSettings,
 } from "../../../core/formats/cluster-access.ts";
+import { noReason } from "../../../core/model/reason.ts";
 import { runCredentialPlugin } from "./credential-plugin.ts";
 import type { Environment } from "./kube-source.ts";
 import { readKubeconfigReference, readPem } from "./kubeconfig-files.ts";
 import { cacheLogin, type IssuedCredential, type Login } from "./login.ts";
 import { fetchIdToken } from "./oidc.ts";
 import type { KubeSession } from "./session.ts";
-import { noReason } from "../../../core/model/reason.ts";
 
 export interface Identity {
   readonly cert?: string | Buffer | undefined;

@@ -9,10 +9,10 @@ import {
   readClusterAccess,
   kubeconfigUnusable,
 } from "../../../core/formats/cluster-access.ts";
-import { AppError } from "../../../core/model/errors.ts";
-import { errnoOf } from "../../system/errno.ts";
 import { urlHost } from "../../../core/model/cluster/live.ts";
+import { AppError } from "../../../core/model/errors.ts";
 import { foreignText, noReason } from "../../../core/model/reason.ts";
+import { errnoOf } from "../../system/errno.ts";
 import { readBoundedFile } from "./kubeconfig-files.ts";
 import type { KubeSession } from "./session.ts";
 

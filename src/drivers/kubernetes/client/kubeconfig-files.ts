@@ -2,10 +2,10 @@
 import { createReadStream } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { type EntryLocation, kubeconfigUnusable } from "../../../core/formats/cluster-access.ts";
-import type { KubeconfigSource } from "../../../core/formats/kubeconfig.ts";
 import { kubeconfigLimits } from "../../../core/formats/kubeconfig-input.ts";
-import { errnoOf } from "../../system/errno.ts";
+import type { KubeconfigSource } from "../../../core/formats/kubeconfig.ts";
 import { foreignText } from "../../../core/model/reason.ts";
+import { errnoOf } from "../../system/errno.ts";
 
 /** Returns a kubeconfig's embedded or referenced PEM data. @throws AppError `kubeconfig-unusable` if the file cannot be read */
 export async function readPem(

@@ -7,13 +7,13 @@ import {
   withoutPassword,
 } from "../../../core/formats/cluster-access.ts";
 import { errorMessage } from "../../../core/model/errors.ts";
+import { foreignText } from "../../../core/model/reason.ts";
 import {
   type Json,
   objectOrEmpty,
   stringOrEmpty,
   tryParseJsonBytes,
 } from "../../../core/model/untrusted-json.ts";
-import { foreignText } from "../../../core/model/reason.ts";
 import { readLimitedBody } from "../../network/read-body.ts";
 import { timeoutSignal } from "../../system/timeout-signal.ts";
 import { agentOver } from "./agent.ts";

@@ -4,12 +4,6 @@ import { type Json, tryParseJsonBytes, isObject } from "../../../core/model/untr
 import type { Dial } from "../../network/dial.ts";
 import { type ApiResponse, type ApiConnection, connectApi } from "./api-connection.ts";
 import { listObjects, listPages } from "./api-list.ts";
-import {
-  acceptAnyHeaders,
-  type ApiRequest,
-  openApiTransport,
-  type ApiTransportSettings,
-} from "./transport.ts";
 import type {
   Access,
   KubeRequestOptions,
@@ -20,6 +14,12 @@ import type {
 } from "./client.ts";
 import { kubeSource, type KubeSourceOptions, openKubeSource } from "./kube-source.ts";
 import { type NodeLogin, readNodeAccess, readProbeAccess } from "./node-access.ts";
+import {
+  acceptAnyHeaders,
+  type ApiRequest,
+  openApiTransport,
+  type ApiTransportSettings,
+} from "./transport.ts";
 
 export interface KubeClientOptions extends KubeSourceOptions {
   /** The kubeconfig context; null for the current one. */

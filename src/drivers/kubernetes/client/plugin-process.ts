@@ -2,9 +2,9 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Socket } from "node:net";
+import { type Reason, foreignText, isEmptyReason, makeReason, noReason } from "../../../core/model/reason.ts";
 import type { Environment } from "./kube-source.ts";
 import type { Operator } from "./session.ts";
-import { type Reason, foreignText, isEmptyReason, makeReason, noReason } from "../../../core/model/reason.ts";
 
 export interface PluginProcess {
   readonly program: string;

@@ -9,13 +9,13 @@ import {
   kubeconfigUnusable,
   withoutPassword,
 } from "../../../core/formats/cluster-access.ts";
+import { errorMessage } from "../../../core/model/errors.ts";
+import { foreignText } from "../../../core/model/reason.ts";
 import type { Dial } from "../../network/dial.ts";
 import type { Environment } from "./kube-source.ts";
 import { readPem } from "./kubeconfig-files.ts";
 import { bareHost, portOf } from "./server-url.ts";
 import { readSystemRoots } from "./system-roots.ts";
-import { foreignText } from "../../../core/model/reason.ts";
-import { errorMessage } from "../../../core/model/errors.ts";
 
 /**
  * Returns the proxy from the kubeconfig or, if the kubeconfig has none, from the environment unless NO_PROXY excludes the server.

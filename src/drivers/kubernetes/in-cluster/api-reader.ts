@@ -4,12 +4,12 @@ import { formatResource, type ObjectRef } from "../../../core/model/cluster/api-
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import type { UncheckedItem } from "../../../core/model/plan/stage.ts";
-import type { Json } from "../../../core/model/untrusted-json.ts";
 import { foreignText, makeReason } from "../../../core/model/reason.ts";
+import type { Json } from "../../../core/model/untrusted-json.ts";
 import { type KubeClient, type KubeListOptions, refusalStatus } from "../client/client.ts";
 import { collectionPath, objectPath } from "../objects.ts";
-import { createLimit } from "./limit.ts";
 import { identify } from "../resources/read-all.ts";
+import { createLimit } from "./limit.ts";
 
 export type ResourceVersion = Pick<ObjectRef, "group" | "version" | "resource">;
 

@@ -1,14 +1,14 @@
 // Performs a TLS handshake to read a server's certificates. It sends no request and no credentials.
 import { isIP } from "node:net";
 import type { Duplex } from "node:stream";
+import type { Served } from "../../../core/checks/in-cluster/facts.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { makeReason } from "../../../core/model/reason.ts";
-import type { Served } from "../../../core/checks/in-cluster/facts.ts";
 import { tlsOver } from "../../network/dial.ts";
 import { unreachable } from "../../network/grpc-connect.ts";
 import { anyCertificate, readPresentedChain } from "../../network/presented-chain.ts";
-import { parseCertificates } from "./parse-pem-value.ts";
 import { TimeoutError } from "../../system/timeout-error.ts";
+import { parseCertificates } from "./parse-pem-value.ts";
 
 export const handshakeMs = 5000;
 

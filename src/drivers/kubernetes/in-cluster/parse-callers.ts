@@ -1,17 +1,17 @@
 // Converts webhook configurations, CustomResourceDefinitions and APIServices to the callers that they define.
+import type { AdmissionSettings, Caller } from "../../../core/checks/in-cluster/facts.ts";
 import type { BackendAddress, CallerRef } from "../../../core/model/cluster/in-cluster.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
-import { withoutReconnectMark } from "../../../core/plan/repair/caller-bundle.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
-import type { AdmissionSettings, Caller } from "../../../core/checks/in-cluster/facts.ts";
+import { withoutReconnectMark } from "../../../core/plan/repair/caller-bundle.ts";
 import { collectionPath } from "../objects.ts";
-import type { ResourceVersion } from "./api-reader.ts";
-import { toObjectMetadata } from "./parse-metadata.ts";
-import { parseBundle } from "./parse-pem-value.ts";
-import { type Webhook, parseWebhookConfiguration } from "../resources/webhook-configurations.ts";
 import { type ApiService, parseApiService } from "../resources/api-services.ts";
 import type { ClientConfig } from "../resources/client-config.ts";
 import { type Definition, parseDefinition } from "../resources/custom-resource-definitions.ts";
+import { type Webhook, parseWebhookConfiguration } from "../resources/webhook-configurations.ts";
+import type { ResourceVersion } from "./api-reader.ts";
+import { toObjectMetadata } from "./parse-metadata.ts";
+import { parseBundle } from "./parse-pem-value.ts";
 
 export const callerResources = {
   validating: {

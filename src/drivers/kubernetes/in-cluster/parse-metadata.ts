@@ -1,11 +1,11 @@
 // Converts the metadata of an API object to facts.
-import { suspensionAnnotation } from "../../../core/model/plan/repair.ts";
-import { pemMarks } from "../../../core/codec/object-field.ts";
 import type { ObjectMetadata } from "../../../core/checks/in-cluster/facts.ts";
-import { findOwner } from "../object-fields.ts";
-import type { ResourceVersion } from "./api-reader.ts";
-import type { managedMetadata, Parsed } from "../resources/schema.ts";
+import { pemMarks } from "../../../core/codec/object-field.ts";
+import { suspensionAnnotation } from "../../../core/model/plan/repair.ts";
 import { isObject } from "../../../core/model/untrusted-json.ts";
+import { findOwner } from "../object-fields.ts";
+import type { managedMetadata, Parsed } from "../resources/schema.ts";
+import type { ResourceVersion } from "./api-reader.ts";
 
 /** Enough for `NAMESPACE/NAME`. Longer annotations can be copies of the whole object, including its keys. */
 const maxAnnotationLength = 320;

@@ -1,10 +1,10 @@
 // Finds the certificates and private keys in one value of a Secret or ConfigMap. Malformed content is skipped.
+import type { StoredField } from "../../../core/checks/in-cluster/facts.ts";
 import { embeddedPem, pemMarks } from "../../../core/codec/object-field.ts";
 import { attempt, isAppError } from "../../../core/model/errors.ts";
 import { type Certificate, parseCertificate } from "../../../core/pki/certificate.ts";
 import { derivePublicKey } from "../../../core/pki/derive-public-key.ts";
 import { encodePem, parsePem } from "../../../core/pki/pem.ts";
-import type { StoredField } from "../../../core/checks/in-cluster/facts.ts";
 
 export type PemValue = Omit<StoredField, "key" | "sha256">;
 

@@ -1,18 +1,18 @@
 // Reads the Service, pods and workloads of each backend, and probes its pods.
-import { type BackendAddress, backendServerName } from "../../../core/model/cluster/in-cluster.ts";
 import type { Backend, BackendPod, Labels, Served } from "../../../core/checks/in-cluster/facts.ts";
-import type { ApiReader } from "./api-reader.ts";
-import { createLimit } from "./limit.ts";
-import { findSecrets, type ParsedWorkload } from "./read-users.ts";
+import { type BackendAddress, backendServerName } from "../../../core/model/cluster/in-cluster.ts";
+import { resolveTargetPort, type Pod } from "../../../core/model/cluster/pod.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import { makeReason } from "../../../core/model/reason.ts";
+import { type KubeClient, refusalStatus } from "../client/client.ts";
 import { parsePod, mainStart } from "../resources/pods.ts";
 import { formatLabelSelector } from "../resources/schema.ts";
 import { parseService } from "../resources/services.ts";
-import { resolveTargetPort, type Pod } from "../../../core/model/cluster/pod.ts";
-import { makeReason } from "../../../core/model/reason.ts";
-import { toFailureReason } from "../../../core/model/error-reason.ts";
-import { isAppError } from "../../../core/model/errors.ts";
-import { type KubeClient, refusalStatus } from "../client/client.ts";
+import type { ApiReader } from "./api-reader.ts";
 import { handshake, toHandshakeError } from "./handshake.ts";
+import { createLimit } from "./limit.ts";
+import { findSecrets, type ParsedWorkload } from "./read-users.ts";
 
 /** A probe of a pod on an unreachable node takes until the timeout, and a DaemonSet can have thousands of pods. */
 const limits = { concurrency: 8, totalMs: 30_000 };

@@ -1,20 +1,20 @@
 // Reads a cluster with only a kubeconfig: the kubeconfig's own certificates, that of the API server, and the facts in the API.
 import { connect } from "node:net";
+import type { ConnectionFacts, InClusterFacts, Served } from "../../../core/checks/in-cluster/facts.ts";
 import type { ClusterAccess } from "../../../core/formats/cluster-access.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import { makeReason } from "../../../core/model/reason.ts";
-import type { ConnectionFacts, InClusterFacts, Served } from "../../../core/checks/in-cluster/facts.ts";
+import { timeoutSignal } from "../../system/timeout-signal.ts";
+import { refusalStatus } from "../client/client.ts";
 import { type Environment, kubeSource, openKubeSource } from "../client/kube-source.ts";
 import { readPem } from "../client/kubeconfig-files.ts";
 import { connectKubeClient, type KubeClientOptions, kubectlFlags } from "../client/open-kube-client.ts";
 import { dialThroughProxy, proxyFor } from "../client/proxy.ts";
 import { bareHost, portOf } from "../client/server-url.ts";
-import { timeoutSignal } from "../../system/timeout-signal.ts";
 import { handshake, handshakeMs, toHandshakeError } from "./handshake.ts";
 import { parseBundle } from "./parse-pem-value.ts";
 import { emptyFacts, type ReadOptions, tryReadInCluster } from "./read-in-cluster.ts";
-import { refusalStatus } from "../client/client.ts";
 
 /**
  * Reads all facts, including `connection`. An unreachable API server or rejected credentials are reported in

@@ -1,18 +1,18 @@
 // Reads the pending CertificateSigningRequests of kubelets, and the names and addresses that they are compared with.
+import type { CsrFacts, NodeAddresses, PendingCsr } from "../../../core/checks/in-cluster/facts.ts";
 import { readControlPlaneEndpoint } from "../../../core/formats/kubeadm-config.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
 import { parseCertificate } from "../../../core/pki/certificate.ts";
 import { subjectAltNames } from "../../../core/pki/extensions.ts";
-import type { CsrFacts, NodeAddresses, PendingCsr } from "../../../core/checks/in-cluster/facts.ts";
 import type { KubeClient } from "../client/client.ts";
 import { bareHost } from "../client/server-url.ts";
-import { type ApiReader, withApiReader } from "./api-reader.ts";
 import { parseCsr } from "../resources/csrs.ts";
 import { parseDataObject } from "../resources/data-objects.ts";
 import { allAddresses, parseEndpoints } from "../resources/endpoints.ts";
 import { parseLease } from "../resources/leases.ts";
 import { parseNode } from "../resources/nodes.ts";
 import { listServiceAddresses, parseService } from "../resources/services.ts";
+import { type ApiReader, withApiReader } from "./api-reader.ts";
 
 export const noCsrs: CsrFacts = {
   pending: [],

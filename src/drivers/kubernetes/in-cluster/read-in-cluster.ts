@@ -1,28 +1,28 @@
 // Reads the facts about the certificates inside a cluster through its API (ADR 0033). Every request is a read.
-import { toFailureReason } from "../../../core/model/error-reason.ts";
-import { AppError, isAppError } from "../../../core/model/errors.ts";
+import type { InClusterFacts, Labels, Backend, StoredObject } from "../../../core/checks/in-cluster/facts.ts";
+import { secretsIn } from "../../../core/checks/in-cluster/serving-secret.ts";
 import {
   formatBackend,
   type InClusterScope,
   type CallerRef,
 } from "../../../core/model/cluster/in-cluster.ts";
+import { distinct } from "../../../core/model/distinct.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { makeReason } from "../../../core/model/reason.ts";
-import type { InClusterFacts, Labels, Backend, StoredObject } from "../../../core/checks/in-cluster/facts.ts";
 import type { KubeClient } from "../client/client.ts";
+import { metadataOnly } from "../pod-inputs.ts";
+import { parseAnyObject } from "../resources/any-object.ts";
+import { parseApiGroups } from "../resources/discovery.ts";
+import { parseNamespace } from "../resources/namespaces.ts";
 import { withApiReader, type ApiReader } from "./api-reader.ts";
 import type { ScopedReader } from "./list-in-scope.ts";
+import { callerResources, parseCallers, type ParsedCaller } from "./parse-callers.ts";
 import { readBackends } from "./read-backends.ts";
 import { noCsrs, readCsrs } from "./read-csrs.ts";
 import { readClusterCa, readRenewalTimes, readStored } from "./read-stored.ts";
 import { indexUsers, type ParsedWorkload, readReferences, readWorkloads } from "./read-users.ts";
 import { sendCalls } from "./send-calls.ts";
-import { parseApiGroups } from "../resources/discovery.ts";
-import { parseNamespace } from "../resources/namespaces.ts";
-import { metadataOnly } from "../pod-inputs.ts";
-import { callerResources, parseCallers, type ParsedCaller } from "./parse-callers.ts";
-import { parseAnyObject } from "../resources/any-object.ts";
-import { distinct } from "../../../core/model/distinct.ts";
-import { secretsIn } from "../../../core/checks/in-cluster/serving-secret.ts";
 
 export interface ReadOptions {
   /** ms since the epoch. */

@@ -1,8 +1,11 @@
 // Reads the certificates in Secrets and ConfigMaps.
+import type { StoredObject } from "../../../core/checks/in-cluster/facts.ts";
 import { formatObjectName } from "../../../core/model/cluster/api-object.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
 import type { Certificate } from "../../../core/pki/certificate.ts";
-import type { StoredObject } from "../../../core/checks/in-cluster/facts.ts";
+import { parseCertManagerCertificate } from "../resources/cert-manager-certificates.ts";
+import { parseDataObject } from "../resources/data-objects.ts";
+import { rootCa } from "../resources/pods.ts";
 import { listInScope, type ScopedReader } from "./list-in-scope.ts";
 import { parseBundle } from "./parse-pem-value.ts";
 import {
@@ -12,9 +15,6 @@ import {
   toStoredObject,
   mayHoldPem,
 } from "./parse-stored.ts";
-import { parseCertManagerCertificate } from "../resources/cert-manager-certificates.ts";
-import { parseDataObject } from "../resources/data-objects.ts";
-import { rootCa } from "../resources/pods.ts";
 
 /** The API server leaves these objects out. Helm releases are often most of the bytes in a cluster's Secrets. */
 const fieldSelectors = {

@@ -1,16 +1,16 @@
 // Finds the workloads, Ingresses and Gateways that refer to each Secret and ConfigMap.
-import type { Json } from "../../../core/model/untrusted-json.ts";
 import type { Backend } from "../../../core/checks/in-cluster/facts.ts";
-import { listInScope, type ScopedList, type ScopedReader } from "./list-in-scope.ts";
-import { type ControllerKind, controllerKinds, type Workload } from "../../../core/model/cluster/workload.ts";
 import { hasRestartGap } from "../../../core/checks/restart/restart-gap.ts";
+import type { PodTemplate } from "../../../core/model/cluster/pod.ts";
+import { type ControllerKind, controllerKinds, type Workload } from "../../../core/model/cluster/workload.ts";
+import type { Json } from "../../../core/model/untrusted-json.ts";
 import { parseGateway, parseIstioGateway, type IstioGateway } from "../resources/gateways.ts";
 import { parseIngress } from "../resources/ingresses.ts";
 import { parseCronJob } from "../resources/jobs.ts";
-import { rootCa, parsePodObjects } from "../resources/pods.ts";
 import { toPodTemplate } from "../resources/pod-template.ts";
+import { rootCa, parsePodObjects } from "../resources/pods.ts";
 import { parseController } from "../resources/workloads.ts";
-import type { PodTemplate } from "../../../core/model/cluster/pod.ts";
+import { listInScope, type ScopedList, type ScopedReader } from "./list-in-scope.ts";
 
 /** An object, as `KIND/NAMESPACE/NAME`, and the formatted names of the Secrets and ConfigMaps that it refers to. */
 export interface References {

@@ -1,20 +1,20 @@
 // Checks permissions, probes the pods of backends, and approves CSRs.
-import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
-import { formatBackend } from "../../../core/model/cluster/in-cluster.ts";
-import { foreignText, makeReason, noReason } from "../../../core/model/reason.ts";
-import { retiringLabel } from "../../../core/model/plan/repair.ts";
-import type { RequiredAccess } from "../../../core/plan/repair/required-access.ts";
 import type { Backend } from "../../../core/checks/in-cluster/facts.ts";
-import type { Clock } from "../../../engine/ports/environment.ts";
+import { formatBackend } from "../../../core/model/cluster/in-cluster.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
+import { retiringLabel } from "../../../core/model/plan/repair.ts";
+import { foreignText, makeReason, noReason } from "../../../core/model/reason.ts";
+import type { RequiredAccess } from "../../../core/plan/repair/required-access.ts";
 import type { ServiceAddress, ClusterApi } from "../../../engine/ports/cluster-api.ts";
+import type { Clock } from "../../../engine/ports/environment.ts";
 import type { KubeClient } from "../client/client.ts";
 import { unlessChanged } from "../conditional-write.ts";
 import { collectionPath } from "../objects.ts";
+import { parseCsr, withCondition } from "../resources/csrs.ts";
 import { withApiReader } from "./api-reader.ts";
 import { readBackends } from "./read-backends.ts";
 import { readCsrFacts } from "./read-csrs.ts";
-import { parseCsr, withCondition } from "../resources/csrs.ts";
-import { toFailureReason } from "../../../core/model/error-reason.ts";
 
 export interface RepairObjectsOptions {
   readonly client: KubeClient;

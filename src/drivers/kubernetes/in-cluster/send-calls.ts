@@ -1,15 +1,15 @@
 // Sends the read-only requests that make the API server call aggregated APIs and conversion webhooks.
+import type { Caller, CallResult } from "../../../core/checks/in-cluster/facts.ts";
+import { formatBackend } from "../../../core/model/cluster/in-cluster.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { isAppError } from "../../../core/model/errors.ts";
-import { formatBackend } from "../../../core/model/cluster/in-cluster.ts";
 import { makeReason, mapReasonText } from "../../../core/model/reason.ts";
 import { arrayOrEmpty } from "../../../core/model/untrusted-json.ts";
-import type { Caller, CallResult } from "../../../core/checks/in-cluster/facts.ts";
+import { refusalStatus } from "../client/client.ts";
 import { withoutValues } from "../conditional-write.ts";
 import type { ApiReader } from "./api-reader.ts";
 import { createLimit } from "./limit.ts";
 import type { ParsedCaller } from "./parse-callers.ts";
-import { refusalStatus } from "../client/client.ts";
 
 /** A backend that is down makes a call hang, and hundreds of custom resources can share one conversion webhook. */
 const limits = { concurrency: 8, callMs: 8000, totalMs: 20_000 };

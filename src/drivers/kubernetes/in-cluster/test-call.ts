@@ -1,15 +1,15 @@
 // Makes the API server call the backend of one caller, with a request that changes nothing.
-import { isAppError } from "../../../core/model/errors.ts";
-import type { CallerRef } from "../../../core/model/cluster/in-cluster.ts";
-import { foreignText } from "../../../core/model/reason.ts";
 import type { CallResult } from "../../../core/checks/in-cluster/facts.ts";
+import type { CallerRef } from "../../../core/model/cluster/in-cluster.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import { foreignText } from "../../../core/model/reason.ts";
 import type { KubeClient } from "../client/client.ts";
 import { objectPath } from "../objects.ts";
+import { type Webhook, parseWebhookConfiguration } from "../resources/webhook-configurations.ts";
 import { withApiReader } from "./api-reader.ts";
 import { parseCallers } from "./parse-callers.ts";
 import { sendCalls } from "./send-calls.ts";
 import { listTestWrites, type TestWrite } from "./test-writes.ts";
-import { type Webhook, parseWebhookConfiguration } from "../resources/webhook-configurations.ts";
 
 const notSent = { state: "not-sent" } as const;
 const maxWrites = 6;

@@ -1,15 +1,15 @@
 // Builds dry-run writes that match the rules and selectors of an admission webhook.
+import type { LabelSelector } from "../../../core/checks/in-cluster/facts.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import { type Json, arrayOrEmpty, isObject } from "../../../core/model/untrusted-json.ts";
 import type { KubeClient } from "../client/client.ts";
 import { collectionPath, objectPath, preferredVersion } from "../objects.ts";
-import type { ResourceVersion } from "./api-reader.ts";
-import type { LabelSelector } from "../../../core/checks/in-cluster/facts.ts";
-import type { Webhook } from "../resources/webhook-configurations.ts";
 import { parseAnyObject } from "../resources/any-object.ts";
 import { parseApiResources } from "../resources/discovery.ts";
 import { parseNamespace } from "../resources/namespaces.ts";
 import { formatLabelSelector } from "../resources/schema.ts";
+import type { Webhook } from "../resources/webhook-configurations.ts";
+import type { ResourceVersion } from "./api-reader.ts";
 
 /** A request that is sent with `dryRun`. `patch` changes nothing, but is admitted like any update. */
 export interface TestWrite {

@@ -10,18 +10,18 @@ import type {
   ScannedNode,
   ScannedBackend,
 } from "../../../core/model/checks/verification.ts";
-import type { ShareLists } from "../shared-lists.ts";
+import type { Pod } from "../../../core/model/cluster/pod.ts";
 import { isAppError } from "../../../core/model/errors.ts";
-import { type Node, listNodes } from "../resources/nodes.ts";
-import { readPodLog, listPods, podPath, mainStart } from "../resources/pods.ts";
+import { foreignText } from "../../../core/model/reason.ts";
 import { refusalStatus } from "../client/client.ts";
 import type { NodeLogin } from "../client/node-access.ts";
-import type { Pod } from "../../../core/model/cluster/pod.ts";
-import { foreignText } from "../../../core/model/reason.ts";
-import { describeProbeError, withProbe, type Probe } from "./probe.ts";
 import { listApiServices } from "../resources/api-services.ts";
 import { allAddresses, readEndpoints } from "../resources/endpoints.ts";
+import { type Node, listNodes } from "../resources/nodes.ts";
+import { readPodLog, listPods, podPath, mainStart } from "../resources/pods.ts";
 import { ignoreNotFound } from "../resources/read-all.ts";
+import type { ShareLists } from "../shared-lists.ts";
+import { describeProbeError, withProbe, type Probe } from "./probe.ts";
 
 /** The maximum number of containers whose logs are read, newest first. */
 const maxLogs = 30;

@@ -1,10 +1,10 @@
 // Reads the pods of some nodes, with their Services and disruption budgets. Only those nodes and the namespaces of their pods are
 // read, and lists come from the API server's cache, which indexes pods by node.
+import { matchesSelector } from "../../../core/checks/in-cluster/admission.ts";
 import type { Availability, NodePods, PodGroup } from "../../../core/model/cluster/availability.ts";
 import type { Pod } from "../../../core/model/cluster/pod.ts";
 import { distinct } from "../../../core/model/distinct.ts";
 import type { Reason } from "../../../core/model/reason.ts";
-import { matchesSelector } from "../../../core/checks/in-cluster/admission.ts";
 import type { AvailabilityRequest } from "../../../engine/ports/live.ts";
 import { refusalStatus } from "../client/client.ts";
 import type { NodeLogin } from "../client/node-access.ts";

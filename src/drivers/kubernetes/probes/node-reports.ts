@@ -4,9 +4,9 @@
 // whether the kubelet is alive.
 import type { NodeReport } from "../../../core/model/cluster/readiness.ts";
 import { type RegisteredNode, registeredNode } from "../../../core/model/cluster/registered-node.ts";
-import type { NodeReportsRequest } from "../../../engine/ports/live.ts";
-import type { Json } from "../../../core/model/untrusted-json.ts";
 import type { Reason } from "../../../core/model/reason.ts";
+import type { Json } from "../../../core/model/untrusted-json.ts";
+import type { NodeReportsRequest } from "../../../engine/ports/live.ts";
 import { timeoutSignal } from "../../system/timeout-signal.ts";
 import { refusalStatus, type WatchEvent } from "../client/client.ts";
 import type { NodeLogin } from "../client/node-access.ts";

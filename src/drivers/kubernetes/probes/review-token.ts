@@ -1,14 +1,14 @@
 // Tests whether one API server accepts tokens that a service account key signed.
 import { randomUUID } from "node:crypto";
-import { ReasonError, foreignText } from "../../../core/model/reason.ts";
-import type { PrivateKey } from "../../../core/pki/keys.ts";
 import type { ProbeOutcome } from "../../../core/checks/key-rotation/probe-results.ts";
 import {
   probeAccount,
   probeAudience,
   signProbeToken,
 } from "../../../core/checks/key-rotation/probe-token.ts";
+import { ReasonError, foreignText } from "../../../core/model/reason.ts";
 import { type Json, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
+import type { PrivateKey } from "../../../core/pki/keys.ts";
 import { parseAnyObject } from "../resources/any-object.ts";
 import { parseTokenReview } from "../resources/reviews.ts";
 import { describeProbeError, describeRefusal, failAs, type Probe } from "./probe.ts";

@@ -1,9 +1,9 @@
 // Parses and reads APIServices, which register aggregated APIs.
 import type { IAPIService } from "kubernetes-models/apiregistration.k8s.io/v1/APIService";
-import * as s from "./schema.ts";
 import type { KubeClient, KubeRequestOptions } from "../client/client.ts";
 import { serviceReference } from "./client-config.ts";
 import { readAll } from "./read-all.ts";
+import * as s from "./schema.ts";
 
 export const parseApiService = s.parser<IAPIService>()(
   s.object({

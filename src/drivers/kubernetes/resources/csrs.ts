@@ -1,7 +1,7 @@
 // Parses CertificateSigningRequests.
 import type { ICertificateSigningRequest } from "kubernetes-models/certificates.k8s.io/v1/CertificateSigningRequest";
-import * as s from "./schema.ts";
 import { arrayOrEmpty, isObject, type Json } from "../../../core/model/untrusted-json.ts";
+import * as s from "./schema.ts";
 
 export const parseCsr = s.parser<ICertificateSigningRequest>()(
   s.object({

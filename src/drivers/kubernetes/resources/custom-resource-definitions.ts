@@ -1,7 +1,7 @@
 // Parses CustomResourceDefinitions.
 import type { ICustomResourceDefinition } from "kubernetes-models/apiextensions.k8s.io/v1/CustomResourceDefinition";
-import * as s from "./schema.ts";
 import { clientConfig } from "./client-config.ts";
+import * as s from "./schema.ts";
 
 export const parseDefinition = s.parser<ICustomResourceDefinition>()(
   s.object({

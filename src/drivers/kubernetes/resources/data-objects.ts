@@ -1,11 +1,11 @@
 // Parses, reads and encodes Secrets and ConfigMaps, which differ only in how they encode their values.
 import type { IConfigMap } from "kubernetes-models/v1/ConfigMap";
 import type { ISecret } from "kubernetes-models/v1/Secret";
-import * as s from "./schema.ts";
 import type { DataObjectKind, ObjectPath } from "../../../core/model/cluster/hosted-path.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
 import type { KubeClient } from "../client/client.ts";
 import { objectApiPath } from "../paths.ts";
+import * as s from "./schema.ts";
 
 export const parseDataObject = s.parser<ISecret | IConfigMap>()(
   s.object({

@@ -7,9 +7,9 @@ import {
   type KubeWriteOptions,
   refusalStatus,
 } from "../client/client.ts";
+import { podPath } from "./pods.ts";
 import { readStableOrBeta } from "./read-all.ts";
 import * as s from "./schema.ts";
-import { podPath } from "./pods.ts";
 
 const parseBudget = s.parser<IPodDisruptionBudget>()(
   s.object({

@@ -1,7 +1,7 @@
 // Parses and reads Endpoints.
 import type { IEndpoints } from "kubernetes-models/v1/Endpoints";
-import * as s from "./schema.ts";
 import type { KubeClient, KubeRequestOptions } from "../client/client.ts";
+import * as s from "./schema.ts";
 
 const addresses = s.list(
   s.object({ ip: s.text, targetRef: s.object({ kind: s.text, namespace: s.text, name: s.text }) }),

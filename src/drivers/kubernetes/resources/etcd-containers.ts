@@ -1,10 +1,10 @@
 // Finds the etcd containers of a pod spec, their settings, and the kind of storage that holds their data.
 import { posix } from "node:path";
+import { readFlags, unwrapShell } from "../../../core/formats/command-line.ts";
 import { etcdConfiguration } from "../../../core/formats/etcd-settings.ts";
 import { baseName, findComponentCommand } from "../../../core/formats/program.ts";
-import { readFlags, unwrapShell } from "../../../core/formats/command-line.ts";
-import { attempt, isAppError } from "../../../core/model/errors.ts";
 import { type DataLifetime, dataLifetimes, type EtcdContainer } from "../../../core/model/cluster/pod.ts";
+import { attempt, isAppError } from "../../../core/model/errors.ts";
 import { type ContainerSpec, isPersistent, longRunningContainers, type PodSpec } from "./pod-spec.ts";
 
 /**

@@ -1,10 +1,10 @@
 // Parses and reads Jobs and CronJobs.
 import type { ICronJob } from "kubernetes-models/batch/v1/CronJob";
 import type { IJob } from "kubernetes-models/batch/v1/Job";
-import * as s from "./schema.ts";
 import type { KubeClient, KubeRequestOptions } from "../client/client.ts";
 import { parseApiResources } from "./discovery.ts";
 import { podTemplate } from "./pod-spec.ts";
+import * as s from "./schema.ts";
 
 const parseJob = s.parser<IJob>()(s.object({ status: s.object({ conditions: s.conditions }) }));
 export type Job = ReturnType<typeof parseJob>;

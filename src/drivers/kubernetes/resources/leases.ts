@@ -1,7 +1,7 @@
 // Parses the Leases of kubelets, API servers and leader elections.
 import type { ILease } from "kubernetes-models/coordination.k8s.io/v1/Lease";
-import * as s from "./schema.ts";
 import { type Json, isObject } from "../../../core/model/untrusted-json.ts";
+import * as s from "./schema.ts";
 
 export const parseLease = s.parser<ILease>()(
   s.object({

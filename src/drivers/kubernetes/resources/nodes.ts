@@ -1,8 +1,8 @@
 // Parses and reads nodes.
 import type { INode } from "kubernetes-models/v1/Node";
-import * as s from "./schema.ts";
 import type { KubeClient, KubeRequestOptions } from "../client/client.ts";
 import { readAll } from "./read-all.ts";
+import * as s from "./schema.ts";
 
 export const nodesPath = "/api/v1/nodes";
 

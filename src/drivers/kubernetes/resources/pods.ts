@@ -8,8 +8,8 @@ import {
   type KubeRequestOptions,
   refusalStatus,
 } from "../client/client.ts";
-import { findMarks, toPodTemplate, findObjects } from "./pod-template.ts";
 import { allContainers, listVolumeObjects, longestProbeSeconds, podSpec } from "./pod-spec.ts";
+import { findMarks, toPodTemplate, findObjects } from "./pod-template.ts";
 import { findRestartRisks } from "./restart-risks.ts";
 import * as s from "./schema.ts";
 

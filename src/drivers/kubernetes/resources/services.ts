@@ -1,7 +1,7 @@
 // Parses and reads Services.
 import type { IService } from "kubernetes-models/v1/Service";
-import * as s from "./schema.ts";
 import type { KubeClient, KubeRequestOptions } from "../client/client.ts";
+import * as s from "./schema.ts";
 
 export const parseService = s.parser<IService>()(
   s.object({

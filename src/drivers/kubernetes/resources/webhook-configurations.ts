@@ -1,8 +1,8 @@
 // Parses validating and mutating webhook configurations.
 import type { IMutatingWebhookConfiguration } from "kubernetes-models/admissionregistration.k8s.io/v1/MutatingWebhookConfiguration";
 import type { IValidatingWebhookConfiguration } from "kubernetes-models/admissionregistration.k8s.io/v1/ValidatingWebhookConfiguration";
-import * as s from "./schema.ts";
 import { clientConfig } from "./client-config.ts";
+import * as s from "./schema.ts";
 
 const webhook = s.object({
   name: s.text,

@@ -3,13 +3,13 @@ import type { IDaemonSet } from "kubernetes-models/apps/v1/DaemonSet";
 import type { IDeployment } from "kubernetes-models/apps/v1/Deployment";
 import type { IStatefulSet } from "kubernetes-models/apps/v1/StatefulSet";
 import type { Controller } from "../../../core/model/cluster/controller.ts";
+import type { ObjectPath } from "../../../core/model/cluster/hosted-path.ts";
 import type { Pod } from "../../../core/model/cluster/pod.ts";
 import {
   type ControllerKind,
   controllerKinds,
   type WorkloadName,
 } from "../../../core/model/cluster/workload.ts";
-import type { ObjectPath } from "../../../core/model/cluster/hosted-path.ts";
 import type { KubeClient, KubeRequestOptions } from "../client/client.ts";
 import { podTemplate } from "./pod-spec.ts";
 import { findMarks, toPodTemplate } from "./pod-template.ts";

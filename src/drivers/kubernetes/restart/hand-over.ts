@@ -3,12 +3,12 @@
 //   release from the ReplicaSet ─▶ new pods Ready ─▶ out of the endpoints ─▶ API servers reconnect ─▶ delete
 //
 // Every part first reads the cluster, so a handover that was interrupted is completed by running it again.
-import { isAppError } from "../../../core/model/errors.ts";
-import { makeReason, type Reason } from "../../../core/model/reason.ts";
-import type { Pod } from "../../../core/model/cluster/pod.ts";
-import { withReconnectMark } from "../../../core/plan/repair/caller-bundle.ts";
 import { countReady } from "../../../core/checks/restart/choose-restart.ts";
 import { findSchedulingFailure } from "../../../core/checks/restart/restart-progress.ts";
+import type { Pod } from "../../../core/model/cluster/pod.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import { makeReason, type Reason } from "../../../core/model/reason.ts";
+import { withReconnectMark } from "../../../core/plan/repair/caller-bundle.ts";
 import type { BackendRestart } from "../../../engine/ports/cluster-api.ts";
 import { changeBundles } from "../reconnect-mark.ts";
 import { parseReadyEndpoints } from "../resources/endpoint-slices.ts";

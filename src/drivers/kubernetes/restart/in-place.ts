@@ -1,9 +1,9 @@
 // Restarts containers without deleting their pods, so that emptyDir volumes are preserved. Setting a container's `image` to another
 // name of the same image makes the kubelet restart it, and needs no shell in the image.
+import { findUnrestartable } from "../../../core/checks/restart/choose-restart.ts";
 import type { Pod, PodContainer } from "../../../core/model/cluster/pod.ts";
 import { makeReason, ReasonError } from "../../../core/model/reason.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
-import { findUnrestartable } from "../../../core/checks/restart/choose-restart.ts";
 import { podPath, readPod } from "../resources/pods.ts";
 import { isExempt, restartInTurn, tryEviction } from "./replace-pods.ts";
 import { restartAnnotations, waitUntil, type WorkloadRestart } from "./workload-restart.ts";

@@ -1,30 +1,30 @@
 // Reads what `chooseRestart` has to know about a workload.
-import type { Controller } from "../../../core/model/cluster/controller.ts";
-import type { Pod } from "../../../core/model/cluster/pod.ts";
-import { formatWorkload } from "../../../core/model/cluster/workload.ts";
-import { distinct } from "../../../core/model/distinct.ts";
-import { retiringLabel } from "../../../core/model/plan/repair.ts";
-import type { RequiredAccess } from "../../../core/plan/repair/required-access.ts";
+import { matchesSelector, mayIntercept } from "../../../core/checks/in-cluster/admission.ts";
+import type { Caller } from "../../../core/checks/in-cluster/facts.ts";
 import {
   findEtcd,
   type WorkloadState,
   wouldStopAll,
   countReady,
 } from "../../../core/checks/restart/choose-restart.ts";
-import { matchesSelector, mayIntercept } from "../../../core/checks/in-cluster/admission.ts";
 import { replicaKey } from "../../../core/checks/restart/owned-pods.ts";
+import type { Controller } from "../../../core/model/cluster/controller.ts";
+import type { Pod } from "../../../core/model/cluster/pod.ts";
+import { formatWorkload } from "../../../core/model/cluster/workload.ts";
+import { distinct } from "../../../core/model/distinct.ts";
+import { retiringLabel } from "../../../core/model/plan/repair.ts";
+import type { RequiredAccess } from "../../../core/plan/repair/required-access.ts";
 import type { BackendRestart, RestartRequest } from "../../../engine/ports/cluster-api.ts";
 import { type KubeClient, refusalStatus } from "../client/client.ts";
-import { listDisruptionBudgets } from "../resources/disruption-budgets.ts";
-import { listPods, readPod } from "../resources/pods.ts";
-import { listSelectedPods } from "../resources/workloads.ts";
-import { replicaSetLabel } from "./retiring-pods.ts";
-import { parseNode } from "../resources/nodes.ts";
-import type { Caller } from "../../../core/checks/in-cluster/facts.ts";
 import { parseCallers } from "../in-cluster/parse-callers.ts";
+import { listDisruptionBudgets } from "../resources/disruption-budgets.ts";
+import { parseNamespace } from "../resources/namespaces.ts";
+import { parseNode } from "../resources/nodes.ts";
+import { listPods, readPod } from "../resources/pods.ts";
 import { formatLabelSelector } from "../resources/schema.ts";
 import { readService } from "../resources/services.ts";
-import { parseNamespace } from "../resources/namespaces.ts";
+import { listSelectedPods } from "../resources/workloads.ts";
+import { replicaSetLabel } from "./retiring-pods.ts";
 
 /** Returns the pods of a workload, including terminating ones. A selector may also match the pods of other workloads. */
 export async function listOwnPods(

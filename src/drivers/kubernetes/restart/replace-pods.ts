@@ -1,8 +1,8 @@
 // Restarts the pods of a workload one at a time. Every pod gets its whole grace period.
-import type { Pod } from "../../../core/model/cluster/pod.ts";
-import { makeReason, ReasonError, type Reason } from "../../../core/model/reason.ts";
 import { countReady } from "../../../core/checks/restart/choose-restart.ts";
 import { countExpected } from "../../../core/checks/restart/restart-progress.ts";
+import type { Pod } from "../../../core/model/cluster/pod.ts";
+import { makeReason, ReasonError, type Reason } from "../../../core/model/reason.ts";
 import { requestEviction } from "../resources/disruption-budgets.ts";
 import { podPath, readPod } from "../resources/pods.ts";
 import { readController } from "../resources/workloads.ts";

@@ -1,13 +1,5 @@
 // Restarts a workload with the method that `chooseRestart` returns. Every part first reads the cluster, so an interrupted restart
 // is completed by repeating its request.
-import type { Controller } from "../../../core/model/cluster/controller.ts";
-import type { Workload } from "../../../core/model/cluster/workload.ts";
-import { toFailureReason } from "../../../core/model/error-reason.ts";
-import { isAppError } from "../../../core/model/errors.ts";
-import type { CallerRef } from "../../../core/model/cluster/in-cluster.ts";
-import { type Reason, ReasonError, makeReason } from "../../../core/model/reason.ts";
-import { withoutReconnectMark } from "../../../core/plan/repair/caller-bundle.ts";
-import type { RequiredAccess } from "../../../core/plan/repair/required-access.ts";
 import {
   chooseRestart,
   isBudgeted,
@@ -16,6 +8,14 @@ import {
   type RestartRequirements,
 } from "../../../core/checks/restart/choose-restart.ts";
 import { hasEarlierRollout, replacementSeconds } from "../../../core/checks/restart/restart-progress.ts";
+import type { Controller } from "../../../core/model/cluster/controller.ts";
+import type { CallerRef } from "../../../core/model/cluster/in-cluster.ts";
+import type { Workload } from "../../../core/model/cluster/workload.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import { type Reason, ReasonError, makeReason } from "../../../core/model/reason.ts";
+import { withoutReconnectMark } from "../../../core/plan/repair/caller-bundle.ts";
+import type { RequiredAccess } from "../../../core/plan/repair/required-access.ts";
 import type { BackendRestart, RestartRequest } from "../../../engine/ports/cluster-api.ts";
 import type { KubeClient } from "../client/client.ts";
 import { changeBundles } from "../reconnect-mark.ts";

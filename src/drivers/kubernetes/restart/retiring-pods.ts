@@ -1,9 +1,9 @@
 // Takes the pods of a Deployment away from their ReplicaSet and their Services by removing labels, and gives them back. Each pod
 // records the labels that it lost, so any later process can continue.
-import { isAppError } from "../../../core/model/errors.ts";
-import { retiringLabel } from "../../../core/model/plan/repair.ts";
 import type { Controller } from "../../../core/model/cluster/controller.ts";
 import type { Pod } from "../../../core/model/cluster/pod.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import { retiringLabel } from "../../../core/model/plan/repair.ts";
 import { isObject, type Json, tryParseJsonBytes } from "../../../core/model/untrusted-json.ts";
 import type { KubeClient } from "../client/client.ts";
 import { listPods, podPath } from "../resources/pods.ts";

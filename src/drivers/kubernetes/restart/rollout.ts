@@ -1,10 +1,10 @@
 // Restarts a workload through its controller, as `kubectl rollout restart` does.
+import { countUnavailable } from "../../../core/checks/restart/restart-gap.ts";
+import { describeRollout } from "../../../core/checks/restart/restart-progress.ts";
 import type { Pod } from "../../../core/model/cluster/pod.ts";
 import type { WorkloadName } from "../../../core/model/cluster/workload.ts";
 import { type Reason, ReasonError, makeReason } from "../../../core/model/reason.ts";
 import { type Json, tryParseJsonBytes } from "../../../core/model/untrusted-json.ts";
-import { countUnavailable } from "../../../core/checks/restart/restart-gap.ts";
-import { describeRollout } from "../../../core/checks/restart/restart-progress.ts";
 import type { KubeClient } from "../client/client.ts";
 import { controllerPath, listSelectedPods, readController } from "../resources/workloads.ts";
 import { listOwnPods } from "./read-state.ts";

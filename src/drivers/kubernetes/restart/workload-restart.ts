@@ -1,17 +1,17 @@
 // The context that all methods of restarting a workload share, and their waits.
 import { posix } from "node:path";
+import type { WorkloadState } from "../../../core/checks/restart/choose-restart.ts";
+import { findSchedulingFailure, patienceSeconds } from "../../../core/checks/restart/restart-progress.ts";
 import type { Pod } from "../../../core/model/cluster/pod.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import type { Reason } from "../../../core/model/reason.ts";
-import type { WorkloadState } from "../../../core/checks/restart/choose-restart.ts";
-import { findSchedulingFailure, patienceSeconds } from "../../../core/checks/restart/restart-progress.ts";
 import type { RestartRequest } from "../../../engine/ports/cluster-api.ts";
 import type { Failpoints } from "../../../engine/ports/environment.ts";
 import type { Timer } from "../../../engine/ports/live.ts";
 import type { KubeClient, KubeListOptions } from "../client/client.ts";
 import { restartedAtAnnotation } from "../resources/pod-template.ts";
-import { listOwnPods } from "./read-state.ts";
 import { controllerPath } from "../resources/workloads.ts";
+import { listOwnPods } from "./read-state.ts";
 
 export interface RestartOptions {
   readonly client: KubeClient;

@@ -1,17 +1,4 @@
 // Presents the workloads of a hosted control plane as processes that the engine can observe and restart.
-import { AppError, isAppError } from "../../../core/model/errors.ts";
-import type { Controller } from "../../../core/model/cluster/controller.ts";
-import { isRunning, type Pod } from "../../../core/model/cluster/pod.ts";
-import {
-  type ObjectPath,
-  formatHostedPath,
-  parseHostedPath,
-} from "../../../core/model/cluster/hosted-path.ts";
-import type { Startability } from "../../../core/model/cluster/live.ts";
-import { toFailureReason } from "../../../core/model/error-reason.ts";
-import { type Reason, makeReason } from "../../../core/model/reason.ts";
-import type { Timer } from "../../../engine/ports/live.ts";
-import type { NodeProcesses, ProcessInstance, ReviveOptions } from "../../../engine/ports/node-processes.ts";
 import {
   chooseRestart,
   findUnrestartable,
@@ -23,7 +10,20 @@ import {
   findSchedulingFailure,
   replacementSeconds,
 } from "../../../core/checks/restart/restart-progress.ts";
+import type { Controller } from "../../../core/model/cluster/controller.ts";
+import {
+  type ObjectPath,
+  formatHostedPath,
+  parseHostedPath,
+} from "../../../core/model/cluster/hosted-path.ts";
+import type { Startability } from "../../../core/model/cluster/live.ts";
+import { isRunning, type Pod } from "../../../core/model/cluster/pod.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import type { RestartRequest } from "../../../engine/ports/cluster-api.ts";
+import type { Timer } from "../../../engine/ports/live.ts";
+import type { NodeProcesses, ProcessInstance, ReviveOptions } from "../../../engine/ports/node-processes.ts";
 import type { KubeRequestOptions, KubeClient } from "../client/client.ts";
 import { oldestStart } from "../resources/pods.ts";
 import { listSelectedPods, readController, toWorkloadName } from "../resources/workloads.ts";

@@ -1,8 +1,8 @@
 // Collects a host's prerequisites in one script: its clock, the login user, free disk space and missing programs.
-import { answers, hostFacts } from "../../../core/shell/shell.gen.ts";
 import { posix } from "node:path";
 import { AppError } from "../../../core/model/errors.ts";
 import { makeReason } from "../../../core/model/reason.ts";
+import { answers, hostFacts } from "../../../core/shell/shell.gen.ts";
 import type { DiskSpace } from "../../files/disk-space.ts";
 import type { Host } from "../../system/host.ts";
 import { quote, minifyShell } from "../../system/quote.ts";

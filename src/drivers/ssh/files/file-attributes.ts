@@ -1,11 +1,11 @@
 // Parses the remote output of `stat` and `getfattr`, and formats attributes as arguments for `touch` and `setfattr`.
-import { parseGetfattr } from "../../files/file-labels.ts";
 import type {
   Attributes,
   HardLinks,
   Permissions,
   WantedAttributes,
 } from "../../../core/model/run/file-record.ts";
+import { parseGetfattr } from "../../files/file-labels.ts";
 
 const selinux = "security.selinux";
 

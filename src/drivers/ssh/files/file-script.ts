@@ -1,6 +1,5 @@
 // Builds the script prelude of a remote file store: its root, its allowed trees and its shell functions.
 import { posix } from "node:path";
-import { defaultTrees } from "../../files/node-files.ts";
 import {
   answers,
   hostBase,
@@ -9,6 +8,7 @@ import {
   hostPreflight,
   hostWalk,
 } from "../../../core/shell/shell.gen.ts";
+import { defaultTrees } from "../../files/node-files.ts";
 import { assign, quote, minifyShell } from "../../system/quote.ts";
 
 /**

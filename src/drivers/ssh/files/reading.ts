@@ -5,16 +5,16 @@ import { decodeFileName } from "../../../core/model/file-name-encoding.ts";
 import { isSystemCode } from "../../../core/model/reason.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import type { Observation, ReadOptions } from "../../../engine/ports/store.ts";
-import { scriptResponseToError } from "../response-errors.ts";
 import { assign } from "../../system/quote.ts";
-import { toScriptPath, type RemoteFiles } from "./remote-files.ts";
 import { decodeScriptField } from "../parse-responses.ts";
+import { scriptResponseToError } from "../response-errors.ts";
 import {
   parseDirectoryPermissions,
   parseHardLinks,
   parseLabels,
   parseStatOutput,
 } from "./file-attributes.ts";
+import { toScriptPath, type RemoteFiles } from "./remote-files.ts";
 
 const defaultLimitBytes = 1024 * 1024;
 

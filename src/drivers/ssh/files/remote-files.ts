@@ -1,12 +1,12 @@
 // Access to the files of one remote node, shared by all operations that read or change them.
 import { posix } from "node:path";
 import { formatAddress, type StoredAddress } from "../../../core/model/address.ts";
-import type { Host } from "../../system/host.ts";
 import { splitNodePath } from "../../files/node-walk.ts";
-import { callScript, callScriptChain, type ScriptChainResult, type ScriptCall } from "../script-calls.ts";
-import { filePrelude, pathWithAncestors, isOneLine, treesWith } from "./file-script.ts";
+import type { Host } from "../../system/host.ts";
 import type { ScriptResponse } from "../parse-responses.ts";
+import { callScript, callScriptChain, type ScriptChainResult, type ScriptCall } from "../script-calls.ts";
 import { openScriptQueue } from "../script-queue.ts";
+import { filePrelude, pathWithAncestors, isOneLine, treesWith } from "./file-script.ts";
 
 export interface RemoteFiles {
   readonly trees: readonly string[];

@@ -2,6 +2,11 @@
 import { posix } from "node:path";
 import type { StoredAddress } from "../../../core/model/address.ts";
 import { parseAddress } from "../../../core/model/parse-address.ts";
+import {
+  type WantedAttributes,
+  matchesWantedAttributes,
+  ownerOnly,
+} from "../../../core/model/run/file-record.ts";
 import type { StagedFile } from "../../../core/model/run/run.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import type {
@@ -13,18 +18,13 @@ import type {
 } from "../../../engine/ports/store.ts";
 import { joinNodePath } from "../../files/node-walk.ts";
 import { temporaryName, tokenOfTemporary } from "../../files/temporary-file.ts";
+import { decodeScriptField, type ScriptResponse } from "../parse-responses.ts";
 import { scriptResponseToError } from "../response-errors.ts";
 import type { ScriptCall } from "../script-calls.ts";
+import { attributeVariables, parseLabels, parseStatOutput } from "./file-attributes.ts";
 import { isOneLine } from "./file-script.ts";
 import { toScriptPath, type RemoteFiles } from "./remote-files.ts";
-import { decodeScriptField, type ScriptResponse } from "../parse-responses.ts";
 import { splitTemporaryPath } from "./temporaries.ts";
-import { attributeVariables, parseLabels, parseStatOutput } from "./file-attributes.ts";
-import {
-  type WantedAttributes,
-  matchesWantedAttributes,
-  ownerOnly,
-} from "../../../core/model/run/file-record.ts";
 
 /** Staging is retried once if a symlink leads to another name, and once if only the attributes differ. */
 const maxAttempts = 3;

@@ -5,17 +5,17 @@ import { AppError } from "../../../core/model/errors.ts";
 import type { StateFault } from "../../../core/model/faults.ts";
 import { type Reason, foreignText, makeReason } from "../../../core/model/reason.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
-import type { StateDirectory } from "../../../engine/ports/state.ts";
-import type { Host } from "../../system/host.ts";
-import { checkStatePath, incompletePrefix } from "../../files/state-entries.ts";
-import { scriptResponseToError, trimTrailingSlash, unsafeReason } from "../response-errors.ts";
-import { errnoOfText } from "../errno.ts";
-import { pathWithAncestors, isOneLine } from "./file-script.ts";
 import { answers, common, hostBase, hostState } from "../../../core/shell/shell.gen.ts";
+import type { StateDirectory } from "../../../engine/ports/state.ts";
+import { checkStatePath, incompletePrefix } from "../../files/state-entries.ts";
+import type { Host } from "../../system/host.ts";
 import { assign, quote, minifyShell } from "../../system/quote.ts";
+import { errnoOfText } from "../errno.ts";
 import { decodeScriptField, type ScriptResponse } from "../parse-responses.ts";
+import { scriptResponseToError, trimTrailingSlash, unsafeReason } from "../response-errors.ts";
 import { callsAtOnce, openScriptQueue, type ScriptQueue } from "../script-queue.ts";
 import { attributeVariables } from "./file-attributes.ts";
+import { pathWithAncestors, isOneLine } from "./file-script.ts";
 
 export interface RemoteStateDirectoryOptions {
   readonly host: Host;

@@ -2,6 +2,8 @@
 // `.perennial-RUN-TOKEN-NAME` next to the target and is then renamed over it. A shell cannot keep every directory of a path open,
 // so changes in directories that others can write to are refused instead (ADR 0014). Timestamps are whole seconds if the node's
 // tools support nothing finer (busybox).
+import type { StoredAddress } from "../../../core/model/address.ts";
+import { isAppError, type AppError } from "../../../core/model/errors.ts";
 import type {
   ListingStore,
   PreflightStore,
@@ -9,15 +11,13 @@ import type {
   PreflightOptions,
 } from "../../../engine/ports/store.ts";
 import type { Host } from "../../system/host.ts";
+import { decodeScriptField } from "../parse-responses.ts";
+import { scriptResponseToError } from "../response-errors.ts";
+import { callsAtOnce } from "../script-queue.ts";
 import { listRemote, readRemote } from "./reading.ts";
 import { openRemoteFiles, toScriptPath, type RemoteFiles } from "./remote-files.ts";
 import { commitAllRemote, commitRemote, linkRemote, removeRemote, stageRemote } from "./replacing.ts";
-import { callsAtOnce } from "../script-queue.ts";
 import { adoptRemote, discardRemote, sweepRemote } from "./temporaries.ts";
-import type { StoredAddress } from "../../../core/model/address.ts";
-import { isAppError, type AppError } from "../../../core/model/errors.ts";
-import { scriptResponseToError } from "../response-errors.ts";
-import { decodeScriptField } from "../parse-responses.ts";
 
 export interface RemoteFileStoreOptions {
   readonly host: Host;

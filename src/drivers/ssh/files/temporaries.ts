@@ -6,8 +6,8 @@ import type { StagedFile } from "../../../core/model/run/run.ts";
 import { nameOfTemporary } from "../../files/file-target.ts";
 import { joinNodePath } from "../../files/node-walk.ts";
 import { runOfTemporary, tokenOfTemporary, withToken } from "../../files/temporary-file.ts";
-import { toScriptPath, type RemoteFiles } from "./remote-files.ts";
 import { decodeScriptField } from "../parse-responses.ts";
+import { toScriptPath, type RemoteFiles } from "./remote-files.ts";
 
 /**
  * Returns the directory and name of a staged (temporary) file. Throws `value-invalid` if the path is not one that Perennial uses

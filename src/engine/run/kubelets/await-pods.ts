@@ -1,13 +1,13 @@
 // Waits until the pods of restarted kubelets receive traffic again.
-import type { NodeName } from "../../../core/model/address.ts";
-import type { Availability } from "../../../core/model/cluster/availability.ts";
-import { distinct } from "../../../core/model/distinct.ts";
-import { isAppError } from "../../../core/model/errors.ts";
 import {
   type AwaitedPod,
   listAwaitedPods,
   listUnrecovered,
 } from "../../../core/checks/restart/kubelet-batches.ts";
+import type { NodeName } from "../../../core/model/address.ts";
+import type { Availability } from "../../../core/model/cluster/availability.ts";
+import { distinct } from "../../../core/model/distinct.ts";
+import { isAppError } from "../../../core/model/errors.ts";
 import type { Timer } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
 import { mapInParallel } from "../batches.ts";

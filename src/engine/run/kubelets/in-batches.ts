@@ -2,13 +2,13 @@
 //
 // Batches are chosen from fresh data, so a plan does not depend on where pods run. Each batch ends by waiting for its pods, which
 // also protects the next phase and the next run. The recovery from an outage is not paced.
+import { chooseKubeletBatch, listUnprotected } from "../../../core/checks/restart/kubelet-batches.ts";
 import type { NodeName } from "../../../core/model/address.ts";
 import { distinct } from "../../../core/model/distinct.ts";
 import { memoize } from "../../../core/model/memoize.ts";
-import type { JournalEntry } from "../../../core/model/run/run.ts";
 import { isExpired } from "../../../core/model/pki/validity.ts";
+import type { JournalEntry } from "../../../core/model/run/run.ts";
 import { listNodeSteps } from "../../../core/plan/common/steps.ts";
-import { chooseKubeletBatch, listUnprotected } from "../../../core/checks/restart/kubelet-batches.ts";
 import { checkSignal, livePortsForNode, type RunContext } from "../run-context.ts";
 import { createAvailabilityReader, listPlanApis } from "./availability-reader.ts";
 import { awaitPods, observeKubelets, type PodWatch } from "./await-pods.ts";

@@ -1,8 +1,8 @@
 // Saves and reads the old values of API objects. Each backup is a patch for `kubectl patch --type json --patch-file`. It may
 // contain private keys, so it stays on a node.
 import { type FieldValues, valuesInPatch } from "../../../core/codec/json-fields.ts";
-import { formatObjectName, type ObjectRef } from "../../../core/model/cluster/api-object.ts";
 import { splitIntoBatches } from "../../../core/model/batches.ts";
+import { formatObjectName, type ObjectRef } from "../../../core/model/cluster/api-object.ts";
 import type { JournalBody, ObjectBackup, StagedFile } from "../../../core/model/run/run.ts";
 import { type Json, tryParseJsonBytes } from "../../../core/model/untrusted-json.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";

@@ -1,8 +1,4 @@
 // Step kind `restart-workload`: replaces pods that hold an outdated certificate in memory.
-import type { Workload } from "../../../core/model/cluster/workload.ts";
-import { distinct } from "../../../core/model/distinct.ts";
-import { makeReason, type Reason } from "../../../core/model/reason.ts";
-import type { RestartWorkloadStep } from "../../../core/model/plan/stage.ts";
 import { findCurrentPods, isReplaced, replicaKey } from "../../../core/checks/restart/owned-pods.ts";
 import {
   mayBeReplicas,
@@ -10,6 +6,10 @@ import {
   type RestartUnit,
 } from "../../../core/checks/restart/restart-order.ts";
 import { isBlockedByBudget } from "../../../core/checks/restart/restart-progress.ts";
+import type { Workload } from "../../../core/model/cluster/workload.ts";
+import { distinct } from "../../../core/model/distinct.ts";
+import type { RestartWorkloadStep } from "../../../core/model/plan/stage.ts";
+import { makeReason, type Reason } from "../../../core/model/reason.ts";
 import { updateCopies } from "../../journal/update-copies.ts";
 import type { RestartRequest } from "../../ports/cluster-api.ts";
 import { mapInParallel } from "../../run/batches.ts";

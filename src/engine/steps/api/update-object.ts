@@ -3,19 +3,19 @@ import { hashValues } from "../../../core/codec/json-fields.ts";
 import { readPlannedFields } from "../../../core/codec/object-field.ts";
 import type { ApiObject, Field } from "../../../core/model/cluster/api-object.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
-import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import type { UpdateObjectStep } from "../../../core/model/plan/stage.ts";
+import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import type { PrivateKey } from "../../../core/pki/keys.ts";
 import { matchObject, type CopySources, updateFields } from "../../../core/plan/copies/match.ts";
+import { findReissueRule } from "../../../core/plan/copies/named-secret.ts";
 import { checkSignal, type RunContext, currentRunView } from "../../run/run-context.ts";
+import { reissueSecret } from "../../stages/reissue-secret.ts";
 import { readSourceKey, readSources } from "../../stages/sources.ts";
 import { currentCopyRule } from "../../stages/stage-context.ts";
 import type { PreparedUndo, StepHandler } from "../step-handler.ts";
 import { currentApi } from "./current-api.ts";
 import { forecastRestores, listAddresses, refuseChanged, restoreFields } from "./restore-objects.ts";
 import { editFields, type EditTarget, type FoundFields } from "./write-objects.ts";
-import { findReissueRule } from "../../../core/plan/copies/named-secret.ts";
-import { reissueSecret } from "../../stages/reissue-secret.ts";
 
 export const updateObject: StepHandler<UpdateObjectStep> = {
   changesLive: true,

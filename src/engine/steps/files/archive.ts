@@ -5,6 +5,8 @@
 // Output: one file for the plan's recipients. A rollback never accesses it, so its directory may be gone by then.
 import { AppError } from "../../../core/model/errors.ts";
 import type { ArchiveStep } from "../../../core/model/plan/plan.ts";
+import { makeReason } from "../../../core/model/reason.ts";
+import { ownerOnly } from "../../../core/model/run/file-record.ts";
 import type { ObjectBackup, Snapshot } from "../../../core/model/run/run.ts";
 import { archiveFile } from "../../../core/plan/common/archive-file.ts";
 import { snapshotSteps } from "../../../core/plan/common/steps.ts";
@@ -18,8 +20,6 @@ import {
   type RunContext,
 } from "../../run/run-context.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";
-import { ownerOnly } from "../../../core/model/run/file-record.ts";
-import { makeReason } from "../../../core/model/reason.ts";
 
 export const archive: StepHandler<ArchiveStep> = {
   changesLive: false,

@@ -2,18 +2,18 @@
 //
 // Input: the objects read for the guards.
 // Output: runs/ID/before/NODE/PATH with the object's attributes, and a journal entry.
-import { parseAddress } from "../../../core/model/parse-address.ts";
 import { splitIntoBatches } from "../../../core/model/batches.ts";
 import { AppError } from "../../../core/model/errors.ts";
+import { parseAddress } from "../../../core/model/parse-address.ts";
 import type { BackUpStep } from "../../../core/model/plan/plan.ts";
+import { makeReason } from "../../../core/model/reason.ts";
+import { absentRecord, toBackupMetadata, ownerOnly } from "../../../core/model/run/file-record.ts";
 import type { ObjectBackup } from "../../../core/model/run/run.ts";
-import { mapInParallel } from "../../run/batches.ts";
 import { runDirectory } from "../../journal/journal.ts";
 import type { Observation } from "../../ports/store.ts";
+import { mapInParallel } from "../../run/batches.ts";
 import { checkSignal, type RunContext } from "../../run/run-context.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";
-import { absentRecord, toBackupMetadata, ownerOnly } from "../../../core/model/run/file-record.ts";
-import { makeReason } from "../../../core/model/reason.ts";
 
 export const backUp: StepHandler<BackUpStep> = {
   changesLive: false,

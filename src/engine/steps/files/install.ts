@@ -1,17 +1,17 @@
 // Step kind `install`: combines a certificate signed by an external CA with its key. Later steps treat it like an issued one.
-import { findPlannedCertificate } from "../../../core/plan/external-ca/signed-certificate-file.ts";
 import { AppError } from "../../../core/model/errors.ts";
+import { isExpired, isNotYetValid } from "../../../core/model/pki/validity.ts";
 import type { InstallStep } from "../../../core/model/plan/certificate-step.ts";
 import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import type { IssuedCertificateInfo } from "../../../core/model/run/run.ts";
 import type { Certificate } from "../../../core/pki/certificate.ts";
 import { encodePrivateKey, readPrivateKey, type PrivateKey } from "../../../core/pki/keys.ts";
 import { keyMatches } from "../../../core/pki/verify.ts";
+import { findPlannedCertificate } from "../../../core/plan/external-ca/signed-certificate-file.ts";
 import { checkSignal, type RunContext } from "../../run/run-context.ts";
+import { nothingToUndo, type StepHandler } from "../step-handler.ts";
 import { oldKey } from "./issue.ts";
 import { describeIssued, guardedBytes } from "./issued-facts.ts";
-import { nothingToUndo, type StepHandler } from "../step-handler.ts";
-import { isExpired, isNotYetValid } from "../../../core/model/pki/validity.ts";
 
 export const install: StepHandler<InstallStep> = {
   changesLive: false,

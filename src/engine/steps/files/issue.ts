@@ -1,18 +1,14 @@
 // Step kind `issue`: generates all keys in parallel, and signs each certificate when its key is ready. Both stay in memory.
-import { authoritySlotOf, findAuthority, issuedHere } from "../../../core/plan/ca/authority.ts";
-import { isTemplate } from "../../../core/plan/common/slot-template.ts";
-import { toPkiCorrection } from "../../../core/plan/renew/corrections.ts";
-import { oldCertificate } from "../../../core/plan/common/verify-set.ts";
-import { isAuthorityStep, issueSteps } from "../../../core/plan/common/steps.ts";
+import { embeddedKey } from "../../../core/codec/kubeconfig.ts";
 import { AppError, attempt, isAppError } from "../../../core/model/errors.ts";
+import type { SlotId } from "../../../core/model/pki/inventory.ts";
 import type { IssueStep, IssueTemplate } from "../../../core/model/plan/certificate-step.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
-import type { SlotId } from "../../../core/model/pki/inventory.ts";
-import type { IssuedCertificateInfo } from "../../../core/model/run/run.ts";
 import { makeReason } from "../../../core/model/reason.ts";
+import type { IssuedCertificateInfo } from "../../../core/model/run/run.ts";
 import { parseCertificate, type Certificate } from "../../../core/pki/certificate.ts";
-import { renewCertificate } from "../../../core/pki/issue.ts";
 import { issueAuthority, issueLeaf } from "../../../core/pki/issue-from-scratch.ts";
+import { renewCertificate } from "../../../core/pki/issue.ts";
 import {
   encodePrivateKey,
   parseKeySpec,
@@ -22,13 +18,17 @@ import {
 } from "../../../core/pki/keys.ts";
 import { renewSelfSigned } from "../../../core/pki/self-signed.ts";
 import { keyMatches } from "../../../core/pki/verify.ts";
+import { authoritySlotOf, findAuthority, issuedHere } from "../../../core/plan/ca/authority.ts";
+import { isTemplate } from "../../../core/plan/common/slot-template.ts";
+import { isAuthorityStep, issueSteps } from "../../../core/plan/common/steps.ts";
+import { oldCertificate } from "../../../core/plan/common/verify-set.ts";
+import { toPkiCorrection } from "../../../core/plan/renew/corrections.ts";
 import type { EnginePorts } from "../../ports/engine-ports.ts";
-import { backdateMs, newSerial, wholeSeconds } from "./issuing.ts";
 import { checkSignal, type RunContext, type RunMemory } from "../../run/run-context.ts";
-import { describeIssued, guardedBytes } from "./issued-facts.ts";
-import { renewAuthorities } from "./renew-authority.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";
-import { embeddedKey } from "../../../core/codec/kubeconfig.ts";
+import { describeIssued, guardedBytes } from "./issued-facts.ts";
+import { backdateMs, newSerial, wholeSeconds } from "./issuing.ts";
+import { renewAuthorities } from "./renew-authority.ts";
 
 export const issue: StepHandler<IssueStep> = {
   changesLive: false,

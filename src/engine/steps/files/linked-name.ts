@@ -1,11 +1,11 @@
 // Replaces a file with a symlink to a name dated with the run's start time. For example, `kubelet-client-current.pem` then points
 // to `kubelet-client-2026-11-22-16-00-00.pem`.
+import { datedName } from "../../../core/checks/certificates/kubeconfig-checks.ts";
 import { baseName } from "../../../core/formats/program.ts";
 import type { StoredAddress } from "../../../core/model/address.ts";
 import { parseAddress } from "../../../core/model/parse-address.ts";
 import type { SwapStep } from "../../../core/model/plan/plan.ts";
 import type { RunId } from "../../../core/model/run/run-state.ts";
-import { datedName } from "../../../core/checks/certificates/kubeconfig-checks.ts";
 import type { Observation } from "../../ports/store.ts";
 import type { RunContext } from "../../run/run-context.ts";
 

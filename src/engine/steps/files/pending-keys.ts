@@ -4,15 +4,15 @@
 // - pending/NODE/NAME.key: the private key (PEM).
 // - pending/NODE/NAME.json: its CSR record. It is written after the key and removed before it, so it implies that the key exists.
 import type { Address } from "../../../core/model/address.ts";
-import { parseAddress } from "../../../core/model/parse-address.ts";
 import { AppError } from "../../../core/model/errors.ts";
+import { parseAddress } from "../../../core/model/parse-address.ts";
 import type { PendingRequest } from "../../../core/model/pki/pending.ts";
 import { makeReason } from "../../../core/model/reason.ts";
-import { parsePending, type ParsedPending } from "../../../core/plan/external-ca/parse-pending.ts";
 import { derivePublicKey } from "../../../core/pki/derive-public-key.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
-import type { StateDirectory } from "../../ports/state.ts";
+import { parsePending, type ParsedPending } from "../../../core/plan/external-ca/parse-pending.ts";
 import type { Failpoints } from "../../ports/environment.ts";
+import type { StateDirectory } from "../../ports/state.ts";
 
 export interface PendingPorts {
   readonly state: StateDirectory;

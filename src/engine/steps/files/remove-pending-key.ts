@@ -2,10 +2,10 @@
 // CSR record is removed first, because a key without one is ignored.
 import type { RemovePendingKeyStep } from "../../../core/model/plan/certificate-step.ts";
 import type { PhaseId, Plan } from "../../../core/model/plan/plan.ts";
-import { removePending } from "./pending-keys.ts";
 import { stepsOf } from "../../run/phases.ts";
 import { checkSignal, type RunContext } from "../../run/run-context.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";
+import { removePending } from "./pending-keys.ts";
 
 export const removePendingKeyHandler: StepHandler<RemovePendingKeyStep> = {
   changesLive: false,

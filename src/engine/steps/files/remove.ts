@@ -1,10 +1,10 @@
 // Step kind `remove`: deletes a file that has a backup. A file whose content differs from its backup is never deleted.
-import { parseAddress } from "../../../core/model/parse-address.ts";
 import { AppError } from "../../../core/model/errors.ts";
+import { parseAddress } from "../../../core/model/parse-address.ts";
 import type { RemoveStep } from "../../../core/model/plan/plan.ts";
 import { makeReason } from "../../../core/model/reason.ts";
-import { checkSignal, currentRunView, type RunContext } from "../../run/run-context.ts";
 import { prepareUndoRemovals } from "../../rollback/undo-swaps.ts";
+import { checkSignal, currentRunView, type RunContext } from "../../run/run-context.ts";
 import type { StepHandler } from "../step-handler.ts";
 
 export const removeHandler: StepHandler<RemoveStep> = {

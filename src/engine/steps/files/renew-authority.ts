@@ -1,20 +1,20 @@
 // Part of the step kind `issue`: renews a CA certificate with its existing key, once for all nodes. Every certificate that the CA
 // signed is reread and must remain valid under the new one.
-import { parseAddress } from "../../../core/model/parse-address.ts";
-import { authorityKeyId } from "../../../core/pki/extensions.ts";
+import { embeddedCertificate } from "../../../core/codec/kubeconfig.ts";
+import { certificateAt } from "../../../core/codec/pem.ts";
 import { AppError } from "../../../core/model/errors.ts";
-import type { IssuedCertificateInfo } from "../../../core/model/run/run.ts";
+import { parseAddress } from "../../../core/model/parse-address.ts";
 import { makeReason } from "../../../core/model/reason.ts";
-import type { AuthorityStep } from "../../../core/plan/common/steps.ts";
+import type { IssuedCertificateInfo } from "../../../core/model/run/run.ts";
 import { type Certificate, parseCertificate } from "../../../core/pki/certificate.ts";
+import { authorityKeyId } from "../../../core/pki/extensions.ts";
 import { renewAuthority } from "../../../core/pki/issue.ts";
 import { encodePrivateKey, readPrivateKey } from "../../../core/pki/keys.ts";
 import { verifiesAgainstCa, isSignedBy } from "../../../core/pki/verify.ts";
-import { backdateMs, newSerial, wholeSeconds } from "./issuing.ts";
+import type { AuthorityStep } from "../../../core/plan/common/steps.ts";
 import type { RunContext } from "../../run/run-context.ts";
 import { describeIssued, guardedBytes } from "./issued-facts.ts";
-import { certificateAt } from "../../../core/codec/pem.ts";
-import { embeddedCertificate } from "../../../core/codec/kubeconfig.ts";
+import { backdateMs, newSerial, wholeSeconds } from "./issuing.ts";
 
 interface RenewedAuthority {
   readonly step: AuthorityStep;

@@ -1,4 +1,6 @@
 // Step kind `take`: reads an unchanged certificate and its key, so that their copies can be updated.
+import { embeddedCertificate, embeddedKey } from "../../../core/codec/kubeconfig.ts";
+import { certificateAt } from "../../../core/codec/pem.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { ReuseCertificateStep } from "../../../core/model/plan/certificate-step.ts";
 import { makeReason } from "../../../core/model/reason.ts";
@@ -6,10 +8,8 @@ import type { Certificate } from "../../../core/pki/certificate.ts";
 import { encodePrivateKey, readPrivateKey } from "../../../core/pki/keys.ts";
 import { keyMatches } from "../../../core/pki/verify.ts";
 import { type RunContext, checkSignal } from "../../run/run-context.ts";
-import { guardedBytes } from "./issued-facts.ts";
 import { type StepHandler, nothingToUndo } from "../step-handler.ts";
-import { certificateAt } from "../../../core/codec/pem.ts";
-import { embeddedCertificate, embeddedKey } from "../../../core/codec/kubeconfig.ts";
+import { guardedBytes } from "./issued-facts.ts";
 
 export const reuseCertificateHandler: StepHandler<ReuseCertificateStep> = {
   changesLive: false,

@@ -1,17 +1,15 @@
 // Step kind `snapshot`: saves and verifies etcd's data in the run's directory before anything is written.
-import { AppError, isAppError } from "../../../core/model/errors.ts";
-import type { SnapshotStep } from "../../../core/model/plan/live-step.ts";
 import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
-import type { Snapshot } from "../../../core/model/run/run.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { isExpired, isNotYetValid } from "../../../core/model/pki/validity.ts";
+import type { RenewReason } from "../../../core/model/plan/decision.ts";
+import type { SnapshotStep } from "../../../core/model/plan/live-step.ts";
 import { makeReason } from "../../../core/model/reason.ts";
+import type { Snapshot } from "../../../core/model/run/run.ts";
 import { isAuthorityStep, issueSteps } from "../../../core/plan/common/steps.ts";
-import { isEtcdDenial } from "../processes/etcd-denial.ts";
-import { withEtcd } from "../processes/etcd-target.ts";
 import { runDirectory } from "../../journal/journal.ts";
 import { type LiveNodePorts, type SavedEtcdData } from "../../ports/live.ts";
-import { plannedEtcdMembers, readMembers } from "../processes/members.ts";
 import {
   checkSignal,
   livePortsForStep,
@@ -20,8 +18,10 @@ import {
   nodeOf,
   type RunContext,
 } from "../../run/run-context.ts";
+import { isEtcdDenial } from "../processes/etcd-denial.ts";
+import { withEtcd } from "../processes/etcd-target.ts";
+import { plannedEtcdMembers, readMembers } from "../processes/members.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";
-import type { RenewReason } from "../../../core/model/plan/decision.ts";
 
 const copyAttempts = 5;
 const copyPauseMs = 300;

@@ -2,11 +2,16 @@
 //
 // Inputs: the objects read for the guards, and the issued certificates.
 // Outputs: a temporary file and a journal entry for each written object.
-import { parseAddress } from "../../../core/model/parse-address.ts";
+import { composeObject } from "../../../core/codec/content.ts";
+import { editSettingsFile } from "../../../core/formats/settings-edit.ts";
 import { splitIntoBatches } from "../../../core/model/batches.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { parseAddress } from "../../../core/model/parse-address.ts";
 import type { StageStep } from "../../../core/model/plan/plan.ts";
+import { makeReason } from "../../../core/model/reason.ts";
+import { plannedAttributes } from "../../../core/model/run/file-record.ts";
 import type { StagedFile } from "../../../core/model/run/run.ts";
+import { equalBytes } from "../../../core/pki/der.ts";
 import {
   allSteps,
   installSteps,
@@ -14,19 +19,14 @@ import {
   listInstallSources,
   swapSteps,
 } from "../../../core/plan/common/steps.ts";
-import { equalBytes } from "../../../core/pki/der.ts";
+import type { StageOptions } from "../../ports/store.ts";
 import { mapInParallel } from "../../run/batches.ts";
 import { listVerifiedDeferred } from "../../run/deferred.ts";
 import { readGuards } from "../../run/guards.ts";
-import type { StageOptions } from "../../ports/store.ts";
-import { revisionOf } from "./revision.ts";
 import { checkSignal, currentRunView, type RunContext } from "../../run/run-context.ts";
 import { sweepOlder } from "../../run/sweep.ts";
 import type { PreparedUndo, StepHandler } from "../step-handler.ts";
-import { composeObject } from "../../../core/codec/content.ts";
-import { plannedAttributes } from "../../../core/model/run/file-record.ts";
-import { makeReason } from "../../../core/model/reason.ts";
-import { editSettingsFile } from "../../../core/formats/settings-edit.ts";
+import { revisionOf } from "./revision.ts";
 
 export const stage: StepHandler<StageStep> = {
   changesLive: false,

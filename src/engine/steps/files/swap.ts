@@ -9,20 +9,20 @@
 // After a crash, the live bytes decide, not the journal: staged bytes are done, old bytes are swapped, and any others stop the
 // run.
 import type { NodeName } from "../../../core/model/address.ts";
-import { parseAddress } from "../../../core/model/parse-address.ts";
 import { splitIntoBatches } from "../../../core/model/batches.ts";
 import { AppError } from "../../../core/model/errors.ts";
+import { parseAddress } from "../../../core/model/parse-address.ts";
 import { isForwardOnly } from "../../../core/model/plan/key-rotation.ts";
 import type { SwapStep } from "../../../core/model/plan/plan.ts";
-import type { StagedFile } from "../../../core/model/run/run.ts";
 import { makeReason } from "../../../core/model/reason.ts";
+import type { StagedFile } from "../../../core/model/run/run.ts";
 import { swapGroups } from "../../../core/plan/common/steps.ts";
-import { linkSwapped } from "./linked-name.ts";
 import type { CommitReport } from "../../ports/store.ts";
-import { checkSignal, currentRunView, type RunContext } from "../../run/run-context.ts";
 import { prepareUndoSwaps } from "../../rollback/undo-swaps.ts";
+import { checkSignal, currentRunView, type RunContext } from "../../run/run-context.ts";
 import { recordPodsBeforeChange } from "../processes/changed-manifest.ts";
 import type { StepHandler } from "../step-handler.ts";
+import { linkSwapped } from "./linked-name.ts";
 
 export const swap: StepHandler<SwapStep> = {
   changesLive: true,

@@ -1,9 +1,10 @@
 // Step kind `prove`: rereads every written object and verifies the stored set as a whole.
-import { parseAddress } from "../../../core/model/parse-address.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import { memoize } from "../../../core/model/memoize.ts";
+import { parseAddress } from "../../../core/model/parse-address.ts";
 import type { Plan, VerifyStoredStep } from "../../../core/model/plan/plan.ts";
 import { foreignText } from "../../../core/model/reason.ts";
+import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import {
   installSteps,
   issueSteps,
@@ -14,14 +15,13 @@ import {
   takeSteps,
   withoutUnusedReuse,
 } from "../../../core/plan/common/steps.ts";
-import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import { verifySet } from "../../../core/plan/common/verify-set.ts";
-import { mapInParallel } from "../../run/batches.ts";
-import type { EnginePorts } from "../../ports/engine-ports.ts";
-import { checkSignal, nodeOf, currentRunView, type RunContext } from "../../run/run-context.ts";
 import type { RunView } from "../../journal/derive-run.ts";
-import { revisionOf } from "./revision.ts";
+import type { EnginePorts } from "../../ports/engine-ports.ts";
+import { mapInParallel } from "../../run/batches.ts";
+import { checkSignal, nodeOf, currentRunView, type RunContext } from "../../run/run-context.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";
+import { revisionOf } from "./revision.ts";
 
 export const verifyStoredHandler: StepHandler<VerifyStoredStep> = {
   changesLive: false,

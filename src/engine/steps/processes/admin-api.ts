@@ -1,12 +1,12 @@
 // Calls a node's API server as its administrator, with the kubeconfig as it is stored at that moment.
-import { parseAddress } from "../../../core/model/parse-address.ts";
+import { toCodeReason } from "../../../core/model/error-reason.ts";
 import { isAppError } from "../../../core/model/errors.ts";
+import { parseAddress } from "../../../core/model/parse-address.ts";
 import type { ApiAccess, VerifyLiveStep } from "../../../core/model/plan/live-step.ts";
 import { makeReason, type Reason } from "../../../core/model/reason.ts";
 import { allSteps } from "../../../core/plan/common/steps.ts";
 import type { ApiServer, WriteCheckRequest } from "../../ports/live.ts";
 import { livePortsForNode, nodeOf, type RunContext } from "../../run/run-context.ts";
-import { toCodeReason } from "../../../core/model/error-reason.ts";
 
 export type AdminAccess = NonNullable<VerifyLiveStep["api"]>;
 export type AdminLogin = Omit<WriteCheckRequest, "name">;

@@ -8,8 +8,8 @@ import { listRestartSteps, planOfNode } from "../../../core/plan/common/steps.ts
 import type { LiveNodePorts } from "../../ports/live.ts";
 import { nodeOf, type RunContext, currentRunView } from "../../run/run-context.ts";
 import type { BackOffClearer } from "./back-off.ts";
-import { stopIfThere, reportProcessState } from "./replace-process.ts";
 import { checkProcessHealth } from "./live-checks.ts";
+import { stopIfThere, reportProcessState } from "./replace-process.ts";
 
 /** A kubelet that is not blocked replaces a stopped static pod within about three seconds. */
 const blockedAfterMs = 8000;

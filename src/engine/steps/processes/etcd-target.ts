@@ -1,17 +1,17 @@
 // Builds etcd credentials that work even if certificates have expired. A one-hour client certificate is signed in memory, and the
 // server is verified by its public key.
-import { parseAddress } from "../../../core/model/parse-address.ts";
+import { certificatesIn } from "../../../core/checks/observe.ts";
 import { attempt, isAppError } from "../../../core/model/errors.ts";
+import { parseAddress } from "../../../core/model/parse-address.ts";
 import type { EtcdAccess } from "../../../core/model/plan/live-step.ts";
 import { issueLeaf } from "../../../core/pki/issue-from-scratch.ts";
 import { encodePrivateKey, parseKeySpec, type PrivateKey, readPrivateKey } from "../../../core/pki/keys.ts";
-import { isSamePublicKey } from "../../../core/pki/public-keys.ts";
 import { encodePem, parsePem } from "../../../core/pki/pem.ts";
-import { certificatesIn } from "../../../core/checks/observe.ts";
-import { backdateMs, newSerial, wholeSeconds } from "../files/issuing.ts";
+import { isSamePublicKey } from "../../../core/pki/public-keys.ts";
 import type { EnginePorts } from "../../ports/engine-ports.ts";
 import type { EtcdTarget } from "../../ports/live.ts";
 import { type EtcdClient, type RunContext, currentRunView } from "../../run/run-context.ts";
+import { backdateMs, newSerial, wholeSeconds } from "../files/issuing.ts";
 
 const hourMs = 3_600_000;
 

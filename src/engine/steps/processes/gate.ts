@@ -1,20 +1,20 @@
 // Step kind `gate`: waits until etcd has the required health. `recover` queries again, so a gate never passes on an old result.
-import type { NodeName } from "../../../core/model/address.ts";
-import type { GateStep } from "../../../core/model/plan/live-step.ts";
-import type { MemberReading, EtcdGateProblem } from "../../../core/model/cluster/quorum.ts";
-import { canonicalJson } from "../../../core/plan/common/digest.ts";
-import { allSteps, planOfNode } from "../../../core/plan/common/steps.ts";
-import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import {
   findEtcdInstability,
   othersInstability,
   checkEtcdQuorum,
   checkSpareVoter,
 } from "../../../core/checks/nodes/quorum.ts";
-import { createGateError, readMembers } from "./members.ts";
+import type { NodeName } from "../../../core/model/address.ts";
+import type { MemberReading, EtcdGateProblem } from "../../../core/model/cluster/quorum.ts";
+import type { GateStep } from "../../../core/model/plan/live-step.ts";
+import { sha256Hex } from "../../../core/pki/fingerprints.ts";
+import { canonicalJson } from "../../../core/plan/common/digest.ts";
+import { allSteps, planOfNode } from "../../../core/plan/common/steps.ts";
 import { isNodeDone, isTouched } from "../../journal/node-progress.ts";
 import { checkSignal, livePortsForStep, nodeOf, type RunContext } from "../../run/run-context.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";
+import { createGateError, readMembers } from "./members.ts";
 
 const pollMs = 300;
 

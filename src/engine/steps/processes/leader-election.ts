@@ -2,10 +2,10 @@
 //
 // A lease has a leader if it is renewed after the first read. A restarted process becomes leader once its predecessor's lease is
 // released or has expired, which takes 15 s. The check fails after two lease durations plus a margin.
+import { findConsumerKind } from "../../../core/checks/nodes/consumers.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { RestartStep, VerifyLiveStep } from "../../../core/model/plan/live-step.ts";
 import { type Reason, makeReason } from "../../../core/model/reason.ts";
-import { findConsumerKind } from "../../../core/checks/nodes/consumers.ts";
 import { listRestartSteps } from "../../../core/plan/common/steps.ts";
 import type { LeaderLease, LeasesRequest } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";

@@ -1,11 +1,11 @@
 // Checks a running node: every listener must serve the expected certificate, and every process must be healthy.
 import type { HealthCheck } from "../../../core/model/cluster/live.ts";
+import { isExpired } from "../../../core/model/pki/validity.ts";
 import type { EtcdAccess, ServedExpectation } from "../../../core/model/plan/live-step.ts";
-import { withEtcd } from "./etcd-target.ts";
+import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
 import { type RunContext, currentRunView } from "../../run/run-context.ts";
-import { isExpired } from "../../../core/model/pki/validity.ts";
-import { type Reason, makeReason } from "../../../core/model/reason.ts";
+import { withEtcd } from "./etcd-target.ts";
 
 /** A failed check, described for the operator. */
 export interface FailedLiveCheck {

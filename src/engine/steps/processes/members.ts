@@ -1,12 +1,12 @@
 // Queries the status of all etcd members in the plan.
-import { AppError, type ErrorParams, isAppError } from "../../../core/model/errors.ts";
-import type { GateMember } from "../../../core/model/plan/live-step.ts";
 import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { AppError, type ErrorParams, isAppError } from "../../../core/model/errors.ts";
+import type { GateMember } from "../../../core/model/plan/live-step.ts";
 import { etcdClient } from "../../../core/plan/common/etcd-access.ts";
-import { findConsumerContainer } from "./process-errors.ts";
-import { withEtcd } from "./etcd-target.ts";
 import { livePortsForNode, type RunContext } from "../../run/run-context.ts";
+import { withEtcd } from "./etcd-target.ts";
+import { findConsumerContainer } from "./process-errors.ts";
 
 /**
  * Queries the status of all etcd members in parallel, and returns the results in plan order. The result for an unreachable member

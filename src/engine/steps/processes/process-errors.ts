@@ -1,6 +1,6 @@
 // Classifies and describes errors that affect a single process, so that the other processes can still be handled.
-import { type AppError, type ErrorCode, isAppError } from "../../../core/model/errors.ts";
 import type { Container, SupervisorRef } from "../../../core/model/cluster/live.ts";
+import { type AppError, type ErrorCode, isAppError } from "../../../core/model/errors.ts";
 import type { RestartStep } from "../../../core/model/plan/live-step.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
 

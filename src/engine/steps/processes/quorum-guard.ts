@@ -1,7 +1,4 @@
 // Protects etcd's quorum before a member is stopped, and moves leadership away from that member.
-import type { NodeName } from "../../../core/model/address.ts";
-import { isAppError } from "../../../core/model/errors.ts";
-import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
 import {
   lacksEtcdQuorum,
   leaderNode,
@@ -9,11 +6,14 @@ import {
   stopObjections,
   chooseNextLeader,
 } from "../../../core/checks/nodes/quorum.ts";
+import type { NodeName } from "../../../core/model/address.ts";
+import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import { listRestartSteps, planOfNode } from "../../../core/plan/common/steps.ts";
+import { checkSignal, livePortsForNode, type RunContext, currentRunView } from "../../run/run-context.ts";
 import { isEtcdDenial } from "./etcd-denial.ts";
 import { withEtcd } from "./etcd-target.ts";
 import { createGateError, plannedEtcdMembers, readMembers } from "./members.ts";
-import { checkSignal, livePortsForNode, type RunContext, currentRunView } from "../../run/run-context.ts";
-import { listRestartSteps, planOfNode } from "../../../core/plan/common/steps.ts";
 
 /** A member that has just started needs time to catch up with the others. */
 const maxWaitMs = 30_000;

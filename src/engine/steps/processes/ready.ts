@@ -3,13 +3,14 @@
 // A node counts if it is Ready and has sent a heartbeat since the last restart, so the step never passes on old status. It passes
 // when all nodes count, or when enough do after the settle time. It does not wait that long for workers that have already failed.
 // Otherwise it fails at the timeout.
+import { isClient } from "../../../core/checks/nodes/consumers.ts";
+import { countRequiredNodes, evaluateNodeReadiness } from "../../../core/checks/nodes/readiness.ts";
+import type { NodeReport, Readiness, ReadyCount } from "../../../core/model/cluster/readiness.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { ReadyStep } from "../../../core/model/plan/live-step.ts";
-import type { NodeReport, Readiness, ReadyCount } from "../../../core/model/cluster/readiness.ts";
 import { type Reason, joinReasons, makeReason, noReason } from "../../../core/model/reason.ts";
-import { countRequiredNodes, evaluateNodeReadiness } from "../../../core/checks/nodes/readiness.ts";
-import { isClient } from "../../../core/checks/nodes/consumers.ts";
 import { allSteps, listNodeSteps } from "../../../core/plan/common/steps.ts";
+import type { Wait } from "../../ports/live.ts";
 import {
   checkSignal,
   livePortsForStep,
@@ -17,9 +18,8 @@ import {
   type RunContext,
   currentRunView,
 } from "../../run/run-context.ts";
-import type { Wait } from "../../ports/live.ts";
-import { queryAsAdmin } from "./admin-api.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";
+import { queryAsAdmin } from "./admin-api.ts";
 
 /** The nodes are listed again after this time, in case a watch has stalled. */
 const watchMs = 15_000;

@@ -1,14 +1,14 @@
 // Replaces a process with a new instance. Used by the step kind `bounce` and by its rollback.
 import { AppError, isAppError } from "../../../core/model/errors.ts";
-import type { ProcessState } from "../../../core/model/run/event.ts";
 import type { RestartStep } from "../../../core/model/plan/live-step.ts";
 import { makeReason } from "../../../core/model/reason.ts";
+import type { ProcessState } from "../../../core/model/run/event.ts";
 import { isUnverified } from "../../../core/plan/common/steps.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
-import { findSupervisor } from "./process-errors.ts";
 import { checkSignal, eventNode, type RunContext } from "../../run/run-context.ts";
 import { type BackOffClearer, isDown } from "./back-off.ts";
+import { findSupervisor } from "./process-errors.ts";
 
 /** The kubelet checks its pods every second and its manifests every 20 s. If it takes longer, `revive` is needed. */
 const returnMs = 25_000;

@@ -6,13 +6,12 @@
 //
 // After a crash, any instance that the journal does not list is a successor. After a recorded failure the step starts over,
 // because that successor was unhealthy.
+import { isClient, restartsSerially } from "../../../core/checks/nodes/consumers.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import type { RestartStep } from "../../../core/model/plan/live-step.ts";
 import { noSuccessor } from "../../journal/derive-run.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
-import { findSupervisor } from "./process-errors.ts";
-import { guardQuorum } from "./quorum-guard.ts";
 import {
   eventNode,
   checkSignal,
@@ -21,10 +20,23 @@ import {
   type RunContext,
   currentRunView,
 } from "../../run/run-context.ts";
+import type { StepHandler } from "../step-handler.ts";
 import { type AdminLogin, adminAccessFor, asAdmin } from "./admin-api.ts";
 import { type BackOffClearer, createBackOffClearer } from "./back-off.ts";
 import { withKubeletRelease } from "./blocked-kubelet.ts";
-import { isClient, restartsSerially } from "../../../core/checks/nodes/consumers.ts";
+import { awaitChangedManifest, findStartedByKubelet } from "./changed-manifest.ts";
+import { whileDrained } from "./drain.ts";
+import { withStaticPodsRecorded } from "./kubelet-restart.ts";
+import { releasePredecessorLease } from "./leader-election.ts";
+import {
+  checkProcessHealth,
+  type FailedLiveCheck,
+  checkServedCertificate,
+  pollUntilPassing,
+} from "./live-checks.ts";
+import { findSupervisor } from "./process-errors.ts";
+import { guardQuorum } from "./quorum-guard.ts";
+import { noteHeartbeats } from "./ready.ts";
 import {
   replaceProcess,
   restartTimeoutMs,
@@ -32,19 +44,7 @@ import {
   findRunningSuccessor,
   reportProcessState,
 } from "./replace-process.ts";
-import {
-  checkProcessHealth,
-  type FailedLiveCheck,
-  checkServedCertificate,
-  pollUntilPassing,
-} from "./live-checks.ts";
-import { awaitChangedManifest, findStartedByKubelet } from "./changed-manifest.ts";
-import { whileDrained } from "./drain.ts";
-import { withStaticPodsRecorded } from "./kubelet-restart.ts";
-import { releasePredecessorLease } from "./leader-election.ts";
-import { noteHeartbeats } from "./ready.ts";
 import { prepareUndoRestarts } from "./undo-restarts.ts";
-import type { StepHandler } from "../step-handler.ts";
 
 export const restartHandler: StepHandler<RestartStep> = {
   changesLive: true,

@@ -1,15 +1,14 @@
 // Rolls back `bounce` steps.
-import { AppError, type ErrorParams } from "../../../core/model/errors.ts";
-import type { RestartStep } from "../../../core/model/plan/live-step.ts";
-import { isExpired } from "../../../core/model/pki/validity.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { AppError, type ErrorParams } from "../../../core/model/errors.ts";
+import { isExpired } from "../../../core/model/pki/validity.ts";
+import type { RestartStep } from "../../../core/model/plan/live-step.ts";
 import { noReason } from "../../../core/model/reason.ts";
 import { installSteps, issueSteps, swapSteps } from "../../../core/plan/common/steps.ts";
 import { noSuccessor } from "../../journal/derive-run.ts";
+import { touchedNodes } from "../../journal/touched-nodes.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
-import { isProcessError, findSupervisor } from "./process-errors.ts";
-import { guardQuorum } from "./quorum-guard.ts";
 import {
   eventNode,
   checkSignal,
@@ -18,10 +17,18 @@ import {
   type RunContext,
   currentRunView,
 } from "../../run/run-context.ts";
-import { touchedNodes } from "../../journal/touched-nodes.ts";
+import type { PreparedUndo } from "../step-handler.ts";
 import { createBackOffClearer } from "./back-off.ts";
 import { awaitChangedManifest, isManifestChanged, findStartedByKubelet } from "./changed-manifest.ts";
 import { duringShutdown } from "./drain.ts";
+import {
+  checkProcessHealth,
+  checkServedCertificate,
+  type FailedLiveCheck,
+  pollUntilPassing,
+} from "./live-checks.ts";
+import { isProcessError, findSupervisor } from "./process-errors.ts";
+import { guardQuorum } from "./quorum-guard.ts";
 import {
   type AroundStop,
   replaceProcess,
@@ -30,13 +37,6 @@ import {
   reportProcessState,
   restartTimeoutMs,
 } from "./replace-process.ts";
-import {
-  checkProcessHealth,
-  checkServedCertificate,
-  type FailedLiveCheck,
-  pollUntilPassing,
-} from "./live-checks.ts";
-import type { PreparedUndo } from "../step-handler.ts";
 
 /**
  * Prepares the process restarts of a rollback, which make the processes load the restored files. Nothing is restarted if the run

@@ -1,6 +1,6 @@
 // Step kind `prove-live`: verifies the running node. It checks every listener and etcd, and creates and deletes an API object.
-import { AppError } from "../../../core/model/errors.ts";
 import type { ServedFacts } from "../../../core/model/cluster/live.ts";
+import { AppError } from "../../../core/model/errors.ts";
 import type { VerifyLiveStep } from "../../../core/model/plan/live-step.ts";
 import { makeReason } from "../../../core/model/reason.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
@@ -14,6 +14,7 @@ import {
   type RunContext,
   currentRunView,
 } from "../../run/run-context.ts";
+import { nothingToUndo, type StepHandler } from "../step-handler.ts";
 import { asAdmin } from "./admin-api.ts";
 import { verifyLeaders } from "./leader-election.ts";
 import {
@@ -23,7 +24,6 @@ import {
   pollUntilPassing,
 } from "./live-checks.ts";
 import { noteHeartbeats } from "./ready.ts";
-import { nothingToUndo, type StepHandler } from "../step-handler.ts";
 
 /** The last process may have only just become healthy, and a new API server needs time before it authorizes administrators. */
 const maxWaitMs = 60_000;

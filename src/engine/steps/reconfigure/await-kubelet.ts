@@ -1,23 +1,23 @@
 // Step kind `await-kubelet`: approves the CSR that a reconfigured kubelet submits, and verifies the kubelet as its clients would.
-import type { AwaitKubeletStep, RequestedServing } from "../../../core/model/plan/reconfiguration.ts";
-import type { Certificate } from "../../../core/pki/certificate.ts";
-import type { NodeName } from "../../../core/model/address.ts";
-import { type Reason, makeReason } from "../../../core/model/reason.ts";
-import { type RunContext, livePortsForNode, nodeOf } from "../../run/run-context.ts";
-import { awaitCondition, defineReconfigurationStep, finishRollback } from "./define-step.ts";
-import { certificatesIn } from "../../../core/checks/observe.ts";
 import { chainsToAnchor } from "../../../core/checks/certificates/issuer-checks.ts";
-import { csrRef, readCsrState } from "../../../core/plan/repair/csr-state.ts";
-import { currentApi } from "../api/current-api.ts";
-import { isExpired } from "../../../core/model/pki/validity.ts";
-import { nothingToUndo } from "../step-handler.ts";
-import { parseAddress } from "../../../core/model/parse-address.ts";
-import { registeredNodeFromJson } from "../../../core/model/cluster/registered-node.ts";
-import { reviewKubeletCsrs } from "../../../core/checks/in-cluster/review-csrs.ts";
-import { sha256Hex } from "../../../core/pki/fingerprints.ts";
-import { subjectAltNames } from "../../../core/pki/extensions.ts";
-import { withApi } from "./with-api.ts";
 import type { CsrReview } from "../../../core/checks/in-cluster/diagnosis.ts";
+import { reviewKubeletCsrs } from "../../../core/checks/in-cluster/review-csrs.ts";
+import { certificatesIn } from "../../../core/checks/observe.ts";
+import type { NodeName } from "../../../core/model/address.ts";
+import { registeredNodeFromJson } from "../../../core/model/cluster/registered-node.ts";
+import { parseAddress } from "../../../core/model/parse-address.ts";
+import { isExpired } from "../../../core/model/pki/validity.ts";
+import type { AwaitKubeletStep, RequestedServing } from "../../../core/model/plan/reconfiguration.ts";
+import { type Reason, makeReason } from "../../../core/model/reason.ts";
+import type { Certificate } from "../../../core/pki/certificate.ts";
+import { subjectAltNames } from "../../../core/pki/extensions.ts";
+import { sha256Hex } from "../../../core/pki/fingerprints.ts";
+import { csrRef, readCsrState } from "../../../core/plan/repair/csr-state.ts";
+import { type RunContext, livePortsForNode, nodeOf } from "../../run/run-context.ts";
+import { currentApi } from "../api/current-api.ts";
+import { nothingToUndo } from "../step-handler.ts";
+import { awaitCondition, defineReconfigurationStep, finishRollback } from "./define-step.ts";
+import { withApi } from "./with-api.ts";
 
 export const awaitKubeletHandler = defineReconfigurationStep<AwaitKubeletStep>(awaitKubelet, {
   prepareUndo: async (context, steps) => ({

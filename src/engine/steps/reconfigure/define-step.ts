@@ -1,16 +1,16 @@
 // The parts that the handlers of all steps of a reconfiguration share.
 import { AppError, isAppError } from "../../../core/model/errors.ts";
-import type { Reason } from "../../../core/model/reason.ts";
 import type {
   ReconfigurationStep,
   AwaitKubeletStep,
   RestartProxyStep,
 } from "../../../core/model/plan/reconfiguration.ts";
+import type { Reason } from "../../../core/model/reason.ts";
 import { type RunContext, checkSignal, currentRunView, livePortsForStep } from "../../run/run-context.ts";
-import type { StepHandler, StepHooks } from "../step-handler.ts";
+import { isApiError } from "../../stages/gate.ts";
 import { isBegun } from "../api/object-backups.ts";
 import { pollUntilPassing } from "../processes/live-checks.ts";
-import { isApiError } from "../../stages/gate.ts";
+import type { StepHandler, StepHooks } from "../step-handler.ts";
 
 /** Defines a kind whose `perform` reads the cluster first, and can therefore be repeated until the journal records its end. */
 export function defineReconfigurationStep<S extends ReconfigurationStep>(

@@ -1,10 +1,8 @@
 // Step kind `drain`. The kubelet restarts etcd as soon as its manifest is replaced, so the quorum must be checked and the API server
 // taken out of service before that, instead of in etcd's restart step.
-import { checkHealth } from "../processes/undo-restarts.ts";
-import { swap } from "../files/swap.ts";
-import type { DrainStep } from "../../../core/model/plan/reconfiguration.ts";
-import { pollUntilPassing } from "../processes/live-checks.ts";
 import type { RestartStep } from "../../../core/model/plan/live-step.ts";
+import type { SwapStep } from "../../../core/model/plan/plan.ts";
+import type { DrainStep } from "../../../core/model/plan/reconfiguration.ts";
 import {
   type RunContext,
   currentRunView,
@@ -12,15 +10,17 @@ import {
   nodeOf,
   checkSignal,
 } from "../../run/run-context.ts";
-import type { SwapStep } from "../../../core/model/plan/plan.ts";
-import { defineReconfigurationStep, forEachStep } from "./define-step.ts";
-import { guardQuorum, handOverLeadership } from "../processes/quorum-guard.ts";
 import { isBegun } from "../api/object-backups.ts";
+import { swap } from "../files/swap.ts";
 import { isManifestChanged } from "../processes/changed-manifest.ts";
-import { nothingToUndo } from "../step-handler.ts";
+import { whileDrained } from "../processes/drain.ts";
+import { pollUntilPassing } from "../processes/live-checks.ts";
+import { guardQuorum, handOverLeadership } from "../processes/quorum-guard.ts";
 import { reportProcessState, stopIfThere } from "../processes/replace-process.ts";
 import { restartHandler } from "../processes/restart.ts";
-import { whileDrained } from "../processes/drain.ts";
+import { checkHealth } from "../processes/undo-restarts.ts";
+import { nothingToUndo } from "../step-handler.ts";
+import { defineReconfigurationStep, forEachStep } from "./define-step.ts";
 
 /** Time for load balancers to notice the API server of the previous node, and for the requests that an election has delayed. */
 const settleMs = 10_000;

@@ -1,18 +1,18 @@
 // Step kind `edit-config`: applies a `SettingsEdit` to a ConfigMap.
-import { changedByOthers } from "../repair/edit-values.ts";
-import type { EditConfigStep } from "../../../core/model/plan/reconfiguration.ts";
-import { type EditTarget, editFields } from "../api/write-objects.ts";
-import { type PreparedUndo, nothingToUndo } from "../step-handler.ts";
-import type { RunContext } from "../../run/run-context.ts";
-import { allSteps } from "../../../core/plan/common/steps.ts";
-import { currentApi } from "../api/current-api.ts";
-import { defineReconfigurationStep, forEachStep } from "./define-step.ts";
-import { editSettings } from "../../../core/formats/settings-edit.ts";
-import { forecastRestores, listAddresses, refuseChanged, restoreFields } from "../api/restore-objects.ts";
-import { formatObjectName } from "../../../core/model/cluster/api-object.ts";
-import { isBegun } from "../api/object-backups.ts";
 import { readPointer } from "../../../core/codec/json-fields.ts";
+import { editSettings } from "../../../core/formats/settings-edit.ts";
+import { formatObjectName } from "../../../core/model/cluster/api-object.ts";
+import type { EditConfigStep } from "../../../core/model/plan/reconfiguration.ts";
+import { allSteps } from "../../../core/plan/common/steps.ts";
+import type { RunContext } from "../../run/run-context.ts";
+import { currentApi } from "../api/current-api.ts";
+import { isBegun } from "../api/object-backups.ts";
+import { forecastRestores, listAddresses, refuseChanged, restoreFields } from "../api/restore-objects.ts";
+import { type EditTarget, editFields } from "../api/write-objects.ts";
+import { changedByOthers } from "../repair/edit-values.ts";
 import { readVersion } from "../repair/repair-context.ts";
+import { type PreparedUndo, nothingToUndo } from "../step-handler.ts";
+import { defineReconfigurationStep, forEachStep } from "./define-step.ts";
 import { withApi } from "./with-api.ts";
 
 export const editConfigHandler = defineReconfigurationStep<EditConfigStep>(

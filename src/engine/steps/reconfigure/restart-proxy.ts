@@ -1,20 +1,20 @@
 // Step kind `restart-proxy`: restarts kube-proxy, which reads its kubeconfig and its node's address only once.
-import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
+import { findCurrentPods } from "../../../core/checks/restart/owned-pods.ts";
+import { readPointer } from "../../../core/codec/json-fields.ts";
 import { type NodeName, fileAddress } from "../../../core/model/address.ts";
-import { type PreparedUndo, nothingToUndo } from "../step-handler.ts";
-import type { Reason } from "../../../core/model/reason.ts";
+import type { Pod } from "../../../core/model/cluster/pod.ts";
+import { formatWorkload } from "../../../core/model/cluster/workload.ts";
+import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import { type RestartProxyStep, proxyConfigKeys } from "../../../core/model/plan/reconfiguration.ts";
+import type { Reason } from "../../../core/model/reason.ts";
+import { listNodeSteps } from "../../../core/plan/common/steps.ts";
 import { type RunContext, currentRunView, checkSignal } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
-import { defineReconfigurationStep, finishRollback } from "./define-step.ts";
-import { formatWorkload } from "../../../core/model/cluster/workload.ts";
 import { restartPods } from "../api/restart-workload.ts";
-import { withApi } from "./with-api.ts";
-import { findCurrentPods } from "../../../core/checks/restart/owned-pods.ts";
+import { type PreparedUndo, nothingToUndo } from "../step-handler.ts";
 import { awaitVolumes } from "./await-volumes.ts";
-import type { Pod } from "../../../core/model/cluster/pod.ts";
-import { readPointer } from "../../../core/codec/json-fields.ts";
-import { listNodeSteps } from "../../../core/plan/common/steps.ts";
+import { defineReconfigurationStep, finishRollback } from "./define-step.ts";
+import { withApi } from "./with-api.ts";
 
 const proxyName = "daemonset/kube-system/kube-proxy";
 

@@ -2,21 +2,21 @@
 //
 // The update needs a quorum. Members that have all moved dial each other's old addresses, so those connections are redirected until
 // every member knows the new ones. No data is restored or discarded (ADR 0039).
-import type { GateMember } from "../../../core/model/plan/live-step.ts";
-import type { NodeNetwork } from "../../ports/live.ts";
-import type { Reason } from "../../../core/model/reason.ts";
-import type { Replacement, UpdateMembersStep } from "../../../core/model/plan/reconfiguration.ts";
-import { type RunContext, livePortsForNode, nodeOf } from "../../run/run-context.ts";
-import { allSteps } from "../../../core/plan/common/steps.ts";
-import { awaitCondition, defineReconfigurationStep, forEachStep } from "./define-step.ts";
-import { distinct } from "../../../core/model/distinct.ts";
-import { handOverLeadership } from "../processes/quorum-guard.ts";
-import { isBegun } from "../api/object-backups.ts";
-import { mapInParallel } from "../../run/batches.ts";
-import { nothingToUndo } from "../step-handler.ts";
 import { replaceHosts } from "../../../core/formats/hosts.ts";
+import { distinct } from "../../../core/model/distinct.ts";
+import type { GateMember } from "../../../core/model/plan/live-step.ts";
+import type { Replacement, UpdateMembersStep } from "../../../core/model/plan/reconfiguration.ts";
+import type { Reason } from "../../../core/model/reason.ts";
+import { allSteps } from "../../../core/plan/common/steps.ts";
 import { updateCopies } from "../../journal/update-copies.ts";
+import type { NodeNetwork } from "../../ports/live.ts";
+import { mapInParallel } from "../../run/batches.ts";
+import { type RunContext, livePortsForNode, nodeOf } from "../../run/run-context.ts";
+import { isBegun } from "../api/object-backups.ts";
 import { withEtcd } from "../processes/etcd-target.ts";
+import { handOverLeadership } from "../processes/quorum-guard.ts";
+import { nothingToUndo } from "../step-handler.ts";
+import { awaitCondition, defineReconfigurationStep, forEachStep } from "./define-step.ts";
 
 export const updateMembersHandler = defineReconfigurationStep<UpdateMembersStep>(
   async (context, step) => {

@@ -1,10 +1,10 @@
 // Connects a step to the cluster's API. The run may have just started the API servers, and may restart them between two steps.
-import type { ApiAccess } from "../../../core/model/plan/live-step.ts";
 import { AppError } from "../../../core/model/errors.ts";
+import type { ApiAccess } from "../../../core/model/plan/live-step.ts";
+import { makeReason } from "../../../core/model/reason.ts";
 import type { ClusterApi } from "../../ports/cluster-api.ts";
 import { type RunContext, checkSignal } from "../../run/run-context.ts";
 import { isApiError, isApiLost } from "../../stages/gate.ts";
-import { makeReason } from "../../../core/model/reason.ts";
 
 const timeoutMs = 90_000;
 

@@ -1,9 +1,9 @@
 // Step kind `approve-csr`: reviews the CSR of a kubelet again, approves it, and waits for the certificate.
-import { makeReason, type Reason } from "../../../core/model/reason.ts";
+import type { CsrFacts } from "../../../core/checks/in-cluster/facts.ts";
 import type { ApproveCsrStep } from "../../../core/model/plan/repair.ts";
+import { makeReason, type Reason } from "../../../core/model/reason.ts";
 import { csrRef, passesReview, readCsrState } from "../../../core/plan/repair/csr-state.ts";
 import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
-import type { CsrFacts } from "../../../core/checks/in-cluster/facts.ts";
 import { checkSignal, type RunContext } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
 import { isBegun } from "../api/object-backups.ts";

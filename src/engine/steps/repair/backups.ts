@@ -1,12 +1,12 @@
 // Names the backups of a repair, and finds the expired certificates in them.
+import { certificatesIn } from "../../../core/checks/observe.ts";
 import { formatObjectName, isSameObject } from "../../../core/model/cluster/api-object.ts";
+import { isExpired } from "../../../core/model/pki/validity.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { EditObjectStep } from "../../../core/model/plan/repair.ts";
 import type { ExpiredBackupCertificate } from "../../../core/model/run/rollback-impact.ts";
-import { isExpired } from "../../../core/model/pki/validity.ts";
-import { decodeBase64Value, formatApiAddress } from "../../../core/plan/repair/object-values.ts";
 import { allSteps } from "../../../core/plan/common/steps.ts";
-import { certificatesIn } from "../../../core/checks/observe.ts";
+import { decodeBase64Value, formatApiAddress } from "../../../core/plan/repair/object-values.ts";
 import type { RunView } from "../../journal/derive-run.ts";
 import type { StoredRun } from "../../run/run-context.ts";
 import { readOldValues, type WriteIdentity } from "../api/object-backups.ts";

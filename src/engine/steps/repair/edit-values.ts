@@ -1,8 +1,8 @@
 // Step kind `edit-object`, for certificates and keys: replaces fields of an object, and restores them.
 import { hashValues } from "../../../core/codec/json-fields.ts";
 import { formatObjectName, isSameObject } from "../../../core/model/cluster/api-object.ts";
-import { makeReason } from "../../../core/model/reason.ts";
 import type { EditObjectStep, FieldEdit } from "../../../core/model/plan/repair.ts";
+import { makeReason } from "../../../core/model/reason.ts";
 import {
   compareWithGuard,
   composeValue,

@@ -1,16 +1,16 @@
 // Step kind `issue-serving`: issues a serving certificate with a new key, and stores both in the run's directory.
 import { formatObjectName } from "../../../core/model/cluster/api-object.ts";
 import { isAppError } from "../../../core/model/errors.ts";
-import { makeReason } from "../../../core/model/reason.ts";
 import type { IssueServingStep, SecretKeyRef } from "../../../core/model/plan/repair.ts";
+import { makeReason } from "../../../core/model/reason.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import { encodePrivateKey, type PrivateKey, readKeySpec, readPrivateKey } from "../../../core/pki/keys.ts";
 import { encodePem } from "../../../core/pki/pem.ts";
 import { readSecretKey } from "../../../core/plan/repair/object-values.ts";
 import { parseTemplate, signServing } from "../../../core/plan/repair/sign-serving.ts";
-import { backdateMs, newSerial, wholeSeconds } from "../files/issuing.ts";
 import type { RunContext } from "../../run/run-context.ts";
 import { describeIssued } from "../files/issued-facts.ts";
+import { backdateMs, newSerial, wholeSeconds } from "../files/issuing.ts";
 import { nothingToUndo } from "../step-handler.ts";
 import { issuedFile, removeIssuedKeys } from "./issued-files.ts";
 import { report, stepFailed, readObject } from "./repair-context.ts";

@@ -1,16 +1,16 @@
 // Step kind `reload-backend`: makes the pods of a backend serve the certificate that its Secret has now. A rollback runs the same
 // code after it has restored the Secret.
+import { certificatesIn } from "../../../core/checks/observe.ts";
 import { isSameObject } from "../../../core/model/cluster/api-object.ts";
 import { formatWorkload } from "../../../core/model/cluster/workload.ts";
-import { makeReason, type Reason } from "../../../core/model/reason.ts";
-import type { ReloadBackendStep } from "../../../core/model/plan/repair.ts";
 import { isExpired } from "../../../core/model/pki/validity.ts";
+import type { ReloadBackendStep } from "../../../core/model/plan/repair.ts";
+import { makeReason, type Reason } from "../../../core/model/reason.ts";
 import type { Certificate } from "../../../core/pki/certificate.ts";
 import { equalBytes } from "../../../core/pki/der.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import { readSecretKey } from "../../../core/plan/repair/object-values.ts";
 import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
-import { certificatesIn } from "../../../core/checks/observe.ts";
 import { noSuccessor } from "../../journal/derive-run.ts";
 import type { BackendRestart, ProbedPod } from "../../ports/cluster-api.ts";
 import type { RunContext } from "../../run/run-context.ts";

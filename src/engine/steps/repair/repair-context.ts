@@ -2,13 +2,13 @@
 import { readPointer } from "../../../core/codec/json-fields.ts";
 import { isSameObject, type ObjectRef } from "../../../core/model/cluster/api-object.ts";
 import { AppError } from "../../../core/model/errors.ts";
+import type { Plan } from "../../../core/model/plan/plan.ts";
+import type { EditObjectStep, ReloadBackendStep, RepairStep } from "../../../core/model/plan/repair.ts";
 import type { Reason } from "../../../core/model/reason.ts";
 import type { RepairProgress } from "../../../core/model/run/repair-event.ts";
-import type { EditObjectStep, ReloadBackendStep, RepairStep } from "../../../core/model/plan/repair.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
 import { withoutReconnectMarks } from "../../../core/plan/repair/caller-bundle.ts";
 import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
-import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { StepRecord } from "../../journal/derive-run.ts";
 import { checkSignal, currentRunView, type RunContext } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";

@@ -1,13 +1,9 @@
 // The parts that the handlers of all repair steps share.
-import type { RepairStep } from "../../../core/model/plan/repair.ts";
-import { updateCopies } from "../../journal/update-copies.ts";
-import { checkSignal, type RunContext, currentRunView } from "../../run/run-context.ts";
-import type { StepHandler } from "../step-handler.ts";
-import { isDone, pause, readObject } from "./repair-context.ts";
 import { formatObjectName } from "../../../core/model/cluster/api-object.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { PlanDifference } from "../../../core/model/faults.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
+import type { RepairStep } from "../../../core/model/plan/repair.ts";
 import { csrRef, readCsrState } from "../../../core/plan/repair/csr-state.ts";
 import {
   compareWithGuard,
@@ -16,8 +12,12 @@ import {
 } from "../../../core/plan/repair/object-values.ts";
 import { listRequiredAccess } from "../../../core/plan/repair/required-access.ts";
 import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
+import { updateCopies } from "../../journal/update-copies.ts";
 import type { EnginePorts } from "../../ports/engine-ports.ts";
+import { checkSignal, type RunContext, currentRunView } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
+import type { StepHandler } from "../step-handler.ts";
+import { isDone, pause, readObject } from "./repair-context.ts";
 
 /** API servers learn of a changed configuration through a watch, and do not report when they have applied it. */
 const propagationMs = 2000;

@@ -1,7 +1,8 @@
 // Step kind `verify-backend`: checks each pod against each live `caBundle`, and sends requests through the API server.
+import { verifyServing } from "../../../core/checks/in-cluster/tls-fault.ts";
+import { certificatesIn } from "../../../core/checks/observe.ts";
 import { readPointer } from "../../../core/codec/json-fields.ts";
 import { formatObjectName } from "../../../core/model/cluster/api-object.ts";
-import { type AppError, isAppError } from "../../../core/model/errors.ts";
 import {
   type BackendAddress,
   backendServerName,
@@ -9,14 +10,13 @@ import {
   formatBackend,
   type TlsFault,
 } from "../../../core/model/cluster/in-cluster.ts";
-import { hasReason, makeReason, type Reason } from "../../../core/model/reason.ts";
+import { type AppError, isAppError } from "../../../core/model/errors.ts";
 import { faultReasons } from "../../../core/model/fault-reasons.ts";
 import type { VerifyBackendStep } from "../../../core/model/plan/repair.ts";
+import { hasReason, makeReason, type Reason } from "../../../core/model/reason.ts";
 import type { Certificate } from "../../../core/pki/certificate.ts";
 import { findBundlePointer } from "../../../core/plan/repair/caller-bundle.ts";
 import { decodeBase64Value } from "../../../core/plan/repair/object-values.ts";
-import { verifyServing } from "../../../core/checks/in-cluster/tls-fault.ts";
-import { certificatesIn } from "../../../core/checks/observe.ts";
 import type { ProbedPod } from "../../ports/cluster-api.ts";
 import type { RunContext } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";

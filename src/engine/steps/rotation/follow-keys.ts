@@ -1,9 +1,9 @@
 // Step kind `follow-keys`: makes the API agree with the keys on the nodes, and tests the running processes. Each task reads the
 // cluster first, so that it can be repeated.
+import { listPodDependants } from "../../../core/checks/key-rotation/api-workloads.ts";
 import { decodeReason } from "../../../core/model/decode-reason.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { FollowKeysStep } from "../../../core/model/plan/stage.ts";
-import { listPodDependants } from "../../../core/checks/key-rotation/api-workloads.ts";
 import { currentRunView, type RunContext } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";

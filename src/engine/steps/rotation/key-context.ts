@@ -1,4 +1,6 @@
 // Retries and journals the work of a key rotation on the Kubernetes API, whose servers may restart meanwhile.
+import { formatCopyName } from "../../../core/checks/key-rotation/api-bundles.ts";
+import { parseTimeline, type Timeline } from "../../../core/checks/key-rotation/api-timeline.ts";
 import {
   type ApiObject,
   type Field,
@@ -9,8 +11,6 @@ import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import { canonicalJson } from "../../../core/plan/common/digest.ts";
-import { formatCopyName } from "../../../core/checks/key-rotation/api-bundles.ts";
-import { parseTimeline, type Timeline } from "../../../core/checks/key-rotation/api-timeline.ts";
 import type { ClusterApi } from "../../ports/cluster-api.ts";
 import type { RotatedKeys } from "../../ports/key-objects.ts";
 import { checkSignal, type RunContext } from "../../run/run-context.ts";

@@ -1,7 +1,4 @@
 // Writes the trusted CAs to the bundles of applications, and reissues the certificates in their Secrets.
-import { type ApiObject, type Field, withFields } from "../../../core/model/cluster/api-object.ts";
-import { reissueFields } from "../../../core/plan/copies/reissue.ts";
-import { selectLeaves, planChainRemoval } from "../../../core/plan/rotation/secret-leaves.ts";
 import {
   describeHeld,
   formatCopyName,
@@ -16,6 +13,9 @@ import {
   type Timeline,
 } from "../../../core/checks/key-rotation/api-timeline.ts";
 import { listLoadedObjects } from "../../../core/checks/key-rotation/pod-credentials.ts";
+import { type ApiObject, type Field, withFields } from "../../../core/model/cluster/api-object.ts";
+import { reissueFields } from "../../../core/plan/copies/reissue.ts";
+import { selectLeaves, planChainRemoval } from "../../../core/plan/rotation/secret-leaves.ts";
 import { currentApi } from "../api/current-api.ts";
 import type { ObjectEdit } from "../api/write-objects.ts";
 import { backdateMs, newSerial } from "../files/issuing.ts";

@@ -1,4 +1,6 @@
 // Plans the stages that follow the files of a key rotation.
+import { isAtRest, listChangeTimes } from "../../../core/checks/key-rotation/api-timeline.ts";
+import { selectRestarts } from "../../../core/checks/key-rotation/api-workloads.ts";
 import { volumeDelayMs } from "../../../core/model/cluster/pod.ts";
 import {
   findNamingReason,
@@ -12,8 +14,6 @@ import type {
   ListenerStage,
   RestartWorkloadStep,
 } from "../../../core/model/plan/stage.ts";
-import { isAtRest, listChangeTimes } from "../../../core/checks/key-rotation/api-timeline.ts";
-import { selectRestarts } from "../../../core/checks/key-rotation/api-workloads.ts";
 import type { RunContext } from "../../run/run-context.ts";
 import type { StagePlanner } from "../../stages/stage-context.ts";
 import { currentApi } from "../api/current-api.ts";

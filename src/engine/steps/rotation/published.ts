@@ -1,5 +1,4 @@
 // Waits until the controller-manager has published the trusted CAs and signed the token Secrets, and records when it had.
-import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import {
   formatCopyName,
   holdsTrusted,
@@ -12,6 +11,7 @@ import {
 } from "../../../core/checks/key-rotation/api-timeline.ts";
 import { listLoadedObjects } from "../../../core/checks/key-rotation/pod-credentials.ts";
 import { selectTokenSecrets } from "../../../core/checks/key-rotation/token-secrets.ts";
+import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import type { ClusterApi } from "../../ports/cluster-api.ts";
 import type { TokenSecret } from "../../ports/key-objects.ts";
 import { currentApi } from "../api/current-api.ts";

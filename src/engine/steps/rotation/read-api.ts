@@ -1,7 +1,4 @@
 // Reads the pods, tokens and CA copies that a key rotation affects. Used by its preview, its status and its runs.
-import { type ApiObject, certificateResources } from "../../../core/model/cluster/api-object.ts";
-import type { Dependant } from "../../../core/model/plan/key-rotation.ts";
-import { assessCopy } from "../../../core/plan/rotation/secret-leaves.ts";
 import {
   formatCopyName,
   type HeldCa,
@@ -10,6 +7,9 @@ import {
 import { parseTimeline } from "../../../core/checks/key-rotation/api-timeline.ts";
 import { createSignerFinder } from "../../../core/checks/key-rotation/api-tokens.ts";
 import type { KeyPolicy, PodSurvey } from "../../../core/checks/key-rotation/pod-credentials.ts";
+import { type ApiObject, certificateResources } from "../../../core/model/cluster/api-object.ts";
+import type { Dependant } from "../../../core/model/plan/key-rotation.ts";
+import { assessCopy } from "../../../core/plan/rotation/secret-leaves.ts";
 import type { ClusterApi } from "../../ports/cluster-api.ts";
 import type { TokenSecret } from "../../ports/key-objects.ts";
 

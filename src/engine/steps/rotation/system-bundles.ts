@@ -1,7 +1,4 @@
 // Updates the two ConfigMaps of Kubernetes whose CA certificates no controller removes or replaces.
-import type { ApiObject, Field, ObjectRef } from "../../../core/model/cluster/api-object.ts";
-import type { RotatedKeyName } from "../../../core/model/plan/key-rotation.ts";
-import { makeReason } from "../../../core/model/reason.ts";
 import {
   formatCopyName,
   holdsTrusted,
@@ -10,6 +7,9 @@ import {
   type RotatedCa,
   withTrusted,
 } from "../../../core/checks/key-rotation/api-bundles.ts";
+import type { ApiObject, Field, ObjectRef } from "../../../core/model/cluster/api-object.ts";
+import type { RotatedKeyName } from "../../../core/model/plan/key-rotation.ts";
+import { makeReason } from "../../../core/model/reason.ts";
 import {
   findPending,
   type KeyContext,

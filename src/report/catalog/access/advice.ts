@@ -1,7 +1,7 @@
 // Advice for the errors of `kubeconfig refresh` and `kubeconfig issue`.
+import { setServerCommand } from "../../commands/change-address.ts";
 import { note, run } from "../action.ts";
 import type { TopicAdvice } from "../subject.ts";
-import { setServerCommand } from "../../commands/change-address.ts";
 
 export const accessAdvice = {
   errors: {

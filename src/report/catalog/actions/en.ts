@@ -1,13 +1,13 @@
 // English: the wording of every action, and of where its command is typed. The types of the actions follow from this table.
+import { commonWords } from "../common/en.ts";
 import { errorTopics } from "../errors/en.ts";
 import { findingTopics } from "../findings/en.ts";
-import { refusalTopics } from "../refusals/en.ts";
-import { commonWords } from "../common/en.ts";
 import { hostedWords } from "../hosted/en.ts";
 import { nextStepWords } from "../next-step/en.ts";
 import { noticesWords } from "../notices/en.ts";
 import { obstaclesWords } from "../obstacles/en.ts";
 import { ownersWords } from "../owners/en.ts";
+import { refusalTopics } from "../refusals/en.ts";
 import { reissueWords } from "../reissue/en.ts";
 import { remediesWords } from "../remedies/en.ts";
 import { rotationWords } from "../rotation/en.ts";

@@ -1,19 +1,19 @@
 // Chinese: the wording of every action, and of where its command is typed.
-import type { ActionWords, nextStep as englishNextStep, places as english } from "./en.ts";
+import { commonWords } from "../common/zh.ts";
 import { errorTopics } from "../errors/zh.ts";
 import { findingTopics } from "../findings/zh.ts";
-import { refusalTopics } from "../refusals/zh.ts";
-import { commonWords } from "../common/zh.ts";
 import { hostedWords } from "../hosted/zh.ts";
 import { nextStepWords } from "../next-step/zh.ts";
 import { noticesWords } from "../notices/zh.ts";
 import { obstaclesWords } from "../obstacles/zh.ts";
 import { ownersWords } from "../owners/zh.ts";
+import { refusalTopics } from "../refusals/zh.ts";
 import { reissueWords } from "../reissue/zh.ts";
 import { remediesWords } from "../remedies/zh.ts";
 import { rotationWords } from "../rotation/zh.ts";
 import { stagesWords } from "../stages/zh.ts";
 import { collectActions } from "../topic.ts";
+import type { ActionWords, nextStep as englishNextStep, places as english } from "./en.ts";
 
 export const topics = [
   ...findingTopics,

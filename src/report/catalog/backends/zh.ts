@@ -5,8 +5,8 @@ import { formatDateIso, spanZh } from "../../time.ts";
 import { inClusterTerms as terms } from "../in-cluster-terms/zh.ts";
 import { combineEffects, objectPath, otherCallers } from "../message-parts.ts";
 import type { Translation } from "../topic.ts";
-import type { backendsWords as englishWords } from "./en.ts";
 import type { Worded } from "../types.ts";
+import type { backendsWords as englishWords } from "./en.ts";
 
 function effects(p: AffectedBackend, isFuture = false): string {
   return combineEffects(p.effects, terms.list)

@@ -1,9 +1,9 @@
 // English: the command line.
 import { formatDate } from "../../time.ts";
+import { accessEn } from "../access/en.ts";
 import { cliHelpEn } from "../help/en.ts";
 import { cliLabEn } from "../lab/en.ts";
 import type { Texts } from "../types.ts";
-import { accessEn } from "../access/en.ts";
 
 /** The values in the comments of a Job manifest. Commands are complete and ready to type. */
 interface JobWords {

@@ -1,9 +1,9 @@
 // Chinese: the command line.
 import { formatDateIso } from "../../time.ts";
+import { accessZh } from "../access/zh.ts";
 import { cliHelpZh } from "../help/zh.ts";
 import { cliLabZh } from "../lab/zh.ts";
 import type { cliEn } from "./en.ts";
-import { accessZh } from "../access/zh.ts";
 
 export const cliZh: typeof cliEn = {
   ...cliHelpZh,

@@ -1,10 +1,10 @@
 // Actions that findings, refusals and errors share.
-import { procedureCommand } from "../../commands/owner-procedure.ts";
 import type { Owner } from "../../../core/model/cluster/owner.ts";
 import type { EtcdClient, EtcdGateProblem } from "../../../core/model/cluster/quorum.ts";
 import { renewCasCommand, renewClusterCommand } from "../../commands/ca-renewal.ts";
 import { initCommands } from "../../commands/cluster-file.ts";
 import { objectionRemedyCommand } from "../../commands/etcdctl.ts";
+import { procedureCommand } from "../../commands/owner-procedure.ts";
 import { logCommand } from "../../commands/processes.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";

@@ -1,7 +1,7 @@
 // Chinese: the problems in a configuration file.
 import type { ConfigProblem, ConfigProblemCode } from "../../../core/model/config-problem.ts";
-import { suggestName } from "./suggest-name.ts";
 import type { Worded } from "../types.ts";
+import { suggestName } from "./suggest-name.ts";
 
 const list = (names: readonly string[]): string => names.join("、") || "无";
 

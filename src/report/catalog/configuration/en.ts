@@ -1,6 +1,6 @@
 // English: errors about cluster files, profiles and the daemon's settings.
-import type { TopicWords } from "../topic.ts";
 import { listProblems } from "../config-problems/en.ts";
+import type { TopicWords } from "../topic.ts";
 
 export const configurationWords = {
   errors: {

@@ -1,7 +1,7 @@
 // Chinese: errors about cluster files, profiles and the daemon's settings.
+import { listProblems } from "../config-problems/zh.ts";
 import type { Translation } from "../topic.ts";
 import type { configurationWords as englishWords } from "./en.ts";
-import { listProblems } from "../config-problems/zh.ts";
 
 export const configurationWords: Translation<typeof englishWords> = {
   errors: {

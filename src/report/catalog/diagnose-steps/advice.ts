@@ -1,16 +1,17 @@
 // Builds the command that `diagnose` recommends for the diagnosed node. It is the same in every language.
-import { addKeyIdentifiersCommand } from "../../commands/ca-renewal.ts";
-import { discoveryFileCommand } from "../../commands/kubeadm.ts";
-import { enableServingRequestsCommand, replaceTokenCommand } from "../../commands/kubelet-setup.ts";
-import { procedureCommand } from "../../commands/owner-procedure.ts";
-import { replaceHostCommand } from "../../commands/server-address.ts";
 import { baseName } from "../../../core/formats/program.ts";
 import type { DiagnosisStep, OtherFault } from "../../../core/model/checks/diagnosis.ts";
 import type { Renewal } from "../../../core/model/checks/next-step.ts";
 import type { UnreadableInput } from "../../../core/model/unreadable-input.ts";
+import { belowRoot } from "../../below-root.ts";
+import { addKeyIdentifiersCommand } from "../../commands/ca-renewal.ts";
 import { clockCommand, syncClockCommand } from "../../commands/clock.ts";
 import { etcdctl, freeEtcdSpaceCommand } from "../../commands/etcdctl.ts";
+import { discoveryFileCommand } from "../../commands/kubeadm.ts";
 import { kubectlForTool } from "../../commands/kubectl-query.ts";
+import { enableServingRequestsCommand, replaceTokenCommand } from "../../commands/kubelet-setup.ts";
+import { moveCommands } from "../../commands/move-nodes.ts";
+import { procedureCommand } from "../../commands/owner-procedure.ts";
 import {
   diagnoseJournal,
   kubectlAs,
@@ -18,13 +19,12 @@ import {
   logCommand,
   restartComponentsCommand,
 } from "../../commands/processes.ts";
+import { replaceHostCommand } from "../../commands/server-address.ts";
 import { convertFileCommand } from "../../commands/unpack.ts";
-import { belowRoot } from "../../below-root.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
 import { plainTool, remoteTool, type Tool, toolCommand } from "../../tool-command.ts";
 import { renewalCommands, repairStepCommand } from "../next-step/advice.ts";
-import { moveCommands } from "../../commands/move-nodes.ts";
 
 export interface StepContext {
   readonly tool: Tool;

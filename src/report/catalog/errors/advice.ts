@@ -1,25 +1,25 @@
 // Chooses the actions for an error.
 import { type AppError, type ErrorCode, type ErrorParams, isAppError } from "../../../core/model/errors.ts";
 import type { Tool } from "../../tool-command.ts";
+import { accessAdvice } from "../access/advice.ts";
 import { type Action, distinctActions } from "../action.ts";
-import { atAddress } from "../at-address.ts";
-import type { ErrorAdvisers } from "../subject.ts";
 import { archiveAdvice } from "../archive/advice.ts";
+import { atAddress } from "../at-address.ts";
 import { clusterAccessAdvice } from "../cluster-access/advice.ts";
 import { configurationAdvice } from "../configuration/advice.ts";
 import { contentAdvice } from "../content/advice.ts";
 import { daemonAdvice } from "../daemon/advice.ts";
 import { hostsAdvice } from "../hosts/advice.ts";
+import { reconfigurationErrorsAdvice } from "../reconfiguration-errors/advice.ts";
 import { repairErrorsAdvice } from "../repair-errors/advice.ts";
 import { rotationErrorsAdvice } from "../rotation-errors/advice.ts";
 import { runFailuresAdvice } from "../run-failures/advice.ts";
 import { runStateAdvice } from "../run-state/advice.ts";
 import { serversAdvice } from "../servers/advice.ts";
 import { storesAdvice } from "../stores/advice.ts";
-import { usageAdvice } from "../usage/advice.ts";
+import type { ErrorAdvisers } from "../subject.ts";
 import { mergeTables } from "../topic.ts";
-import { accessAdvice } from "../access/advice.ts";
-import { reconfigurationErrorsAdvice } from "../reconfiguration-errors/advice.ts";
+import { usageAdvice } from "../usage/advice.ts";
 
 export const errorAdvisers: ErrorAdvisers = mergeTables(
   [

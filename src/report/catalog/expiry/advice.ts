@@ -1,5 +1,6 @@
 // Advice for findings about expiry and start dates.
 import type { FindingParams } from "../../../core/model/checks/finding.ts";
+import { defaultWithinMs } from "../../../core/model/duration.ts";
 import { clockCommand } from "../../commands/clock.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
@@ -9,7 +10,6 @@ import { renewCas } from "../common/advice.ts";
 import { renewalOrObstacles } from "../obstacles/advice.ts";
 import { renewDue } from "../remedies/advice.ts";
 import type { Subject, TopicAdvice } from "../subject.ts";
-import { defaultWithinMs } from "../../../core/model/duration.ts";
 
 function shortenLifetime(): Action {
   return note("shorten-lifetime");

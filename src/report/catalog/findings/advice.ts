@@ -7,24 +7,24 @@ import { repairCommand } from "../../commands/repair.ts";
 import { shellQuote } from "../../shell.ts";
 import type { Tool } from "../../tool-command.ts";
 import { type Action, distinctActions, locate, note, run, type RunOn, runOnNode } from "../action.ts";
-import { renewControlPlane } from "../common/advice.ts";
-import { adviseHosted } from "../hosted/advice.ts";
-import { adviseObstacle } from "../obstacles/advice.ts";
-import { adviseRefusal } from "../refusals/advice.ts";
-import type { FindingAdvisers, GroupAdvisers, Subject } from "../subject.ts";
 import { apiCopiesAdvice } from "../api-copies/advice.ts";
 import { backendsAdvice } from "../backends/advice.ts";
+import { renewControlPlane } from "../common/advice.ts";
 import { expiryAdvice } from "../expiry/advice.ts";
 import { filesAdvice } from "../files/advice.ts";
+import { adviseHosted } from "../hosted/advice.ts";
 import { identityAdvice } from "../identity/advice.ts";
 import { kubeconfigsAdvice } from "../kubeconfigs/advice.ts";
 import { nodesAdvice } from "../nodes/advice.ts";
+import { adviseObstacle } from "../obstacles/advice.ts";
 import { openRunsAdvice } from "../open-runs/advice.ts";
 import { platformAdvice } from "../platform/advice.ts";
 import { processesAdvice } from "../processes/advice.ts";
+import { adviseRefusal } from "../refusals/advice.ts";
 import { storedCertificatesAdvice } from "../stored-certificates/advice.ts";
-import { unmanagedAdvice } from "../unmanaged/advice.ts";
+import type { FindingAdvisers, GroupAdvisers, Subject } from "../subject.ts";
 import { mergeTables } from "../topic.ts";
+import { unmanagedAdvice } from "../unmanaged/advice.ts";
 
 /** The context for generating advice: which nodes were checked, and the options with which Perennial was called. */
 export interface Scope {

@@ -10,9 +10,9 @@ import { openRunsWords } from "../open-runs/en.ts";
 import { platformWords } from "../platform/en.ts";
 import { processesWords } from "../processes/en.ts";
 import { storedCertificatesWords } from "../stored-certificates/en.ts";
-import { unmanagedWords } from "../unmanaged/en.ts";
 import { collectField } from "../topic.ts";
 import type { FindingMessages, ManyMessages } from "../types.ts";
+import { unmanagedWords } from "../unmanaged/en.ts";
 
 export const findingTopics = [
   apiCopiesWords,

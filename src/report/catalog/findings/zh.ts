@@ -10,9 +10,9 @@ import { openRunsWords } from "../open-runs/zh.ts";
 import { platformWords } from "../platform/zh.ts";
 import { processesWords } from "../processes/zh.ts";
 import { storedCertificatesWords } from "../stored-certificates/zh.ts";
-import { unmanagedWords } from "../unmanaged/zh.ts";
 import { collectField } from "../topic.ts";
 import type { FindingMessages, ManyMessages } from "../types.ts";
+import { unmanagedWords } from "../unmanaged/zh.ts";
 
 export const findingTopics = [
   apiCopiesWords,

@@ -1,8 +1,8 @@
 // Advice for findings about key pairs, issuers and identities.
 import { addKeyIdentifiersCommand } from "../../commands/ca-renewal.ts";
 import { extractCaCommand } from "../../commands/ca-renewal.ts";
-import { flags } from "../../flags.ts";
 import { moveToFrontCommand } from "../../commands/files.ts";
+import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
 import type { Tool } from "../../tool-command.ts";
 import { type Action, note, renew, run, shell } from "../action.ts";

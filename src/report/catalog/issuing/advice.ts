@@ -2,10 +2,10 @@
 import { decodeAddress } from "../../../core/model/address.ts";
 import { decodeCapabilities } from "../../../core/model/cluster/capabilities.ts";
 import type { SlotsAt } from "../../../core/model/plan/refusal-fields.ts";
+import { bundleBelow } from "../../below-root.ts";
 import { renewCasCommand } from "../../commands/ca-renewal.ts";
 import { kubeadmPhase } from "../../commands/kubeadm.ts";
 import { restoreCaCommands } from "../../commands/restore-ca.ts";
-import { bundleBelow } from "../../below-root.ts";
 import { flags } from "../../flags.ts";
 import type { Tool } from "../../tool-command.ts";
 import { type Action, note, run, shell, when } from "../action.ts";

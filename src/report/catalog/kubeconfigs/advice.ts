@@ -1,6 +1,6 @@
 // Advice for findings about kubeconfigs and other copies on a node.
-import { replaceHostCommand } from "../../commands/server-address.ts";
 import { linkCommand } from "../../commands/kubelet-link.ts";
+import { replaceHostCommand } from "../../commands/server-address.ts";
 import { shellQuote } from "../../shell.ts";
 import { type Action, note, renew, shell, when } from "../action.ts";
 import { inspectFile } from "../common/advice.ts";

@@ -1,6 +1,7 @@
 // Builds the commands of the next step.
 import type { AnyFinding } from "../../../core/model/checks/finding.ts";
 import type { NextStep, Renewal, RepairFilesStep } from "../../../core/model/checks/next-step.ts";
+import { defaultWithinMs } from "../../../core/model/duration.ts";
 import { assertNever } from "../../../core/model/errors.ts";
 import { groupBy } from "../../../core/model/group-by.ts";
 import { mergedRefusals } from "../../../core/model/plan/refusal.ts";
@@ -12,9 +13,8 @@ import { shellQuote } from "../../shell.ts";
 import { remoteTool, sudoCommand, type Tool } from "../../tool-command.ts";
 import { type Action, distinctActions, note, onControlPlane, run, when } from "../action.ts";
 import { adviseFinding, adviseGroup, type Scope } from "../findings/advice.ts";
-import { adviseRefusal } from "../refusals/advice.ts";
-import { defaultWithinMs } from "../../../core/model/duration.ts";
 import { adviseMove } from "../reconfiguration-errors/advice.ts";
+import { adviseRefusal } from "../refusals/advice.ts";
 
 /**
  * Returns the suggested actions for the recommended next step, in the order in which to perform them.

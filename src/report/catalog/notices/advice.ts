@@ -1,7 +1,7 @@
 // Chooses the actions for a notice in a plan. Most notices have none.
 import type { Notice } from "../../../core/model/plan/notice.ts";
-import { kubectlAs, stopPodCommand } from "../../commands/processes.ts";
 import { belowRoot, bundleBelow } from "../../below-root.ts";
+import { kubectlAs, stopPodCommand } from "../../commands/processes.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
 import type { Tool } from "../../tool-command.ts";

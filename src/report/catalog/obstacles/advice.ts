@@ -1,14 +1,14 @@
 // Advice for a certificate that `renew NAME` cannot renew.
+import type { Obstacle } from "../../../core/model/checks/finding.ts";
+import { assertNever } from "../../../core/model/errors.ts";
+import { belowRoot } from "../../below-root.ts";
+import { kubeletKubeconfigCommand } from "../../commands/kubeadm.ts";
 import {
   createTokenCommand,
   replaceTokenCommand,
   restartUnitCommand,
   signKubeletKubeconfigCommand,
 } from "../../commands/kubelet-setup.ts";
-import { belowRoot } from "../../below-root.ts";
-import type { Obstacle } from "../../../core/model/checks/finding.ts";
-import { assertNever } from "../../../core/model/errors.ts";
-import { kubeletKubeconfigCommand } from "../../commands/kubeadm.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
 import { remoteTool, type Tool } from "../../tool-command.ts";

@@ -4,8 +4,8 @@ import { formatDateIso } from "../../time.ts";
 import { errors } from "../errors/zh.ts";
 import { saidError } from "../message-parts.ts";
 import type { Translation } from "../topic.ts";
-import type { preconditionsWords as englishWords } from "./en.ts";
 import type { Worded } from "../types.ts";
+import type { preconditionsWords as englishWords } from "./en.ts";
 
 const names = (refusal: Worded<Refusal>): string => refusedNames(refusal).join(", ");
 

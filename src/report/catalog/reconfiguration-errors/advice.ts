@@ -1,9 +1,9 @@
 // Advice for the refusals of `change-address` and `csr migrate-kubelets`.
-import { type Action, note, onControlPlane, run } from "../action.ts";
-import type { TopicAdvice } from "../subject.ts";
 import type { MoveAdvice } from "../../../core/model/cluster/moved-node.ts";
 import { moveCommands } from "../../commands/move-nodes.ts";
 import type { Tool } from "../../tool-command.ts";
+import { type Action, note, onControlPlane, run } from "../action.ts";
+import type { TopicAdvice } from "../subject.ts";
 
 /** Returns the actions for nodes that have moved. The last one is always a command. */
 export function adviseMove(advice: MoveAdvice, tool: Tool): readonly Action[] {

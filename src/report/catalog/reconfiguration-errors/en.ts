@@ -1,6 +1,6 @@
 // English: the refusals of `change-address` and `csr migrate-kubelets`.
-import type { TopicWords } from "../topic.ts";
 import type { MoveAdvice } from "../../../core/model/cluster/moved-node.ts";
+import type { TopicWords } from "../topic.ts";
 
 export const reconfigurationErrorsWords = {
   errors: {

@@ -1,6 +1,6 @@
 // Chooses the actions for a refusal of the planner.
-import { callForRefusal, type Refusal } from "../../../core/model/plan/refusal.ts";
 import type { RefusalCode } from "../../../core/model/plan/refusal-fields.ts";
+import { callForRefusal, type Refusal } from "../../../core/model/plan/refusal.ts";
 import type { Tool } from "../../tool-command.ts";
 import { type Action, locate, runOnNode } from "../action.ts";
 import { atAddress } from "../at-address.ts";
@@ -8,8 +8,8 @@ import { allowLink } from "../common/advice.ts";
 import { externalCaAdvice } from "../external-ca/advice.ts";
 import { issuingAdvice } from "../issuing/advice.ts";
 import { preconditionsAdvice } from "../preconditions/advice.ts";
-import { mergeTables } from "../topic.ts";
 import type { RefusalAdvisers } from "../subject.ts";
+import { mergeTables } from "../topic.ts";
 
 export const refusalAdvisers: RefusalAdvisers = mergeTables(
   [externalCaAdvice, issuingAdvice, preconditionsAdvice],

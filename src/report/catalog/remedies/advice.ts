@@ -4,8 +4,8 @@ import { decodeCapabilities } from "../../../core/model/cluster/capabilities.ts"
 import type { NamedCluster } from "../../../core/model/cluster/named-cluster.ts";
 import { findNamingReason, formatWorkload, type Workload } from "../../../core/model/cluster/workload.ts";
 import type { ErrorParams } from "../../../core/model/errors.ts";
-import type { Refusal } from "../../../core/model/plan/refusal.ts";
 import type { RefusalCode, SlotsAt } from "../../../core/model/plan/refusal-fields.ts";
+import type { Refusal } from "../../../core/model/plan/refusal.ts";
 import { decryptCommand, installCommand, moveAsideCommand } from "../../commands/files.ts";
 import { moveManifestsCommand } from "../../commands/move-manifests.ts";
 import { grepKubeletLogCommand } from "../../commands/processes.ts";

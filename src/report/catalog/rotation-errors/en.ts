@@ -1,10 +1,10 @@
 // English: errors about key rotations that are refused.
 import { assertNever } from "../../../core/model/errors.ts";
 import type { ListenerProbe, RotationRefusal } from "../../../core/model/plan/key-rotation.ts";
-import type { Worded } from "../types.ts";
 import { flags } from "../../flags.ts";
 import { describeDependence, restartEffects } from "../phrases/en.ts";
 import type { TopicWords } from "../topic.ts";
+import type { Worded } from "../types.ts";
 
 const suppliedFaults = {
   "not-ca": "it is not a CA certificate",

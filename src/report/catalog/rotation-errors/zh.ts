@@ -1,10 +1,10 @@
 // Chinese: errors about key rotations that are refused.
 import { assertNever } from "../../../core/model/errors.ts";
 import type { ListenerProbe, RotationRefusal } from "../../../core/model/plan/key-rotation.ts";
-import type { Worded } from "../types.ts";
 import { flags } from "../../flags.ts";
 import { describeDependence, restartEffects } from "../phrases/zh.ts";
 import type { Translation } from "../topic.ts";
+import type { Worded } from "../types.ts";
 import type { rotationErrorsWords as englishWords } from "./en.ts";
 
 const suppliedFaults = {

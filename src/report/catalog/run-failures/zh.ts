@@ -1,10 +1,10 @@
 // Chinese: errors about steps and nodes that fail during a run.
 import type { ErrorParams } from "../../../core/model/errors.ts";
 import type { NodeFailureOutcome } from "../../../core/model/faults.ts";
-import type { Worded } from "../types.ts";
 import { messageForCode } from "../../message-for-code.ts";
 import { objectionsZh, silentZh } from "../phrases/zh.ts";
 import type { Translation } from "../topic.ts";
+import type { Worded } from "../types.ts";
 import type { runFailuresWords as englishWords } from "./en.ts";
 
 const outcomes: Readonly<Record<NodeFailureOutcome, string>> = {

@@ -1,6 +1,6 @@
 // Advice for errors about locks, plans, journals and the state directory.
-import type { ErrorParams } from "../../../core/model/errors.ts";
 import { minLifetimeSeconds } from "../../../core/model/cluster/renewal-policy.ts";
+import type { ErrorParams } from "../../../core/model/errors.ts";
 import type { LifetimeSource } from "../../../core/model/plan/lifetime.ts";
 import { setRunAsideCommand } from "../../commands/files.ts";
 import { lockingPodCommands } from "../../commands/kubectl-query.ts";

@@ -1,6 +1,6 @@
 // The reasons and details of a cluster's status, which the daemon derives and the messages describe.
-import type { Language } from "../../language.ts";
 import type { OperationRequest } from "../../../core/model/plan/operation-request.ts";
+import type { Language } from "../../language.ts";
 
 /** The main reason for a cluster's status. Timestamps are in ms since the epoch. */
 export type ClusterStatusReason =

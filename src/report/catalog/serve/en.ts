@@ -1,8 +1,8 @@
 // English: `perennial serve` and its notifications.
-import { localTime } from "../../local-time.ts";
-import type { ClusterStatusDetail, ClusterStatusReason } from "./cluster-status.ts";
-import type { MessagesOf } from "../types.ts";
 import type { OperationRequest } from "../../../core/model/plan/operation-request.ts";
+import { localTime } from "../../local-time.ts";
+import type { MessagesOf } from "../types.ts";
+import type { ClusterStatusDetail, ClusterStatusReason } from "./cluster-status.ts";
 
 const certificates = (count: number): string => (count === 1 ? "1 certificate" : `${count} certificates`);
 

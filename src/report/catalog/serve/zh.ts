@@ -1,7 +1,7 @@
 // Chinese: `perennial serve` and its notifications.
+import type { OperationRequest } from "../../../core/model/plan/operation-request.ts";
 import { localTime } from "../../local-time.ts";
 import type { serveEn } from "./en.ts";
-import type { OperationRequest } from "../../../core/model/plan/operation-request.ts";
 
 export const serveZh: typeof serveEn = {
   listening: (url) => `仪表板地址：${url}。按 Ctrl-C 停止守护进程，进行中的运行不受影响。`,

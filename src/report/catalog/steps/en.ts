@@ -2,11 +2,11 @@
 import type { MinReady } from "../../../core/model/cluster/readiness.ts";
 import type { ReadyStep } from "../../../core/model/plan/live-step.ts";
 import type { PhaseId, Step } from "../../../core/model/plan/plan.ts";
+import type { ReconfigurationStep } from "../../../core/model/plan/reconfiguration.ts";
 import type { RepairStep } from "../../../core/model/plan/repair.ts";
 import { flags } from "../../flags.ts";
 import { counted } from "../phrases/en.ts";
 import type { ArchiveWords, PhaseWords, StepWords } from "../types.ts";
-import type { ReconfigurationStep } from "../../../core/model/plan/reconfiguration.ts";
 
 /** Formats the required number of Ready nodes as `5` or `75 %`. */
 function needed(need: MinReady): string {

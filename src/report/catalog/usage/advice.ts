@@ -1,10 +1,10 @@
 // Advice for errors about the command line's arguments, input and output.
 import { hasSystemCode } from "../../../core/checks/unreadable.ts";
 import { hasReason } from "../../../core/model/reason.ts";
+import { closestName } from "../../closest-name.ts";
 import { appliesToAllCertificates } from "../../commands/files.ts";
 import { kubectlForTool } from "../../commands/kubectl-query.ts";
 import { convertFileCommand } from "../../commands/unpack.ts";
-import { closestName } from "../../closest-name.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
 import { plainTool, remoteTool, toolCommand } from "../../tool-command.ts";

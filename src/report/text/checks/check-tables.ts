@@ -1,13 +1,13 @@
 // Renders the tables of `check`: kubeadm's two, byte for byte (kubeadm 1.24 and later), and one for all other certificates.
-import { isExpired } from "../../../core/model/pki/validity.ts";
 import type { AuthorityRow, CertificateRow, CheckResult } from "../../../core/model/checks/check.ts";
 import type { Origin } from "../../../core/model/pki/inventory.ts";
-import type { Paint } from "../color.ts";
+import { isExpired } from "../../../core/model/pki/validity.ts";
 import { safeText } from "../../escape.ts";
-import type { Messages } from "../../messages.ts";
-import { fits, dropColumnsToFit, formatTable } from "../table.ts";
-import { formatResidual } from "../../time.ts";
 import type { Language } from "../../language.ts";
+import type { Messages } from "../../messages.ts";
+import { formatResidual } from "../../time.ts";
+import type { Paint } from "../color.ts";
+import { fits, dropColumnsToFit, formatTable } from "../table.ts";
 
 export interface CheckTextOptions {
   readonly lang: Language;

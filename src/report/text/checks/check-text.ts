@@ -1,18 +1,18 @@
 // Renders the text output of `check`: the certificate tables, the findings by severity, and a summary line.
 import type { CheckResult } from "../../../core/model/checks/check.ts";
 import type { Severity } from "../../../core/model/checks/finding.ts";
-import { authorityTable, certificateTable, otherTable, type CheckTextOptions } from "./check-tables.ts";
-import { painter, severityStyles } from "../color.ts";
+import { displayWidth } from "../../../core/model/display-width.ts";
 import { safeData, safeText } from "../../escape.ts";
+import type { Language } from "../../language.ts";
+import { messagesFor } from "../../messages.ts";
+import { formatResidual } from "../../time.ts";
+import { painter, severityStyles } from "../color.ts";
+import { wrapText } from "../wrap.ts";
+import { authorityTable, certificateTable, otherTable, type CheckTextOptions } from "./check-tables.ts";
 import { type FindingContext, type FindingGroup, renderFindingGroups } from "./finding-text.ts";
 import { coverageLines } from "./in-cluster-summary.ts";
 import { inClusterTables } from "./in-cluster-tables.ts";
-import type { Language } from "../../language.ts";
-import { messagesFor } from "../../messages.ts";
 import { nextStepLines } from "./next-step-text.ts";
-import { formatResidual } from "../../time.ts";
-import { displayWidth } from "../../../core/model/display-width.ts";
-import { wrapText } from "../wrap.ts";
 
 /** Renders the complete output of `check`, with a trailing newline. */
 export function renderCheck(result: CheckResult, options: CheckTextOptions): string {

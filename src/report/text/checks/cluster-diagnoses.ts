@@ -1,14 +1,14 @@
 // Renders `diagnose` for one or several nodes, followed by the nodes that could not be reached.
+import { findMostUrgentNode, needsAttention } from "../../../core/checks/diagnose/diagnose.ts";
 import type { DiagnoseResult } from "../../../core/model/checks/diagnosis.ts";
 import type { AnyFinding } from "../../../core/model/checks/finding.ts";
-import { findMostUrgentNode, needsAttention } from "../../../core/checks/diagnose/diagnose.ts";
-import { painter, severityStyles } from "../color.ts";
 import { type DiagnoseJsonOptions, diagnosesToJson } from "../../json/diagnose-json.ts";
-import { type DiagnoseTextOptions, renderDiagnoses, renderMostUrgentStep } from "./diagnose-text.ts";
-import { renderFinding, renderFindingGroups } from "./finding-text.ts";
 import { messagesFor } from "../../messages.ts";
 import { formatTimestamp } from "../../time.ts";
 import { localizeActions } from "../action-text.ts";
+import { painter, severityStyles } from "../color.ts";
+import { type DiagnoseTextOptions, renderDiagnoses, renderMostUrgentStep } from "./diagnose-text.ts";
+import { renderFinding, renderFindingGroups } from "./finding-text.ts";
 
 interface ClusterDiagnoses {
   readonly at: number;

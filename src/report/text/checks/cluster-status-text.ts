@@ -1,9 +1,9 @@
 // Describes a cluster's status as a headline and a detail, for the dashboard and other clients of the daemon.
-import type { Language } from "../../language.ts";
+import type { ClusterStatusDetail, ClusterStatusReason } from "../../catalog/serve/cluster-status.ts";
 import { serveEn } from "../../catalog/serve/en.ts";
 import { serveZh } from "../../catalog/serve/zh.ts";
+import type { Language } from "../../language.ts";
 import { messageForCode } from "../../message-for-code.ts";
-import type { ClusterStatusDetail, ClusterStatusReason } from "../../catalog/serve/cluster-status.ts";
 
 /** Returns the headline of a cluster's status. Times are described relative to `now`. */
 export function statusHeadline(reason: ClusterStatusReason, now: number, lang: Language): string {

@@ -1,13 +1,13 @@
 // Combines the results for several clusters: as text with a heading for each, or as one JSON object.
-import { encodeError } from "../../../core/model/run/encode-records.ts";
 import type { AppError } from "../../../core/model/errors.ts";
+import { encodeError } from "../../../core/model/run/encode-records.ts";
 import { cliMessages } from "../../cli-messages.ts";
-import { painter } from "../color.ts";
-import { renderError, formatError } from "../error-text.ts";
 import { safeText } from "../../escape.ts";
 import type { Language } from "../../language.ts";
 import { formatTimestamp } from "../../time.ts";
 import { localizeActions } from "../action-text.ts";
+import { painter } from "../color.ts";
+import { renderError, formatError } from "../error-text.ts";
 
 export interface ClusterPart {
   /** The path of the cluster file. */

@@ -1,11 +1,11 @@
 // Renders the result of `copies` as text and as JSON.
 import type { CopiesResult } from "../../../core/model/pki/copies.ts";
 import { safeData } from "../../escape.ts";
-import { reasonText } from "../../reason-text.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
-import { formatTable } from "../table.ts";
+import { reasonText } from "../../reason-text.ts";
 import { formatTimestamp } from "../../time.ts";
+import { formatTable } from "../table.ts";
 
 /**
  * Renders the table of certificate copies, followed by the nodes and API resources that could not be searched.

@@ -6,19 +6,19 @@ import type {
   Certainty,
   DiagnosisStep,
 } from "../../../core/model/checks/diagnosis.ts";
+import { displayWidth } from "../../../core/model/display-width.ts";
+import { stepCommand } from "../../catalog/diagnose-steps/advice.ts";
+import type { Worded } from "../../catalog/types.ts";
 import { cliMessages } from "../../cli-messages.ts";
-import { type Paint, type Style, painter } from "../color.ts";
 import { type DiagnoseMessages, diagnoseMessages } from "../../diagnose-messages.ts";
-import { locateStep } from "./diagnose-place.ts";
 import { prepareForDisplay } from "../../display-data.ts";
 import { flags } from "../../flags.ts";
 import type { Language } from "../../language.ts";
-import { stepCommand } from "../../catalog/diagnose-steps/advice.ts";
 import { shellQuote } from "../../shell.ts";
 import { plainTool, rootArguments, toolCommand } from "../../tool-command.ts";
-import { displayWidth } from "../../../core/model/display-width.ts";
-import type { Worded } from "../../catalog/types.ts";
+import { type Paint, type Style, painter } from "../color.ts";
 import { wrapText } from "../wrap.ts";
+import { locateStep } from "./diagnose-place.ts";
 
 export interface DiagnoseTextOptions {
   readonly lang: Language;

@@ -1,17 +1,17 @@
 // Renders findings as escaped text in one language, individually or grouped by code.
-import { awaitsRun } from "../../../core/model/checks/next-step.ts";
+import { isPermissionFinding } from "../../../core/checks/unreadable.ts";
 import type { CheckResult } from "../../../core/model/checks/check.ts";
 import type { AnyFinding, FindingCode, Severity } from "../../../core/model/checks/finding.ts";
-import { isPermissionFinding } from "../../../core/checks/unreadable.ts";
-import { actionLines } from "../action-text.ts";
+import { awaitsRun } from "../../../core/model/checks/next-step.ts";
 import type { Action } from "../../catalog/action.ts";
 import { adviseFinding, adviseGroup, isRenewable, type Scope } from "../../catalog/findings/advice.ts";
+import type { FindingView, ManyMessage } from "../../catalog/types.ts";
 import { prepareForDisplay } from "../../display-data.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
-import type { FindingView, ManyMessage } from "../../catalog/types.ts";
-import { qualifiedFindingName, namesOnNodes } from "../names-on-nodes.ts";
 import { rootArguments, type Tool, toolCommand } from "../../tool-command.ts";
+import { actionLines } from "../action-text.ts";
+import { qualifiedFindingName, namesOnNodes } from "../names-on-nodes.ts";
 
 export interface FindingText {
   readonly sentence: string;

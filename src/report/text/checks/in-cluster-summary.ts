@@ -1,7 +1,7 @@
 // Renders the lines that state what a check inside the cluster covered.
 import type { CheckResult } from "../../../core/model/checks/check.ts";
-import { distinctBy } from "../../../core/model/distinct.ts";
 import { formatBackend } from "../../../core/model/cluster/in-cluster.ts";
+import { distinctBy } from "../../../core/model/distinct.ts";
 import { safeData } from "../../escape.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";

@@ -1,24 +1,24 @@
 // Renders the tables of a check inside the cluster. Without `-o wide`, their length does not grow with the cluster.
-import { formatObjectName } from "../../../core/model/cluster/api-object.ts";
-import { distinctBy } from "../../../core/model/distinct.ts";
-import {
-  formatBackend,
-  formatRepairTarget,
-  repairTargetFor,
-  callerStatuses,
-} from "../../../core/model/cluster/in-cluster.ts";
 import type {
   CallerRow,
   CertificateLocation,
   InClusterCertificateRow,
   InClusterResult,
 } from "../../../core/model/checks/in-cluster-result.ts";
-import type { CheckTextOptions } from "./check-tables.ts";
-import { painter } from "../color.ts";
+import { formatObjectName } from "../../../core/model/cluster/api-object.ts";
+import {
+  formatBackend,
+  formatRepairTarget,
+  repairTargetFor,
+  callerStatuses,
+} from "../../../core/model/cluster/in-cluster.ts";
+import { distinctBy } from "../../../core/model/distinct.ts";
 import { safeText } from "../../escape.ts";
 import { messagesFor } from "../../messages.ts";
-import { dropColumnsToFit, formatTable } from "../table.ts";
 import { formatResidual } from "../../time.ts";
+import { painter } from "../color.ts";
+import { dropColumnsToFit, formatTable } from "../table.ts";
+import type { CheckTextOptions } from "./check-tables.ts";
 
 const maxCallers = 10;
 

@@ -1,15 +1,15 @@
 // Renders the output of `check` and the overview for a cluster that was checked with only a kubeconfig.
 import type { CheckResult } from "../../../core/model/checks/check.ts";
 import type { Severity } from "../../../core/model/checks/finding.ts";
-import { inClusterParts, renderFindings, renderNextStep } from "./check-text.ts";
-import type { CheckTextOptions } from "./check-tables.ts";
 import { cliMessages } from "../../cli-messages.ts";
-import { painter, severityStyles } from "../color.ts";
 import { safeText } from "../../escape.ts";
+import { messagesFor } from "../../messages.ts";
+import { painter, severityStyles } from "../color.ts";
+import { wrapText } from "../wrap.ts";
+import type { CheckTextOptions } from "./check-tables.ts";
+import { inClusterParts, renderFindings, renderNextStep } from "./check-text.ts";
 import { renderFindingGroups, toolForContext } from "./finding-text.ts";
 import { coverageLines } from "./in-cluster-summary.ts";
-import { messagesFor } from "../../messages.ts";
-import { wrapText } from "../wrap.ts";
 
 const maxOverviewFindings = 8;
 

@@ -2,14 +2,14 @@
 import { assertNever } from "../../../core/model/errors.ts";
 import type { InspectedItem, InspectResult } from "../../../core/model/pki/inspect.ts";
 import { type Reason, foreignText, makeReason } from "../../../core/model/reason.ts";
-import { reasonText } from "../../reason-text.ts";
+import { convertFileCommand } from "../../commands/unpack.ts";
 import { safeData } from "../../escape.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor, type Messages } from "../../messages.ts";
-import { convertFileCommand } from "../../commands/unpack.ts";
-import { formatTable } from "../table.ts";
+import { reasonText } from "../../reason-text.ts";
 import { formatTimestamp } from "../../time.ts";
 import { plainTool } from "../../tool-command.ts";
+import { formatTable } from "../table.ts";
 
 type InspectMessages = Messages["inspect"] & {
   readonly formatReason: (reason: Reason) => string;

@@ -1,10 +1,10 @@
 // Formats the recommended next step as text and as JSON.
 import type { NextStep } from "../../../core/model/checks/next-step.ts";
-import { actionLines, printedCommands, type LocalizedAction, localizeActions } from "../action-text.ts";
 import { adviseNextStep, isPlainSequence } from "../../catalog/next-step/advice.ts";
-import { type FindingContext, toAdviceScope } from "./finding-text.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
+import { actionLines, printedCommands, type LocalizedAction, localizeActions } from "../action-text.ts";
+import { type FindingContext, toAdviceScope } from "./finding-text.ts";
 
 /**
  * Formats the recommended next step. Returns one line if the step is a plain sequence of commands, and otherwise a heading and

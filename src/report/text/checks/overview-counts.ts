@@ -1,9 +1,9 @@
 // Builds the counts in the first line of the overview. Certificate problems are counted separately from other findings.
-import type { AnyFinding, Severity } from "../../../core/model/checks/finding.ts";
 import { isPermissionFinding } from "../../../core/checks/unreadable.ts";
+import type { AnyFinding, Severity } from "../../../core/model/checks/finding.ts";
 import { cliMessages } from "../../cli-messages.ts";
-import { painter, severityStyles } from "../color.ts";
 import type { Language } from "../../language.ts";
+import { painter, severityStyles } from "../color.ts";
 
 /** Findings about runs, nodes and processes. They do not mean that a certificate is expired or unusable. */
 const noCertificate: ReadonlySet<AnyFinding["code"]> = new Set([

@@ -1,15 +1,15 @@
 // Builds the sentences of the overview that explain how to recover.
-import type { Diagnosis } from "../../../core/model/checks/diagnosis.ts";
-import type { AnyFinding } from "../../../core/model/checks/finding.ts";
 import {
   isFixedByRenewal,
   isNeverRecreated,
   getObstacleCode,
 } from "../../../core/checks/fixed-by-renewal.ts";
 import { isPermissionFinding } from "../../../core/checks/unreadable.ts";
-import { safeText } from "../../escape.ts";
-import type { DiagnoseMessages } from "../../diagnose-messages.ts";
+import type { Diagnosis } from "../../../core/model/checks/diagnosis.ts";
+import type { AnyFinding } from "../../../core/model/checks/finding.ts";
 import { awaitsRun, type NextStep, type Peers } from "../../../core/model/checks/next-step.ts";
+import type { DiagnoseMessages } from "../../diagnose-messages.ts";
+import { safeText } from "../../escape.ts";
 
 /** The findings, diagnoses and next step from which the recovery is explained. */
 export interface RecoveryInput {

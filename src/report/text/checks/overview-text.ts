@@ -1,21 +1,21 @@
 // Renders the one-screen overview that `perennial` prints without a command.
+import { sortImpacts } from "../../../core/checks/diagnose/impact.ts";
 import type { CheckResult } from "../../../core/model/checks/check.ts";
 import type { Diagnosis } from "../../../core/model/checks/diagnosis.ts";
-import { sortImpacts } from "../../../core/checks/diagnose/impact.ts";
 import { cliMessages } from "../../cli-messages.ts";
-import { painter, severityStyles } from "../color.ts";
 import { type DiagnoseMessages, diagnoseMessages } from "../../diagnose-messages.ts";
-import { evidenceText } from "./diagnose-text.ts";
 import { safeData, safeText } from "../../escape.ts";
-import { renderFindingGroups, toolForContext } from "./finding-text.ts";
-import { coverageLines } from "./in-cluster-summary.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
-import { formatProblemCounts } from "./overview-counts.ts";
+import { painter, severityStyles } from "../color.ts";
+import { wrapText } from "../wrap.ts";
+import { evidenceText } from "./diagnose-text.ts";
+import { renderFindingGroups, toolForContext } from "./finding-text.ts";
+import { coverageLines } from "./in-cluster-summary.ts";
 import { nextStepLines } from "./next-step-text.ts";
+import { formatProblemCounts } from "./overview-counts.ts";
 import { describeRecovery, type RecoveryInput } from "./overview-recovery.ts";
 import { notVerifiedLine, otherNodesLine } from "./unchecked-text.ts";
-import { wrapText } from "../wrap.ts";
 
 const maxLines = 8;
 const maxHarms = 6;

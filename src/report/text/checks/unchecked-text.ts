@@ -1,6 +1,6 @@
 // Renders the lines that state what was not checked, for a command that found no problems.
-import { clusterFileCommands } from "../../commands/cluster-file.ts";
 import { cliMessages } from "../../cli-messages.ts";
+import { clusterFileCommands } from "../../commands/cluster-file.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
 import { remoteTool, type Tool } from "../../tool-command.ts";

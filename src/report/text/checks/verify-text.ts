@@ -1,20 +1,20 @@
 // Renders the result of `verify` as text and as JSON: the output of `check`, plus the results of the live checks.
 import type { CheckResult } from "../../../core/model/checks/check.ts";
-import { assertNever } from "../../../core/model/errors.ts";
 import type { VerificationResult } from "../../../core/model/checks/verification.ts";
+import { assertNever } from "../../../core/model/errors.ts";
 import type { Worded } from "../../catalog/types.ts";
-import { checkToJson, type CheckJsonOptions } from "../../json/check-json.ts";
-import { authorityTable, certificateTable, otherTable, type CheckTextOptions } from "./check-tables.ts";
-import { inClusterParts, renderCoverage, renderFindings, summaryLine, renderNextStep } from "./check-text.ts";
-import { painter } from "../color.ts";
-import { prepareForDisplay } from "../../display-data.ts";
-import type { Language } from "../../language.ts";
-import { messagesFor } from "../../messages.ts";
 import { verifyEn } from "../../catalog/verify/en.ts";
 import { verifyZh } from "../../catalog/verify/zh.ts";
-import { formatTable } from "../table.ts";
+import { prepareForDisplay } from "../../display-data.ts";
+import { checkToJson, type CheckJsonOptions } from "../../json/check-json.ts";
+import type { Language } from "../../language.ts";
+import { messagesFor } from "../../messages.ts";
 import { formatTimestamp } from "../../time.ts";
+import { painter } from "../color.ts";
+import { formatTable } from "../table.ts";
 import { wrapText } from "../wrap.ts";
+import { authorityTable, certificateTable, otherTable, type CheckTextOptions } from "./check-tables.ts";
+import { inClusterParts, renderCoverage, renderFindings, summaryLine, renderNextStep } from "./check-text.ts";
 
 export interface VerifyReport {
   readonly check: CheckResult;

@@ -1,12 +1,12 @@
 // Renders the closing lines of a run, which list the files and programs that still have an old certificate.
 import type { Notice } from "../../../core/model/plan/notice.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
-import { actionLines } from "../action-text.ts";
 import { adviseNotice } from "../../catalog/notices/advice.ts";
 import { safeData } from "../../escape.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
 import { toolCommand } from "../../tool-command.ts";
+import { actionLines } from "../action-text.ts";
 
 /**
  * Returns the lines about files and programs that still have an old certificate. `targetArgs` are the arguments that select the nodes.

@@ -1,12 +1,12 @@
 // Renders the last section of a script or runbook: the API objects and workloads that the operator must update afterwards.
 import { formatObjectName } from "../../../core/model/cluster/api-object.ts";
-import type { Plan } from "../../../core/model/plan/plan.ts";
 import { planCapabilities } from "../../../core/model/cluster/profile-ref.ts";
+import type { Plan } from "../../../core/model/plan/plan.ts";
+import { manualStagesEn } from "../../catalog/manual-steps/en.ts";
+import { manualStagesZh } from "../../catalog/manual-steps/zh.ts";
 import { manualStageCommands, runningTool, stageCommand, stageOptions } from "../../commands/stages.ts";
 import { safeText } from "../../escape.ts";
 import type { Language } from "../../language.ts";
-import { manualStagesZh } from "../../catalog/manual-steps/zh.ts";
-import { manualStagesEn } from "../../catalog/manual-steps/en.ts";
 import { surveyLines } from "./stage-text.ts";
 
 export interface ManualStages {

@@ -1,32 +1,32 @@
 // The wording that depends on the operation to which a plan belongs. The commands that all operations share take it from here.
 import type { Plan } from "../../../core/model/plan/plan.ts";
+import type { Reconfiguration } from "../../../core/model/plan/reconfiguration.ts";
 import type { Repair } from "../../../core/model/plan/repair.ts";
 import type { RollbackImpact, DownProcess } from "../../../core/model/run/rollback-impact.ts";
 import type { RunRecord } from "../../../core/model/run/run-record.ts";
 import type { RunId } from "../../../core/model/run/run-state.ts";
-import { repairVerb } from "../../commands/repair-targets.ts";
 import { cliMessages } from "../../cli-messages.ts";
+import { repairVerb } from "../../commands/repair-targets.ts";
 import { flags } from "../../flags.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
-import { type PlanTextOptions, renderPlan } from "./plan-text.ts";
-import { renderRepairPlan } from "./repair-plan-text.ts";
+import { type Tool, toolCommand } from "../../tool-command.ts";
 import {
   checkAfterRepairLine,
   previewRepairRollback,
   repairResultLines,
   repairRolledBackLines,
 } from "../runs/repair-run-text.ts";
-import { renderShortPlan } from "./short-plan.ts";
-import { type Tool, toolCommand } from "../../tool-command.ts";
-import type { Reconfiguration } from "../../../core/model/plan/reconfiguration.ts";
+import { renderDownProcesses } from "../runs/rollback-preview-text.ts";
+import { type PlanTextOptions, renderPlan } from "./plan-text.ts";
 import {
   describeReconfigurationResult,
   previewReconfigurationRollback,
   renderReconfigurationPlan,
   repeatCommand,
 } from "./reconfiguration-text.ts";
-import { renderDownProcesses } from "../runs/rollback-preview-text.ts";
+import { renderRepairPlan } from "./repair-plan-text.ts";
+import { renderShortPlan } from "./short-plan.ts";
 
 export interface OperationText {
   /** The command that plans and applies the operation. */

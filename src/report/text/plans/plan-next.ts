@@ -1,20 +1,20 @@
 // Renders the last lines of a plan: the command that applies it, or another step if that must be done first.
-import { defaultClusterFile, initCommands } from "../../commands/cluster-file.ts";
-import { planCapabilities } from "../../../core/model/cluster/profile-ref.ts";
 import type { NextStep } from "../../../core/model/checks/next-step.ts";
+import { planCapabilities } from "../../../core/model/cluster/profile-ref.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import { hasChanges } from "../../../core/plan/common/steps.ts";
-import { actionLines } from "../action-text.ts";
 import { adviseNextStep, isPlainSequence } from "../../catalog/next-step/advice.ts";
-import { toAdviceScope } from "../checks/finding-text.ts";
+import { withoutRun } from "../../catalog/stages/advice.ts";
+import { defaultClusterFile, initCommands } from "../../commands/cluster-file.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
+import { toolCommand } from "../../tool-command.ts";
+import { actionLines } from "../action-text.ts";
+import { toAdviceScope } from "../checks/finding-text.ts";
 import { nextStepLines } from "../checks/next-step-text.ts";
 import { coversOneOfSeveralMembers } from "./plan-summary.ts";
 import { listPlanNodeNames } from "./plan-table.ts";
-import { withoutRun } from "../../catalog/stages/advice.ts";
 import { remainingNextLines } from "./stage-text.ts";
-import { toolCommand } from "../../tool-command.ts";
 
 interface Options {
   readonly lang: Language;

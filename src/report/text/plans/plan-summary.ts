@@ -1,16 +1,16 @@
 // Renders the summary at the top of a plan, with the facts needed to approve it.
 import { planCapabilities } from "../../../core/model/cluster/profile-ref.ts";
-import type { RestartStep } from "../../../core/model/plan/live-step.ts";
-import type { Plan, Step } from "../../../core/model/plan/plan.ts";
 import { isExpired } from "../../../core/model/pki/validity.ts";
+import type { RestartStep } from "../../../core/model/plan/live-step.ts";
+import type { Notice } from "../../../core/model/plan/notice.ts";
+import type { Plan, Step } from "../../../core/model/plan/plan.ts";
 import { allSteps, isAuthorityStep, issueSteps } from "../../../core/plan/common/steps.ts";
-import { type Messages, messagesFor } from "../../messages.ts";
+import { adviseNotice } from "../../catalog/notices/advice.ts";
 import type { ExpiredNames, Together } from "../../catalog/types.ts";
+import type { Language } from "../../language.ts";
+import { type Messages, messagesFor } from "../../messages.ts";
 import { toolCommand } from "../../tool-command.ts";
 import { actionLines } from "../action-text.ts";
-import { adviseNotice } from "../../catalog/notices/advice.ts";
-import type { Language } from "../../language.ts";
-import type { Notice } from "../../../core/model/plan/notice.ts";
 
 const maxNamed = 4;
 

@@ -1,16 +1,16 @@
 // Renders the table of replaced certificates, with one row each, in the order in which the engine replaces the files.
+import { slotsOfContent } from "../../../core/codec/content.ts";
 import { localPart } from "../../../core/model/address.ts";
 import { parseAddress } from "../../../core/model/parse-address.ts";
-import type { Decision, RenewReason } from "../../../core/model/plan/decision.ts";
 import type { CertificateStep } from "../../../core/model/plan/certificate-step.ts";
+import type { Decision, RenewReason } from "../../../core/model/plan/decision.ts";
 import type { Plan, StageStep, Step } from "../../../core/model/plan/plan.ts";
 import { allSteps, isAuthorityStep } from "../../../core/plan/common/steps.ts";
-import { groupAcrossNodes, type NodeValue, withoutNode } from "../group-across-nodes.ts";
 import { withoutStore } from "../../file-address.ts";
-import type { Messages } from "../../messages.ts";
 import { messageForCode } from "../../message-for-code.ts";
+import type { Messages } from "../../messages.ts";
+import { groupAcrossNodes, type NodeValue, withoutNode } from "../group-across-nodes.ts";
 import { dropColumnsToFit, formatTable } from "../table.ts";
-import { slotsOfContent } from "../../../core/codec/content.ts";
 
 export interface PlanTable {
   /** Header and rows, each ended by a newline. Empty if nothing is written. */

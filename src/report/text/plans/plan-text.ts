@@ -1,10 +1,14 @@
 // Renders a plan as text: the changes and their reasons, the order of steps, the preconditions, and the rollback command.
+import type { NextStep } from "../../../core/model/checks/next-step.ts";
+import type { ProcessCommands, RestartDecision } from "../../../core/model/cluster/live.ts";
 import { planCapabilities } from "../../../core/model/cluster/profile-ref.ts";
-import { messageForCode } from "../../message-for-code.ts";
-import type { Decision } from "../../../core/model/plan/decision.ts";
+import { displayWidth } from "../../../core/model/display-width.ts";
 import type { IssueStep } from "../../../core/model/plan/certificate-step.ts";
+import type { Decision } from "../../../core/model/plan/decision.ts";
+import type { Notice } from "../../../core/model/plan/notice.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
-import { findSkippedCertificates } from "../../../core/plan/renew/skipped-certificates.ts";
+import { mergedRefusals } from "../../../core/model/plan/refusal.ts";
+import { remainingManualSteps } from "../../../core/plan/common/manual.ts";
 import {
   allSteps,
   isAuthorityStep,
@@ -14,35 +18,31 @@ import {
   commandsInPlan,
   hasChanges,
 } from "../../../core/plan/common/steps.ts";
-import { painter, type Paint } from "../color.ts";
-import { renderRefusal } from "../error-text.ts";
-import { prepareForDisplay } from "../../display-data.ts";
-import { safeText, safeData } from "../../escape.ts";
-import type { Language } from "../../language.ts";
-import { manualLines } from "./manual-text.ts";
-import { planSummaryLines } from "./plan-summary.ts";
-import { phaseLine } from "../../steps.ts";
-import { messagesFor, type Messages } from "../../messages.ts";
-import { listPlanNodeNames, planTable, shortSlot, shortAddress } from "./plan-table.ts";
-import { rootArguments, toolCommand } from "../../tool-command.ts";
-import { displayWidth } from "../../../core/model/display-width.ts";
-import { wrapText } from "../wrap.ts";
-import type { ProcessCommands, RestartDecision } from "../../../core/model/cluster/live.ts";
-import { groupAcrossNodes, withoutNode } from "../group-across-nodes.ts";
-import { withoutStores } from "../../file-address.ts";
-import type { Notice } from "../../../core/model/plan/notice.ts";
-import { actionLines, printedCommands } from "../action-text.ts";
+import { hasDueCertificates } from "../../../core/plan/copies/stage-plan.ts";
+import { findSkippedCertificates } from "../../../core/plan/renew/skipped-certificates.ts";
 import { adviseNotice } from "../../catalog/notices/advice.ts";
 import { adviseRefusal } from "../../catalog/refusals/advice.ts";
-import { mergedRefusals } from "../../../core/model/plan/refusal.ts";
-import type { NextStep } from "../../../core/model/checks/next-step.ts";
-import { hasDueCertificates } from "../../../core/plan/copies/stage-plan.ts";
-import { remainingManualSteps } from "../../../core/plan/common/manual.ts";
 import { adviseStages, withoutRun } from "../../catalog/stages/advice.ts";
-import { stagePlanLines, stageSummary } from "./stage-text.ts";
-import { hasReconstructedSans } from "./reconstructed.ts";
-import { planNextLines } from "./plan-next.ts";
 import type { Worded } from "../../catalog/types.ts";
+import { prepareForDisplay } from "../../display-data.ts";
+import { safeText, safeData } from "../../escape.ts";
+import { withoutStores } from "../../file-address.ts";
+import type { Language } from "../../language.ts";
+import { messageForCode } from "../../message-for-code.ts";
+import { messagesFor, type Messages } from "../../messages.ts";
+import { phaseLine } from "../../steps.ts";
+import { rootArguments, toolCommand } from "../../tool-command.ts";
+import { actionLines, printedCommands } from "../action-text.ts";
+import { painter, type Paint } from "../color.ts";
+import { renderRefusal } from "../error-text.ts";
+import { groupAcrossNodes, withoutNode } from "../group-across-nodes.ts";
+import { wrapText } from "../wrap.ts";
+import { manualLines } from "./manual-text.ts";
+import { planNextLines } from "./plan-next.ts";
+import { planSummaryLines } from "./plan-summary.ts";
+import { listPlanNodeNames, planTable, shortSlot, shortAddress } from "./plan-table.ts";
+import { hasReconstructedSans } from "./reconstructed.ts";
+import { stagePlanLines, stageSummary } from "./stage-text.ts";
 
 export interface PlanTextOptions {
   readonly lang: Language;

@@ -1,19 +1,19 @@
 // Renders the plan and the result of an address change or a kubelet migration.
-import type { Language } from "../../language.ts";
-import { type Messages, messagesFor } from "../../messages.ts";
+import { distinct } from "../../../core/model/distinct.ts";
+import { groupBy } from "../../../core/model/group-by.ts";
+import { parseAddress } from "../../../core/model/parse-address.ts";
 import type { Plan, Step } from "../../../core/model/plan/plan.ts";
-import { type PlanTextOptions, joinBlocks, noticePart, planTextContext, processLines } from "./plan-text.ts";
 import type { Reconfiguration } from "../../../core/model/plan/reconfiguration.ts";
 import type { RollbackImpact } from "../../../core/model/run/rollback-impact.ts";
 import type { RunId } from "../../../core/model/run/run-state.ts";
-import { type Tool, toolCommand } from "../../tool-command.ts";
 import { allSteps, listNodeSteps, listRestartSteps } from "../../../core/plan/common/steps.ts";
 import { changeAddressCommand } from "../../commands/change-address.ts";
-import { distinct } from "../../../core/model/distinct.ts";
-import { filterRestartSteps, restartedProcessNames } from "./plan-summary.ts";
-import { groupBy } from "../../../core/model/group-by.ts";
-import { parseAddress } from "../../../core/model/parse-address.ts";
 import { safeData, safeText } from "../../escape.ts";
+import type { Language } from "../../language.ts";
+import { type Messages, messagesFor } from "../../messages.ts";
+import { type Tool, toolCommand } from "../../tool-command.ts";
+import { filterRestartSteps, restartedProcessNames } from "./plan-summary.ts";
+import { type PlanTextOptions, joinBlocks, noticePart, planTextContext, processLines } from "./plan-text.ts";
 
 type AddressReconfiguration = Extract<Reconfiguration, { kind: "address" }>;
 

@@ -1,16 +1,16 @@
 // Renders the plan of a repair inside the cluster: the problems, the steps, the CSRs and the warnings.
+import { formatBackend, formatRepairTarget } from "../../../core/model/cluster/in-cluster.ts";
 import { findNamingReason, formatWorkload } from "../../../core/model/cluster/workload.ts";
 import { displayWidth } from "../../../core/model/display-width.ts";
 import { distinctBy } from "../../../core/model/distinct.ts";
 import { assertNever } from "../../../core/model/errors.ts";
-import { formatBackend, formatRepairTarget } from "../../../core/model/cluster/in-cluster.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { ApproveCsrStep, BackendRepair, Repair, RepairStep } from "../../../core/model/plan/repair.ts";
 import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
-import { painter } from "../color.ts";
 import { safeData, safeText } from "../../escape.ts";
 import type { Language } from "../../language.ts";
 import { type Messages, messagesFor } from "../../messages.ts";
+import { painter } from "../color.ts";
 import { formatShortObject } from "../runs/repair-progress.ts";
 import { formatTable } from "../table.ts";
 import { wrapText } from "../wrap.ts";

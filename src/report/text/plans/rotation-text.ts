@@ -19,15 +19,15 @@ import {
   rotateKeysCommand,
   listNextBlockers,
 } from "../../catalog/rotation/advice.ts";
+import { rotationEn } from "../../catalog/rotation/en.ts";
+import { rotationZh } from "../../catalog/rotation/zh.ts";
 import { prepareForDisplay } from "../../display-data.ts";
 import { safeText } from "../../escape.ts";
-import type { Language } from "../../language.ts";
-import { rotationEn } from "../../catalog/rotation/en.ts";
-import { rotationNoticeLines } from "./rotation-notices.ts";
-import { rotationZh } from "../../catalog/rotation/zh.ts";
 import { findJoinHash } from "../../json/rotation-json.ts";
-import { formatTable } from "../table.ts";
+import type { Language } from "../../language.ts";
 import type { Tool } from "../../tool-command.ts";
+import { formatTable } from "../table.ts";
+import { rotationNoticeLines } from "./rotation-notices.ts";
 
 export function rotationMessages(lang: Language): typeof rotationEn {
   return lang === "zh" ? rotationZh : rotationEn;

@@ -1,14 +1,18 @@
 // Renders the default form of a plan: the facts needed to approve it, on one screen. `--verbose` prints plan-text.ts instead.
-import type { IssueStep } from "../../../core/model/plan/certificate-step.ts";
-import { displayWidth } from "../../../core/model/display-width.ts";
-import type { Decision } from "../../../core/model/plan/decision.ts";
-import { distinct } from "../../../core/model/distinct.ts";
 import type { RestartDecision } from "../../../core/model/cluster/live.ts";
+import { planCapabilities } from "../../../core/model/cluster/profile-ref.ts";
+import { displayWidth } from "../../../core/model/display-width.ts";
+import { distinct } from "../../../core/model/distinct.ts";
+import type { IssueStep } from "../../../core/model/plan/certificate-step.ts";
+import type { Decision } from "../../../core/model/plan/decision.ts";
 import type { Notice } from "../../../core/model/plan/notice.ts";
 import type { Phase, Plan } from "../../../core/model/plan/plan.ts";
-import { planCapabilities } from "../../../core/model/cluster/profile-ref.ts";
 import { commandsInPlan, hasChanges } from "../../../core/plan/common/steps.ts";
 import type { Messages } from "../../messages.ts";
+import { phaseLine } from "../../steps.ts";
+import { groupAcrossNodes, type NodeValue } from "../group-across-nodes.ts";
+import { formatTable } from "../table.ts";
+import { wrapText } from "../wrap.ts";
 import { planNextLines } from "./plan-next.ts";
 import { filterRestartSteps, planSummaryLines } from "./plan-summary.ts";
 import {
@@ -33,12 +37,8 @@ import {
   summaryLabel,
   titleLine,
 } from "./plan-text.ts";
-import { shortStagePlanLines } from "./stage-text.ts";
-import { phaseLine } from "../../steps.ts";
-import { formatTable } from "../table.ts";
-import { groupAcrossNodes, type NodeValue } from "../group-across-nodes.ts";
 import { reconstructedSlots } from "./reconstructed.ts";
-import { wrapText } from "../wrap.ts";
+import { shortStagePlanLines } from "./stage-text.ts";
 
 // These sets list the codes that are hidden, so that a new code is shown by default.
 const minorNotices: ReadonlySet<Notice["code"]> = new Set([

@@ -1,9 +1,8 @@
 // Renders the API stages of a run: their rules and previews in a plan, their events, and the work that remains.
+import { splitKeyless } from "../../../core/checks/verify/api-copies.ts";
 import { formatObjectName, formatResource } from "../../../core/model/cluster/api-object.ts";
 import { findNamingReason, formatWorkload } from "../../../core/model/cluster/workload.ts";
-import type { RunEvent } from "../../../core/model/run/event.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
-import { type Reason, noReason } from "../../../core/model/reason.ts";
 import {
   type DueLeaf,
   type ObjectSelector,
@@ -14,15 +13,16 @@ import {
   type Survey,
   isCopyStage,
 } from "../../../core/model/plan/stage.ts";
+import { type Reason, noReason } from "../../../core/model/reason.ts";
+import type { RunEvent } from "../../../core/model/run/event.ts";
 import { clusterCaName } from "../../../core/plan/copies/select.ts";
-import { splitKeyless } from "../../../core/checks/verify/api-copies.ts";
-import { actionLines } from "../action-text.ts";
 import { adviseStages, withoutRun } from "../../catalog/stages/advice.ts";
 import { prepareForDisplay } from "../../display-data.ts";
 import { safeData, safeText } from "../../escape.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
 import { toolCommand } from "../../tool-command.ts";
+import { actionLines } from "../action-text.ts";
 
 export interface StageTextOptions {
   readonly lang: Language;

@@ -1,17 +1,17 @@
 // Renders the events of a run as lines with a kubeadm-style `[phase]` prefix: one per phase and one per renewed certificate.
 import { assertNever } from "../../../core/model/errors.ts";
-import type { RunEvent } from "../../../core/model/run/event.ts";
 import type { PhaseId } from "../../../core/model/plan/plan.ts";
+import type { RunEvent } from "../../../core/model/run/event.ts";
 import type { RepairEvent } from "../../../core/model/run/repair-event.ts";
-import { availabilityLine } from "../plans/availability-text.ts";
 import { safeData, safeText } from "../../escape.ts";
 import { withoutStore } from "../../file-address.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor, type Messages } from "../../messages.ts";
-import { phaseName } from "./phase-name.ts";
 import { reasonText } from "../../reason-text.ts";
-import { repairEventLine } from "./repair-progress.ts";
+import { availabilityLine } from "../plans/availability-text.ts";
 import { stageEventLine } from "../plans/stage-text.ts";
+import { phaseName } from "./phase-name.ts";
+import { repairEventLine } from "./repair-progress.ts";
 
 type EventMessages = Messages["runs"]["events"];
 

@@ -1,12 +1,12 @@
 // Renders the progress events of a repair inside the cluster.
 import { formatObjectName, type ObjectName } from "../../../core/model/cluster/api-object.ts";
-import { formatWorkload } from "../../../core/model/cluster/workload.ts";
-import { assertNever } from "../../../core/model/errors.ts";
 import {
   formatBackend,
   formatRepairTarget,
   repairTargetFor,
 } from "../../../core/model/cluster/in-cluster.ts";
+import { formatWorkload } from "../../../core/model/cluster/workload.ts";
+import { assertNever } from "../../../core/model/errors.ts";
 import type { RepairProgress } from "../../../core/model/run/repair-event.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";

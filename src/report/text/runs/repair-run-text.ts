@@ -1,7 +1,7 @@
 // Renders the result of a repair inside the cluster, and the preview and the result of its rollback.
+import { formatBackend } from "../../../core/model/cluster/in-cluster.ts";
 import { formatWorkload } from "../../../core/model/cluster/workload.ts";
 import { distinct } from "../../../core/model/distinct.ts";
-import { formatBackend } from "../../../core/model/cluster/in-cluster.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { EditObjectStep, Repair, RepairStep } from "../../../core/model/plan/repair.ts";
 import type { RollbackImpact } from "../../../core/model/run/rollback-impact.ts";
@@ -11,9 +11,9 @@ import { saveAndDeleteCommand } from "../../commands/kubectl-in-cluster.ts";
 import { safeData } from "../../escape.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
+import type { Tool } from "../../tool-command.ts";
 import { describeFaults } from "../plans/repair-plan-text.ts";
 import { formatShortObject } from "./repair-progress.ts";
-import type { Tool } from "../../tool-command.ts";
 
 interface ResultOptions {
   readonly run: string;

@@ -1,12 +1,12 @@
 // Renders the expired certificates that a rollback would restore, and the processes that are down after it.
-import type { DownProcess, NodeProcess, RollbackImpact } from "../../../core/model/run/rollback-impact.ts";
 import { foreignText, isEmptyReason, makeReason } from "../../../core/model/reason.ts";
-import { safeData, safeText } from "../../escape.ts";
-import { reasonText } from "../../reason-text.ts";
-import type { Language } from "../../language.ts";
-import type { OutlookMessages } from "../../catalog/rollback/en.ts";
+import type { DownProcess, NodeProcess, RollbackImpact } from "../../../core/model/run/rollback-impact.ts";
 import { wordForExpired } from "../../catalog/message-parts.ts";
+import type { OutlookMessages } from "../../catalog/rollback/en.ts";
+import { safeData, safeText } from "../../escape.ts";
+import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
+import { reasonText } from "../../reason-text.ts";
 
 export { wordForExpired };
 

@@ -3,27 +3,27 @@
 import { decodeReason } from "../../../core/model/decode-reason.ts";
 import type { StoredRefusal } from "../../../core/model/plan/encode-refusal.ts";
 import type { Plan, Step } from "../../../core/model/plan/plan.ts";
+import type { RunRecord } from "../../../core/model/run/run-record.ts";
 import type {
   Actor,
   IssuedCertificateInfo,
   JournalEntry,
   RunStepSummary,
 } from "../../../core/model/run/run.ts";
-import type { RunRecord } from "../../../core/model/run/run-record.ts";
 import { clusterStateDirectory } from "../../../core/model/run/state-paths.ts";
 import { remainingManualSteps } from "../../../core/plan/common/manual.ts";
 import { allSteps, installSteps, issueSteps } from "../../../core/plan/common/steps.ts";
-import { type Block, toHtml, toMarkdown } from "../../runbook/document.ts";
-import { withoutStore } from "../../file-address.ts";
-import type { Language } from "../../language.ts";
 import { runReportEn } from "../../catalog/run-report/en.ts";
 import { runReportZh } from "../../catalog/run-report/zh.ts";
-import { manualBlocks } from "../plans/manual-text.ts";
+import { withoutStore } from "../../file-address.ts";
+import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
 import { reasonText } from "../../reason-text.ts";
+import { type Block, toHtml, toMarkdown } from "../../runbook/document.ts";
 import { preamble } from "../../runbook/runbook-helpers.ts";
-import { failureMessage } from "./runs-text.ts";
 import { stepRenderers } from "../../steps.ts";
+import { manualBlocks } from "../plans/manual-text.ts";
+import { failureMessage } from "./runs-text.ts";
 
 export interface RunReportOptions {
   readonly lang: Language;

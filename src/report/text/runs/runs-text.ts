@@ -1,15 +1,15 @@
 // Renders the text output of `runs list`, `runs show` and `runs prune`.
+import { decodeReasons } from "../../../core/model/decode-reason.ts";
 import { AppError, type ErrorCode } from "../../../core/model/errors.ts";
 import type { Actor, RunFailure, RunStepSummary, RunSummary } from "../../../core/model/run/run.ts";
-import { decodeReasons } from "../../../core/model/decode-reason.ts";
-import { renderError, renderClosedError, renderEndedError } from "../error-text.ts";
+import type { ErrorMessages } from "../../catalog/types.ts";
 import { safeData, safeText } from "../../escape.ts";
 import { withoutStore } from "../../file-address.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor, type Messages } from "../../messages.ts";
-import type { ErrorMessages } from "../../catalog/types.ts";
-import { formatTable } from "../table.ts";
 import { toolCommand } from "../../tool-command.ts";
+import { renderError, renderClosedError, renderEndedError } from "../error-text.ts";
+import { formatTable } from "../table.ts";
 
 /** Renders a table with one row per run, in the given order, with a trailing newline. */
 export function renderRuns(list: readonly RunSummary[], { lang }: { readonly lang: Language }): string {

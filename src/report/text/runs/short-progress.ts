@@ -1,11 +1,11 @@
 // Renders the default progress of a run: one line per phase, or per node in a rolling renewal, with its duration.
 // Unexpected events are printed at once, as `--verbose` prints them (events-text.ts).
+import { formatWorkload } from "../../../core/model/cluster/workload.ts";
 import { parseAddress } from "../../../core/model/parse-address.ts";
 import type { RunEvent } from "../../../core/model/run/event.ts";
-import { formatWorkload } from "../../../core/model/cluster/workload.ts";
 import { safeData } from "../../escape.ts";
-import { createProgress, type Progress, type ProgressLine, type ProgressOptions } from "./events-text.ts";
 import { type Messages, messagesFor } from "../../messages.ts";
+import { createProgress, type Progress, type ProgressLine, type ProgressOptions } from "./events-text.ts";
 
 export interface ShortProgress extends Progress {
   /** Returns a line about the current phase once per 30 seconds of its duration, and nothing otherwise. */

@@ -1,10 +1,10 @@
 // Formats the status line that is redrawn on a terminal: the phase, step, elapsed seconds and awaited process. It does no I/O.
-import type { RunEvent } from "../../../core/model/run/event.ts";
+import { displayWidth } from "../../../core/model/display-width.ts";
 import type { PhaseId } from "../../../core/model/plan/plan.ts";
+import type { RunEvent } from "../../../core/model/run/event.ts";
 import { safeText } from "../../escape.ts";
 import type { Language } from "../../language.ts";
 import { phaseName } from "./phase-name.ts";
-import { displayWidth } from "../../../core/model/display-width.ts";
 
 export interface StatusLineState {
   readonly phase: PhaseId | "reading" | null;

@@ -1,10 +1,10 @@
 // Parsing and classifying log lines in the formats that programs really use.
 import { describe, expect, it } from "vitest";
-import type { LogLine } from "../../../../src/core/model/checks/diagnosis.ts";
-import { createLineSplitter } from "../../../../src/core/checks/diagnose/log-reader.ts";
 import { maxLogLineLength, parseLine } from "../../../../src/core/checks/diagnose/log-lines.ts";
+import { createLineSplitter } from "../../../../src/core/checks/diagnose/log-reader.ts";
 import { recogniseLine } from "../../../../src/core/checks/diagnose/symptoms.ts";
 import { createTally } from "../../../../src/core/checks/diagnose/tally.ts";
+import type { LogLine } from "../../../../src/core/model/checks/diagnosis.ts";
 
 const source = { source: "-", component: null };
 const expired =

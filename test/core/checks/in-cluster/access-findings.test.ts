@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 import { accessFindings, accessRows } from "../../../../src/core/checks/in-cluster/access-findings.ts";
 import type { ConnectionFacts, InClusterFacts } from "../../../../src/core/checks/in-cluster/facts.ts";
-import { day, makeCa, makeFacts, makeLeaf, now, type Pair } from "../../../support/in-cluster-facts.ts";
 import { foreignText, makeReason } from "../../../../src/core/model/reason.ts";
+import { day, makeCa, makeFacts, makeLeaf, now, type Pair } from "../../../support/in-cluster-facts.ts";
 
 const ca = makeCa({ name: "kubernetes" });
 

@@ -1,16 +1,16 @@
 // The findings, rows and advice for webhooks and aggregated APIs, from facts with real certificates.
 import { describe, expect, it } from "vitest";
+import type { InClusterFacts } from "../../../../src/core/checks/in-cluster/facts.ts";
 import type { AnyFinding } from "../../../../src/core/model/checks/finding.ts";
 import { suspensionAnnotation } from "../../../../src/core/model/plan/repair.ts";
 import { foreignText, makeReason } from "../../../../src/core/model/reason.ts";
 import { nextStep } from "../../../../src/core/plan/next-step/next-step.ts";
 import { checkInCluster } from "../../../../src/core/plan/repair/check-in-cluster.ts";
-import type { InClusterFacts } from "../../../../src/core/checks/in-cluster/facts.ts";
-import { renderFinding, renderFindingGroups } from "../../../../src/report/text/checks/finding-text.ts";
 import {
   listInClusterSamples,
   summarizeInCluster,
 } from "../../../../src/report/metrics/in-cluster-metrics.ts";
+import { renderFinding, renderFindingGroups } from "../../../../src/report/text/checks/finding-text.ts";
 import { finding } from "../../../report/check-samples.ts";
 import {
   type CallerOptions,

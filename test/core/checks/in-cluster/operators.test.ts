@@ -1,8 +1,8 @@
 // Operators that renew their own certificates raise no alarm while they are on time, and a repair never overwrites their objects.
 import { describe, expect, it } from "vitest";
+import type { InClusterFacts, ObjectMetadata } from "../../../../src/core/checks/in-cluster/facts.ts";
 import { checkInCluster } from "../../../../src/core/plan/repair/check-in-cluster.ts";
 import { planRepair } from "../../../../src/core/plan/repair/plan-repair.ts";
-import type { InClusterFacts, ObjectMetadata } from "../../../../src/core/checks/in-cluster/facts.ts";
 import { ownerActions } from "../../../../src/report/catalog/owners/advice.ts";
 import { toolCommand } from "../../../../src/report/tool-command.ts";
 import {

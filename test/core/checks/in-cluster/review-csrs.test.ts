@@ -1,10 +1,10 @@
 // The review of kubelet serving CSRs, including the requests of a compromised node.
 import { describe, expect, it } from "vitest";
-import { encodeBasicConstraints, encodeSubjectAltNames } from "../../../../src/core/pki/extensions.ts";
-import { encodePem, parsePem } from "../../../../src/core/pki/pem.ts";
 import { csrFindings, maxRejectedFindings } from "../../../../src/core/checks/in-cluster/csr-findings.ts";
 import type { CsrFacts, PendingCsr } from "../../../../src/core/checks/in-cluster/facts.ts";
 import { reviewKubeletCsrs } from "../../../../src/core/checks/in-cluster/review-csrs.ts";
+import { encodeBasicConstraints, encodeSubjectAltNames } from "../../../../src/core/pki/extensions.ts";
+import { encodePem, parsePem } from "../../../../src/core/pki/pem.ts";
 import { now } from "../../../support/in-cluster-facts.ts";
 import { type CsrOptions, makeCsr, makeNode, nodeSubject } from "../../../support/kubelet-csrs.ts";
 

@@ -1,10 +1,10 @@
 // A certificate in a Secret or ConfigMap raises an alarm only if something depends on it and it is not being renewed on time.
 import { describe, expect, it } from "vitest";
-import { formatObjectName } from "../../../../src/core/model/cluster/api-object.ts";
 import { assessStored } from "../../../../src/core/checks/in-cluster/assess-stored.ts";
 import { diagnoseBackends } from "../../../../src/core/checks/in-cluster/diagnose-backends.ts";
 import type { InClusterFacts, StoredObject } from "../../../../src/core/checks/in-cluster/facts.ts";
 import { storedFindings, storedRows } from "../../../../src/core/checks/in-cluster/stored-findings.ts";
+import { formatObjectName } from "../../../../src/core/model/cluster/api-object.ts";
 import { issueOther, lasting } from "../../../in-cluster-cases/objects.ts";
 import {
   day,

@@ -1,6 +1,5 @@
 // The selection of workloads during a key rotation.
 import { describe, expect, it } from "vitest";
-import { workloadObject, formatWorkload } from "../../../../src/core/model/cluster/workload.ts";
 import {
   beginChanges,
   completeChanges,
@@ -12,6 +11,7 @@ import {
 import { listPodDependants, selectRestarts } from "../../../../src/core/checks/key-rotation/api-workloads.ts";
 import type { CredentialPod, KeyPolicy } from "../../../../src/core/checks/key-rotation/pod-credentials.ts";
 import { selectTokenSecrets } from "../../../../src/core/checks/key-rotation/token-secrets.ts";
+import { workloadObject, formatWorkload } from "../../../../src/core/model/cluster/workload.ts";
 import { credentialPod, keyPolicy, keyState, podSurvey } from "../../../support/key-surveys.ts";
 
 const minute = 60_000;

@@ -1,7 +1,4 @@
 import { expect, it } from "vitest";
-import type { Controller } from "../../../../src/core/model/cluster/controller.ts";
-import type { DataLifetime, Pod } from "../../../../src/core/model/cluster/pod.ts";
-import type { ControllerKind, Workload } from "../../../../src/core/model/cluster/workload.ts";
 import {
   chooseRestart,
   type RestartMethod,
@@ -11,6 +8,9 @@ import {
 } from "../../../../src/core/checks/restart/choose-restart.ts";
 import { hasDowntime } from "../../../../src/core/checks/restart/restart-gap.ts";
 import { orderRestarts } from "../../../../src/core/checks/restart/restart-order.ts";
+import type { Controller } from "../../../../src/core/model/cluster/controller.ts";
+import type { DataLifetime, Pod } from "../../../../src/core/model/cluster/pod.ts";
+import type { ControllerKind, Workload } from "../../../../src/core/model/cluster/workload.ts";
 import { parsePod } from "../../../../src/drivers/kubernetes/resources/pods.ts";
 import { parseController } from "../../../../src/drivers/kubernetes/resources/workloads.ts";
 

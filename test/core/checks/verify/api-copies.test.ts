@@ -1,11 +1,11 @@
 // Findings and next steps for the result of a search in the cluster's API.
 import { describe, expect, it } from "vitest";
+import { copyFindings, copyProof, maxCopyFindings } from "../../../../src/core/checks/verify/api-copies.ts";
 import type { AnyFinding } from "../../../../src/core/model/checks/finding.ts";
 import type { StaleCopy, Survey } from "../../../../src/core/model/plan/stage.ts";
 import { foreignText } from "../../../../src/core/model/reason.ts";
 import { nextStep } from "../../../../src/core/plan/next-step/next-step.ts";
 import { trialPlanner } from "../../../../src/core/plan/next-step/trial-renewal.ts";
-import { copyFindings, copyProof, maxCopyFindings } from "../../../../src/core/checks/verify/api-copies.ts";
 import { renderFinding } from "../../../../src/report/text/checks/finding-text.ts";
 import { nextStepToJson } from "../../../../src/report/text/checks/next-step-text.ts";
 import { finding } from "../../../report/check-samples.ts";

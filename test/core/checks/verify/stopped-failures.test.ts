@@ -1,8 +1,8 @@
 // Whether an authentication failure in a container's log is still a problem.
 import { expect, it } from "vitest";
-import type { ClusterScan } from "../../../../src/core/model/checks/verification.ts";
 import { sweepProofs } from "../../../../src/core/checks/verify/proofs.ts";
 import { sweepFindings } from "../../../../src/core/checks/verify/sweep-findings.ts";
+import type { ClusterScan } from "../../../../src/core/model/checks/verification.ts";
 
 const at = Date.parse("2026-03-01T10:00:00Z");
 const container = { pod: "kube-system/metrics", container: "main", node: "w1" };

@@ -1,22 +1,22 @@
 // Injects one failure at a time into a live node, and checks its finding. A healthy node has none.
 import { beforeAll, describe, expect, it } from "vitest";
+import type { Facts } from "../../../../src/core/checks/facts.ts";
+import { nodeProofs, sweepProofs } from "../../../../src/core/checks/verify/proofs.ts";
+import { verify } from "../../../../src/core/checks/verify/verify.ts";
 import type { AnyFinding } from "../../../../src/core/model/checks/finding.ts";
+import type {
+  EtcdReport,
+  RunningState,
+  ClusterScan,
+} from "../../../../src/core/model/checks/verification.ts";
 import type {
   LiveFacts,
   ProcessFacts,
   ProcessSlot,
   ServedFacts,
 } from "../../../../src/core/model/cluster/live.ts";
-import type {
-  EtcdReport,
-  RunningState,
-  ClusterScan,
-} from "../../../../src/core/model/checks/verification.ts";
 import { foreignText } from "../../../../src/core/model/reason.ts";
 import { decideRestarts } from "../../../../src/core/plan/common/restarts.ts";
-import type { Facts } from "../../../../src/core/checks/facts.ts";
-import { nodeProofs, sweepProofs } from "../../../../src/core/checks/verify/proofs.ts";
-import { verify } from "../../../../src/core/checks/verify/verify.ts";
 import { controlPlane, day, factsOf, servedWith, today } from "../../../support/control-plane.ts";
 
 let facts: Facts;

@@ -1,5 +1,6 @@
 // Which key pair is replaced for a webhook that blocks its own pods, and the manual steps if none is.
 import { describe, expect, it } from "vitest";
+import type { InClusterFacts, StoredObject } from "../../../../src/core/checks/in-cluster/facts.ts";
 import { parseCertificate } from "../../../../src/core/pki/certificate.ts";
 import {
   encodeBasicConstraints,
@@ -11,7 +12,6 @@ import { issueCertificate } from "../../../../src/core/pki/issue.ts";
 import { encodeName } from "../../../../src/core/pki/names.ts";
 import { checkInCluster } from "../../../../src/core/plan/repair/check-in-cluster.ts";
 import { planRepair } from "../../../../src/core/plan/repair/plan-repair.ts";
-import type { InClusterFacts, StoredObject } from "../../../../src/core/checks/in-cluster/facts.ts";
 import { renderFinding } from "../../../../src/report/text/checks/finding-text.ts";
 import {
   day,

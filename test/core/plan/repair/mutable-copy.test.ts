@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { findReplacedSecret } from "../../../../src/core/plan/repair/mutable-copy.ts";
 import type { InClusterFacts } from "../../../../src/core/checks/in-cluster/facts.ts";
+import { findReplacedSecret } from "../../../../src/core/plan/repair/mutable-copy.ts";
 import { makeFacts, makeSecret } from "../../../support/in-cluster-facts.ts";
 
 const original = { ...makeSecret("tls", {}), isImmutable: true };

@@ -1,12 +1,14 @@
 import { describe, expect, it } from "vitest";
+import type { InClusterFacts } from "../../../../src/core/checks/in-cluster/facts.ts";
+import { workloadObject } from "../../../../src/core/model/cluster/workload.ts";
 import type { EditObjectStep } from "../../../../src/core/model/plan/repair.ts";
+import { foreignText } from "../../../../src/core/model/reason.ts";
 import {
   type PlannedRepair,
   planRepair,
   type RepairRequest,
 } from "../../../../src/core/plan/repair/plan-repair.ts";
 import { toPem } from "../../../../src/core/plan/repair/values.ts";
-import type { InClusterFacts } from "../../../../src/core/checks/in-cluster/facts.ts";
 import {
   makeBackend,
   makeCa,
@@ -21,8 +23,6 @@ import {
   policyAddress,
   policyWorkload,
 } from "../../../support/in-cluster-facts.ts";
-import { workloadObject } from "../../../../src/core/model/cluster/workload.ts";
-import { foreignText } from "../../../../src/core/model/reason.ts";
 
 const ca = makeCa();
 const [leaf, expired] = [makeLeaf(ca), makeLeaf(ca, { to: -1 })];

@@ -1,12 +1,13 @@
 // The findings and repairs for a Secret that was overwritten while its pods still serve the previous certificate.
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
+import type { InClusterFacts, StoredObject } from "../../../../src/core/checks/in-cluster/facts.ts";
 import type { Plan } from "../../../../src/core/model/plan/plan.ts";
 import { checkInCluster } from "../../../../src/core/plan/repair/check-in-cluster.ts";
 import { planRepair } from "../../../../src/core/plan/repair/plan-repair.ts";
 import { toPem } from "../../../../src/core/plan/repair/values.ts";
-import type { InClusterFacts, StoredObject } from "../../../../src/core/checks/in-cluster/facts.ts";
 import { toStoredObject } from "../../../../src/drivers/kubernetes/in-cluster/parse-stored.ts";
+import { parseDataObject } from "../../../../src/drivers/kubernetes/resources/data-objects.ts";
 import { adviseRepairRefusal } from "../../../../src/report/catalog/repair-errors/advice.ts";
 import { renderFinding } from "../../../../src/report/text/checks/finding-text.ts";
 import { renderRepairPlan } from "../../../../src/report/text/plans/repair-plan-text.ts";
@@ -25,7 +26,6 @@ import {
   type Pair,
   policyAddress,
 } from "../../../support/in-cluster-facts.ts";
-import { parseDataObject } from "../../../../src/drivers/kubernetes/resources/data-objects.ts";
 
 const [ca, otherCa] = [makeCa(), makeCa({ name: "other-ca" })];
 const leaf = makeLeaf(ca, { names: ["policy.shop.svc", "policy.shop"] });

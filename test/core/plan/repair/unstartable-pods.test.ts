@@ -1,9 +1,9 @@
 // The findings and repairs for backends whose new pods cannot start.
 import { describe, expect, it } from "vitest";
-import { checkInCluster } from "../../../../src/core/plan/repair/check-in-cluster.ts";
-import { planRepair } from "../../../../src/core/plan/repair/plan-repair.ts";
 import type { InClusterFacts } from "../../../../src/core/checks/in-cluster/facts.ts";
 import { findTimeFault } from "../../../../src/core/checks/in-cluster/tls-fault.ts";
+import { checkInCluster } from "../../../../src/core/plan/repair/check-in-cluster.ts";
+import { planRepair } from "../../../../src/core/plan/repair/plan-repair.ts";
 import { renderFinding } from "../../../../src/report/text/checks/finding-text.ts";
 import {
   day,

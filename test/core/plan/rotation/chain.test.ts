@@ -8,6 +8,7 @@ import { listRotationNotices } from "../../../../src/core/plan/rotation/notices.
 import { listVerifierDependants } from "../../../../src/core/plan/rotation/outside-tokens.ts";
 import { selectBlocking } from "../../../../src/core/plan/rotation/sequence.ts";
 import { certificatePem, keyPem, makeAuthority, makeLeaf } from "../../../../src/lab/lab-issuer.ts";
+import { errorAdvisers } from "../../../../src/report/catalog/errors/advice.ts";
 import { toolCommand } from "../../../../src/report/tool-command.ts";
 import {
   apiserverLeaf,
@@ -25,7 +26,6 @@ import { threeNodes } from "../../../support/three-nodes.ts";
 import { etcdSsl, installUnitEtcd, issueEtcdFiles } from "../../../support/unit-etcd.ts";
 import { put } from "../../../support/unlisted-leaves.ts";
 import { beginOnTrees, readTrees, runToPause } from "./file-trees.ts";
-import { errorAdvisers } from "../../../../src/report/catalog/errors/advice.ts";
 
 function verifies(chain: string, ca: string): boolean {
   const cwd = freshFolder();

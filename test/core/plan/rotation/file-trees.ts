@@ -4,6 +4,8 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { toObjectFacts } from "../../../../src/app/snapshot/node-view.ts";
+import type { Facts } from "../../../../src/core/checks/facts.ts";
+import { mergeFacts } from "../../../../src/core/checks/merge-facts.ts";
 import { formatAddress } from "../../../../src/core/model/address.ts";
 import type { RotatedKeyName, RotationRecord } from "../../../../src/core/model/plan/key-rotation.ts";
 import type { PrivateKey } from "../../../../src/core/pki/keys.ts";
@@ -13,8 +15,6 @@ import { findNextStage, listOldLeaves } from "../../../../src/core/plan/rotation
 import { composeStage } from "../../../../src/core/plan/rotation/stage-changes.ts";
 import type { ComposedStage } from "../../../../src/core/plan/rotation/stage-drafts.ts";
 import { type BeginRequest, beginRotation } from "../../../../src/core/plan/rotation/start.ts";
-import type { Facts } from "../../../../src/core/checks/facts.ts";
-import { mergeFacts } from "../../../../src/core/checks/merge-facts.ts";
 import { makeKey } from "../../../../src/lab/lab-issuer.ts";
 import { type CliResult, runCli } from "../../../support/cli.ts";
 import { factsOf, nodeAt } from "../../../support/control-plane.ts";

@@ -2,11 +2,11 @@
 import { rmSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { stageRequest } from "../../../../src/app/operations/rotate/plan-stage.ts";
+import type { Facts } from "../../../../src/core/checks/facts.ts";
 import type { LiveFacts, ProcessFacts } from "../../../../src/core/model/cluster/live.ts";
 import { buildPlanCluster } from "../../../../src/core/plan/common/arrange.ts";
 import { buildPlan } from "../../../../src/core/plan/renew/build.ts";
 import { listOutageRenewals } from "../../../../src/core/plan/rotation/outage.ts";
-import type { Facts } from "../../../../src/core/checks/facts.ts";
 import { controlPlane, day, pki } from "../../../support/control-plane.ts";
 import { beginOnTrees, readTrees } from "./file-trees.ts";
 

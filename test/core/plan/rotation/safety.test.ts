@@ -1,4 +1,7 @@
 import { describe, expect, it } from "vitest";
+import { listNewKeyDependants } from "../../../../src/core/checks/key-rotation/api-workloads.ts";
+import type { CredentialPod } from "../../../../src/core/checks/key-rotation/pod-credentials.ts";
+import { listTokenDependants } from "../../../../src/core/checks/key-rotation/token-secrets.ts";
 import {
   type BlindSpot,
   isForwardOnly,
@@ -7,8 +10,8 @@ import {
   type RotationStage,
   rotationStages,
 } from "../../../../src/core/model/plan/key-rotation.ts";
-import type { RunState } from "../../../../src/core/model/run/run-state.ts";
 import { foreignText } from "../../../../src/core/model/reason.ts";
+import type { RunState } from "../../../../src/core/model/run/run-state.ts";
 import { hasLaggingNode, type NodeKeyState } from "../../../../src/core/plan/rotation/agreement.ts";
 import {
   awaitsClients,
@@ -22,9 +25,6 @@ import {
   unreadApiName,
 } from "../../../../src/core/plan/rotation/sequence.ts";
 import { findUndoRefusal, isCatchUp, type StageRun } from "../../../../src/core/plan/rotation/undo.ts";
-import { listNewKeyDependants } from "../../../../src/core/checks/key-rotation/api-workloads.ts";
-import type { CredentialPod } from "../../../../src/core/checks/key-rotation/pod-credentials.ts";
-import { listTokenDependants } from "../../../../src/core/checks/key-rotation/token-secrets.ts";
 import { credentialPod, keyPolicy, keyState, podSurvey } from "../../../support/key-surveys.ts";
 
 const kept = (name: RotatedKeyName): RotatedKey => ({ name, oldPem: "", newPem: "" });

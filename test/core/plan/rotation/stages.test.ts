@@ -24,7 +24,6 @@ import type { StageChanges } from "../../../../src/core/plan/rotation/changes.ts
 import { findPrivateKey, listOldLeaves, readKeyStates } from "../../../../src/core/plan/rotation/progress.ts";
 import { findRotationRecord, parseRotationRecord } from "../../../../src/core/plan/rotation/record.ts";
 import { certificatePem, makeAuthority } from "../../../../src/lab/lab-issuer.ts";
-import { needs } from "../../../support/prerequisites.ts";
 import { runCli } from "../../../support/cli.ts";
 import {
   authorityIn,
@@ -36,6 +35,7 @@ import {
   pki,
 } from "../../../support/control-plane.ts";
 import { fixture, freshFolder } from "../../../support/fixtures.ts";
+import { needs } from "../../../support/prerequisites.ts";
 import { snapshotTree } from "../../../support/tree.ts";
 import { beginOnTrees, readTrees } from "./file-trees.ts";
 

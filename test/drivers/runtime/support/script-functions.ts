@@ -1,9 +1,9 @@
 // Runs test commands with the process-control shell functions of `plan --script`.
 import { spawn } from "node:child_process";
-import { scriptMessages } from "../../../../src/report/script/messages.ts";
 import { common, scriptBase } from "../../../../src/core/shell/shell.gen.ts";
-import { shellQuote } from "../../../../src/report/shell.ts";
+import { scriptMessages } from "../../../../src/report/script/messages.ts";
 import { shellLive } from "../../../../src/report/script/render-script.ts";
+import { shellQuote } from "../../../../src/report/shell.ts";
 
 export interface ScriptEnd {
   readonly code: number | null;
