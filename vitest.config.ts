@@ -1,30 +1,25 @@
 import { availableParallelism } from "node:os";
-import { configDefaults, defineConfig } from "vitest/config";
+import { defineConfig } from "vitest/config";
 import { SlowTestsSequencer } from "./test/support/slow-tests-sequencer.ts";
 
-// A file's directory determines its tier. A directory that is not named here belongs to "parts", which `npm test` runs.
+// What a test needs determines its tier, and its file name shows the tier. See docs/development/testing.md.
 
-/** `npm run test:quick`, and the first stage of `npm test`. The exceptions read whole clusters or run slow programs. */
+/** `npm run test:integration`. `npm test` runs the other files, as the projects "quick" and "main". */
+const integration = "test/**/*.integration.test.ts";
+
+/** `npm run test:quick`. The exceptions read whole clusters or run slow programs. */
 const quick = [
-  "test/!(cluster-harness).test.ts",
-  "test/{contract,engine,support}/**/*.test.ts",
+  "test/!(cluster-harness|smoke).test.ts",
+  "test/{contract,engine,report,support}/**/*.test.ts",
   "test/core/{,plan/,plan/repair/}*.test.ts",
   "test/core/!(plan)/**/*.test.ts",
-  "test/report/!(alert-rules|runbook).test.ts",
-];
-
-/** Tests that start clusters and container runtimes, and mostly wait. `npm test` runs them in parallel with "parts". */
-const labs = [
-  "test/lab/**/*.test.ts",
-  "test/compatibility/operations.test.ts",
-  "test/drivers/{ssh,runtime}/**/*.test.ts",
 ];
 
 /** `npm run test:release`. The files outside test/release run again, with more cases (test/support/release-tier.ts). */
 const release = [
   "test/{crash,release}/**/*.test.ts",
-  "test/lab/{faults,member-faults,one-host,rotate}.test.ts",
-  "test/cli/{next-step,reissue-secret}.test.ts",
+  "test/lab/{faults,member-faults,one-host,rotate}.integration.test.ts",
+  "test/cli/{next-step,reissue-secret}{,.integration}.test.ts",
 ];
 
 /** Checks whether the command line names a tier that runs only on request: with `--project NAME`, or a path in test/NAME. */
@@ -67,25 +62,16 @@ export default defineConfig({
     // Many tests wait for child processes, so two workers would leave two cores idle at times.
     maxWorkers: Math.max(3, availableParallelism()),
     projects: [
-      { test: { ...common, name: "quick", include: quick } },
+      { test: { ...common, name: "quick", include: quick, exclude: [integration] } },
       {
         test: {
           ...common,
-          name: "parts",
+          name: "main",
           include: ["test/**/*.test.ts"],
-          exclude: [...configDefaults.exclude, ...quick, ...labs, "test/{e2e,release}/**"],
+          exclude: [...quick, integration, "test/{e2e,release}/**"],
         },
       },
-      // Three clusters at a time: each is busy while it starts and waits for most of the rest.
-      {
-        test: {
-          ...common,
-          name: "labs",
-          include: labs,
-          maxWorkers: 3,
-          sequence: { groupOrder: 1 },
-        },
-      },
+      { test: { ...common, name: "integration", include: [integration], sequence: { groupOrder: 1 } } },
       {
         test: {
           ...common,

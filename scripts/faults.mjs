@@ -46,7 +46,7 @@ export const faults = {
     file: "src/engine/steps/files/swap.ts",
     correct: 'await journal.append(...open.map(({ step }) => ({ type: "intent", step: step.id }) as const));',
     faulty: "",
-    test: "test/crash/renew.test.ts",
+    test: "test/crash/renew.integration.test.ts",
   },
   "lock-taken-from-other-host": {
     harm: "A run takes the lock of a run that is active on another machine",
@@ -95,7 +95,7 @@ export const faults = {
     file: "src/drivers/ssh/ssh-arguments.ts",
     correct: '"PermitLocalCommand=no",',
     faulty: '"PermitLocalCommand=no", "StrictHostKeyChecking=no",',
-    test: "test/drivers/ssh/open-ssh-host.test.ts",
+    test: "test/drivers/ssh/open-ssh-host.integration.test.ts",
   },
   "kubernetes-overwrites-change": {
     harm: "A Secret is overwritten although another writer has just changed it",
@@ -109,7 +109,7 @@ export const faults = {
     file: "src/drivers/etcd/snapshot-file.ts",
     correct: "O_RDWR, 0o600)",
     faulty: "O_RDWR, 0o644)",
-    test: "test/drivers/etcd/etcd.test.ts",
+    test: "test/drivers/etcd/etcd.integration.test.ts",
   },
   "rotation-ignores-listeners": {
     harm: "A rotation continues although a server rejects the new CA",
@@ -123,7 +123,7 @@ export const faults = {
     file: "src/report/tool-command.ts",
     correct: "[command, [...clusterWords, ...fileWords, ...liveWords]]",
     faulty: "[command, [...fileWords, ...liveWords]]",
-    test: "test/crash/cluster-copies.test.ts",
+    test: "test/crash/cluster-copies.integration.test.ts",
   },
   "prompt-accepts-anything": {
     harm: "Pressing Enter at the confirmation prompt changes the cluster",
@@ -144,13 +144,13 @@ export const faults = {
     file: "web/views/plan-answer.tsx",
     correct: "onApprove({ start, ",
     faulty: 'onApprove({ start: "now", ',
-    test: "test/web/page.test.ts",
+    test: "test/web/page.integration.test.ts",
   },
   "package-not-executable": {
     harm: "The installed command cannot be started",
     file: "scripts/package-files.mjs",
     correct: 'path.startsWith("bin/") ? 0o755 : 0o644',
     faulty: "0o644",
-    test: "test/package/package.test.ts",
+    test: "test/package/package.integration.test.ts",
   },
 };

@@ -26,7 +26,7 @@ import { ensureDependencies } from "./setup.mjs";
 const root = resolve(import.meta.dirname, "..");
 
 /** The projects of vitest.config.ts that `npm test` runs on every machine. */
-const projects = ["quick", "parts", "labs"].flatMap((name) => ["--project", name]);
+const projects = ["quick", "main", "integration"].flatMap((name) => ["--project", name]);
 
 /** Copies the current files, committed or not, and links the dependencies and the fetched programs. */
 function copyCheckout() {

@@ -34,7 +34,7 @@ function selectStages([first, ...filters]) {
   const realCluster = isCi ? [{ args: ["test/e2e/readme-recovery.test.ts"] }] : [];
   return [
     alone(project("quick")),
-    { queues: [[...realCluster, project("labs")], [{ ...project("parts"), nice: 10 }]] },
+    { queues: [[...realCluster, project("integration")], [{ ...project("main"), nice: 10 }]] },
   ];
 }
 

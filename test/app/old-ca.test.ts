@@ -1,4 +1,4 @@
-// What `verify` finds in a real API server after the cluster CA was renewed. test/lab/outdated-copies.test.ts runs the advised commands.
+// What `verify` finds in a real API server after the cluster CA was renewed. test/lab/outdated-copies.integration.test.ts runs the advised commands.
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

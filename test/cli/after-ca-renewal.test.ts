@@ -1,4 +1,4 @@
-// A run that renews the cluster CA ends by naming what still holds the old certificate. test/lab/outdated-copies.test.ts runs the commands.
+// A run that renews the cluster CA ends by naming what still holds the old certificate. test/lab/outdated-copies.integration.test.ts runs the commands.
 import { describe, expect, it } from "vitest";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { en } from "../../src/report/catalog/en.ts";

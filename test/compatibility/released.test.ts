@@ -59,7 +59,7 @@ describe("the CLI surface of a release", () => {
       const commands = Object.fromEntries(definedCommands(createProgram({ lang: "en" } as Io, () => {})));
       const answers = await answersTo(questionsFor(release, released), requested);
       const names = await listNames(released, requested);
-      // test/lab/one-host.test.ts covers the output for a live node.
+      // test/lab/one-host.integration.test.ts covers the output for a live node.
       const { verify: _, ...others } = then.answers;
       expect(brokenPromises({ ...then, answers: others }, { commands, answers, names })).toEqual([]);
     },

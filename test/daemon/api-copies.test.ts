@@ -1,4 +1,4 @@
-// How the daemon handles outdated copies in a cluster's API. test/lab/outdated-copies.test.ts runs it against a real API server.
+// How the daemon handles outdated copies in a cluster's API. test/lab/outdated-copies.integration.test.ts runs it against a real API server.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";

@@ -25,7 +25,7 @@ import {
   wholeTree,
 } from "../support/operator.ts";
 
-/** Only a rollback hits these: see test/crash/rollback.test.ts. */
+/** Only a rollback hits these: see test/crash/rollback.integration.test.ts. */
 const ofRollback: readonly Failpoint[] = fileFailpoints.filter((point) => point.startsWith("rollback."));
 
 /** Killed before the journal's first entry, so no run exists. */

@@ -1,5 +1,5 @@
 // Runs the commands advised by `diagnose` that need no cluster on the affected tree. Commands for the systemd
-// journal are run in test/lab/advice-on-machine.test.ts, and those for an API in test/e2e.
+// journal are run in test/lab/advice-on-machine.integration.test.ts, and those for an API in test/e2e.
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
