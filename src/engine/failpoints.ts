@@ -135,7 +135,11 @@ export const handoverFailpoints = [
 /** The failpoints of the step that deletes a file. */
 const removalFailpoints = ["run.after-remove-intent", "run.after-remove"] as const;
 
-const reconfigurationFailpoints = ["member.after-update", "kubelet.after-approval"] as const;
+const reconfigurationFailpoints = [
+  "member.after-redirects",
+  "member.after-update",
+  "kubelet.after-approval",
+] as const;
 
 export const failpoints = [
   ...fileFailpoints,

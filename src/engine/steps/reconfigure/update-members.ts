@@ -60,6 +60,7 @@ async function updateMembers(
   moves: readonly Replacement[],
 ): Promise<void> {
   await onEachNetwork(context, step, (network) => network.addRedirects(step.redirects));
+  if (step.redirects.length > 0) await context.ports.failpoints.hit("member.after-redirects");
   await awaitCondition(context, step, async () => {
     const failures: Reason[] = [];
     for (const member of step.members) {
