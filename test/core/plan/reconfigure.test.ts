@@ -1,115 +1,27 @@
 // The plans of `change-address` and `csr migrate-kubelets` for three nodes. test/e2e runs such plans on real clusters.
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync, existsSync } from "node:fs";
+import { copyFileSync, readFileSync, writeFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { withDiscovery } from "../../../src/app/snapshot/gather.ts";
-import { mergeFacts } from "../../../src/core/checks/merge-facts.ts";
 import { attempt } from "../../../src/core/model/errors.ts";
 import type { Plan } from "../../../src/core/model/plan/plan.ts";
 import type { Replacement } from "../../../src/core/model/plan/reconfiguration.ts";
-import { makeReason } from "../../../src/core/model/reason.ts";
 import type { ReconfigurationRefusal } from "../../../src/core/model/reconfiguration-refusal.ts";
 import { allSteps, issueSteps, stageSteps } from "../../../src/core/plan/common/steps.ts";
-import type { ReconfigurationInput } from "../../../src/core/plan/reconfigure/input.ts";
 import { planAddressChange } from "../../../src/core/plan/reconfigure/plan-address-change.ts";
 import { planKubeletServing } from "../../../src/core/plan/reconfigure/plan-kubelet-serving.ts";
 import { resolveChange } from "../../../src/core/plan/reconfigure/resolve-change.ts";
-import { discoverSettings } from "../../../src/drivers/discovery/files/settings.ts";
 import { checkPlan } from "../../../src/engine/run/check-plan.ts";
 import { operationText } from "../../../src/report/text/plans/operation-text.ts";
-import { choice, nodeAt } from "../../support/control-plane.ts";
-import { fixture } from "../../support/fixtures.ts";
-import { fakeLiveScan } from "../../support/live-facts.ts";
-import { renewRequest } from "../../support/renew-request.ts";
+import {
+  all,
+  move,
+  oldAddress,
+  planChange,
+  readCluster,
+  type Situation,
+} from "../../support/reconfiguration-input.ts";
 
 const etcdManifest = "etc/kubernetes/manifests/etcd.yaml";
-const all = ["m1", "m2", "m3"];
-const oldAddress = (node: string): string => `192.0.2.1${node.slice(1)}`;
-const move = (node: string): Replacement => ({ from: oldAddress(node), to: `192.0.2.11${node.slice(1)}` });
-
-interface Situation {
-  /** The nodes that have only their new address, and those that have both. */
-  readonly left?: readonly string[];
-  readonly both?: readonly string[];
-  readonly read?: readonly string[];
-  /** A further name in m2's Node object. */
-  readonly claimed?: string;
-  readonly prepare?: (root: string, node: string) => void;
-}
-
-async function readCluster({
-  left = [],
-  both = [],
-  read = all,
-  claimed,
-  prepare,
-}: Situation): Promise<ReconfigurationInput> {
-  const nodes = await Promise.all(
-    read.map(async (node) => {
-      const root = fixture(`kubeadm-ha-expired/${node}`);
-      mkdirSync(join(root, "var/lib/kubelet"), { recursive: true });
-      writeFileSync(
-        join(root, "var/lib/kubelet/config.yaml"),
-        "kind: KubeletConfiguration\nrotateCertificates: true\n",
-      );
-      writeFileSync(join(root, "var/lib/kubelet/kubeadm-flags.env"), 'KUBELET_KUBEADM_ARGS=""\n');
-      prepare?.(root, node);
-      const { from, to } = move(node);
-      return {
-        ...(await fakeLiveScan(root, Date.parse("2025-01-01"), node)),
-        ...(await withDiscovery({ ...nodeAt(root), nodeName: node }, choice, (found) =>
-          found.readHints(discoverSettings),
-        )),
-        heldAddresses: left.includes(node) ? [to] : both.includes(node) ? [from, to] : [from],
-      };
-    }),
-  );
-  const isDown = left.length > 1;
-  const registered = all.map((name) => ({
-    name,
-    addresses: [name, oldAddress(name), ...(name === "m2" && claimed ? [claimed] : [])].map((address) => ({
-      type: "InternalIP",
-      address,
-    })),
-  }));
-  const clusterInput = {
-    live: nodes.map(({ live }) => live),
-    members: isDown ? read.map((node) => ({ node, answer: { unreachable: makeReason("timed-out") } })) : [],
-    takesSnapshot: true,
-    acceptOutage: false,
-    unreachable: [],
-    skipsUnreachable: false,
-  };
-  return {
-    nodes,
-    facts: mergeFacts(
-      "prod",
-      nodes.map(({ facts }) => facts),
-    ),
-    frame: { toolVersion: "test", root: "/", clusterInput },
-    request: { ...renewRequest, withinSeconds: 0 },
-    names: isDown
-      ? null
-      : {
-          pending: [],
-          nodes: registered,
-          services: [],
-          endpointHosts: ["lb.example.internal"],
-          apiServerAddresses: all.map(oldAddress),
-        },
-    otherNodes: all.filter((node) => !read.includes(node)),
-  };
-}
-
-function planChange(input: ReconfigurationInput, moves: readonly Replacement[], to?: string): Plan {
-  const plan = planAddressChange(
-    input,
-    resolveChange(input, { moves, endpoint: to ? { from: null, to } : null }),
-    false,
-  );
-  checkPlan(plan);
-  return plan;
-}
 
 function expectOrder(plan: Plan, ids: readonly string[]): void {
   expect(
