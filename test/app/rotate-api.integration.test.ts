@@ -3,7 +3,6 @@ import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto"
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { type ApiSurvey, surveyApi } from "../../src/app/operations/rotate/api.ts";
 import { statePorts } from "../../src/app/target/engine-ports.ts";
-import { systemTimer } from "../../src/app/target/live.ts";
 import type { KeyPolicy } from "../../src/core/checks/key-rotation/pod-credentials.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { KeyState } from "../../src/core/model/plan/key-rotation.ts";
@@ -13,6 +12,7 @@ import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
 import { openClusterApi } from "../../src/drivers/kubernetes/cluster-api.ts";
 import { openKeyObjects } from "../../src/drivers/kubernetes/key-objects.ts";
+import { systemTimer } from "../../src/drivers/system/system-timer.ts";
 import type { RotatedKeys } from "../../src/engine/ports/key-objects.ts";
 import { certificatePem, keyPem, type LabPair, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";

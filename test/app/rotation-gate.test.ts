@@ -6,7 +6,6 @@ import { dirname, join } from "node:path";
 import type { TLSSocket } from "node:tls";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { awaitListeners, type GateRequest } from "../../src/app/snapshot/probes/key-listeners.ts";
-import { systemTimer } from "../../src/app/target/live.ts";
 import { fileAddress } from "../../src/core/model/address.ts";
 import type { EtcdSlot } from "../../src/core/model/cluster/live.ts";
 import { isAppError } from "../../src/core/model/errors.ts";
@@ -18,6 +17,7 @@ import {
 import { encodePem } from "../../src/core/pki/pem.ts";
 import { withProbe } from "../../src/drivers/kubernetes/probes/probe.ts";
 import type { Dial } from "../../src/drivers/network/dial.ts";
+import { systemTimer } from "../../src/drivers/system/system-timer.ts";
 import type { Timer } from "../../src/engine/ports/live.ts";
 import { certificatePem, type LabPair, makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";

@@ -1,6 +1,5 @@
 // The journalled writer of API objects, with a real API server and a state directory in memory.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { systemTimer } from "../../src/app/target/live.ts";
 import { readPointer } from "../../src/core/codec/json-fields.ts";
 import type { ObjectRef } from "../../src/core/model/cluster/api-object.ts";
 import type { Json } from "../../src/core/model/untrusted-json.ts";
@@ -8,6 +7,7 @@ import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
 import { openClusterApi } from "../../src/drivers/kubernetes/cluster-api.ts";
 import { collectionPath, objectPath } from "../../src/drivers/kubernetes/objects.ts";
+import { systemTimer } from "../../src/drivers/system/system-timer.ts";
 import { openJournal } from "../../src/engine/journal/journal.ts";
 import { withLock } from "../../src/engine/lock/with-lock.ts";
 import { createContext } from "../../src/engine/run/run-context.ts";

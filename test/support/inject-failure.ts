@@ -2,7 +2,7 @@
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, vi } from "vitest";
-import { systemTimer } from "../../src/app/target/live.ts";
+import { systemTimer } from "../../src/drivers/system/system-timer.ts";
 import { type CliResult, runCli } from "./cli.ts";
 import { freshFolder } from "./fixtures.ts";
 

@@ -1,11 +1,11 @@
 // Runs the API stages of a key rotation on a real API server, and audits every request that changes something.
 import { expect } from "vitest";
 import { withFilesOf } from "../../src/app/target/engine-ports.ts";
-import { systemTimer } from "../../src/app/target/live.ts";
 import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
 import { planWithoutFiles, withKeyStages } from "../../src/core/plan/rotation/api-stages.ts";
 import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 import { openClusterApi } from "../../src/drivers/kubernetes/cluster-api.ts";
+import { systemTimer } from "../../src/drivers/system/system-timer.ts";
 import { readRunDetails, unfinishedRun } from "../../src/engine/journal/runs.ts";
 import { checkLocksFree } from "../../src/engine/lock/cluster-lock.ts";
 import type { ClusterApi } from "../../src/engine/ports/cluster-api.ts";

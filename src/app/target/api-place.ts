@@ -20,8 +20,8 @@ import { openClusterStore } from "../../drivers/kubernetes/store.ts";
 import { openProbes } from "../../drivers/network/probes.ts";
 import { systemProcesses } from "../../drivers/system/processes.ts";
 import { systemClock } from "../../drivers/system/system-ports.ts";
+import { systemTimer } from "../../drivers/system/system-timer.ts";
 import type { Processes } from "../../engine/ports/state.ts";
-import { systemTimer } from "./live.ts";
 import type { Place, PlaceOptions } from "./place.ts";
 import { openPlace, type Target, type TargetOptions } from "./target.ts";
 

@@ -8,9 +8,9 @@ import { openKubeClient } from "../../drivers/kubernetes/client/open-kube-client
 import type { ClusterApiOptions } from "../../drivers/kubernetes/cluster-api.ts";
 import type { ShareLists } from "../../drivers/kubernetes/shared-lists.ts";
 import { failpointsFromEnvironment, systemClock } from "../../drivers/system/system-ports.ts";
+import { systemTimer } from "../../drivers/system/system-timer.ts";
 import type { ClusterApi, ClusterApis } from "../../engine/ports/cluster-api.ts";
 import type { Store } from "../../engine/ports/store.ts";
-import { systemTimer } from "./live.ts";
 import { placeOfNode, type Target, selectedKubeconfig } from "./target.ts";
 
 type Reader = Pick<Store, "read">;

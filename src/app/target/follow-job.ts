@@ -6,10 +6,12 @@ import type { KubeClient } from "../../drivers/kubernetes/client/client.ts";
 import { parseAnyObject } from "../../drivers/kubernetes/resources/any-object.ts";
 import { type Job, readJob } from "../../drivers/kubernetes/resources/jobs.ts";
 import { readPodLog, listPods, podPath } from "../../drivers/kubernetes/resources/pods.ts";
+import { systemTimer } from "../../drivers/system/system-timer.ts";
 import type { Timer } from "../../engine/ports/live.ts";
+import { poll } from "../../engine/ports/poll.ts";
 
 export interface FollowOptions {
-  readonly timer: Timer;
+  readonly timer?: Timer;
   readonly signal: AbortSignal;
   /** Receives the pods' log output, in whole lines except at the very end. */
   readonly onText: (text: string) => void;
@@ -32,23 +34,27 @@ const podStartTimeoutMs = 60_000;
  * @throws AppError `job-not-started` if a pod cannot start, `api-refused`, `endpoint-unreachable`; the signal's reason
  */
 export async function followJob(client: KubeClient, job: Json, options: FollowOptions): Promise<JobEnd> {
-  const { timer, signal, onText, pollMs = 500 } = options;
+  const { timer = systemTimer, signal, onText, pollMs = 500 } = options;
   const { namespace, name } = parseAnyObject(job).metadata;
   const printedLengths = new Map<string, number>();
-  const startedMs = timer.elapsedMs();
-  for (;;) {
-    signal.throwIfAborted();
-    const found = await readJob(client, { namespace, name }, { signal });
-    const end = found === null ? null : jobOutcome(found);
-    const listed = await listPods(client, namespace, { labelSelector: `job-name=${name}`, signal });
-    const pods = listed.toSorted((a, b) => a.createdAt - b.createdAt);
-    for (const pod of pods) await emitNewLog(client, pod, { printedLengths, isLast: end !== null, onText });
-    if (end !== null) return { ...end, exitCode: exitCodeOf(pods) };
-    const isLate = timer.elapsedMs() - startedMs > podStartTimeoutMs;
-    const obstacle = found === null ? gone : obstacleOf(pods, isLate);
-    if (obstacle !== null) throw new AppError("job-not-started", { namespace, job: name, ...obstacle });
-    await timer.sleep(pollMs, signal);
-  }
+  signal.throwIfAborted();
+  const { last } = await poll(
+    async ({ waitedMs }) => {
+      const found = await readJob(client, { namespace, name }, { signal });
+      const end = found === null ? null : jobOutcome(found);
+      const listed = await listPods(client, namespace, { labelSelector: `job-name=${name}`, signal });
+      const pods = listed.toSorted((a, b) => a.createdAt - b.createdAt);
+      for (const pod of pods) await emitNewLog(client, pod, { printedLengths, isLast: end !== null, onText });
+      if (end !== null) return { ...end, exitCode: exitCodeOf(pods) };
+      const isLate = waitedMs > podStartTimeoutMs;
+      const obstacle = found === null ? gone : obstacleOf(pods, isLate);
+      if (obstacle !== null) throw new AppError("job-not-started", { namespace, job: name, ...obstacle });
+      return null;
+    },
+    { timer, signal, timeoutMs: Infinity, intervalMs: pollMs, until: (end) => end !== null },
+  );
+  if (last === null) throw new TypeError("a wait without a timeout has timed out");
+  return last;
 }
 
 function jobOutcome({ status }: Job): Omit<JobEnd, "exitCode"> | null {

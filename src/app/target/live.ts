@@ -1,7 +1,6 @@
 // Opens the drivers for the running node on this machine, and reads the state of any node's processes and listeners.
 import { hostname } from "node:os";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import type { Facts } from "../../core/checks/facts.ts";
 import type {
   CommandsByProcess,
@@ -20,16 +19,10 @@ import { openNodeNetwork } from "../../drivers/network/node-network.ts";
 import { type ClientPairs, openProbes } from "../../drivers/network/probes.ts";
 import { type ProcessConsumer, openProcesses } from "../../drivers/runtime/open-processes.ts";
 import { openLocalHost } from "../../drivers/ssh/local-host.ts";
-import type { LiveNodePorts, Probes, Timer } from "../../engine/ports/live.ts";
+import { systemTimer } from "../../drivers/system/system-timer.ts";
+import type { LiveNodePorts, Probes } from "../../engine/ports/live.ts";
 import type { NodeProcesses } from "../../engine/ports/node-processes.ts";
 import type { LiveChoice } from "./place.ts";
-
-export const systemTimer: Timer = {
-  elapsedMs: () => performance.now(),
-  sleep: async (ms, signal) => {
-    await wait(ms, undefined, signal ? { signal } : {}).catch(() => {});
-  },
-};
 
 /**
  * Rejects custom process commands (`--process`) that name an unknown process. They would otherwise be silently ignored.

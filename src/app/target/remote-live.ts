@@ -9,8 +9,9 @@ import { openNodeNetwork } from "../../drivers/network/node-network.ts";
 import { type ClientPairs, openProbes } from "../../drivers/network/probes.ts";
 import { openProcesses } from "../../drivers/runtime/open-processes.ts";
 import type { Host } from "../../drivers/system/host.ts";
+import { systemTimer } from "../../drivers/system/system-timer.ts";
 import type { LiveNodePorts } from "../../engine/ports/live.ts";
-import { toDriverConsumer, isMoveUnsafe, systemTimer } from "./live.ts";
+import { toDriverConsumer, isMoveUnsafe } from "./live.ts";
 import type { LiveChoice } from "./place.ts";
 
 /** The shorter probe timeout for expired processes. It allows for the network round trip. */

@@ -1,7 +1,8 @@
 // Has the controller-manager sign a client certificate through the CertificateSigningRequest API.
-import { setTimeout as sleep } from "node:timers/promises";
 import { encodeBase64 } from "../../core/formats/base64.ts";
 import { AppError } from "../../core/model/errors.ts";
+import { poll } from "../../engine/ports/poll.ts";
+import { systemTimer } from "../system/system-timer.ts";
 import type { KubeClient } from "./client/client.ts";
 import { parseCsr, withCondition } from "./resources/csrs.ts";
 
@@ -40,11 +41,14 @@ export async function signClientCsr(
     message: "An operator issued a kubeconfig with Perennial.",
   };
   await client.replace(`${path}/approval`, withCondition(created, approval), { signal });
-  for (const endsAt = performance.now() + signingMs; performance.now() < endsAt;) {
-    const { certificate, conditions } = parseCsr((await client.get(path, { signal })) ?? {}).status;
-    if (certificate !== "") return Buffer.from(certificate, "base64");
-    if (conditions.some(({ type }) => type === "Failed")) break;
-    await sleep(pollMs);
-  }
+  const { last } = await poll(async () => parseCsr((await client.get(path, { signal })) ?? {}).status, {
+    timer: systemTimer,
+    signal,
+    timeoutMs: signingMs,
+    intervalMs: pollMs,
+    until: ({ certificate, conditions }) =>
+      certificate !== "" || conditions.some(({ type }) => type === "Failed"),
+  });
+  if (last.certificate !== "") return Buffer.from(last.certificate, "base64");
   throw new AppError("access-refused", { why: "not-signed", name });
 }

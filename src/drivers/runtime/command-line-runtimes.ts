@@ -1,7 +1,8 @@
 // Controls container runtimes through their command-line clients: crictl, docker, nerdctl and ctr.
-import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
+import { poll } from "../../engine/ports/poll.ts";
+import { systemTimer } from "../system/system-timer.ts";
 import { toCommandFailureReason, type CommandResult, type RunCommand } from "./commands.ts";
 import { parseCrictl, parseCtr, parseInspect, parseTasks } from "./parse-listings.ts";
 import { ofNamespace, podLabels, systemNamespace, type PodListing, type PodRuntime } from "./pod-runtime.ts";
@@ -184,13 +185,19 @@ export function commandLineRuntime(name: CommandLineName, options: CommandLineOp
 
   /** Waits up to `seconds` for the tasks to exit and returns the IDs of those still running. */
   async function waitForTasks(ids: readonly string[], seconds: number): Promise<readonly string[]> {
-    const until = performance.now() + seconds * 1000;
-    for (;;) {
-      const running = new Set(parseTasks(await console().ask(["tasks", "ls"])).map(({ id }) => id));
-      const left = ids.filter((id) => running.has(id));
-      if (left.length === 0 || performance.now() >= until) return left;
-      await sleep(pollMs);
-    }
+    const { last } = await poll(
+      async () => {
+        const running = new Set(parseTasks(await console().ask(["tasks", "ls"])).map(({ id }) => id));
+        return ids.filter((id) => running.has(id));
+      },
+      {
+        timer: systemTimer,
+        timeoutMs: seconds * 1000,
+        intervalMs: pollMs,
+        until: (left) => left.length === 0,
+      },
+    );
+    return last;
   }
 
   return {

@@ -1,5 +1,4 @@
 // The common interface of the drivers for static pods, systemd units, plain processes and user-defined commands.
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Startability } from "../../core/model/cluster/live.ts";
 import type {
   ProcessQueryOptions,
@@ -26,17 +25,4 @@ export interface ConsumerDriver {
 
 export function newestFirst(instances: readonly ProcessInstance[]): readonly ProcessInstance[] {
   return [...instances].sort((a, b) => (b.startedAt ?? 0) - (a.startedAt ?? 0));
-}
-
-/** Polls a condition, at least once, until it holds or the time runs out. Returns the last result. */
-export async function waitUntil(
-  holds: () => Promise<boolean>,
-  options: { readonly seconds: number; readonly pollMs: number; readonly signal?: AbortSignal | undefined },
-): Promise<boolean> {
-  const until = performance.now() + options.seconds * 1000;
-  for (;;) {
-    if (await holds()) return true;
-    if (performance.now() >= until) return false;
-    await sleep(options.pollMs, undefined, options.signal ? { signal: options.signal } : {});
-  }
 }

@@ -3,9 +3,10 @@
 import { AppError } from "../../core/model/errors.ts";
 import { type Reason, foreignText, makeReason } from "../../core/model/reason.ts";
 import { common, containers, manifestRestart, manifestPlace } from "../../core/shell/shell.gen.ts";
+import { poll } from "../../engine/ports/poll.ts";
 import type { Host } from "../system/host.ts";
 import { assign, minifyShell } from "../system/quote.ts";
-import { waitUntil } from "./consumer-driver.ts";
+import { systemTimer } from "../system/system-timer.ts";
 import type { PodRuntime } from "./pod-runtime.ts";
 
 export interface ManifestLocation {
@@ -81,19 +82,18 @@ export async function restartByMovingManifest(options: ManifestRestartOptions): 
     if (!seen.isThere && !isRestored) throw fail(makeReason("path-missing", { path: manifest }));
     pid = await launch(options, seen.held);
   }
-  const poll = async (holds: (now: ManifestState) => boolean, seconds: number): Promise<void> => {
-    await waitUntil(
-      async () => {
-        seen = await readManifestState(options, { started: pid, held: seen.held });
-        return isLast(seen.status) || holds(seen);
-      },
-      { seconds, pollMs, signal },
-    );
-  };
+  const awaitState = (holds: (now: ManifestState) => boolean, seconds: number): Promise<unknown> =>
+    poll(async () => (seen = await readManifestState(options, { started: pid, held: seen.held })), {
+      timer: systemTimer,
+      signal,
+      timeoutMs: seconds * 1000,
+      intervalMs: pollMs,
+      until: (now) => isLast(now.status) || holds(now),
+    });
   // The script has its own timeout and exits first. The margin is for slow machines.
-  await poll(({ isAlive }) => !isAlive, options.timeoutSeconds + 15);
+  await awaitState(({ isAlive }) => !isAlive, options.timeoutSeconds + 15);
   // If the script was killed, its guard process notices within a second, restores the manifest and updates the status.
-  if (!isLast(seen.status)) await poll(() => false, 3);
+  if (!isLast(seen.status)) await awaitState(() => false, 3);
   if (!isLast(seen.status)) await restoreManifest(options);
   const reason = explain(seen.status, { manifest, held: seen.held, status: statusOf(options) });
   if (reason !== null) throw fail(reason);

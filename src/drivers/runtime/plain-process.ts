@@ -6,11 +6,13 @@ import { AppError } from "../../core/model/errors.ts";
 import { type Reason, foreignText, makeReason } from "../../core/model/reason.ts";
 import { common, plainProcess as functions } from "../../core/shell/shell.gen.ts";
 import type { ProcessInstance, StopOptions } from "../../engine/ports/node-processes.ts";
+import { poll } from "../../engine/ports/poll.ts";
 import { parseBootTime } from "../system/boot-time.ts";
 import type { Host } from "../system/host.ts";
 import { parseStat } from "../system/processes.ts";
 import { assign, minifyShell } from "../system/quote.ts";
-import { newestFirst, waitUntil, type ConsumerDriver } from "./consumer-driver.ts";
+import { systemTimer } from "../system/system-timer.ts";
+import { newestFirst, type ConsumerDriver } from "./consumer-driver.ts";
 
 /**
  * A command-line flag and the file path that it is expected to have. Used to tell processes apart when several nodes run on one
@@ -94,11 +96,19 @@ export function createPlainProcessDriver(options: PlainProcessOptions): Consumer
     if (second)
       throw new AppError("process-ambiguous", { consumer, through, pods: found.map(formatProcessId) });
     await remember(instance);
-    const isGone = async (): Promise<boolean> => (await runScript("alive", instance)) === "no";
-    await runScript("signal TERM", instance);
-    if (await waitUntil(isGone, { seconds: graceSeconds, pollMs })) return [formatProcessId(instance)];
-    await runScript("signal KILL", instance);
-    if (await waitUntil(isGone, { seconds: 10, pollMs })) return [formatProcessId(instance)];
+    for (const [command, seconds] of [
+      ["signal TERM", graceSeconds],
+      ["signal KILL", 10],
+    ] as const) {
+      await runScript(command, instance);
+      const { isTimedOut } = await poll(() => runScript("alive", instance), {
+        timer: systemTimer,
+        timeoutMs: seconds * 1000,
+        intervalMs: pollMs,
+        until: (alive) => alive === "no",
+      });
+      if (!isTimedOut) return [formatProcessId(instance)];
+    }
     throw unstopped([formatProcessId(instance)], makeReason("process-survived-kill"));
   }
 

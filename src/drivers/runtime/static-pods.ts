@@ -4,7 +4,9 @@ import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { type Reason, makeReason, noReason } from "../../core/model/reason.ts";
 import type { ProcessInstance, StopOptions } from "../../engine/ports/node-processes.ts";
-import { newestFirst, waitUntil, type ConsumerDriver } from "./consumer-driver.ts";
+import { poll } from "../../engine/ports/poll.ts";
+import { systemTimer } from "../system/system-timer.ts";
+import { newestFirst, type ConsumerDriver } from "./consumer-driver.ts";
 import { restartByMovingManifest, type ManifestRestartOptions } from "./manifest-restart.ts";
 import { formatProcessId, findRunningProcesses, type ProcLocation } from "./plain-process.ts";
 import type { PodContainer, PodListing, PodRuntime } from "./pod-runtime.ts";
@@ -190,11 +192,10 @@ async function stopPods(target: StopPods): Promise<void> {
 
   const known = new Set([...containers.map(({ id }) => id), ...sandboxes]);
   let left: readonly string[] = [];
-  let polls = 0;
-  const isGone = await waitUntil(
-    async () => {
+  const { last: isGone } = await poll(
+    async (progress) => {
       const now = await runtime.list();
-      const removesExited = runtime.removes && polls++ < pollsForRemoval;
+      const removesExited = runtime.removes && progress.attempt <= pollsForRemoval;
       const rest = now.containers.filter(
         ({ id, sandboxId, state }) =>
           (removesExited || state === "running") &&
@@ -209,7 +210,7 @@ async function stopPods(target: StopPods): Promise<void> {
       await attempt(() => runtime.stopSandboxes(restOfSandboxes));
       return false;
     },
-    { seconds: goneSeconds, pollMs: target.pollMs, signal },
+    { timer: systemTimer, signal, timeoutMs: goneSeconds * 1000, intervalMs: target.pollMs, until: Boolean },
   );
   if (isGone) return;
   const reason = stopErrors.at(-1) ?? makeReason("container-still-listed", { seconds: goneSeconds });
@@ -241,8 +242,14 @@ export async function stopContainers(
     } catch (error) {
       reason = describeStopError(error);
     }
-    const seconds = (pollsBeforeRetry * pollMs) / 1000;
-    if (await waitUntil(isStopped, { seconds, pollMs, signal })) return;
+    const { isTimedOut } = await poll(isStopped, {
+      timer: systemTimer,
+      signal,
+      timeoutMs: pollsBeforeRetry * pollMs,
+      intervalMs: pollMs,
+      until: Boolean,
+    });
+    if (!isTimedOut) return;
   }
   throw new AppError("process-not-stopped", { consumer, through: runtime.through, ids: left, reason });
 }

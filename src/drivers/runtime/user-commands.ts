@@ -6,8 +6,10 @@ import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { type Reason, makeReason } from "../../core/model/reason.ts";
 import type { StopOptions } from "../../engine/ports/node-processes.ts";
+import { poll } from "../../engine/ports/poll.ts";
+import { systemTimer } from "../system/system-timer.ts";
 import { type CommandResult, toCommandFailureReason, runShellLine, createCommandRunner } from "./commands.ts";
-import { waitUntil, type ConsumerDriver, type ConsumerObservation } from "./consumer-driver.ts";
+import type { ConsumerDriver, ConsumerObservation } from "./consumer-driver.ts";
 import { formatProcessId, findRunningProcesses, type ProcLocation } from "./plain-process.ts";
 
 export interface UserCommandOptions {
@@ -84,14 +86,13 @@ export function createUserCommandDriver(options: UserCommandOptions): ConsumerDr
       fail(reasonIn(error)),
     );
     if (result.code !== 0) fail(toCommandFailureReason(result));
-    const isGone = await waitUntil(
-      async () => {
-        const now = (await idsNow()) ?? [];
-        return !ids.some((id) => now.includes(id));
-      },
-      { seconds: graceSeconds, pollMs },
-    );
-    if (!isGone) fail(makeReason("stop-command-ineffective"));
+    const { isTimedOut } = await poll(() => idsNow(), {
+      timer: systemTimer,
+      timeoutMs: graceSeconds * 1000,
+      intervalMs: pollMs,
+      until: (now) => !ids.some((id) => now?.includes(id)),
+    });
+    if (isTimedOut) fail(makeReason("stop-command-ineffective"));
     return ids;
   }
 

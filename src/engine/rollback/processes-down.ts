@@ -8,8 +8,9 @@ import { type Reason, noReason } from "../../core/model/reason.ts";
 import type { DownProcess, NodeProcess, RollbackImpact } from "../../core/model/run/rollback-impact.ts";
 import { allSteps } from "../../core/plan/common/steps.ts";
 import type { LiveNodePorts } from "../ports/live.ts";
+import { poll } from "../ports/poll.ts";
 import { livePortsForNode, nodeOf, type RunContext } from "../run/run-context.ts";
-import { checkProcessHealth, pollUntilPassing } from "../steps/processes/live-checks.ts";
+import { checkProcessHealth, healthPolling } from "../steps/processes/live-checks.ts";
 
 /** An API server that has just started needs time to become healthy. */
 const maxWaitMs = 60_000;
@@ -67,11 +68,13 @@ async function awaitProcessHealth(
     const live = livePortsForNode(context, node);
     const { shortTimeoutProbes: probes = live.probes } = live;
     const probePorts: LiveNodePorts = isExpected ? { ...live, probes } : live;
-    const failure = await pollUntilPassing(
-      probePorts,
-      isExpected ? 0 : maxWaitMs,
+    const { last: failure } = await poll(
       () => checkProcessHealth(context, probePorts, { consumer, check, access }),
-      context.signal,
+      {
+        ...healthPolling(live, isExpected ? 0 : maxWaitMs),
+        // The rollback has finished, so a signal only shortens this wait.
+        until: (found) => found === null || context.signal?.aborted === true,
+      },
     );
     return failure?.reason ?? null;
   } catch (error) {

@@ -1,12 +1,12 @@
 // Rolls back the changes that a run made to Kubernetes API objects, last stage first.
-import { type AppError, isAppError } from "../../core/model/errors.ts";
+import type { AppError } from "../../core/model/errors.ts";
 import type { StagePlan } from "../../core/model/plan/plan.ts";
 import { type CopyStage, isCopyStage } from "../../core/model/plan/stage.ts";
 import type { StageView } from "../journal/derive-run.ts";
 import { updateCopies } from "../journal/update-copies.ts";
 import { groupSteps, stepsOf } from "../run/phases.ts";
 import { type RunContext, currentRunView } from "../run/run-context.ts";
-import { awaitApi, isApiError } from "../stages/gate.ts";
+import { catchApiError, pollApi } from "../stages/poll-api.ts";
 import { enterStage, stageError } from "../stages/stage-context.ts";
 import { loadStepHandler } from "../steps/handlers.ts";
 import type { PreparedUndo, UndoCause } from "../steps/step-handler.ts";
@@ -83,17 +83,12 @@ async function inStage(
   { stage, seconds }: { readonly stage: CopyStage; readonly seconds: number },
   action: (own: RunContext) => Promise<unknown>,
 ): Promise<AppError | null> {
-  const api = await awaitApi(context, stage, seconds);
-  if (isAppError(api)) return api;
-  try {
-    await action(enterStage({ ...context, stage: { definition: stage, api } }, stage));
-    return null;
-  } catch (error) {
-    if (isApiError(error)) return error;
-    throw error;
-  } finally {
-    api.close();
-  }
+  const outcome = await pollApi(
+    context,
+    (api) => catchApiError(action(enterStage({ ...context, stage: { definition: stage, api } }, stage))),
+    { ...stage, gate: { ...stage.gate, timeoutSeconds: seconds } },
+  );
+  return "error" in outcome ? outcome.error : outcome.value;
 }
 
 async function prepare(

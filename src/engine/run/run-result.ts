@@ -69,6 +69,7 @@ export function asAppError(error: unknown): AppError {
   if (typeof error === "string" && /^SIG[A-Z]+$/.test(error))
     return new AppError("interrupted", { signal: error });
   const reason = error instanceof Error ? error.name : typeof error;
+  if (reason === "AbortError") return new AppError("interrupted", { signal: "abort" });
   return new AppError("internal", { reason: foreignText(reason) }, { cause: error });
 }
 

@@ -1,12 +1,11 @@
-// Waits for the preconditions of updating Kubernetes API objects: the API server responds, and the controller manager has
-// published the renewed CA certificate.
+// Classifies errors of the Kubernetes API, and waits until the controller manager has published the renewed CA certificate.
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import type { CopyStage, ApiStage } from "../../core/model/plan/stage.ts";
-import { makeReason } from "../../core/model/reason.ts";
+import type { CopyStage } from "../../core/model/plan/stage.ts";
 import { matchObject, type CopySources } from "../../core/plan/copies/match.ts";
 import { clusterCaName } from "../../core/plan/copies/select.ts";
 import type { ClusterApi, ClusterApis, ObjectQuery } from "../ports/cluster-api.ts";
-import { checkSignal, type RunContext } from "../run/run-context.ts";
+import { poll } from "../ports/poll.ts";
+import type { RunContext } from "../run/run-context.ts";
 
 const pollMs = 1000;
 
@@ -30,32 +29,6 @@ export function describeGate({ id, place }: CopyStage): string {
 function apisOf({ ports }: RunContext): ClusterApis {
   if (ports.apis === undefined) throw new TypeError("only files are worked on");
   return ports.apis;
-}
-
-/**
- * Connects to the API server whose objects are about to be updated, retrying for up to `seconds`. If no connection succeeds,
- * returns the last error instead of throwing it.
- */
-export async function awaitApi(
-  context: RunContext,
-  stage: ApiStage,
-  seconds: number,
-): Promise<ClusterApi | AppError> {
-  const { apis } = context.ports;
-  if (apis === undefined)
-    return new AppError("step-failed", { step: stage.id, reason: makeReason("files-only") });
-  const deadline = apis.timer.elapsedMs() + seconds * 1000;
-  for (;;) {
-    try {
-      return await apis.connect(stage.place, stage.gate.path, context.signal);
-    } catch (error) {
-      if (!isAppError(error)) throw error;
-      if (error.code.startsWith("kubeconfig-") || error.code === "input-unreadable") return error;
-      if (apis.timer.elapsedMs() >= deadline) return error;
-    }
-    await apis.timer.sleep(pollMs, context.signal);
-    checkSignal(context);
-  }
 }
 
 /**
@@ -87,12 +60,13 @@ export async function awaitPublishedCa(
 ): Promise<void> {
   const ca = sources.authorities.find(({ name }) => name === clusterCaName);
   if (ca?.replaces === undefined || stage.rule.workloads === null) return;
-  const { timer } = apisOf(context);
-  const deadline = timer.elapsedMs() + stage.gate.timeoutSeconds * 1000;
-  while (timer.elapsedMs() < deadline && (await countLate(api, { authorities: [ca], leaves: [] })) > 0) {
-    await timer.sleep(pollMs, context.signal);
-    checkSignal(context);
-  }
+  await poll(() => countLate(api, { authorities: [ca], leaves: [] }), {
+    timer: apisOf(context).timer,
+    signal: context.signal,
+    timeoutMs: stage.gate.timeoutSeconds * 1000,
+    intervalMs: pollMs,
+    until: (late) => late === 0,
+  });
 }
 
 async function countLate(api: ClusterApi, sources: CopySources): Promise<number> {

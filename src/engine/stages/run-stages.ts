@@ -14,7 +14,8 @@ import { updateCopies } from "../journal/update-copies.ts";
 import { checkSignal, currentRunView, type RunContext } from "../run/run-context.ts";
 import { runGroups, seal } from "../run/run-phases.ts";
 import { currentApi } from "../steps/api/current-api.ts";
-import { awaitApi, isApiError, awaitPublishedCa, describeGate } from "./gate.ts";
+import { awaitPublishedCa, describeGate } from "./gate.ts";
+import { catchApiError, pollApi } from "./poll-api.ts";
 import { readSources } from "./sources.ts";
 import { enterStage, stageError, type StagePlanner } from "./stage-context.ts";
 import { searchApi } from "./survey.ts";
@@ -74,20 +75,18 @@ async function runOnApi(
   planner: StagePlanner,
   isRepeated = false,
 ): Promise<void> {
-  const api = await awaitApi(context, stage, stage.gate.timeoutSeconds);
-  if (isAppError(api)) {
-    const plan = currentRunView(context).stages.has(stage.id) ? null : planner.planUnreached?.(api);
-    if (!plan) throw stageError(context, stage, { cause: api, isRollback: false });
+  const outcome = await pollApi(
+    context,
+    (api) => catchApiError(runSteps({ ...context, stage: { definition: stage, api } }, stage, planner)),
+    stage,
+  );
+  if ("error" in outcome) {
+    const plan = currentRunView(context).stages.has(stage.id) ? null : planner.planUnreached?.(outcome.error);
+    if (!plan) throw stageError(context, stage, { cause: outcome.error, isRollback: false });
     return context.journal.append({ type: "stage-started", stage: stage.id, plan });
   }
-  try {
-    return await runSteps({ ...context, stage: { definition: stage, api } }, stage, planner);
-  } catch (error) {
-    if (!isApiError(error)) throw error;
-    if (isRepeated) throw stageError(context, stage, { cause: error, isRollback: false });
-  } finally {
-    api.close();
-  }
+  if (outcome.value === null) return;
+  if (isRepeated) throw stageError(context, stage, { cause: outcome.value, isRollback: false });
   return runOnApi(context, stage, planner, true);
 }
 

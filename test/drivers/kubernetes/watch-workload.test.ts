@@ -2,8 +2,8 @@
 import { PassThrough } from "node:stream";
 import { setImmediate as turn } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { systemTimer } from "../../../src/app/target/live.ts";
 import { watchWorkload } from "../../../src/drivers/kubernetes/restart/workload-restart.ts";
+import { systemTimer } from "../../../src/drivers/system/system-timer.ts";
 
 function start() {
   const events = new PassThrough({ objectMode: true });

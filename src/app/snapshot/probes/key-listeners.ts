@@ -24,6 +24,7 @@ import { reviewProbeToken } from "../../../drivers/kubernetes/probes/review-toke
 import type { ListenerAccess } from "../../../drivers/network/client-auth.ts";
 import type { Dial } from "../../../drivers/network/dial.ts";
 import type { Timer } from "../../../engine/ports/live.ts";
+import { poll } from "../../../engine/ports/poll.ts";
 import type { Store } from "../../../engine/ports/store.ts";
 import type { NodeSnapshot } from "../snapshot.ts";
 import { probeCertificate } from "./probe-certificate.ts";
@@ -109,15 +110,21 @@ async function awaitTarget(request: GateRequest, target: Target): Promise<readon
   const { process, test, state, timer } = target;
   const endpoint = test.endpoint === null ? "" : hostPort(test.endpoint);
   const listener = { node: process.node, consumer: process.consumer, endpoint };
-  const deadline = timer.elapsedMs() + timeoutMs;
-  for (;;) {
-    // Both keys are tested in every round, because a refusal counts only next to an acceptance.
-    const outcomes = { old: await probe(request, target, "old"), new: await probe(request, target, "new") };
-    const probes = toListenerProbes(listener, state, outcomes);
-    if (!probes.some(isProbeFailing) || timer.elapsedMs() >= deadline) return probes;
-    await timer.sleep(pollMs, request.signal);
-    if (request.signal?.aborted === true) return probes;
-  }
+  const { last } = await poll(
+    async () => {
+      // Both keys are tested in every round, because a refusal counts only next to an acceptance.
+      const outcomes = { old: await probe(request, target, "old"), new: await probe(request, target, "new") };
+      return toListenerProbes(listener, state, outcomes);
+    },
+    {
+      timer,
+      signal: request.signal,
+      timeoutMs,
+      intervalMs: pollMs,
+      until: (probes) => !probes.some(isProbeFailing),
+    },
+  );
+  return last;
 }
 
 async function probe(

@@ -6,7 +6,6 @@ import { planJob } from "../../../app/operations/job/job.ts";
 import { type HostedConnection, connectHostedTarget } from "../../../app/target/api-place.ts";
 import { followJob } from "../../../app/target/follow-job.ts";
 import { applyObjects, metadataName } from "../../../app/target/job-objects.ts";
-import { systemTimer } from "../../../app/target/live.ts";
 import { apiProfileIds, findProfile, isReadOnly } from "../../../app/target/profile-registry.ts";
 import { closeTarget } from "../../../app/target/target.ts";
 import { AppError } from "../../../core/model/errors.ts";
@@ -168,7 +167,7 @@ async function applyAndFollow({ options, io, manifests, reached }: JobContext): 
   if (options.wait !== true) return exitCodes.ok;
   try {
     const onText = (text: string): void => io.out(text);
-    const end = await followJob(client, job, { timer: systemTimer, signal: io.signal, onText });
+    const end = await followJob(client, job, { signal: io.signal, onText });
     if (end.isComplete) {
       io.out(`${messages.complete(name)}\n`);
       return exitCodes.ok;

@@ -1,11 +1,12 @@
 // Sends requests to an API server, with timeouts and retries, and converts error responses to AppErrors.
 import type { IncomingMessage } from "node:http";
-import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { foreignText } from "../../../core/model/reason.ts";
+import { poll } from "../../../engine/ports/poll.ts";
 import { startCallTimer } from "../../network/call-timer.ts";
 import { unreachable } from "../../network/grpc-connect.ts";
 import { readLimitedBody } from "../../network/read-body.ts";
+import { systemTimer } from "../../system/system-timer.ts";
 import { TimeoutError } from "../../system/timeout-error.ts";
 import type { KubeRequestOptions } from "./client.ts";
 import { isUpgraded, parseRetryAfter, parseApiError, type Upgraded } from "./http-responses.ts";
@@ -163,19 +164,30 @@ async function sendWithRetries(
   request: ApiRequest,
   { tlsAndCredentials, signal, endsAt, mayLogInAgain }: Attempt,
 ): Promise<IncomingMessage | Upgraded> {
-  for (;;) {
-    const response = await transport.send(request, tlsAndCredentials, signal);
-    const { discard } = tlsAndCredentials.identity;
-    if (mayLogInAgain && discard && !isUpgraded(response) && response.statusCode === 401) {
-      discard();
+  const { last } = await poll(
+    async () => {
+      const response = await transport.send(request, tlsAndCredentials, signal);
+      const { discard } = tlsAndCredentials.identity;
+      if (mayLogInAgain && discard && !isUpgraded(response) && response.statusCode === 401) {
+        discard();
+        response.resume();
+        throw new LoginRejected();
+      }
+      const pauseMs = isUpgraded(response) ? null : parseRetryAfter(response);
+      if (isUpgraded(response) || pauseMs === null || performance.now() + pauseMs >= endsAt)
+        return { response, pauseMs: null };
       response.resume();
-      throw new LoginRejected();
-    }
-    const pauseMs = isUpgraded(response) ? null : parseRetryAfter(response);
-    if (isUpgraded(response) || pauseMs === null || performance.now() + pauseMs >= endsAt) return response;
-    response.resume();
-    await sleep(pauseMs, undefined, { signal });
-  }
+      return { response, pauseMs };
+    },
+    {
+      timer: systemTimer,
+      signal,
+      timeoutMs: Infinity,
+      intervalMs: ({ pauseMs }) => pauseMs ?? 0,
+      until: ({ pauseMs }) => pauseMs === null,
+    },
+  );
+  return last.response;
 }
 
 function plain(response: IncomingMessage | Upgraded): IncomingMessage {

@@ -2,8 +2,9 @@
 import { randomUUID } from "node:crypto";
 import { constants } from "node:fs";
 import { access, open, realpath, rename, rm, stat, writeFile } from "node:fs/promises";
-import { setTimeout as sleep } from "node:timers/promises";
+import { poll } from "../../../engine/ports/poll.ts";
 import { errnoOf } from "../../system/errno.ts";
+import { systemTimer } from "../../system/system-timer.ts";
 
 const lockWaitMs = 5000;
 const lockPollMs = 50;
@@ -20,15 +21,20 @@ export async function withKubeconfigLock<T>(path: string, use: (resolved: string
 }
 
 async function takeLock(path: string): Promise<void> {
-  const endsAt = performance.now() + lockWaitMs;
-  for (;;) {
-    try {
-      return await (await open(path, "wx", 0)).close();
-    } catch (error) {
-      if (errnoOf(error) !== "EEXIST" || performance.now() > endsAt) throw error;
-    }
-    await sleep(lockPollMs);
-  }
+  const { last: failure } = await poll(
+    () =>
+      open(path, "wx", 0).then(
+        (file) => file.close(),
+        (error: unknown) => error,
+      ),
+    {
+      timer: systemTimer,
+      timeoutMs: lockWaitMs,
+      intervalMs: lockPollMs,
+      until: (error) => error === undefined || errnoOf(error) !== "EEXIST",
+    },
+  );
+  if (failure !== undefined) throw failure;
 }
 
 /** Prepares a temporary file with the owner and mode of `path`, and passes `use` a function that replaces `path` atomically. */

@@ -1,6 +1,7 @@
 // Repeats writes that fail because the API server cannot call an admission webhook.
-import { isAppError } from "../../../core/model/errors.ts";
+import { isAppError, orError } from "../../../core/model/errors.ts";
 import type { Timer } from "../../../engine/ports/live.ts";
+import { poll } from "../../../engine/ports/poll.ts";
 import type { KubeClient } from "./client.ts";
 
 const retryMs = 20_000;
@@ -11,17 +12,14 @@ const retryMs = 20_000;
  */
 export function withAdmissionRetry(client: KubeClient, timer: Timer): KubeClient {
   const retry = async <T>(write: () => Promise<T>): Promise<T> => {
-    const deadline = timer.elapsedMs() + retryMs;
-    for (;;) {
-      try {
-        return await write();
-      } catch (error) {
-        const isCallFailure =
-          isAppError(error, "api-refused") && error.params.message.includes("failed calling webhook");
-        if (!isCallFailure || timer.elapsedMs() >= deadline) throw error;
-      }
-      await timer.sleep(500);
-    }
+    const { last } = await poll(() => orError(write()), {
+      timer,
+      timeoutMs: retryMs,
+      intervalMs: 500,
+      until: (result) => !isCallFailure(result),
+    });
+    if (isAppError(last)) throw last;
+    return last;
   };
   // A webhook may take 30 s, which is longer than the default timeout of a request.
   const slow = { deadlineMs: 35_000 };
@@ -31,4 +29,8 @@ export function withAdmissionRetry(client: KubeClient, timer: Timer): KubeClient
     replace: (path, object, options) => retry(() => client.replace(path, object, { ...slow, ...options })),
     remove: (path, options) => retry(() => client.remove(path, { ...slow, ...options })),
   };
+}
+
+function isCallFailure(error: unknown): boolean {
+  return isAppError(error, "api-refused") && error.params.message.includes("failed calling webhook");
 }

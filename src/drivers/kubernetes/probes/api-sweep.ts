@@ -1,6 +1,5 @@
 // Scans the cluster through the API for nodes that are not Ready, crash-looping containers and authentication errors in recent
 // logs.
-import { setTimeout as sleep } from "node:timers/promises";
 import { serverLinePattern } from "../../../core/checks/diagnose/connection-parties.ts";
 import type {
   ObservationResult,
@@ -11,8 +10,10 @@ import type {
   ScannedBackend,
 } from "../../../core/model/checks/verification.ts";
 import type { Pod } from "../../../core/model/cluster/pod.ts";
-import { isAppError } from "../../../core/model/errors.ts";
+import { isAppError, orError } from "../../../core/model/errors.ts";
 import { foreignText } from "../../../core/model/reason.ts";
+import { poll } from "../../../engine/ports/poll.ts";
+import { systemTimer } from "../../system/system-timer.ts";
 import { refusalStatus } from "../client/client.ts";
 import type { NodeLogin } from "../client/node-access.ts";
 import { listApiServices } from "../resources/api-services.ts";
@@ -172,16 +173,19 @@ function parseLogLine(text: string): Pick<ScannedLog, "line" | "loggedAt"> {
  * the kubelets, and a kubelet may be restarting. A timeout is not repeated.
  */
 async function withRetries(request: () => Promise<string>, signal: AbortSignal | undefined): Promise<string> {
-  for (const delayMs of retryDelaysMs) {
-    try {
-      return await request();
-    } catch (error) {
-      const isTimeout = isAppError(error, "endpoint-unreachable") && error.params.reason === "timeout";
-      if (isTimeout || (refusalStatus(error) ?? 500) < 500) throw error;
-    }
-    await sleep(delayMs, undefined, { signal });
-  }
-  return request();
+  const isTemporary = (error: unknown): boolean =>
+    !(isAppError(error, "endpoint-unreachable") && error.params.reason === "timeout") &&
+    (refusalStatus(error) ?? 500) >= 500;
+  const { last } = await poll(() => orError(request()), {
+    timer: systemTimer,
+    signal,
+    timeoutMs: Infinity,
+    intervalMs: (_, { attempt }) => retryDelaysMs[attempt - 1] ?? 0,
+    until: (result, { attempt }) =>
+      !isAppError(result) || !isTemporary(result) || attempt > retryDelaysMs.length,
+  });
+  if (isAppError(last)) throw last;
+  return last;
 }
 
 /**

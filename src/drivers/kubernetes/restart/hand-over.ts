@@ -22,7 +22,7 @@ import {
   replicaSetLabel,
   type RetiringPods,
 } from "./retiring-pods.ts";
-import { awaitPods, waitUntil, type WorkloadRestart } from "./workload-restart.ts";
+import { awaitPods, pollWorkload, type WorkloadRestart } from "./workload-restart.ts";
 
 type Handover = WorkloadRestart & RetiringPods & Pick<BackendRestart, "services" | "callers">;
 
@@ -118,7 +118,7 @@ async function retire(handover: Handover): Promise<Reason | null> {
   for (const pod of old) await client.remove(podPath(pod));
   await failpoints?.hit("handover.after-delete");
   // Removing the mark brings back the API servers' previous client, whose connections must be closed by then.
-  await waitUntil(handover, async () => (await listRetiring(handover)).length === 0);
+  await pollWorkload(handover, async () => (await listRetiring(handover)).length === 0);
   const [left] = await listRetiring(handover);
   return left === undefined ? null : makeReason("pod-not-terminated", { pod: left.name });
 }
@@ -152,7 +152,7 @@ async function awaitEndpoints(
       parseReadyEndpoints,
     );
   try {
-    return await waitUntil({ ...handover, timeoutMs: 15_000 }, async () =>
+    return await pollWorkload({ ...handover, timeoutMs: 15_000 }, async () =>
       (await Promise.all(services.map(readUids))).every(accepts),
     );
   } catch (error) {

@@ -6,7 +6,7 @@ import { makeReason, ReasonError } from "../../../core/model/reason.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
 import { podPath, readPod } from "../resources/pods.ts";
 import { isExempt, restartInTurn, tryEviction } from "./replace-pods.ts";
-import { restartAnnotations, waitUntil, type WorkloadRestart } from "./workload-restart.ts";
+import { restartAnnotations, pollWorkload, type WorkloadRestart } from "./workload-restart.ts";
 
 /** The kubelet syncs a pod whose annotations change, and refreshes its Secret volumes a moment later. */
 const volumeRefreshMs = 3000;
@@ -76,7 +76,7 @@ async function awaitContainers(
 ): Promise<void> {
   const { client } = restart;
   const reverted = new Set<string>();
-  const isRestarted = await waitUntil(restart, async () => {
+  const isRestarted = await pollWorkload(restart, async () => {
     const pod = await readPod(client, stale);
     if (pod?.uid !== stale.uid) return true;
     const pending = previous

@@ -6,7 +6,7 @@ import { makeReason, ReasonError, type Reason } from "../../../core/model/reason
 import { requestEviction } from "../resources/disruption-budgets.ts";
 import { podPath, readPod } from "../resources/pods.ts";
 import { readController } from "../resources/workloads.ts";
-import { awaitPods, waitUntil, watchUntil, type WorkloadRestart } from "./workload-restart.ts";
+import { awaitPods, pollWorkload, watchUntil, type WorkloadRestart } from "./workload-restart.ts";
 
 interface PodRestart {
   /** Returns false, with nothing changed, if a disruption budget forbids the restart for now. */
@@ -102,7 +102,7 @@ async function restartNext(
   { begin, finish }: PodRestart,
 ): Promise<void> {
   const pods = [...queue];
-  const hasBegun = await waitUntil(restart, async () => {
+  const hasBegun = await pollWorkload(restart, async () => {
     if (pods[0] === undefined || (await begin(pods[0]))) return true;
     pods.push(...pods.splice(0, 1));
     return false;

@@ -8,6 +8,7 @@ import type { Reason } from "../../../core/model/reason.ts";
 import type { RestartRequest } from "../../../engine/ports/cluster-api.ts";
 import type { Failpoints } from "../../../engine/ports/environment.ts";
 import type { Timer } from "../../../engine/ports/live.ts";
+import { poll, type PollProgress } from "../../../engine/ports/poll.ts";
 import type { KubeClient, KubeListOptions } from "../client/client.ts";
 import { restartedAtAnnotation } from "../resources/pod-template.ts";
 import { controllerPath } from "../resources/workloads.ts";
@@ -41,37 +42,38 @@ export function restartAnnotations({ markedAt }: RestartRequest): Readonly<Recor
 /** A wait can take minutes, so a few failed polls in a row do not end it. */
 const maxFailedPolls = 3;
 
-/** Polls until `isDone` returns true. Returns false on timeout. @throws the signal's reason */
-export async function waitUntil(
+/** Polls with the restart's settings until `isDone` returns true. Returns false on timeout. @throws the signal's reason */
+export async function pollWorkload(
   { timer, pollMs, timeoutMs, signal }: WorkloadRestart,
-  isDone: () => Promise<boolean>,
-  awaitChange?: () => Promise<void>,
+  isDone: (progress: PollProgress) => Promise<boolean>,
 ): Promise<boolean> {
-  const deadline = timer.elapsedMs() + timeoutMs;
-  for (let failures = 0; ;) {
+  let failures = 0;
+  const read = async (progress: PollProgress): Promise<boolean> => {
     try {
-      if (await isDone()) return true;
+      const result = await isDone(progress);
       failures = 0;
+      return result;
     } catch (error) {
       const isTransient =
         isAppError(error, "endpoint-unreachable") ||
         (isAppError(error, "api-refused") && error.params.status >= 500);
       if (!isTransient || ++failures > maxFailedPolls) throw error;
+      return false;
     }
-    if (timer.elapsedMs() >= deadline) return false;
-    await timer.sleep(pollMs, signal);
-    if (signal?.aborted !== true) await awaitChange?.();
-    signal?.throwIfAborted();
-  }
+  };
+  return (await poll(read, { timer, signal, timeoutMs, intervalMs: pollMs, until: Boolean })).last;
 }
 
 /** Waits for a condition that depends only on the workload and its pods, and evaluates it after they change. Returns false on timeout. */
 export async function watchUntil(restart: WorkloadRestart, isDone: () => Promise<boolean>): Promise<boolean> {
   let watch: WorkloadWatch | undefined;
   try {
-    return await waitUntil(restart, isDone, async () => {
-      if (watch) await watch.changed();
-      else watch = watchWorkload(restart);
+    return await pollWorkload(restart, async ({ attempt }) => {
+      if (watch) {
+        await watch.changed();
+        restart.signal?.throwIfAborted();
+      } else if (attempt > 1) watch = watchWorkload(restart);
+      return isDone();
     });
   } finally {
     watch?.close();

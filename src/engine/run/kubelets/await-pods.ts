@@ -10,8 +10,9 @@ import { distinct } from "../../../core/model/distinct.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import type { Timer } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
+import { poll } from "../../ports/poll.ts";
 import { mapInParallel } from "../batches.ts";
-import { checkSignal, livePortsForNode, type RunContext } from "../run-context.ts";
+import { livePortsForNode, type RunContext } from "../run-context.ts";
 import type { AvailabilityReader } from "./availability-reader.ts";
 
 const shortestPollMs = 1000;
@@ -49,7 +50,7 @@ export async function awaitPods(
   if (awaited.length === 0) return;
   const nodes = distinct(awaited.map(({ node }) => node));
   context.emit({ type: "pods-awaited", nodes, pods: awaited.length });
-  const late = await poll(context, watch, { nodes, awaited });
+  const late = await awaitRecovery(context, watch, { nodes, awaited });
   for (const node of distinct(late.map((pod) => pod.node))) {
     const names = late.flatMap((pod) => (pod.node === node ? pod.name : []));
     context.emit({ type: "availability-warning", warning: { code: "pods-not-ready", node, names } });
@@ -57,29 +58,37 @@ export async function awaitPods(
 }
 
 /** Polls until every pod has timed out, or is healthy both before and after the propagation time. Returns those that timed out. */
-async function poll(
+async function awaitRecovery(
   context: RunContext,
   { read, timer }: PodWatch,
   { nodes, awaited }: { readonly nodes: readonly NodeName[]; readonly awaited: readonly AwaitedPod[] },
 ): Promise<readonly AwaitedPod[]> {
-  const begin = timer.elapsedMs();
   let wasSettled = false;
-  for (;;) {
-    const waitedMs = timer.elapsedMs() - begin;
-    const isSettled = (state: Availability | null): boolean =>
-      state === null
-        ? awaited.every(({ reportMs }) => waitedMs >= reportMs)
-        : listUnrecovered(awaited, state, waitedMs).every(({ timeoutMs }) => waitedMs >= timeoutMs);
-    // The endpoints of a namespace can be large, so they are read only once the pods are ready.
-    const pods: Availability | null = wasSettled ? null : await read(nodes, "pods");
-    const state: Availability | null = wasSettled || isSettled(pods) ? await read(nodes, "groups") : pods;
-    if (wasSettled && isSettled(state))
-      return state === null ? [] : listUnrecovered(awaited, state, waitedMs);
-    wasSettled = isSettled(state);
-    const pollMs = Math.min(Math.max(shortestPollMs, waitedMs / 10), longestPollMs);
-    await timer.sleep(wasSettled ? propagationMs : pollMs, context.signal);
-    checkSignal(context);
-  }
+  const { last } = await poll(
+    async ({ waitedMs }) => {
+      const isSettled = (state: Availability | null): boolean =>
+        state === null
+          ? awaited.every(({ reportMs }) => waitedMs >= reportMs)
+          : listUnrecovered(awaited, state, waitedMs).every(({ timeoutMs }) => waitedMs >= timeoutMs);
+      // The endpoints of a namespace can be large, so they are read only once the pods are ready.
+      const pods: Availability | null = wasSettled ? null : await read(nodes, "pods");
+      const state: Availability | null = wasSettled || isSettled(pods) ? await read(nodes, "groups") : pods;
+      if (wasSettled && isSettled(state))
+        return state === null ? [] : listUnrecovered(awaited, state, waitedMs);
+      wasSettled = isSettled(state);
+      return null;
+    },
+    {
+      timer,
+      signal: context.signal,
+      // Each pod has its own timeout.
+      timeoutMs: Infinity,
+      intervalMs: (_, { waitedMs }) =>
+        wasSettled ? propagationMs : Math.min(Math.max(shortestPollMs, waitedMs / 10), longestPollMs),
+      until: (late) => late !== null,
+    },
+  );
+  return last ?? [];
 }
 
 /** Finds the kubelets of the nodes whose pods may be awaited. An unreachable node is left to its restart step. */

@@ -1,7 +1,7 @@
 // Step kind `snapshot`: saves and verifies etcd's data in the run's directory before anything is written.
 import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
-import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import { isExpired, isNotYetValid } from "../../../core/model/pki/validity.ts";
 import type { RenewReason } from "../../../core/model/plan/decision.ts";
 import type { SnapshotStep } from "../../../core/model/plan/live-step.ts";
@@ -10,6 +10,7 @@ import type { Snapshot } from "../../../core/model/run/run.ts";
 import { isAuthorityStep, issueSteps } from "../../../core/plan/common/steps.ts";
 import { runDirectory } from "../../journal/journal.ts";
 import { type LiveNodePorts, type SavedEtcdData } from "../../ports/live.ts";
+import { poll } from "../../ports/poll.ts";
 import {
   checkSignal,
   livePortsForStep,
@@ -122,12 +123,14 @@ async function save(context: RunContext, { live, step, isSilent }: Source): Prom
 }
 
 async function keepsRunning({ signal }: RunContext, live: LiveNodePorts, seconds: number): Promise<boolean> {
-  for (let waited = 0; ; waited++) {
-    const { instances } = await live.processes.observe("etcd", signal ? { signal } : {});
-    const isRunning = instances.some(({ state }) => state === "running");
-    if (!isRunning || waited === seconds) return isRunning;
-    await live.timer.sleep(1000, signal);
-  }
+  const { isTimedOut } = await poll(() => live.processes.observe("etcd", signal ? { signal } : {}), {
+    timer: live.timer,
+    signal,
+    timeoutMs: seconds * 1000,
+    intervalMs: 1000,
+    until: ({ instances }) => instances.every(({ state }) => state !== "running"),
+  });
+  return isTimedOut;
 }
 
 const pairDamage: ReadonlySet<string> = new Set<RenewReason["code"]>([
@@ -167,14 +170,15 @@ async function copyFiles(
 ): Promise<SavedEtcdData> {
   const { ports, run, signal } = context;
   const directory = `${ports.state.path}/${runDirectory(run)}/etcd-data`;
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await live.etcd.coldCopy(dataDirectory, directory, signal);
-    } catch (error) {
-      if (!isAppError(error, "snapshot-failed") || attempt === copyAttempts) throw error;
-      await live.timer.sleep(copyPauseMs, signal);
-    }
-  }
+  const { last } = await poll(() => orError(live.etcd.coldCopy(dataDirectory, directory, signal)), {
+    timer: live.timer,
+    signal,
+    timeoutMs: Infinity,
+    intervalMs: copyPauseMs,
+    until: (result, { attempt }) => !isAppError(result, "snapshot-failed") || attempt === copyAttempts,
+  });
+  if (isAppError(last)) throw last;
+  return last;
 }
 
 function described(form: Snapshot["form"], file: string, saved: SavedEtcdData): Snapshot {

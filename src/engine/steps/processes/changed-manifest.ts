@@ -7,13 +7,8 @@ import type { RestartStep } from "../../../core/model/plan/live-step.ts";
 import { listRestartSteps, swapSteps } from "../../../core/plan/common/steps.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
-import {
-  checkSignal,
-  currentRunView,
-  livePortsForStep,
-  nodeOf,
-  type RunContext,
-} from "../../run/run-context.ts";
+import { poll } from "../../ports/poll.ts";
+import { currentRunView, livePortsForStep, nodeOf, type RunContext } from "../../run/run-context.ts";
 import { awaitSuccessor } from "./replace-process.ts";
 
 /** The kubelet usually notices a change at once, and otherwise reads its manifests every 20 s. */
@@ -65,7 +60,7 @@ export async function awaitChangedManifest(
 /** Waits for a new container in a pod other than the recorded one. Returns false on timeout, or if no pod was recorded. */
 async function awaitOtherPod(
   context: RunContext,
-  { processes, timer }: LiveNodePorts,
+  live: LiveNodePorts,
   { id, consumer }: RestartStep,
 ): Promise<boolean> {
   const before = context.memory.beforeManifest.get(id) ?? [];
@@ -76,30 +71,47 @@ async function awaitOtherPod(
     instance.podUid !== oldUid &&
     instance.startedAt !== null &&
     before.every((old) => old.id !== instance.id);
-  const end = timer.elapsedMs() + noticeMs;
-  for (;;) {
-    if ((await processes.observe(consumer)).instances.some(isNew)) return true;
-    if (timer.elapsedMs() >= end) return false;
-    checkSignal(context);
-    await timer.sleep(pollMs, context.signal);
-  }
+  return (
+    (await awaitInstance(context, live, { consumer, matches: isNew, timeoutMs: noticeMs })) !== undefined
+  );
 }
 
 /** A kubelet that the run has restarted knows only the current manifest. Returns true once it has started the pod. */
 async function awaitStartByNewKubelet(
   context: RunContext,
-  { processes, timer }: LiveNodePorts,
+  live: LiveNodePorts,
   { id, consumer, isRestartedByKubelet }: RestartStep,
 ): Promise<boolean> {
   const before = context.memory.beforeKubelet.get(id);
   if (before === undefined || !isRestartedByKubelet) return false;
-  for (;;) {
-    const running = (await processes.observe(consumer)).instances.find(({ state }) => state === "running");
-    if (running) return !before.instances.includes(running.id);
-    if (timer.elapsedMs() >= before.kubeletUpMs + noticeMs) return false;
-    checkSignal(context);
-    await timer.sleep(pollMs, context.signal);
-  }
+  const running = await awaitInstance(context, live, {
+    consumer,
+    matches: ({ state }) => state === "running",
+    timeoutMs: before.kubeletUpMs + noticeMs - live.timer.elapsedMs(),
+  });
+  return running !== undefined && !before.instances.includes(running.id);
+}
+
+interface InstanceWait {
+  readonly consumer: string;
+  readonly matches: (instance: ProcessInstance) => boolean;
+  readonly timeoutMs: number;
+}
+
+/** Waits for a matching instance of a process. Returns undefined on timeout. */
+async function awaitInstance(
+  { signal }: RunContext,
+  { processes, timer }: LiveNodePorts,
+  { consumer, matches, timeoutMs }: InstanceWait,
+): Promise<ProcessInstance | undefined> {
+  const { last } = await poll(async () => (await processes.observe(consumer)).instances.find(matches), {
+    timer,
+    signal,
+    timeoutMs,
+    intervalMs: pollMs,
+    until: Boolean,
+  });
+  return last;
 }
 
 /** Returns the running container of the current manifest, if that needs no further restart. Call {@link awaitChangedManifest} first. */

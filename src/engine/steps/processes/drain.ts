@@ -4,6 +4,7 @@
 import type { RestartStep } from "../../../core/model/plan/live-step.ts";
 import { listRestartSteps } from "../../../core/plan/common/steps.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
+import { poll } from "../../ports/poll.ts";
 import { type RunContext, currentRunView } from "../../run/run-context.ts";
 import { awaitSuccessor, gracePeriod, stopIfThere, reportProcessState } from "./replace-process.ts";
 
@@ -69,11 +70,9 @@ async function untilDrained(
   { step, graceSeconds }: { readonly step: RestartStep; readonly graceSeconds: number },
   stopped: AbortSignal,
 ): Promise<void> {
-  const deadline = timer.elapsedMs() + graceSeconds * 1000;
   const endpoint = step.demands[0]?.endpoint;
-  const isListening = async (): Promise<boolean> =>
-    endpoint !== undefined && (await probes.served(endpoint)).state === "served";
-  while (!stopped.aborted && timer.elapsedMs() < deadline && (await isListening()))
-    await timer.sleep(pollMs, stopped);
+  const isClosed = async (): Promise<boolean> =>
+    stopped.aborted || endpoint === undefined || (await probes.served(endpoint)).state !== "served";
+  await poll(isClosed, { timer, timeoutMs: graceSeconds * 1000, intervalMs: pollMs, until: Boolean });
   if (!stopped.aborted) await timer.sleep(inFlightMs, stopped);
 }

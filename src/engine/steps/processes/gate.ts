@@ -12,6 +12,7 @@ import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import { canonicalJson } from "../../../core/plan/common/digest.ts";
 import { allSteps, planOfNode } from "../../../core/plan/common/steps.ts";
 import { isNodeDone, isTouched } from "../../journal/node-progress.ts";
+import { poll } from "../../ports/poll.ts";
 import { checkSignal, livePortsForStep, nodeOf, type RunContext } from "../../run/run-context.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";
 import { createGateError, readMembers } from "./members.ts";
@@ -46,20 +47,19 @@ async function passAll(context: RunContext, steps: readonly GateStep[]): Promise
 /** Polls the members until the gate passes. @throws AppError `gate-refused` on timeout */
 async function pass(context: RunContext, step: GateStep): Promise<readonly MemberReading[]> {
   const { timer } = livePortsForStep(context, step);
-  const end = timer.elapsedMs() + step.timeoutSeconds * 1000;
-  for (;;) {
-    const readings = await readMembers(context);
-    const blockers = findBlockers(context, step, readings);
-    if (blockers.length === 0) return readings;
-    checkSignal(context);
-    if (timer.elapsedMs() >= end)
-      throw await createGateError(context, readings, {
-        step: step.id,
-        node: nodeOf(context, step.id),
-        objections: blockers,
-      });
-    await timer.sleep(pollMs, context.signal);
-  }
+  const { last: readings, isTimedOut } = await poll(() => readMembers(context), {
+    timer,
+    signal: context.signal,
+    timeoutMs: step.timeoutSeconds * 1000,
+    intervalMs: pollMs,
+    until: (found) => findBlockers(context, step, found).length === 0,
+  });
+  if (!isTimedOut) return readings;
+  throw await createGateError(context, readings, {
+    step: step.id,
+    node: nodeOf(context, step.id),
+    objections: findBlockers(context, step, readings),
+  });
 }
 
 /**

@@ -9,7 +9,8 @@ import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import { listRestartSteps } from "../../../core/plan/common/steps.ts";
 import type { LeaderLease, LeasesRequest } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
-import { checkSignal, livePortsForStep, nodeOf, type RunContext } from "../../run/run-context.ts";
+import { poll } from "../../ports/poll.ts";
+import { livePortsForStep, nodeOf, type RunContext } from "../../run/run-context.ts";
 import { adminAccessFor, asAdmin } from "./admin-api.ts";
 
 const retryMs = 500;
@@ -33,28 +34,31 @@ export async function verifyLeaders(context: RunContext, step: VerifyLiveStep): 
   const { timer, api } = livePortsForStep(context, step);
   if (consumers.length === 0 || step.api === null || api.leases === undefined) return;
   const first = new Map<string, LeaderLease>();
-  const begin = timer.elapsedMs();
   const findLate = (leases: readonly LeaderLease[]): readonly LeaderLease[] => {
     for (const lease of leases) if (!first.has(lease.consumer)) first.set(lease.consumer, lease);
     return leases.filter((lease) => !isRenewed(lease, first.get(lease.consumer)));
   };
-  for (;;) {
-    const response = await readLeases(context, step, {
-      consumers,
-      wait: { until: (leases) => findLate(leases).length === 0, timeoutMs: watchMs },
-    });
-    const leases = "failure" in response ? [] : response.leases;
-    const late = findLate(leases);
-    if (!("failure" in response) && late.length === 0) {
-      if (leases.length > 0)
-        context.emit({ type: "leading", consumers: leases.map(({ consumer }) => consumer) });
-      return;
-    }
-    checkSignal(context);
-    const maxWaitMs = Math.max(0, ...leases.map(({ durationSeconds }) => durationSeconds * 2000)) + marginMs;
-    if (timer.elapsedMs() - begin >= maxWaitMs) throw notLed(response, late);
-    await timer.sleep(retryMs, context.signal);
-  }
+  const { last, isTimedOut } = await poll(
+    async () => {
+      const response = await readLeases(context, step, {
+        consumers,
+        wait: { until: (leases) => findLate(leases).length === 0, timeoutMs: watchMs },
+      });
+      const leases = "failure" in response ? [] : response.leases;
+      return { response, leases, late: findLate(leases) };
+    },
+    {
+      timer,
+      signal: context.signal,
+      timeoutMs: ({ leases }) =>
+        Math.max(0, ...leases.map(({ durationSeconds }) => durationSeconds * 2000)) + marginMs,
+      intervalMs: retryMs,
+      until: ({ response, late }) => !("failure" in response) && late.length === 0,
+    },
+  );
+  if (isTimedOut) throw notLed(last.response, last.late);
+  if (last.leases.length > 0)
+    context.emit({ type: "leading", consumers: last.leases.map(({ consumer }) => consumer) });
 }
 
 type QueryResult = { readonly leases: readonly LeaderLease[] } | { readonly failure: Reason };

@@ -4,6 +4,7 @@ import { isExpired } from "../../../core/model/pki/validity.ts";
 import type { EtcdAccess, ServedExpectation } from "../../../core/model/plan/live-step.ts";
 import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
+import type { PollOptions } from "../../ports/poll.ts";
 import { type RunContext, currentRunView } from "../../run/run-context.ts";
 import { withEtcd } from "./etcd-target.ts";
 
@@ -71,22 +72,21 @@ async function runHealthCheck(
 }
 
 /**
- * Polls `check` until it passes or `timeoutMs` has elapsed. Returns the last failure, or null. The interval grows over time,
- * because an API server rereads its files only once a minute and each poll costs a TLS handshake.
+ * Returns the options for polling a check until it returns null. The interval grows over time, because an API server rereads its
+ * files only once a minute and each poll costs a TLS handshake.
  */
-export async function pollUntilPassing(
+export function healthPolling(
   { timer }: LiveNodePorts,
   timeoutMs: number,
-  check: () => Promise<FailedLiveCheck | null>,
   signal?: AbortSignal,
-): Promise<FailedLiveCheck | null> {
-  const begin = timer.elapsedMs();
-  for (;;) {
-    const failure = await check();
-    const waitedMs = timer.elapsedMs() - begin;
-    if (failure === null || waitedMs >= timeoutMs || signal?.aborted === true) return failure;
-    await timer.sleep(Math.min(Math.max(shortestPollMs, waitedMs / 15), longestPollMs), signal);
-  }
+): PollOptions<unknown> {
+  return {
+    timer,
+    signal,
+    timeoutMs,
+    intervalMs: (_, { waitedMs }) => Math.min(Math.max(shortestPollMs, waitedMs / 15), longestPollMs),
+    until: (failure) => failure === null,
+  };
 }
 
 const shortestPollMs = 100;

@@ -10,7 +10,8 @@ import type { NodeName } from "../../../core/model/address.ts";
 import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import { listRestartSteps, planOfNode } from "../../../core/plan/common/steps.ts";
-import { checkSignal, livePortsForNode, type RunContext, currentRunView } from "../../run/run-context.ts";
+import { poll } from "../../ports/poll.ts";
+import { livePortsForNode, type RunContext, currentRunView } from "../../run/run-context.ts";
 import { isEtcdDenial } from "./etcd-denial.ts";
 import { withEtcd } from "./etcd-target.ts";
 import { createGateError, plannedEtcdMembers, readMembers } from "./members.ts";
@@ -64,19 +65,20 @@ async function until(
   { step, node, objectionsTo }: QuorumCheck,
 ): Promise<readonly MemberReading[]> {
   const { timer } = livePortsForNode(context, node);
-  const end = timer.elapsedMs() + maxWaitMs;
-  for (;;) {
-    const readings = await readMembers(context);
-    const blockers = objectionsTo(readings, node).filter(
-      (one) => !("node" in one && isLeftDown(context, one.node)),
-    );
-    if (blockers.length === 0 || lacksEtcdQuorum(readings)) return readings;
-    if (context.plan.nodes?.acceptOutage === true) return readings;
-    checkSignal(context);
-    if (timer.elapsedMs() >= end)
-      throw await createGateError(context, readings, { step: step.id, node, objections: blockers });
-    await timer.sleep(pollMs, context.signal);
-  }
+  const findBlockers = (readings: readonly MemberReading[]): ReturnType<typeof objectionsTo> =>
+    objectionsTo(readings, node).filter((one) => !("node" in one && isLeftDown(context, one.node)));
+  const { last, isTimedOut } = await poll(() => readMembers(context), {
+    timer,
+    signal: context.signal,
+    timeoutMs: maxWaitMs,
+    intervalMs: pollMs,
+    until: (readings) =>
+      findBlockers(readings).length === 0 ||
+      lacksEtcdQuorum(readings) ||
+      context.plan.nodes?.acceptOutage === true,
+  });
+  if (!isTimedOut) return last;
+  throw await createGateError(context, last, { step: step.id, node, objections: findBlockers(last) });
 }
 
 /** Checks whether a rollback leaves a node's member with settings with which it cannot start. Waiting for it would never end. */
@@ -109,9 +111,13 @@ async function transferLeadership(
     throw error;
   }
   context.emit({ type: "leader-moved", from: node, to: nextLeader.node });
-  const end = live.timer.elapsedMs() + leaderTransferMs;
-  while (leaderNode(await readMembers(context)) === node && live.timer.elapsedMs() < end)
-    await live.timer.sleep(pollMs, context.signal);
+  await poll(() => readMembers(context), {
+    timer: live.timer,
+    signal: context.signal,
+    timeoutMs: leaderTransferMs,
+    intervalMs: pollMs,
+    until: (found) => leaderNode(found) !== node,
+  });
 }
 
 /** Returns true if this run has already restarted the node's member, so it will not be stopped again. */

@@ -11,6 +11,7 @@ import type { ReadyStep } from "../../../core/model/plan/live-step.ts";
 import { type Reason, joinReasons, makeReason, noReason } from "../../../core/model/reason.ts";
 import { allSteps, listNodeSteps } from "../../../core/plan/common/steps.ts";
 import type { Wait } from "../../ports/live.ts";
+import { poll } from "../../ports/poll.ts";
 import {
   checkSignal,
   livePortsForStep,
@@ -80,24 +81,26 @@ async function pass(context: RunContext, step: ReadyStep): Promise<ReadyCount> {
       { readiness, problem: null },
       { count: countOf(context, step, readiness), waitedMs: timer.elapsedMs() - begin },
     );
-  for (;;) {
-    // The result can change without an event when the settle time or the timeout is reached.
-    const limits = [step.settleSeconds, step.timeoutSeconds].map(
-      (seconds) => begin + seconds * 1000 - timer.elapsedMs(),
-    );
-    const timeoutMs = Math.min(watchMs, Math.max(...limits), ...limits.filter((ms) => ms > 0));
-    const polled = await pollReadiness(context, step, first, { until, timeoutMs });
-    const waitedMs = timer.elapsedMs() - begin;
-    const count = countOf(context, step, polled.readiness);
-    if (isPassed(context, step, polled, { count, waitedMs })) {
-      // The final count need not wait for yet another heartbeat of this node.
-      for (const [node, heartbeat] of first) context.memory.firstHeartbeats.set(node, heartbeat);
-      return count;
-    }
-    checkSignal(context);
-    if (waitedMs >= step.timeoutSeconds * 1000) throw refusal(step, polled, count);
-    await timer.sleep(retryMs(count.of), context.signal);
-  }
+  const { last, isTimedOut } = await poll(
+    async ({ waitedMs }) => {
+      // The result can change without an event when the settle time or the timeout is reached.
+      const limits = [step.settleSeconds, step.timeoutSeconds].map((seconds) => seconds * 1000 - waitedMs);
+      const timeoutMs = Math.min(watchMs, Math.max(...limits), ...limits.filter((ms) => ms > 0));
+      const polled = await pollReadiness(context, step, first, { until, timeoutMs });
+      return { polled, count: countOf(context, step, polled.readiness) };
+    },
+    {
+      timer,
+      signal: context.signal,
+      timeoutMs: step.timeoutSeconds * 1000,
+      intervalMs: ({ count }) => retryMs(count.of),
+      until: ({ polled, count }, { waitedMs }) => isPassed(context, step, polled, { count, waitedMs }),
+    },
+  );
+  if (isTimedOut) throw refusal(step, last.polled, last.count);
+  // The final count need not wait for yet another heartbeat of this node.
+  for (const [node, heartbeat] of first) context.memory.firstHeartbeats.set(node, heartbeat);
+  return last.count;
 }
 
 interface ReadinessPoll {

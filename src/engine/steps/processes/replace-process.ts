@@ -6,7 +6,8 @@ import type { ProcessState } from "../../../core/model/run/event.ts";
 import { isUnverified } from "../../../core/plan/common/steps.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
-import { checkSignal, eventNode, type RunContext } from "../../run/run-context.ts";
+import { poll } from "../../ports/poll.ts";
+import { eventNode, type RunContext } from "../../run/run-context.ts";
 import { type BackOffClearer, isDown } from "./back-off.ts";
 import { findSupervisor } from "./process-errors.ts";
 
@@ -206,21 +207,22 @@ export async function awaitSuccessor(
     await untilReturned(context, live, { ...replacement, timeoutMs: returnMs });
 }
 
-/** Waits for a successor. @throws AppError `interrupted`; the supervisor or the next command then starts the stopped process */
+/** Waits for a successor. @throws the signal's reason; the supervisor or the next command then starts the stopped process */
 async function untilReturned(
   context: RunContext,
   { processes, timer }: LiveNodePorts,
   { step, before, help, timeoutMs }: SuccessorWait,
 ): Promise<ProcessInstance | undefined> {
-  const end = timer.elapsedMs() + timeoutMs;
-  for (;;) {
-    const { instances } = await processes.observe(step.consumer);
-    const successor = findRunningSuccessor(instances, before);
-    if (successor || timer.elapsedMs() >= end) return successor;
-    checkSignal(context);
-    await help?.seen(instances);
-    await timer.sleep(pollMs, context.signal);
-  }
+  const { last } = await poll(
+    async ({ waitedMs }) => {
+      const { instances } = await processes.observe(step.consumer);
+      const successor = findRunningSuccessor(instances, before);
+      if (!successor && waitedMs < timeoutMs) await help?.seen(instances);
+      return successor;
+    },
+    { timer, signal: context.signal, timeoutMs, intervalMs: pollMs, until: Boolean },
+  );
+  return last;
 }
 
 /** Checks whether the step's pod was deleted after planning. If so, no container of that pod will start again. */

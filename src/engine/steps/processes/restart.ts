@@ -12,6 +12,7 @@ import type { RestartStep } from "../../../core/model/plan/live-step.ts";
 import { noSuccessor } from "../../journal/derive-run.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
+import { poll } from "../../ports/poll.ts";
 import {
   eventNode,
   checkSignal,
@@ -32,7 +33,7 @@ import {
   checkProcessHealth,
   type FailedLiveCheck,
   checkServedCertificate,
-  pollUntilPassing,
+  healthPolling,
 } from "./live-checks.ts";
 import { findSupervisor } from "./process-errors.ts";
 import { guardQuorum } from "./quorum-guard.ts";
@@ -245,7 +246,7 @@ async function replace(
  * Waits until the process is healthy and serves the expected certificates. Clears the kubelet's back-off meanwhile, because the
  * process may crash until its dependencies are up.
  */
-function awaitHealthy(
+async function awaitHealthy(
   context: RunContext,
   step: RestartStep,
   timeoutMs: number,
@@ -267,7 +268,7 @@ function awaitHealthy(
     }
     return null;
   };
-  return pollUntilPassing(live, timeoutMs, check, context.signal);
+  return (await poll(check, healthPolling(live, timeoutMs, context.signal))).last;
 }
 
 async function failure(

@@ -9,6 +9,7 @@ import { noSuccessor } from "../../journal/derive-run.ts";
 import { touchedNodes } from "../../journal/touched-nodes.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
+import { poll } from "../../ports/poll.ts";
 import {
   eventNode,
   checkSignal,
@@ -25,7 +26,7 @@ import {
   checkProcessHealth,
   checkServedCertificate,
   type FailedLiveCheck,
-  pollUntilPassing,
+  healthPolling,
 } from "./live-checks.ts";
 import { isProcessError, findSupervisor } from "./process-errors.ts";
 import { guardQuorum } from "./quorum-guard.ts";
@@ -106,9 +107,13 @@ async function reloadsPreviousFiles(context: RunContext, step: RestartStep): Pro
   };
   if ((await findRenewed()) === null) return true;
   reportProcessState(context, step, "reloading");
-  const renewed = await pollUntilPassing(live, step.reloadSeconds * 1000, findRenewed, context.signal);
+  const { isTimedOut } = await poll(
+    findRenewed,
+    healthPolling(live, step.reloadSeconds * 1000, context.signal),
+  );
+  // A cancelled probe looks like a process that no longer serves the renewed certificate.
   checkSignal(context);
-  return renewed === null;
+  return !isTimedOut;
 }
 
 function restoresExpired({ plan, ports }: RunContext, { demands }: RestartStep): boolean {
@@ -155,11 +160,9 @@ async function restartApiServer(
   const own = await tryRestart(context, step, aroundStop);
   failures.push(...own);
   if (failures.length === 0)
-    await pollUntilPassing(
-      live,
-      await restartTimeoutMs(live, step),
+    await poll(
       () => checkHealth(context, step),
-      context.signal,
+      healthPolling(live, await restartTimeoutMs(live, step), context.signal),
     );
   return failures;
 }

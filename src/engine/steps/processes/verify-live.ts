@@ -6,6 +6,7 @@ import { makeReason } from "../../../core/model/reason.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import { canonicalJson } from "../../../core/plan/common/digest.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
+import { poll } from "../../ports/poll.ts";
 import { mapInParallel } from "../../run/batches.ts";
 import {
   checkSignal,
@@ -21,7 +22,7 @@ import {
   checkProcessHealth,
   type FailedLiveCheck,
   checkServedCertificate,
-  pollUntilPassing,
+  healthPolling,
 } from "./live-checks.ts";
 import { noteHeartbeats } from "./ready.ts";
 
@@ -73,11 +74,9 @@ async function verifyAll(context: RunContext, steps: readonly VerifyLiveStep[]):
 async function verifyNode(context: RunContext, step: VerifyLiveStep): Promise<readonly ServedFacts[]> {
   checkSignal(context);
   const live = livePortsForStep(context, step);
-  const failure = await pollUntilPassing(
-    live,
-    maxWaitMs,
+  const { last: failure } = await poll(
     () => checkNode(context, live, step),
-    context.signal,
+    healthPolling(live, maxWaitMs, context.signal),
   );
   checkSignal(context);
   if (failure)

@@ -16,8 +16,7 @@ import { csrRef, readCsrState } from "../../../core/plan/repair/csr-state.ts";
 import { type RunContext, livePortsForNode, nodeOf } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
 import { nothingToUndo } from "../step-handler.ts";
-import { awaitCondition, defineReconfigurationStep, finishRollback } from "./define-step.ts";
-import { withApi } from "./with-api.ts";
+import { awaitCondition, defineReconfigurationStep, finishRollback, runConnected } from "./define-step.ts";
 
 export const awaitKubeletHandler = defineReconfigurationStep<AwaitKubeletStep>(awaitKubelet, {
   prepareUndo: async (context, steps) => ({
@@ -27,7 +26,9 @@ export const awaitKubeletHandler = defineReconfigurationStep<AwaitKubeletStep>(a
 });
 
 async function awaitKubelet(context: RunContext, step: AwaitKubeletStep): Promise<void> {
-  await withApi(context, step, (connected) => awaitCondition(context, step, () => advance(connected, step)));
+  await runConnected(context, step, (connected) =>
+    awaitCondition(context, step, () => advance(connected, step)),
+  );
   context.emit({ type: "reconfigured", what: "kubelet", name: nodeOf(context, step.id) });
 }
 

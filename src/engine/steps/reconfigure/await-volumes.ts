@@ -3,6 +3,7 @@
 import { type MountingPod, configMapFilePath } from "../../../core/model/cluster/pod.ts";
 import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import type { ClusterApi } from "../../ports/cluster-api.ts";
+import { poll } from "../../ports/poll.ts";
 import { mapInParallel } from "../../run/batches.ts";
 
 /** A kubelet backs off for up to a minute before it watches, and again before it lists. */
@@ -33,17 +34,18 @@ export async function awaitVolumes(
   pods: readonly MountingPod[],
   volume: ConfigVolume,
 ): Promise<Reason | null> {
-  const start = api.timer.elapsedMs();
-  for (let waiting = pods; ; await api.timer.sleep(intervalMs, signal)) {
-    const states = await mapInParallel(waiting, (pod) => readState(readText, pod, volume));
-    const stale = waiting.filter((_, index) => states[index] === "stale");
-    const elapsedMs = api.timer.elapsedMs() - start;
-    waiting = elapsedMs < cacheDelayMs ? waiting.filter((_, index) => states[index] !== "current") : stale;
-    if (waiting[0] === undefined) return null;
-    if (elapsedMs >= timeoutMs || signal?.aborted)
-      return makeReason("volume-stale", { node: waiting[0].node, name: volume.name });
-    await api.refreshVolumes(stale);
-  }
+  let waiting = pods;
+  const { last } = await poll(
+    async ({ waitedMs }) => {
+      const states = await mapInParallel(waiting, (pod) => readState(readText, pod, volume));
+      const stale = waiting.filter((_, index) => states[index] === "stale");
+      waiting = waitedMs < cacheDelayMs ? waiting.filter((_, index) => states[index] !== "current") : stale;
+      if (waiting.length > 0) await api.refreshVolumes(stale);
+      return waiting[0];
+    },
+    { timer: api.timer, signal, timeoutMs, intervalMs, until: (pod) => pod === undefined },
+  );
+  return last === undefined ? null : makeReason("volume-stale", { node: last.node, name: volume.name });
 }
 
 async function readState(

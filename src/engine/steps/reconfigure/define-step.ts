@@ -1,15 +1,18 @@
 // The parts that the handlers of all steps of a reconfiguration share.
 import { AppError, isAppError } from "../../../core/model/errors.ts";
+import type { ApiAccess } from "../../../core/model/plan/live-step.ts";
 import type {
   ReconfigurationStep,
   AwaitKubeletStep,
   RestartProxyStep,
 } from "../../../core/model/plan/reconfiguration.ts";
 import type { Reason } from "../../../core/model/reason.ts";
+import { poll } from "../../ports/poll.ts";
 import { type RunContext, checkSignal, currentRunView, livePortsForStep } from "../../run/run-context.ts";
 import { isApiError } from "../../stages/gate.ts";
+import { pollApi } from "../../stages/poll-api.ts";
 import { isBegun } from "../api/object-backups.ts";
-import { pollUntilPassing } from "../processes/live-checks.ts";
+import { healthPolling } from "../processes/live-checks.ts";
 import type { StepHandler, StepHooks } from "../step-handler.ts";
 
 /** Defines a kind whose `perform` reads the cluster first, and can therefore be repeated until the journal records its end. */
@@ -40,23 +43,32 @@ export function forEachStep<S>(
   };
 }
 
-/** Calls `check` until it returns null. @throws AppError `step-failed` with its last result, `interrupted` */
+/** Calls `check` until it returns null. @throws AppError `step-failed` with its last result; the signal's reason */
 export async function awaitCondition(
   context: RunContext,
   step: ReconfigurationStep,
   check: () => Promise<Reason | null>,
 ): Promise<void> {
-  const failure = await pollUntilPassing(
-    livePortsForStep(context, step),
-    120_000,
-    async () => {
-      const reason = await check();
-      return reason && { what: "health", where: step.id, reason };
-    },
-    context.signal,
+  const { last: reason } = await poll(
+    check,
+    healthPolling(livePortsForStep(context, step), 120_000, context.signal),
   );
-  checkSignal(context);
-  if (failure) throw new AppError("step-failed", { step: step.id, reason: failure.reason });
+  if (reason !== null) throw new AppError("step-failed", { step: step.id, reason });
+}
+
+/** Calls `action` with a context that is connected to one of the step's API servers. @throws AppError the last error of `pollApi` */
+export async function runConnected<T>(
+  context: RunContext,
+  { id, apis: servers }: { readonly id: string; readonly apis: readonly ApiAccess[] },
+  action: (connected: RunContext) => Promise<T>,
+): Promise<T> {
+  const outcome = await pollApi(context, (api) => action({ ...context, ports: { ...context.ports, api } }), {
+    id,
+    place: { id: "cluster", servers },
+    gate: { path: "/readyz", timeoutSeconds: 90 },
+  });
+  if ("error" in outcome) throw outcome.error;
+  return outcome.value;
 }
 
 /** Returns a function that performs the steps for a rollback. A failure is only reported, because the files are restored by then. */

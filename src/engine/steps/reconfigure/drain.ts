@@ -3,6 +3,7 @@
 import type { RestartStep } from "../../../core/model/plan/live-step.ts";
 import type { SwapStep } from "../../../core/model/plan/plan.ts";
 import type { DrainStep } from "../../../core/model/plan/reconfiguration.ts";
+import { poll } from "../../ports/poll.ts";
 import {
   type RunContext,
   currentRunView,
@@ -14,7 +15,7 @@ import { isBegun } from "../api/object-backups.ts";
 import { swap } from "../files/swap.ts";
 import { isManifestChanged } from "../processes/changed-manifest.ts";
 import { whileDrained } from "../processes/drain.ts";
-import { pollUntilPassing } from "../processes/live-checks.ts";
+import { healthPolling } from "../processes/live-checks.ts";
 import { guardQuorum, handOverLeadership } from "../processes/quorum-guard.ts";
 import { reportProcessState, stopIfThere } from "../processes/replace-process.ts";
 import { restartHandler } from "../processes/restart.ts";
@@ -107,10 +108,8 @@ async function stopBeforeRestore(context: RunContext, step: DrainStep): Promise<
 async function awaitApiServer(context: RunContext, step: DrainStep): Promise<void> {
   const { apiServer } = findNodeSteps(context, step);
   if (apiServer === undefined || apiServer.failsAfterRollback) return;
-  await pollUntilPassing(
-    livePortsForStep(context, step),
-    apiServer.timeoutSeconds * 1000,
+  await poll(
     () => checkHealth(context, apiServer),
-    context.signal,
+    healthPolling(livePortsForStep(context, step), apiServer.timeoutSeconds * 1000, context.signal),
   );
 }

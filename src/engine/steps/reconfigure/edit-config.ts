@@ -12,11 +12,10 @@ import { type EditTarget, editFields } from "../api/write-objects.ts";
 import { changedByOthers } from "../repair/edit-values.ts";
 import { readVersion } from "../repair/repair-context.ts";
 import { type PreparedUndo, nothingToUndo } from "../step-handler.ts";
-import { defineReconfigurationStep, forEachStep } from "./define-step.ts";
-import { withApi } from "./with-api.ts";
+import { defineReconfigurationStep, forEachStep, runConnected } from "./define-step.ts";
 
 export const editConfigHandler = defineReconfigurationStep<EditConfigStep>(
-  (context, step) => withApi(context, step, (connected) => editConfig(connected, step)),
+  (context, step) => runConnected(context, step, (connected) => editConfig(connected, step)),
   {
     prepareUndo,
     // Other nodes may already use a new address, and the old one may be gone.
@@ -58,7 +57,7 @@ async function editConfig(context: RunContext, step: EditConfigStep): Promise<vo
 async function prepareUndo(context: RunContext, steps: readonly EditConfigStep[]): Promise<PreparedUndo> {
   const begun = steps.filter((step) => isBegun(context, step));
   if (begun[0] === undefined) return nothingToUndo();
-  const forecasts = await withApi(context, begun[0], (connected) =>
+  const forecasts = await runConnected(context, begun[0], (connected) =>
     forecastRestores(
       connected,
       begun.map((step) => toTarget(connected, step)),
@@ -73,7 +72,7 @@ async function prepareUndo(context: RunContext, steps: readonly EditConfigStep[]
 }
 
 async function restoreConfig(context: RunContext, step: EditConfigStep): Promise<void> {
-  const outcome = await withApi(context, step, (connected) =>
+  const outcome = await runConnected(context, step, (connected) =>
     restoreFields(connected, toTarget(connected, step)),
   );
   if (outcome === "conflict") throw changedByOthers(step);

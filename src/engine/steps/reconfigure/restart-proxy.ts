@@ -13,8 +13,7 @@ import { currentApi } from "../api/current-api.ts";
 import { restartPods } from "../api/restart-workload.ts";
 import { type PreparedUndo, nothingToUndo } from "../step-handler.ts";
 import { awaitVolumes } from "./await-volumes.ts";
-import { defineReconfigurationStep, finishRollback } from "./define-step.ts";
-import { withApi } from "./with-api.ts";
+import { defineReconfigurationStep, finishRollback, runConnected } from "./define-step.ts";
 
 const proxyName = "daemonset/kube-system/kube-proxy";
 
@@ -37,7 +36,7 @@ async function restartProxy(
   nodes: readonly NodeName[],
 ): Promise<Reason | null> {
   if (nodes.length === 0) return null;
-  return withApi(context, step, async (connected) => {
+  return runConnected(context, step, async (connected) => {
     const all = (await currentApi(connected).listPods()).pods.filter(
       ({ workload }) => formatWorkload(workload) === proxyName,
     );

@@ -4,12 +4,13 @@ import type { ApproveCsrStep } from "../../../core/model/plan/repair.ts";
 import { makeReason, type Reason } from "../../../core/model/reason.ts";
 import { csrRef, passesReview, readCsrState } from "../../../core/plan/repair/csr-state.ts";
 import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
+import { poll } from "../../ports/poll.ts";
 import { checkSignal, type RunContext } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
 import { isBegun } from "../api/object-backups.ts";
 import { maxAttempts } from "../api/write-objects.ts";
 import { nothingToUndo, type PreparedUndo } from "../step-handler.ts";
-import { findRecord, isDone, poll, report, stepFailed, readObject } from "./repair-context.ts";
+import { findRecord, isDone, report, stepFailed, readObject } from "./repair-context.ts";
 import { defineRepairStep } from "./repair-step.ts";
 
 export const approveCsrHandler = defineRepairStep<ApproveCsrStep>({
@@ -79,11 +80,15 @@ async function approve(
 
 /** @throws AppError `step-failed` if the signer does not respond, which would also be true for the remaining CSRs */
 async function awaitCertificate(context: RunContext, step: ApproveCsrStep): Promise<Reason | null> {
-  const state = await poll(
-    context,
-    { seconds: signingSeconds, everyMs: 200 },
+  const { last: state } = await poll(
     async () => readCsrState(step, await readObject(context, csrRef(step))),
-    (found) => found !== "approved",
+    {
+      timer: currentApi(context).timer,
+      signal: context.signal,
+      timeoutMs: signingSeconds * 1000,
+      intervalMs: 200,
+      until: (found) => found !== "approved",
+    },
   );
   if (state === "approved") throw stepFailed(step, makeReason("csr-not-signed", { name: step.name }));
   return state === "issued" ? null : makeReason("csr-denied", { name: step.name });

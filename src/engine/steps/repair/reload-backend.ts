@@ -13,13 +13,14 @@ import { readSecretKey } from "../../../core/plan/repair/object-values.ts";
 import { listRepairSteps } from "../../../core/plan/repair/to-plan.ts";
 import { noSuccessor } from "../../journal/derive-run.ts";
 import type { BackendRestart, ProbedPod } from "../../ports/cluster-api.ts";
+import { poll } from "../../ports/poll.ts";
 import type { RunContext } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
 import { isBegun } from "../api/object-backups.ts";
 import { restartPods } from "../api/restart-workload.ts";
 import { nothingToUndo, type PreparedUndo } from "../step-handler.ts";
 import { requireWritten } from "./edit-values.ts";
-import { findRecord, poll, report, stepFailed, readObject, listSecretWrites } from "./repair-context.ts";
+import { findRecord, report, stepFailed, readObject, listSecretWrites } from "./repair-context.ts";
 import { awaitCallers, defineRepairStep, eachPending } from "./repair-step.ts";
 
 export const reloadBackendHandler = defineRepairStep<ReloadBackendStep>({
@@ -131,13 +132,16 @@ async function reload(
     leaf !== undefined &&
     equalBytes(served.chain[0]?.der ?? new Uint8Array(), leaf.der);
   const servesOther = (pod: ProbedPod): boolean => pod.served.state === "served" && !isCurrent(pod);
-  const awaitCurrent = (): Promise<readonly ProbedPod[]> =>
-    poll(
-      context,
-      { seconds: reloadSeconds },
-      () => api.probePods(address),
-      (pods) => !pods.some(servesOther),
-    );
+  const awaitCurrent = async (): Promise<readonly ProbedPod[]> => {
+    const { last } = await poll(() => api.probePods(address), {
+      timer: api.timer,
+      signal: context.signal,
+      timeoutMs: reloadSeconds * 1000,
+      intervalMs: 1000,
+      until: (pods) => !pods.some(servesOther),
+    });
+    return last;
+  };
 
   const before = await api.probePods(address);
   await context.lock.fence();

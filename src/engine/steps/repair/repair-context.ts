@@ -59,19 +59,3 @@ export async function pause(context: RunContext, ms: number): Promise<void> {
   await currentApi(context).timer.sleep(ms, context.signal);
   checkSignal(context);
 }
-
-/** Calls `read` until its result is final or the time is up, and returns the last result. @throws AppError `interrupted` */
-export async function poll<T>(
-  context: RunContext,
-  { seconds, everyMs = 1000 }: { readonly seconds: number; readonly everyMs?: number },
-  read: () => Promise<T>,
-  isFinal: (result: T) => boolean,
-): Promise<T> {
-  const { timer } = currentApi(context);
-  const deadline = timer.elapsedMs() + seconds * 1000;
-  for (;;) {
-    const result = await read();
-    if (isFinal(result) || timer.elapsedMs() >= deadline) return result;
-    await pause(context, everyMs);
-  }
-}

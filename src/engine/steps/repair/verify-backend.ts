@@ -18,11 +18,12 @@ import type { Certificate } from "../../../core/pki/certificate.ts";
 import { findBundlePointer } from "../../../core/plan/repair/caller-bundle.ts";
 import { decodeBase64Value } from "../../../core/plan/repair/object-values.ts";
 import type { ProbedPod } from "../../ports/cluster-api.ts";
+import { poll } from "../../ports/poll.ts";
 import type { RunContext } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
 import { nothingToUndo } from "../step-handler.ts";
 import { requireWritten } from "./edit-values.ts";
-import { poll, report, stepFailed, readObject } from "./repair-context.ts";
+import { report, stepFailed, readObject } from "./repair-context.ts";
 import { defineRepairStep, eachPending } from "./repair-step.ts";
 
 export const verifyBackendHandler = defineRepairStep<VerifyBackendStep>({
@@ -55,12 +56,14 @@ interface Verdict {
 }
 
 async function verifyBackend(context: RunContext, step: VerifyBackendStep): Promise<void> {
-  const { failure, pods, called } = await poll(
-    context,
-    { seconds: timeoutSeconds, everyMs: 2000 },
-    () => verify(context, step),
-    (verdict) => verdict.failure === null,
-  );
+  const { last } = await poll(() => verify(context, step), {
+    timer: currentApi(context).timer,
+    signal: context.signal,
+    timeoutMs: timeoutSeconds * 1000,
+    intervalMs: 2000,
+    until: (verdict) => verdict.failure === null,
+  });
+  const { failure, pods, called } = last;
   await requireWritten(context, "write-secret");
   if (failure !== null) throw stepFailed(step, failure);
   const entry = { step: step.id, sha256: `pods=${pods},requests=${called.length}` };

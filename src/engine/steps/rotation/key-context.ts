@@ -8,13 +8,13 @@ import {
   type ObjectName,
 } from "../../../core/model/cluster/api-object.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
-import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { AppError } from "../../../core/model/errors.ts";
 import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import { canonicalJson } from "../../../core/plan/common/digest.ts";
 import type { ClusterApi } from "../../ports/cluster-api.ts";
 import type { RotatedKeys } from "../../ports/key-objects.ts";
-import { checkSignal, type RunContext } from "../../run/run-context.ts";
-import { awaitApi, isApiError } from "../../stages/gate.ts";
+import type { RunContext } from "../../run/run-context.ts";
+import { pollApi } from "../../stages/poll-api.ts";
 import { currentStage } from "../../stages/stage-context.ts";
 import { type ObjectEdit, writeObjects, type WriteResult } from "../api/write-objects.ts";
 
@@ -32,36 +32,20 @@ const pollMs = 250;
  * Repeats `attempt` until it returns null, and reconnects after each API error.
  * @throws AppError `rotation-refused` if the stage's timeout expires after the first failure
  */
-export async function retryUntilDone(
+export async function reconcile(
   context: KeyContext,
   what: string,
   attempt: (context: KeyContext, api: ClusterApi) => Promise<Pending | null>,
 ): Promise<void> {
-  const { definition, api: first } = currentStage(context);
-  const { timer } = first;
-  let api = first;
-  let deadline: number | null = null;
-  try {
-    for (let round = 1; ; round++) {
-      checkSignal(context);
-      let pending: Pending | null;
-      try {
-        pending = await attempt({ ...context, stage: { definition, api } }, api);
-      } catch (error) {
-        if (!isApiError(error)) throw error;
-        pending = { what, reason: toFailureReason(error) };
-        api.close();
-        const other = await awaitApi(context, definition, 0);
-        if (!isAppError(other)) api = other;
-      }
-      if (pending === null) return;
-      deadline ??= timer.elapsedMs() + definition.gate.timeoutSeconds * 1000;
-      if (timer.elapsedMs() >= deadline) throw new AppError("rotation-refused", { why: "api", ...pending });
-      await timer.sleep(pollMs * Math.min(round, 4), context.signal);
-    }
-  } finally {
-    if (api !== first) api.close();
-  }
+  const { definition, api: current } = currentStage(context);
+  const outcome = await pollApi(context, (api) => attempt({ ...context, stage: { definition, api } }, api), {
+    ...definition,
+    api: current,
+    intervalMs: (_, progress) => pollMs * Math.min(progress.attempt, 4),
+    until: (pending) => pending === null,
+  });
+  const pending = "error" in outcome ? { what, reason: toFailureReason(outcome.error) } : outcome.value;
+  if (pending !== null) throw new AppError("rotation-refused", { why: "api", ...pending });
 }
 
 export function buildEdit(
@@ -101,7 +85,7 @@ export function findPending(object: ObjectName, result: WriteResult | undefined)
 
 /** Stores the timeline, or removes it if it is null. */
 export function storeTimeline(context: KeyContext, timeline: Timeline | null): Promise<void> {
-  return retryUntilDone(context, "namespace/kube-system", async (own, api) => {
+  return reconcile(context, "namespace/kube-system", async (own, api) => {
     const field = await api.readTimeline();
     if (
       canonicalJson(parseTimeline(field.value ?? "", own.keys.policy.record.id)) === canonicalJson(timeline)

@@ -24,7 +24,7 @@ import {
   type KeyContext,
   type Pending,
   replaceFields,
-  retryUntilDone,
+  reconcile,
   storeTimeline,
   updateObjects,
 } from "./key-context.ts";
@@ -43,7 +43,7 @@ export async function updateOtherCopies(context: KeyContext): Promise<void> {
   const cas = listRotatedCas(policy.states);
   if (cas.length === 0) return;
   const skipped = new Set([...policy.ignored, formatCopyName(clusterInfo)]);
-  await retryUntilDone(context, "configmaps, secrets", async (own, api) => {
+  await reconcile(context, "configmaps, secrets", async (own, api) => {
     const objects: ApiObject[] = [];
     await scanCopies(api, (object) => {
       if (object.isPublished || skipped.has(formatCopyName(object.ref))) return;

@@ -20,7 +20,7 @@ import {
   findPending,
   type KeyContext,
   type Pending,
-  retryUntilDone,
+  reconcile,
   storeTimeline,
   updateObjects,
 } from "./key-context.ts";
@@ -30,7 +30,7 @@ import { readPods } from "./read-api.ts";
 export function awaitPublished(context: KeyContext): Promise<void> {
   const { policy } = context.keys;
   const cleared = new Set<string>();
-  return retryUntilDone(context, "namespace/kube-system", async (own, api) => {
+  return reconcile(context, "namespace/kube-system", async (own, api) => {
     const survey = await readPods(api, policy);
     const unpublished = await findUnpublished(own, [...survey.secrets.values()]);
     const mounted = new Set(survey.pods.flatMap(listLoadedObjects));

@@ -15,7 +15,7 @@ import {
   type KeyContext,
   type Pending,
   replaceFields,
-  retryUntilDone,
+  reconcile,
   updateObjects,
 } from "./key-context.ts";
 
@@ -48,7 +48,7 @@ export async function updateClusterInfo(context: KeyContext): Promise<void> {
   const ca = listRotatedCas(states).find(({ name }) => name === "ca");
   const what = formatCopyName(clusterInfo);
   if (ca === undefined || ignored.includes(what)) return;
-  await retryUntilDone(context, what, async (own, api) => {
+  await reconcile(context, what, async (own, api) => {
     const object = await api.read(clusterInfo);
     if (object === null) return null;
     const due = object.fields.filter(
@@ -76,7 +76,7 @@ export async function updateAuthentication(context: KeyContext): Promise<void> {
         .filter((field) => field.pointer === authenticationFields[ca.name] && !holdsTrusted(field, ca))
         .map((field) => ({ field, ca })),
     );
-  await retryUntilDone(context, what, async (own, api) => {
+  await reconcile(context, what, async (own, api) => {
     const object = await api.read(authentication);
     const behind = listBehind(object);
     if (object === null || behind.length === 0) return null;
