@@ -147,9 +147,9 @@ export function maintenanceSection(command: string, rounds: readonly LoadRound[]
   return {
     title: `${command} under load`,
     lines: [
-      `kubeadm ${listVersions(rounds)}, three control-plane nodes and a worker. Two clients write through the load balancer five times a second, without retries.`,
+      `kubeadm ${listVersions(rounds)}, three control-plane nodes and a worker. Two clients write through the load balancer five times a second. A write counts as failed if its first attempt fails.`,
       `One keeps its connection, and the other connects for every write. The target is no failed write and no gap above ${maxGapMs / 1000} s.`,
-      "A write can fail at the moment when an API server closes its listener, [also in a manual restart](adr/0027-restarts-that-lose-no-request.md#consequences).",
+      "A write can fail at the moment when an API server closes its listener, [also in a manual restart](adr/0027-restarts-avoid-failed-requests.md#consequences).",
       "",
       ...table(
         ["Method", "Duration (s)", "CPU time (s)", "Writes", "Failed", "Longest gap (s)", "Result"],

@@ -4,6 +4,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Cluster, startCluster } from "../../test/e2e/cluster/cluster.ts";
+import { describeLoad } from "../../test/e2e/cluster/load-report.ts";
 import { type RecoveryTimes, recoveryTimes, type Sample } from "../../test/e2e/cluster/timeline.ts";
 import { perennial } from "../../test/e2e/cluster/workstation.ts";
 import { buildRelease } from "../../test/support/build-release.ts";
@@ -116,18 +117,20 @@ async function measureLoad(
   for (const host of cluster.nodes) await cluster.exec(host, "rm -rf /var/lib/perennial");
   await cluster.mark();
   let [endMs, cpuMs] = [0, 0];
-  const { writers, errors } = await cluster.underLoad(async () => {
+  const load = await cluster.underLoad(async () => {
     const startedAt = Date.now();
     const cpuSeconds = sumCpuSeconds(["/proc/self"]);
     await (method === "manual" ? cluster.run(["rotate"]) : runPerennial(cluster, method, command));
     cpuMs = Math.round((sumCpuSeconds(["/proc/self"]) - cpuSeconds) * 1000);
     endMs = Date.now() - startedAt;
   });
-  if (errors !== "") console.error(errors);
+  console.error(describeLoad(load));
+  const { writers, lost } = load;
+  if (lost.length > 0) throw new Error(`acknowledged writes were lost: ${lost.join(", ")}`);
   await cluster.prove(command === rotation ? { rolled: [] } : { only: quickChecks });
   return {
     writes: writers.reduce((sum, { writes }) => sum + writes, 0),
-    failed: writers.reduce((sum, { failed }) => sum + failed, 0),
+    failed: writers.reduce((sum, { failed, retried }) => sum + failed + retried, 0),
     longestGapMs: Math.max(...writers.map(({ longestGapMs }) => longestGapMs)),
     endMs,
     ...(method !== "manual" && { cpuMs }),

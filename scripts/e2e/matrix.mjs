@@ -41,6 +41,7 @@ export const scenarios = /** @type {const} */ ({
   "readme-recovery": ["1.34", "1.29", "1.20"],
   recovery: ["1.34", "1.29", "1.20"],
   maintenance: ["1.34", "1.29", "1.20"],
+  availability: ["1.34"],
   rotate: ["1.34", "1.20"],
   "rotate-faults": ["1.34"],
   "rotate-production": ["1.34"],

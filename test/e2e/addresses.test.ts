@@ -4,7 +4,7 @@ import { readCommands } from "../support/guides.ts";
 import { needs } from "../support/prerequisites.ts";
 import { type Cluster, startCluster } from "./cluster/cluster.ts";
 import { followAdvice, transcript } from "./cluster/operator.ts";
-import { expectNoRequestLost } from "./cluster/planned-change.ts";
+import { expectAvailable } from "./cluster/planned-change.ts";
 import {
   expectKubeadmWorks,
   findAddresses,
@@ -88,14 +88,14 @@ describe("a cluster with three control-plane nodes", needs("cluster"), () => {
     await changeNetwork(cluster, "add", moves);
     await cluster.mark();
     let output = "";
-    expectNoRequestLost(await cluster.underLoad(async () => (output = await change(shell))));
+    expectAvailable(await cluster.underLoad(async () => (output = await change(shell))));
     await cluster.prove({ only: availability });
     await changeNetwork(cluster, "switch", moves);
     await succeed(shell, `${readLastCommand(output)} --yes`);
     await expectMoved(cluster, moves);
   }
 
-  it("moves to a new endpoint without a failed write", async () => {
+  it("moves to a new endpoint while the API stays available", async () => {
     const cluster = await getCluster({ leavesChange: true });
     // The workers' addresses begin with that of the old endpoint.
     const move = { host: "lb", from: "10.78.0.10", to: "10.78.0.11" };
@@ -112,7 +112,7 @@ describe("a cluster with three control-plane nodes", needs("cluster"), () => {
     await expectKubeadmWorks(cluster, "m3");
   });
 
-  it("moves a running control-plane node and a worker without a failed write", async () => {
+  it("moves a running control-plane node and a worker while the API stays available", async () => {
     const cluster = await getCluster({ leavesChange: true });
     const moves = await planMoves(cluster, { m2: 222, w1: 111 });
 
@@ -139,7 +139,7 @@ describe("a cluster with three control-plane nodes", needs("cluster"), () => {
     await expect.poll(() => cluster.kubectl(["get", "--raw", "/readyz"]), { interval: 1000 }).toBe("ok");
     const command = readMoveCommand("Recover several nodes", moves);
 
-    expectNoRequestLost(
+    expectAvailable(
       await cluster.underLoad(() =>
         interruptTwice(cluster, openWorkstation(cluster), command, {
           rollback: "run.after-effect",

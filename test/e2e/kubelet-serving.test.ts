@@ -8,7 +8,7 @@ import { needs } from "../support/prerequisites.ts";
 import { startServe } from "../support/serve.ts";
 import { typeAdvice } from "../support/type-advice.ts";
 import { type Cluster, startCluster } from "./cluster/cluster.ts";
-import { expectNoRequestLost, initOnM1 } from "./cluster/planned-change.ts";
+import { expectAvailable, initOnM1 } from "./cluster/planned-change.ts";
 import { expectKubeadmWorks, interruptTwice, openWorkstation, succeed } from "./cluster/reconfigure.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 
@@ -61,7 +61,7 @@ describe("the serving certificates of kubelets", needs("cluster"), () => {
       command,
     );
 
-    expectNoRequestLost(
+    expectAvailable(
       await cluster.underLoad(() =>
         interruptTwice(cluster, shell, command, {
           rollback: "kubelet.after-approval:2",

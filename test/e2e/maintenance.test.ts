@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { needs } from "../support/prerequisites.ts";
 import { startCluster } from "./cluster/cluster.ts";
 import { followAdvice, type Step, transcript } from "./cluster/operator.ts";
-import { expectNoRequestLost, initOnM1 } from "./cluster/planned-change.ts";
+import { expectAvailable, initOnM1 } from "./cluster/planned-change.ts";
 import { expectReplaced, storedFiles } from "./cluster/stored-files.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { byDefaultAndOnAllPlatforms, onAllPlatforms } from "./tags.ts";
@@ -13,12 +13,12 @@ const renewAll = "perennial renew --all -f cluster.yaml --yes";
 describe("three control-plane nodes and a worker", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);
 
-  it("lose no request during renew --all", onAllPlatforms, async () => {
+  it("stay available during renew --all", onAllPlatforms, async () => {
     const cluster = await getCluster();
     const enter = await initOnM1(cluster);
     const before = storedFiles(cluster);
 
-    expectNoRequestLost(await cluster.underLoad(() => cluster.exec("m1", `${enter} && ${renewAll}`)));
+    expectAvailable(await cluster.underLoad(() => cluster.exec("m1", `${enter} && ${renewAll}`)));
 
     expectReplaced(cluster, before, "pki/apiserver.crt");
     await cluster.prove();
@@ -59,7 +59,7 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     await cluster.prove();
   });
 
-  it("lose no request while the advised command renews CAs that are about to expire", async () => {
+  it("stay available while the advised command renews CAs that are about to expire", async () => {
     const cluster = await getCluster();
     await cluster.expire("-soon", "-ca");
     const before = storedFiles(cluster);
@@ -68,7 +68,7 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     const load = await cluster.underLoad(async () => (steps = await followAdvice(cluster, "m1")));
 
     expect(steps.at(-1)?.command, transcript(steps)).toContain("--restart-workloads");
-    expectNoRequestLost(load);
+    expectAvailable(load);
     expectReplaced(cluster, before, "pki/ca.crt");
     await cluster.prove();
   });

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { type ClusterOptions, startCluster } from "./cluster/cluster.ts";
 import { enterNewDirectory, followAdvice, transcript } from "./cluster/operator.ts";
-import { expectNoRequestLost, initOnM1 } from "./cluster/planned-change.ts";
+import { expectAvailable, initOnM1 } from "./cluster/planned-change.ts";
 import { expectReplaced, storedFiles } from "./cluster/stored-files.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { testReissuedSecret } from "./reissue-secret-case.ts";
@@ -19,7 +19,7 @@ export interface ProductionLayout {
 export function testProductionCluster({ layout, leaves, cas }: ProductionLayout): void {
   const getCluster = useCluster(() => startCluster({ workers: 2, layout, isProduction: true }));
 
-  it("loses no request during renew --all", onAllPlatforms, async () => {
+  it("stays available during renew --all", onAllPlatforms, async () => {
     const cluster = await getCluster();
     const enter = await initOnM1(cluster);
     const before = storedFiles(cluster, "/etc");
@@ -28,7 +28,7 @@ export function testProductionCluster({ layout, leaves, cas }: ProductionLayout)
       cluster.exec("m1", `${enter} && perennial renew --all -f cluster.yaml --yes`),
     );
 
-    expectNoRequestLost(load);
+    expectAvailable(load);
     for (const file of leaves) expectReplaced(cluster, before, file, "/etc");
     await cluster.prove();
   });

@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { type RotationStage, rotationStages } from "../../src/core/model/plan/key-rotation.ts";
 import { needs } from "../support/prerequisites.ts";
 import { type Cluster, startCluster } from "./cluster/cluster.ts";
+import { describeLoad, findViolations, type Violation } from "./cluster/load-report.ts";
 import { storedFiles } from "./cluster/stored-files.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { perennial, startPerennial, tryPerennial } from "./cluster/workstation.ts";
@@ -81,10 +82,12 @@ describe("an interrupted key rotation", needs("cluster"), () => {
       await perennial(cluster, rollBack);
     });
 
-    console.log(load.writers, load.errors);
+    console.log(describeLoad(load));
     expect(listFiles(cluster)).toEqual(before);
     await cluster.prove();
-    for (const { name, longestGapMs } of load.writers) expect(longestGapMs, name).toBeLessThan(maxGapMs);
+    // The power cut is no rolling restart, so the rules about stops do not apply.
+    const rules: readonly Violation["rule"][] = ["no-writes", "lost-write", "rejected", "long-gap"];
+    expect(findViolations(load, { maxGapMs }).filter(({ rule }) => rules.includes(rule))).toEqual([]);
   });
 
   it("continues after the repair of files that were damaged meanwhile", async () => {

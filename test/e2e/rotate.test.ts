@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { rotatedKeyNames } from "../../src/core/model/plan/key-rotation.ts";
 import { needs } from "../support/prerequisites.ts";
 import { type Cluster, startCluster } from "./cluster/cluster.ts";
-import { expectNoRequestLost } from "./cluster/planned-change.ts";
+import { expectAvailable } from "./cluster/planned-change.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { perennial, tryPerennial } from "./cluster/workstation.ts";
 import { byDefault, onAllPlatforms } from "./tags.ts";
@@ -30,15 +30,14 @@ describe("a key rotation", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);
 
   for (const key of ["all", ...rotatedKeyNames])
-    it(`replaces ${key} without losing a request`, key === "all" ? onAllPlatforms : {}, async () => {
+    it(`replaces ${key} while the API stays available`, key === "all" ? onAllPlatforms : {}, async () => {
       const cluster = await getCluster();
       await cluster.mark();
 
       const load = await cluster.underLoad(() => perennial(cluster, `rotate ${key} --finish ${flags}`));
 
-      console.log(`rotate ${key}:`, load.writers, load.errors);
       await cluster.prove({ rolled: key === "all" ? [] : [key] });
-      expectNoRequestLost(load);
+      expectAvailable(load);
     });
 
   it("installs a supplied CA, after which kubeadm joins a node with the printed hash", async () => {
@@ -162,7 +161,7 @@ describe("a key rotation", needs("cluster"), () => {
     await cluster.prove({ rolled: ["ca"] });
   });
 
-  it("replaces a lost CA key without losing a request", async () => {
+  it("replaces a lost CA key while the API stays available", async () => {
     const cluster = await getCluster();
     await cluster.mark();
     await removeCaKeys(cluster);
@@ -170,7 +169,7 @@ describe("a key rotation", needs("cluster"), () => {
     const load = await cluster.underLoad(() => perennial(cluster, `rotate ca --lost-key --finish ${flags}`));
 
     await cluster.prove({ rolled: ["ca"] });
-    expectNoRequestLost(load);
+    expectAvailable(load);
   });
 
   it("replaces a lost CA key whose certificates have expired", async () => {

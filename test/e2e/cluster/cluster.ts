@@ -1,7 +1,10 @@
 // A real kubeadm cluster for tests and benchmarks: the typed interface to ha.sh. See README.md.
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { locateProgram } from "../../../scripts/programs.mjs";
 import { type Hosts, readSetting, startHosts } from "./hosts.ts";
-import type { CommandOptions } from "./process.ts";
+import { type LoadEvent, type LoadReport, summarizeLoad } from "./load-report.ts";
+import { type CommandOptions, requireSuccess } from "./process.ts";
 
 export interface ClusterOptions {
   /** The number of control-plane nodes; the default is 3. */
@@ -22,20 +25,6 @@ export interface ClusterOptions {
   readonly share?: string;
 }
 
-export interface WriterReport {
-  /** `kept-connection` or `new-connections`. */
-  readonly name: string;
-  readonly writes: number;
-  readonly failed: number;
-  readonly longestGapMs: number;
-}
-
-export interface LoadReport {
-  readonly writers: readonly WriterReport[];
-  /** The first errors of each writer, with their times. */
-  readonly errors: string;
-}
-
 export interface Cluster extends Hosts {
   /** Returns the name of an image that the control-plane nodes already have. All nodes have `tool`. */
   image(name: "etcd" | "kube-apiserver" | "kube-controller-manager" | "kube-scheduler" | "tool"): string;
@@ -46,7 +35,7 @@ export interface Cluster extends Hosts {
   addImage(name: string, files: readonly string[]): Promise<void>;
   /** Runs kubectl as the administrator and returns stdout. Throws if it fails. */
   kubectl(args: readonly string[], options?: CommandOptions): Promise<string>;
-  /** Runs the action while two clients write through the load balancer. */
+  /** Runs the action while two clients write through the load balancer, and then reads their objects back. */
   underLoad(action: () => Promise<unknown>): Promise<LoadReport>;
   /** Cuts the power of the hosts and waits until they have booted again. */
   reboot(...hosts: readonly string[]): Promise<void>;
@@ -75,36 +64,46 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     `--kubeconfig=${directory}/kubeconfig`,
     `--cache-dir=${directory}/cache`,
   ];
-  return {
+  const cluster: Cluster = {
     ...hosts,
     image: (name) =>
       `rig.invalid/${name}:${name === "tool" ? "1" : name === "etcd" ? readSetting(directory, "ETCD_TAG") : version}`,
     addImage: async (name, files) => void (await hosts.run(["image", name, ...files])),
     kubectl: (args, commandOptions) => hosts.run(["net", ...kubectl, ...args], commandOptions),
-    underLoad: (action) => underLoad(hosts, action),
+    underLoad: (action) => underLoad(cluster, action),
     reboot: async (...names) => void (await hosts.run(["reboot", ...names])),
   };
+  return cluster;
 }
 
-async function underLoad(hosts: Hosts, action: () => Promise<unknown>): Promise<LoadReport> {
-  let onStart: () => void;
-  const started = new Promise<void>((resolve) => (onStart = resolve));
-  const load = hosts.start(["load", "3600"], { onLine: () => onStart() });
+async function underLoad(cluster: Cluster, action: () => Promise<unknown>): Promise<LoadReport> {
+  const events: LoadEvent[] = [];
+  let onWrite: () => void;
+  const started = new Promise<void>((resolve) => (onWrite = resolve));
+  const load = cluster.start(["load", "3600"], {
+    onLine: (line) => {
+      const event = JSON.parse(line) as LoadEvent;
+      events.push(event);
+      if (event.type === "write") onWrite();
+    },
+  });
   try {
     await Promise.race([started, load.result]);
     await action();
   } finally {
-    await load.stop();
+    const { out } = await load.stop();
+    writeFileSync(join(cluster.directory, "load.log"), out);
   }
-  const { out, err } = await load.result;
-  const writers = [...out.matchAll(/^(\S+): (\d+) writes, (\d+) failed, longest gap (\S+) s$/gm)].map(
-    ([, name = "", writes, failed, gap]) => ({
-      name,
-      writes: Number(writes),
-      failed: Number(failed),
-      longestGapMs: Math.round(Number(gap) * 1000),
-    }),
-  );
-  if (writers.length !== 2) throw new Error(`ha.sh load did not report both writers\n${out}${err}`);
-  return { writers, errors: err };
+  requireSuccess("ha.sh load", { ...(await load.result), out: "" });
+  const stored = await cluster.kubectl([
+    "-n",
+    "shop",
+    "get",
+    "leases",
+    "-o",
+    "jsonpath={.items[*].metadata.name}",
+  ]);
+  // The API would delete the thousands of objects one by one.
+  await cluster.run(["etcdctl", "del", "--prefix", "/registry/leases/shop/"]);
+  return summarizeLoad(events, new Set(stored.split(" ")));
 }

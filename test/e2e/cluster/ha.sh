@@ -39,7 +39,7 @@ Usage: ha.sh COMMAND
   expire [-soon] [-ca] [-reboot]  Let its certificates expire
   rotate                          Replace all keys by hand, with openssl and kubectl
   status                          Print expiry dates, processes, etcd members and nodes
-  load [SECONDS]                  Write through the load balancer and count failures
+  load [SECONDS]                  Write through the load balancer, and print the results as JSON lines
   observe                         Print the state of the control plane as JSON lines, until SIGTERM
   prove [-rolled [KEY...]]        Verify the cluster; KEY is ca, etcd-ca, front-proxy-ca or sa
   mark                            Record the state that prove compares with
@@ -47,6 +47,7 @@ Usage: ha.sh COMMAND
   address ACTION HOST=NUMBER...   Give hosts new addresses; ACTION is add, switch or reboot
   join HOST                       Run kubeadm join on the spare host, or again on a node
   image NAME:TAG FILE...          Build an image and import it on every node
+  etcdctl ARG...                  Run etcdctl against all members
   ssh HOST COMMAND...             Run a command on a host
   net COMMAND...                  Run a program of this machine in the cluster's network
   down                            Stop everything and remove HA_DIR
@@ -63,7 +64,8 @@ case ${1:-} in
   join) require_running && join_again "${2:?}" ;;
   image) require_running && add_image "${@:2}" ;;
   ssh) require_running && on "${@:2}" ;;
-  load) require_running && exec_tool load "$WORK/kubeconfig" "${2:-60}" ;;
+  load) require_running && run_load "${2:-60}" ;;
+  etcdctl) require_running && etcd_client "${@:2}" ;;
   observe) require_running && exec_tool observe "$WORK/kubeconfig" "https://$(host_address m1):6443" ;;
   _network) run_network ;;
   _host) boot_host "$2" ;;

@@ -1,9 +1,8 @@
 // Prepares and judges a planned change of a running cluster.
 import { expect } from "vitest";
-import type { Cluster, LoadReport } from "./cluster.ts";
+import type { Cluster } from "./cluster.ts";
+import { describeLoad, findViolations, type LoadLimits, type LoadReport } from "./load-report.ts";
 import { enterNewDirectory } from "./operator.ts";
-
-const maxGapMs = 2000;
 
 /** Writes a cluster file on m1, and returns a shell command that changes into its directory. */
 export async function initOnM1(cluster: Cluster): Promise<string> {
@@ -13,11 +12,8 @@ export async function initOnM1(cluster: Cluster): Promise<string> {
   return enter;
 }
 
-export function expectNoRequestLost({ writers, errors }: LoadReport): void {
-  for (const { name, writes, failed, longestGapMs } of writers) {
-    expect(writes, name).toBeGreaterThan(0);
-    expect(failed, `${name}\n${errors}`).toBe(0);
-    // A long gap fails the test, but does not hide the results of its later checks.
-    expect.soft(longestGapMs, name).toBeLessThanOrEqual(maxGapMs);
-  }
+/** Asserts the guarantee of a rolling run. A violation fails the test, but does not hide the results of its later checks. */
+export function expectAvailable(report: LoadReport, limits?: LoadLimits): void {
+  console.log(describeLoad(report));
+  expect.soft(findViolations(report, limits)).toEqual([]);
 }

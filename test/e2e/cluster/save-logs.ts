@@ -6,14 +6,16 @@ import type { Hosts } from "./hosts.ts";
 const commands = {
   "journal.log": "journalctl --no-pager -o short-iso-precise",
   "pods.log": "tail -n 2000 /var/log/pods/*/*/*.log /var/log/production/log",
+  "connections.log": "conntrack -L",
 };
 
 /** Saves the logs of every host, or the reason why they cannot be read, and returns their directory. */
 export async function saveLogs(hosts: Hosts): Promise<string> {
   const directory = resolve(import.meta.dirname, "../../../.cache/e2e-failures", new Date().toISOString());
   mkdirSync(directory, { recursive: true });
-  const output = join(hosts.directory, "perennial.log");
-  if (existsSync(output)) copyFileSync(output, join(directory, "perennial.log"));
+  for (const name of ["perennial.log", "load.log", "haproxy.log"])
+    if (existsSync(join(hosts.directory, name)))
+      copyFileSync(join(hosts.directory, name), join(directory, name));
   const saves = hosts.nodes.flatMap((host) =>
     Object.entries(commands).map(async ([name, command]) => {
       const { out, err } = await hosts.ssh(host, command);

@@ -18,6 +18,13 @@ etcd_client() {
     --cert "$(stored m1 etcd/healthcheck-client.crt)" --key "$(stored m1 etcd/healthcheck-client.key)" "$@"
 }
 
+# run_load SECONDS
+run_load() {
+  local host servers=()
+  for host in $CONTROL; do servers+=("$host=$(host_address "$host")"); done
+  exec_tool load "$WORK/kubeconfig" "$1" "$(stored m1 etcd/healthcheck-client.crt)" "$(stored m1 etcd/healthcheck-client.key)" "${servers[@]}"
+}
+
 # query_client APP PATH: queries the newest pod of an in-cluster client (tool/workloads.go).
 query_client() {
   local pod

@@ -5,10 +5,6 @@
 ---
 { apiVersion: v1, kind: ConfigMap, metadata: { name: load, namespace: shop }, data: { written: before } }
 ---
-{ apiVersion: v1, kind: ConfigMap, metadata: { name: load-kept-connection, namespace: shop } }
----
-{ apiVersion: v1, kind: ConfigMap, metadata: { name: load-new-connections, namespace: shop } }
----
 { apiVersion: v1, kind: ConfigMap, metadata: { name: load-observer, namespace: shop } }
 ---
 { apiVersion: v1, kind: ServiceAccount, metadata: { name: legacy, namespace: clients } }

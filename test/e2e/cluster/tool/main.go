@@ -13,7 +13,8 @@
 //	ha-tool resolve NAME             print the addresses of the name
 //	ha-tool call KUBECONFIG SECONDS PATH BODY
 //	                                 send requests that depend on that server and count the failures
-//	ha-tool load KUBECONFIG SECONDS  write to the API and count the failures
+//	ha-tool load KUBECONFIG SECONDS ETCD_CERT ETCD_KEY HOST=ADDRESS...
+//	                                 print the results of writes, the stops of API servers and etcd's elections
 //	ha-tool observe KUBECONFIG URL   print the state of the control plane five times a second
 //	ha-tool redate leaves|cas NOT_BEFORE NOT_AFTER CA_FILE... -- FILE...
 //	                                 sign certificates again with other dates, given in Unix seconds
@@ -22,6 +23,7 @@ package main
 import (
 	"context"
 	"crypto/x509"
+	"encoding/json"
 	"fmt"
 	"io"
 	"log"
@@ -45,7 +47,7 @@ func main() {
 	case "say":
 		fmt.Println(args[0])
 	case "load":
-		load(ctx, args[0], time.Duration(must(strconv.Atoi(args[1])))*time.Second)
+		load(ctx, args[0], time.Duration(must(strconv.Atoi(args[1])))*time.Second, args[2], args[3], args[4:])
 	case "call":
 		call(ctx, args[0], time.Duration(must(strconv.Atoi(args[1])))*time.Second, args[2], args[3])
 	case "webhook":
@@ -101,6 +103,15 @@ func certPool(bundle []byte) *x509.CertPool {
 	return pool
 }
 
+func printJSON(value any) { fmt.Printf("%s\n", must(json.Marshal(value))) }
+
+type statusError struct {
+	*http.Response
+	body []byte
+}
+
+func (e *statusError) Error() string { return fmt.Sprintf("status %s: %q", e.Status, e.body) }
+
 // send returns the body of the response. Any status but 200 and 201 is an error.
 func send(client *http.Client, request *http.Request) ([]byte, error) {
 	response, err := client.Do(request)
@@ -110,7 +121,7 @@ func send(client *http.Client, request *http.Request) ([]byte, error) {
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK && response.StatusCode != http.StatusCreated {
 		body, _ := io.ReadAll(io.LimitReader(response.Body, 600))
-		return nil, fmt.Errorf("status %s: %q", response.Status, body)
+		return nil, &statusError{response, body}
 	}
 	return io.ReadAll(response.Body)
 }

@@ -1,4 +1,4 @@
-// The clients that measure the control plane from outside. None of them retries a request.
+// The API client for measurements from outside, and the probes of `observe`, which never retry a request.
 package main
 
 import (
@@ -13,8 +13,6 @@ import (
 	"os"
 	"regexp"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 )
 
@@ -74,49 +72,9 @@ func (c *apiClient) do(method, path, body string) ([]byte, error) {
 	return send(c.client, request)
 }
 
-// write patches the ConfigMap of one writer. Writers that share an object conflict, and on a slow machine one starves the other.
-func (c *apiClient) write(key string) error {
-	_, err := c.do("PATCH", "/api/v1/namespaces/shop/configmaps/load-"+key, fmt.Sprintf(`{"data":{"%s":"%d"}}`, key, time.Now().UnixNano()))
+func patchConfigMap(client *apiClient, _ *sample) error {
+	_, err := client.do("PATCH", "/api/v1/namespaces/shop/configmaps/load-observer", fmt.Sprintf(`{"data":{"observer":"%d"}}`, time.Now().UnixNano()))
 	return err
-}
-
-// load runs two writers, one on a single connection and one with a new connection for every write. It exits with 1 if a write failed.
-func load(ctx context.Context, kubeconfig string, duration time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, duration)
-	defer cancel()
-	var failed atomic.Int64
-	var writers sync.WaitGroup
-	for name, keep := range map[string]bool{"kept-connection": true, "new-connections": false} {
-		writers.Add(1)
-		go func(name string, keep bool) {
-			defer writers.Done()
-			failed.Add(writeUntilDone(ctx, name, &apiClient{kubeconfig: kubeconfig, keepConnection: keep, timeout: 5 * time.Second}))
-		}(name, keep)
-	}
-	fmt.Println("writing")
-	writers.Wait()
-	if failed.Load() > 0 {
-		os.Exit(1)
-	}
-}
-
-func writeUntilDone(ctx context.Context, name string, client *apiClient) (failed int64) {
-	var longestGap time.Duration
-	writes, lastSuccess := 0, time.Now()
-	for ; ctx.Err() == nil; time.Sleep(interval) {
-		writes++
-		err := client.write(name)
-		if gap := time.Since(lastSuccess); gap > longestGap {
-			longestGap = gap
-		}
-		if err == nil {
-			lastSuccess = time.Now()
-		} else if failed++; failed <= 30 {
-			log.Print(name, ": ", err)
-		}
-	}
-	fmt.Printf("%s: %d writes, %d failed, longest gap %.2f s\n", name, writes, failed, longestGap.Seconds())
-	return failed
 }
 
 // sample is one line of the output of observe. Times are Unix milliseconds.
@@ -133,7 +91,7 @@ type sample struct {
 func observe(ctx context.Context, kubeconfig, apiServer string) {
 	probes := map[string]func(*apiClient, *sample) error{
 		"ready":                   func(c *apiClient, _ *sample) error { _, err := c.do("GET", "/readyz", ""); return err },
-		"write":                   func(c *apiClient, _ *sample) error { return c.write("observer") },
+		"write":                   patchConfigMap,
 		"kube-scheduler":          readLease,
 		"kube-controller-manager": readLease,
 	}
@@ -147,7 +105,7 @@ func observe(ctx context.Context, kubeconfig, apiServer string) {
 				result := sample{Probe: name}
 				result.OK = probe(client, &result) == nil
 				result.At = time.Now().UnixMilli()
-				fmt.Printf("%s\n", must(json.Marshal(result)))
+				printJSON(result)
 			}
 		}(name, probe)
 	}

@@ -1,0 +1,77 @@
+// Records the events that may fail a request, independently of the program that causes them.
+// These clients do not verify the servers, because they must keep working while a CA is replaced.
+package main
+
+import (
+	"bytes"
+	"crypto/tls"
+	"encoding/binary"
+	"errors"
+	"net"
+	"net/http"
+	"syscall"
+	"time"
+)
+
+func watchClient(identities ...tls.Certificate) *http.Client {
+	config := &tls.Config{InsecureSkipVerify: true, Certificates: identities}
+	return &http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{ForceAttemptHTTP2: true, TLSClientConfig: config}}
+}
+
+// watchAPIServer prints "ready" when /readyz passes, and "stopped" when the listener has closed.
+func watchAPIServer(host, address string) {
+	client := watchClient()
+	await := func(event, path string, isReached func(error) bool) {
+		for ; ; time.Sleep(interval / 2) {
+			_, err := send(client, must(http.NewRequest("GET", "https://"+net.JoinHostPort(address, "6443")+path, nil)))
+			if isReached(err) {
+				printJSON(object{"type": event, "host": host, "at": time.Now().UnixMilli()})
+				return
+			}
+		}
+	}
+	for {
+		await("ready", "/readyz", func(err error) bool { return err == nil })
+		await("stopped", "/version", func(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) })
+	}
+}
+
+// watchEtcdTerm prints every Raft term that the member reports. Each change of the leader begins a new term.
+func watchEtcdTerm(address, certFile, keyFile string) {
+	for last := uint64(0); ; time.Sleep(interval) {
+		identity, err := tls.LoadX509KeyPair(certFile, keyFile)
+		if err != nil {
+			continue // the pair is being replaced
+		}
+		client := watchClient(identity)
+		for term := readTerm(client, address); term != 0; term = readTerm(client, address) {
+			if term != last {
+				last = term
+				printJSON(object{"type": "term", "term": term, "at": time.Now().UnixMilli()})
+			}
+			time.Sleep(interval)
+		}
+		client.CloseIdleConnections()
+	}
+}
+
+// readTerm calls the gRPC method Status, and returns 0 if that fails.
+func readTerm(client *http.Client, address string) uint64 {
+	const prefixBytes, raftTermTag = 5, 4 << 3
+	url := "https://" + net.JoinHostPort(address, "2379") + "/etcdserverpb.Maintenance/Status"
+	request := must(http.NewRequest("POST", url, bytes.NewReader(make([]byte, prefixBytes))))
+	request.Header.Set("Content-Type", "application/grpc")
+	body, err := send(client, request)
+	if err != nil || len(body) < prefixBytes {
+		return 0
+	}
+	// The message begins with the tag and length of ResponseHeader, whose fields are all pairs of varints too.
+	for fields := bytes.NewReader(body[prefixBytes:]); ; {
+		tag, _ := binary.ReadUvarint(fields)
+		if value, err := binary.ReadUvarint(fields); err != nil {
+			return 0
+		} else if tag == raftTermTag {
+			return value
+		}
+	}
+}
