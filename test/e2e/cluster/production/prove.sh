@@ -3,7 +3,16 @@
 
 API_CLIENTS="prod/db prod/volume prod/queue prod/meshed prod/policy kube-system/csi-fuse"
 
+# After a boot, the traffic starts before kube-proxy has written its rules. The kernel tracks those connections as untranslated for
+# 120 s, so a later request that reuses one of their source ports bypasses the Service and goes to the default gateway.
+forget_untranslated_connections() {
+  local output
+  output=$(on m1 conntrack -D -p tcp --orig-dst "$WEB_ADDRESS" --reply-src "$WEB_ADDRESS" 2>&1) ||
+    [[ $output = *" 0 flow entries"* ]] || die "$output"
+}
+
 mark_production() {
+  forget_untranslated_connections
   date +%s%3N >"$WORK/base/since"
   kube -n kube-system get secret deployer -o jsonpath='{.data.token}' | base64 -d >"$WORK/base/outside-token"
 }
