@@ -1,7 +1,9 @@
 // `kubeconfig refresh` and `kubeconfig issue`, judged by kubectl and a real API server that uses the node's files.
 import { execFileSync } from "node:child_process";
+import { X509Certificate } from "node:crypto";
 import {
   appendFileSync,
+  chmodSync,
   existsSync,
   lstatSync,
   mkdirSync,
@@ -119,6 +121,45 @@ describe("with an API server", needs("api-server", "kubectl"), () => {
     expect([read(backup), statSync(backup).mode & 0o777]).toEqual([text, 0o600]);
     expect([lstatSync(link).isSymbolicLink(), statSync(path).mode & 0o777]).toEqual([true, 0o640]);
     expect((await refresh(link)).out).toContain("Nothing was changed");
+  });
+
+  it("does not write a new key to a file that all users can read", async () => {
+    const path = write(config("prod", ca, await expiredUser(ca)));
+    chmodSync(path, 0o644);
+    expect((await refresh(path)).out).toContain("to 0600");
+    expect([whoAmI(path), statSync(path).mode & 0o777]).toEqual([admin, 0o600]);
+  });
+
+  it("does not extend an 8-hour certificate from kubeadm unasked", needs("kubeadm"), async () => {
+    const settings = write({
+      apiVersion: "kubeadm.k8s.io/v1beta4",
+      kind: "ClusterConfiguration",
+      kubernetesVersion: "v1.34.3",
+      certificatesDir: pki(root, ""),
+      controlPlaneEndpoint: `127.0.0.1:${api.port}`,
+    });
+    // Without an address, kubeadm needs a default route.
+    appendFileSync(
+      settings,
+      "---\napiVersion: kubeadm.k8s.io/v1beta4\nkind: InitConfiguration\nlocalAPIEndpoint: {advertiseAddress: 192.0.2.1}\nnodeRegistration: {criSocket: 'unix:///none'}\n",
+    );
+    const args = "kubeconfig user --client-name night --org system:masters --validity-period 8h --config";
+    const text = execFileSync(programPath("kubeadm"), [...args.split(" "), settings], {
+      encoding: "utf8",
+      stdio: "pipe",
+    });
+    const path = write(text);
+
+    expect((await refresh(path)).out).toContain("its lifetime is unknown");
+    expect((await refresh(path, "--validity", "1d")).err).toContain("--allow-reserved");
+    expect(read(path)).toBe(text);
+
+    expect(await refresh(path, "--validity", "1d", "--allow-reserved")).toMatchObject(succeeds);
+    expect(whoAmI(path)).toBe("night system:masters");
+    const { validTo } = new X509Certificate(
+      Buffer.from(/client-certificate-data: (.*)/.exec(read(path))![1]!, "base64"),
+    );
+    expect((Date.parse(validTo) - Date.now()) / day).toBeCloseTo(1, 1);
   });
 
   it("fails if the credentials are up to date but the server has moved", async () => {
@@ -270,7 +311,11 @@ describe("with an API server", needs("api-server", "kubectl"), () => {
   it("issues a kubeconfig that kubectl can use", async () => {
     const out = join(freshFolder(), "out");
     const flags = ["--group", "运维", "--out", out, "--server", `https://127.0.0.1:${api.port}`, "--yes"];
-    expect(await run(root, ["kubeconfig", "issue", "night: #1", ...flags])).toMatchObject(succeeds);
+    // This API server does not use the node's serving certificate, which lacks the loopback address.
+    expect(await run(root, ["kubeconfig", "issue", "night: #1", ...flags])).toMatchObject({
+      code: 0,
+      err: expect.stringMatching(/^warning: .*--add-san 127.0.0.1 .*\n$/),
+    });
     expect(whoAmI(out)).toBe("night: #1 运维");
     expect(statSync(out).mode & 0o777).toBe(0o600);
   });
@@ -288,10 +333,29 @@ describe("kubeconfig issue", () => {
     "a\nb",
     "ci --validity 6m",
     "ci --server lb",
+    "ci --group ops,dev",
+    "ci --validity 20y",
   ])("refuses %j", async (words) => {
     const root = await createNode();
     expect((await issue(root, words)).code).toBe(4);
     expect([existsSync(join(root, "out")), existsSync(join(root, record))]).toEqual([false, false]);
+  });
+
+  it("prints only the kubeconfig with --out -, and signs a literal name on request", async () => {
+    const words = "kubeconfig issue ci --group cn=ops,dc=x --literal-names --out - --yes";
+    const { code, out, err } = await run(await createNode(), words.split(" "));
+    expect([code, existsSync("-")]).toEqual([0, false]);
+    expect(out).toMatch(/^apiVersion: .*client-key-data: \S+\n$/s);
+    expect(err).toContain('groups: "cn=ops,dc=x";');
+  });
+
+  it("warns of a server that kubectl would reject, until the advised command has added it", async () => {
+    const root = await createNode();
+    const words = "kubeconfig issue ci --server https://localhost:6443 --out -".split(" ");
+    const preview = async () => (await run(root, words, { answer: "no" })).err;
+    const advised = /To add the name: perennial (.*)/.exec(await preview())![1]!;
+    await runCli([...advised.split(" "), "--yes"]);
+    expect(await preview()).not.toContain("warning");
   });
 
   it("refuses to sign if the nodes have different CAs", async () => {

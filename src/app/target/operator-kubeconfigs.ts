@@ -1,5 +1,5 @@
 // Reads, tests and replaces the operator's own kubeconfig files.
-import { writeFile } from "node:fs/promises";
+import { stat, writeFile } from "node:fs/promises";
 import { certificatesIn } from "../../core/checks/observe.ts";
 import { readClusterAccess, withEntryContext } from "../../core/formats/cluster-access.ts";
 import { type KubeconfigFile, parseKubeconfigInput } from "../../core/formats/kubeconfig-input.ts";
@@ -98,20 +98,27 @@ export async function testContext(
   }
 }
 
-/** Backs up a file and replaces it, unless it has changed. Returns the backup's path. @throws AppError `access-refused`, `out-failed` */
+export interface ReplacedKubeconfig {
+  readonly backup: string;
+  /** True if other users have lost their access to the file. */
+  readonly isRestricted: boolean;
+}
+
+/** Backs up a file and replaces it, unless it has changed. @throws AppError `access-refused`, `out-failed` */
 export async function replaceKubeconfig(
   { environment }: Target,
   { path, bytes: old }: KubeconfigFile,
-  bytes: Uint8Array,
-  at: number,
-): Promise<string> {
+  { bytes, hasNewKey, at }: { readonly bytes: Uint8Array; readonly hasNewKey: boolean; readonly at: number },
+): Promise<ReplacedKubeconfig> {
   const backup = `${path}.${new Date(at).toISOString().replaceAll(/[-:.]/g, "")}.bak`;
-  // The file's readers may not have had access to a key that it only referred to.
-  const maxMode = countKeys(bytes) > countKeys(old) ? 0o600 : 0o777;
   try {
-    await withKubeconfigLock(path, async (resolved) => {
+    return await withKubeconfigLock(path, async (resolved) => {
       if (!(await readBoundedFile(resolved)).equals(old))
         throw new AppError("access-refused", { why: "changed", name: path });
+      const { mode } = await stat(resolved);
+      // A group keeps its access to an embedded key. It may have had none to a key that the file only referred to.
+      const forbidden = countKeys(bytes) > countKeys(old) ? 0o077 : 0o007;
+      const isRestricted = hasNewKey && (mode & forbidden) !== 0;
       await withReplacement(
         resolved,
         async (replace) => {
@@ -119,10 +126,10 @@ export async function replaceKubeconfig(
           await failpointsFromEnvironment(environment).hit("kubeconfig.after-backup");
           await replace(bytes);
         },
-        maxMode,
+        isRestricted ? 0o600 : 0o777,
       );
+      return { backup, isRestricted };
     });
-    return backup;
   } catch (error) {
     if (isAppError(error)) throw error;
     const cause = errnoOf(error) ?? "unknown";

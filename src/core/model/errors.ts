@@ -73,8 +73,8 @@ export interface ErrorParams {
   "cluster-mismatch": NamedCluster;
   /** The command works on nodes, but only a kubeconfig is available. `isUnreadable` is set on a node that needs root. */
   "needs-nodes": { readonly isUnreadable: boolean };
-  /** `name` is the file, context, user or CSR. */
-  "access-refused": { readonly why: AccessRefusal; readonly name: string };
+  /** `name` is the file, context, user, flag or CSR. `notAfter` is the CA's expiry date, for `outlives-ca`. */
+  "access-refused": { readonly why: AccessRefusal; readonly name: string; readonly notAfter?: number };
   "reconfiguration-refused": ReconfigurationRefusal;
   "node-moved": MoveAdvice;
   "kubeconfig-test-failed": {

@@ -1,4 +1,5 @@
 // Implements `kubeconfig issue`.
+import { hasServerName } from "../../../core/checks/in-cluster/tls-fault.ts";
 import { certificatesIn } from "../../../core/checks/observe.ts";
 import { newKubeconfig } from "../../../core/codec/kubeconfig.ts";
 import { extractCertificatePem } from "../../../core/codec/pem.ts";
@@ -12,22 +13,36 @@ import { encodePem } from "../../../core/pki/pem.ts";
 import { keyMatches } from "../../../core/pki/verify.ts";
 import type { Credentials } from "../../../core/plan/access/plan-refresh.ts";
 import { encodeBundle } from "../../../core/plan/access/refreshed-files.ts";
+import {
+  backdateMs,
+  checkIdentity,
+  checkValidity,
+  type Identity,
+} from "../../../core/plan/access/signing-limits.ts";
 import { type CsrSigner, openCsrSigner } from "../../target/csr-signer.ts";
 import { systemPorts } from "../../target/engine-ports.ts";
 import { selectedKubeconfig, type Target } from "../../target/target.ts";
-import { backdateMs, withNodeSigner } from "./node-signer.ts";
+import { withNodeSigner } from "./node-signer.ts";
 
-export interface IssueRequest {
-  readonly user: string;
-  readonly groups: readonly string[];
+export interface IssuePreview {
+  readonly server: string;
+  readonly notAfter: number;
+  /** The host of the requested server, if an API server's certificate lacks it. */
+  readonly missingSan?: string;
+  /** True if the requested server could not be compared with any certificate. */
+  readonly isServerUnchecked: boolean;
+}
+
+export interface IssueRequest extends Identity {
   readonly validitySeconds: number;
+  /** A requested lifetime that outlasts the CA is refused. The default is shortened. */
+  readonly isValidityExplicit: boolean;
   /** Replaces the URL of the API server. */
   readonly server: string | undefined;
-  readonly allowsReserved: boolean;
   readonly now: () => number;
   readonly signal: AbortSignal;
   /** Called before a key or a CSR is stored. Throws to stop. */
-  readonly approve: (server: string) => Promise<void>;
+  readonly approve: (preview: IssuePreview) => Promise<void>;
 }
 
 export interface IssuedKubeconfig {
@@ -37,27 +52,15 @@ export interface IssuedKubeconfig {
 }
 
 const keySpec = { kind: "ecdsa", curve: "P-256" } as const;
-/** The minimum of the CSR API. */
-const minValiditySeconds = 600;
 
 /** Signs through the CSR API if a kubeconfig selects the cluster, and otherwise with a node's CA key. @throws AppError `access-refused` */
 export function issueKubeconfig(target: Target, request: IssueRequest): Promise<IssuedKubeconfig> {
-  validate(request);
-  const selection = selectedKubeconfig(target);
-  return selection === null ? issueOnNode(target, request) : issueThroughApi(target, selection, request);
-}
-
-function validate({ user, groups, allowsReserved, validitySeconds, server }: IssueRequest): void {
-  for (const name of [user, ...groups]) {
-    if (name !== name.trim() || !/^\P{C}{1,64}$/u.test(name))
-      throw new AppError("access-refused", { why: "name-invalid", name });
-    if (!allowsReserved && /^(?:system|kubeadm):/i.test(name))
-      throw new AppError("access-refused", { why: "name-reserved", name });
-  }
-  if (validitySeconds < minValiditySeconds)
-    throw new AppError("access-refused", { why: "too-short", name: user });
+  const { server, user } = request;
+  checkIdentity(request);
   if (server !== undefined && !(server.startsWith("https://") && URL.canParse(server)))
     throw new AppError("access-refused", { why: "no-server", name: user });
+  const selection = selectedKubeconfig(target);
+  return selection === null ? issueOnNode(target, request) : issueThroughApi(target, selection, request);
 }
 
 function issueOnNode(target: Target, request: IssueRequest): Promise<IssuedKubeconfig> {
@@ -65,13 +68,22 @@ function issueOnNode(target: Target, request: IssueRequest): Promise<IssuedKubec
   return withNodeSigner(target, request.now(), async (signer) => {
     const server = request.server ?? signer.server;
     if (server === null) throw new AppError("access-refused", { why: "no-server", name: commonName });
+    const validityMs = request.validitySeconds * 1000;
+    if (request.isValidityExplicit) checkValidity(validityMs, signer.trust.at, [signer.trust.signing]);
     const credentials = await signer.sign({
       keySpec,
-      validityMs: request.validitySeconds * 1000,
+      validityMs,
       issue: (signing) =>
         issueLeaf({ ...signing, commonName, organizations, usages: ["clientAuth"], sans: [] }),
     });
-    await request.approve(server);
+    const host = request.server && new URL(request.server).hostname.replaceAll(/[[\]]/g, "");
+    await request.approve({
+      server,
+      notAfter: credentials.certificate.notAfter,
+      ...(host !== undefined &&
+        signer.serving.some((one) => !hasServerName(one, host)) && { missingSan: host }),
+      isServerUnchecked: host !== undefined && signer.serving.length === 0,
+    });
     await signer.record(credentials.certificate);
     const cluster = { server, serverName: undefined, authorityPem: encodeBundle(signer.trust.bundle) };
     return { ...toKubeconfig(target, commonName, cluster, credentials), signer: "node" };
@@ -86,7 +98,11 @@ async function issueThroughApi(
   const { user, groups, validitySeconds, signal } = request;
   const signer = await openCsrSigner(target, selection);
   const server = request.server ?? withoutPassword(signer.server);
-  await request.approve(server);
+  const [at, validityMs] = [request.now(), validitySeconds * 1000];
+  if (request.isValidityExplicit)
+    checkValidity(validityMs, at, signer.authorityPem ? certificatesIn(signer.authorityPem) : []);
+  const isServerUnchecked = server !== withoutPassword(signer.server);
+  await request.approve({ server, notAfter: at + validityMs, isServerUnchecked });
   const key = await systemPorts().keys.generate(keySpec);
   const subjectDer = encodeLeafSubject({ commonName: user, organizations: groups });
   const requestPem = encodePem("CERTIFICATE REQUEST", createRequest({ subjectDer, extensionsDer: [], key }));
@@ -95,7 +111,7 @@ async function issueThroughApi(
   if (certificate === undefined || !keyMatches(certificate, key))
     throw new AppError("access-refused", { why: "not-signed", name: user });
   // Kubernetes before 1.22 ignores the requested lifetime. Without its key, the certificate is useless.
-  if (certificate.notAfter - certificate.notBefore > validitySeconds * 1000 + 2 * backdateMs)
+  if (certificate.notAfter - certificate.notBefore > validityMs + 2 * backdateMs)
     throw new AppError("access-refused", { why: "too-long", name: user });
   const credentials = { certificate, certificatePem, keyPem: encodePrivateKey(key.keyObject, key.format) };
   return { ...toKubeconfig(target, user, { ...signer, server }, credentials), signer: "csr" };

@@ -13,6 +13,7 @@ import { encodePrivateKey, type KeySpec, readPrivateKey } from "../../../core/pk
 import { isSignedBy, keyMatches } from "../../../core/pki/verify.ts";
 import type { ClusterTrust, Credentials } from "../../../core/plan/access/plan-refresh.ts";
 import { encodeBundle } from "../../../core/plan/access/refreshed-files.ts";
+import { backdateMs } from "../../../core/plan/access/signing-limits.ts";
 import { newSerial } from "../../../engine/steps/files/issuing.ts";
 import { keepsIssuedUsers } from "../../snapshot/issued-users.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
@@ -20,9 +21,6 @@ import type { SnapshotWithFacts } from "../../snapshot/snapshot.ts";
 import { readTrustHistory } from "../../snapshot/trust-history.ts";
 import { statePorts, systemPorts } from "../../target/engine-ports.ts";
 import type { Target } from "../../target/target.ts";
-
-/** A certificate starts this much earlier, in case an API server's clock is behind. */
-export const backdateMs = 5 * 60_000;
 
 interface UserCertificate {
   readonly keySpec: KeySpec;
@@ -35,6 +33,8 @@ export interface NodeSigner {
   readonly trust: ClusterTrust;
   /** The server in admin.conf. */
   readonly server: string | null;
+  /** The stored certificates of the API servers. */
+  readonly serving: readonly Certificate[];
   /** Signs in memory. The certificate does not outlive its CA. */
   readonly sign: (request: UserCertificate) => Promise<Credentials>;
   /** Must succeed before the certificate's key is written anywhere. */
@@ -79,6 +79,9 @@ export function withNodeSigner<T>(
         issued: read.nodes.flatMap(({ issuedUsers }) => issuedUsers),
       },
       server: admins.find(({ cluster }) => cluster?.server)?.cluster?.server ?? null,
+      serving: [...facts.slots.values()].flatMap(({ slot, certificate }) =>
+        slot.name === "apiserver" && certificate.state === "present" ? certificate.value.leaf : [],
+      ),
       sign: (request) => sign(snapshot, ca, request),
       record: (certificate) => record(snapshot, certificate),
     });

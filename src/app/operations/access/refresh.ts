@@ -8,17 +8,23 @@ import {
   type ContextRefresh,
   type Credentials,
   planRefresh,
+  type RefreshChoices,
 } from "../../../core/plan/access/plan-refresh.ts";
-import { type RefreshedContext, refreshFile } from "../../../core/plan/access/refreshed-files.ts";
+import {
+  receivesKey,
+  type RefreshedContext,
+  refreshFile,
+} from "../../../core/plan/access/refreshed-files.ts";
 import {
   readOperatorKubeconfigs,
+  type ReplacedKubeconfig,
   replaceKubeconfig,
   testContext,
 } from "../../target/operator-kubeconfigs.ts";
 import type { Target } from "../../target/target.ts";
-import { backdateMs, type NodeSigner, withNodeSigner } from "./node-signer.ts";
+import { type NodeSigner, withNodeSigner } from "./node-signer.ts";
 
-export interface RefreshRequest extends KubeconfigSelection {
+export interface RefreshRequest extends KubeconfigSelection, RefreshChoices {
   readonly at: number;
   readonly signal: AbortSignal;
   /** Called with the tested result. Returns whether to write it. */
@@ -27,20 +33,15 @@ export interface RefreshRequest extends KubeconfigSelection {
     hasChanges: boolean,
     nodesServer: string | null,
   ) => Promise<boolean>;
-  readonly onReplaced: (path: string, backup: string) => void;
+  readonly onReplaced: (path: string, result: ReplacedKubeconfig) => void;
 }
-
-const minValidityMs = 10 * 60_000;
 
 /** Updates the cluster's entries in the operator's kubeconfigs. Nothing is written unless each changed context works afterwards. */
 export async function refreshKubeconfigs(target: Target, request: RefreshRequest): Promise<void> {
   const { at, signal } = request;
   const before = await readOperatorKubeconfigs(target, request.kubeconfig);
   await withNodeSigner(target, at, async (signer) => {
-    const { contexts, signed } = await obtainCredentials(
-      planRefresh(before, signer.trust, request.context),
-      signer,
-    );
+    const { contexts, signed } = await obtainCredentials(planRefresh(before, signer.trust, request), signer);
     const files = before.map((old) => ({ old, next: refreshFile(old, contexts) }));
     const after = files.map(({ next }) => next);
     for (const { context } of selectTested(contexts, signer.server)) {
@@ -54,8 +55,13 @@ export async function refreshKubeconfigs(target: Target, request: RefreshRequest
     const changed = files.filter(({ old, next }) => next !== old);
     if (!(await request.approve(contexts, changed.length > 0, signer.server))) return;
     for (const { certificate } of signed.values()) await signer.record(certificate);
-    for (const { old, next } of changed)
-      request.onReplaced(old.path, await replaceKubeconfig(target, old, next.bytes, at));
+    for (const { old, next } of changed) {
+      const hasNewKey = receivesKey(old.path, contexts);
+      request.onReplaced(
+        old.path,
+        await replaceKubeconfig(target, old, { bytes: next.bytes, hasNewKey, at }),
+      );
+    }
   });
 }
 
@@ -69,7 +75,7 @@ function selectTested(
   return contexts.filter(
     ({ context, change }) =>
       change.action === "keep" &&
-      change.reason === "current" &&
+      (change.reason === "current" || change.reason === "lifetime-unknown") &&
       findOtherServer(context, nodesServer) !== null,
   );
 }
@@ -77,8 +83,9 @@ function selectTested(
 /** Contexts that share a certificate share its successor. */
 async function obtainCredentials(planned: readonly ContextRefresh[], { sign }: NodeSigner) {
   const signed = new Map<Certificate, Credentials>();
-  for (const old of new Set(planned.flatMap(({ change }) => (change.action === "sign" ? change.old : [])))) {
-    const validityMs = Math.max(old.notAfter - old.notBefore - backdateMs, minValidityMs);
+  for (const { change } of planned) {
+    if (change.action !== "sign" || signed.has(change.old)) continue;
+    const { old, validityMs } = change;
     signed.set(
       old,
       await sign({

@@ -15,6 +15,8 @@ export function addKubeconfig(program: Command, { io, messages, done }: CommandC
     ).option("-y, --yes", options.yes);
   subcommand("refresh")
     .option("--dry-run [client|server]", options.dryRunRefresh)
+    .option("--validity <duration>", options.refreshValidity)
+    .option("--allow-reserved", options.allowReserved)
     .action(async (_: unknown, command: Command) =>
       done((await load()).runRefresh(command.optsWithGlobals<RefreshOptions>(), io)),
     );
@@ -25,7 +27,10 @@ export function addKubeconfig(program: Command, { io, messages, done }: CommandC
     .option("--validity <duration>", options.userValidity, "24h")
     .option("--server <url>", options.server)
     .option("--allow-reserved", options.allowReserved)
-    .action(async (user: string, _: unknown, command: Command) =>
-      done((await load()).runIssue(user, command.optsWithGlobals<IssueOptions>(), io)),
-    );
+    .option("--literal-names", options.literalNames)
+    .action(async (user: string, _: unknown, command: Command) => {
+      const isValidityExplicit = command.getOptionValueSource("validity") !== "default";
+      const given = { ...command.optsWithGlobals<IssueOptions>(), isValidityExplicit };
+      return done((await load()).runIssue(user, given, io));
+    });
 }

@@ -8,10 +8,12 @@ import type { RefreshedContext } from "../../../core/plan/access/refreshed-files
 import { type CliMessages, cliMessages } from "../../../report/cli-messages.ts";
 import { setServerCommand } from "../../../report/commands/change-address.ts";
 import { safeText } from "../../../report/escape.ts";
+import { shellQuote } from "../../../report/shell.ts";
+import { toolCommand } from "../../../report/tool-command.ts";
 import { exitCodes } from "../../exit-codes.ts";
 import { confirm } from "../../operation/confirm.ts";
 import { parseDuration } from "../../options/durations.ts";
-import { isDryRun, type NodeOptions } from "../../options/options.ts";
+import { isDryRun, nodeArguments, type NodeOptions } from "../../options/options.ts";
 import { withTarget } from "../../options/targets.ts";
 import type { Io } from "../../terminal/io.ts";
 import { checkNewFile, writeNewFile } from "../../terminal/write-out.ts";
@@ -19,6 +21,8 @@ import { checkNewFile, writeNewFile } from "../../terminal/write-out.ts";
 export interface RefreshOptions extends NodeOptions {
   readonly yes?: boolean;
   readonly dryRun?: string | true;
+  readonly validity?: string;
+  readonly allowReserved?: boolean;
 }
 
 export interface IssueOptions extends NodeOptions {
@@ -26,8 +30,10 @@ export interface IssueOptions extends NodeOptions {
   readonly out: string;
   readonly group: readonly string[];
   readonly validity: string;
+  readonly isValidityExplicit: boolean;
   readonly server?: string;
   readonly allowReserved?: boolean;
+  readonly literalNames?: boolean;
 }
 
 /** The kubeconfig is the file to update. It may be unusable, so it does not select the cluster. */
@@ -37,10 +43,13 @@ export async function runRefresh(
 ): Promise<number> {
   const { access: words } = cliMessages(io.lang);
   const print = (line: string): void => io.out(`${safeText(line)}\n`);
+  const validityMs = options.validity === undefined ? null : parseDuration(options.validity) * 1000;
   await withTarget({ ...options, isAboutThisMachine: true }, io, (target) =>
     refreshKubeconfigs(target, {
       kubeconfig: kubeconfig ?? null,
       context: context ?? null,
+      validityMs,
+      allowsReserved: options.allowReserved === true,
       at: io.now(),
       signal: io.signal,
       async approve(contexts, hasChanges, nodesServer) {
@@ -52,7 +61,10 @@ export async function runRefresh(
         else print(words.unchanged);
         return isWritten;
       },
-      onReplaced: (path, backup) => print(words.replaced(path, backup)),
+      onReplaced(path, { backup, isRestricted }) {
+        print(words.replaced(path, backup));
+        if (isRestricted) print(words.restricted(path));
+      },
     }),
   );
   return exitCodes.ok;
@@ -78,28 +90,42 @@ function describeContext(
 }
 
 export async function runIssue(user: string, options: IssueOptions, io: Io): Promise<number> {
-  const { access: words } = cliMessages(io.lang);
-  const { out, group: groups, validity } = options;
+  const { access: words, warning } = cliMessages(io.lang);
+  const { out, group: groups, validity, isValidityExplicit } = options;
   const validitySeconds = parseDuration(validity);
-  checkNewFile(out, new AppError("access-refused", { why: "exists", name: out }));
+  const isToStdout = out === "-";
+  const print = (line: string): void => io[isToStdout ? "err" : "out"](`${safeText(line)}\n`);
+  if (!isToStdout) checkNewFile(out, new AppError("access-refused", { why: "exists", name: out }));
   const { bytes, notAfter, signer } = await withTarget(options, io, (target) =>
     issueKubeconfig(target, {
       user,
       groups,
       validitySeconds,
+      isValidityExplicit,
       server: options.server,
+      hasLiteralNames: options.literalNames === true,
       allowsReserved: options.allowReserved === true,
       now: () => io.now(),
       signal: io.signal,
-      approve(server) {
-        io.out(
-          `${safeText(words.issuing({ user, groups: groups.join(", ") || "-", validity, server }))}\n${words.irrevocable}\n`,
+      approve({ missingSan, isServerUnchecked, ...preview }) {
+        print(
+          words.issuing({ ...preview, user, groups: groups.map((name) => `"${name}"`).join(", ") || "-" }),
         );
+        if (isServerUnchecked) print(words.serverUnchecked);
+        if (missingSan !== undefined) {
+          const command = toolCommand(nodeArguments(options))(
+            `renew apiserver --add-san ${shellQuote(missingSan)}`,
+          );
+          io.err(warning(safeText(words.missingSan(missingSan, command))));
+        }
+        print(words.irrevocable);
         return confirm(words.confirm, { isYes: options.yes === true, command: "kubeconfig issue", io });
       },
     }),
   );
-  writeNewFile(out, bytes);
-  io.out(`${words.signed[signer]}\n${safeText(words.issued(out, notAfter))}\n`);
+  if (isToStdout) io.out(Buffer.from(bytes).toString());
+  else writeNewFile(out, bytes);
+  print(words.signed[signer]);
+  print(words.issued(isToStdout ? words.toStdout : out, notAfter));
   return exitCodes.ok;
 }

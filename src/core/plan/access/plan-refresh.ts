@@ -5,7 +5,7 @@ import { AppError } from "../../model/errors.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
-import { commonName, parseName } from "../../pki/names.ts";
+import { commonName, organizations, parseName } from "../../pki/names.ts";
 import { isSignedBy, keyMatches } from "../../pki/verify.ts";
 import {
   type OperatorKubeconfig,
@@ -13,6 +13,7 @@ import {
   resolveContexts,
   type UserEntry,
 } from "./contexts.ts";
+import { backdateMs, checkValidity, isReservedName, minValidityMs } from "./signing-limits.ts";
 
 export interface Credentials {
   readonly certificate: Certificate;
@@ -35,9 +36,20 @@ export interface ClusterTrust {
 }
 
 export type CredentialChange =
-  | { readonly action: "keep"; readonly reason: "current" | "no-certificate" | "component" }
+  | {
+      readonly action: "keep";
+      readonly reason: "current" | "lifetime-unknown" | "no-certificate" | "component";
+    }
   | { readonly action: "copy"; readonly credentials: Credentials }
-  | { readonly action: "sign"; readonly old: Certificate };
+  | { readonly action: "sign"; readonly old: Certificate; readonly validityMs: number };
+
+export interface RefreshChoices {
+  /** The only context to refresh. */
+  readonly context: string | null;
+  /** The lifetime of new certificates. Null keeps that of the old ones. */
+  readonly validityMs: number | null;
+  readonly allowsReserved: boolean;
+}
 
 export interface ContextRefresh {
   readonly context: ResolvedContext;
@@ -56,8 +68,10 @@ export interface ContextRefresh {
 export function planRefresh(
   files: readonly OperatorKubeconfig[],
   trust: ClusterTrust,
-  named: string | null,
+  choices: RefreshChoices,
 ): readonly ContextRefresh[] {
+  const { context: named, validityMs } = choices;
+  if (validityMs !== null) checkValidity(validityMs, trust.at, [trust.signing]);
   const all = resolveContexts(files);
   const candidates = all.filter(({ name, cluster }) => cluster !== undefined && (named ?? name) === name);
   const matching = candidates.filter((context) => belongsToCluster(context, trust));
@@ -74,9 +88,7 @@ export function planRefresh(
     const { user, name } = context;
     const readError = user?.readError ?? context.cluster?.readError;
     if (readError !== undefined) throw readError;
-    const change = chooseCredentials(context, trust);
-    if (named === null && change.action === "sign" && mayBeForged(change.old, trust))
-      throw new AppError("access-refused", { why: "retired-user", name });
+    const change = chooseCredentials(context, trust, choices);
     const bundle = chooseBundle(context, trust, named !== null);
     if (user === undefined || change.action === "keep" || (isOwnUser(user, trust) && !othersUsers.has(user)))
       return { context, bundle, change, newUser: null };
@@ -129,7 +141,11 @@ function chooseBundle(
   return isCurrent || old.length === 0 ? null : wanted;
 }
 
-function chooseCredentials({ user, ownUser, name }: ResolvedContext, trust: ClusterTrust): CredentialChange {
+function chooseCredentials(
+  { user, ownUser, name }: ResolvedContext,
+  trust: ClusterTrust,
+  choices: RefreshChoices,
+): CredentialChange {
   const [used] = user?.certificates ?? [];
   if (used === undefined) return { action: "keep", reason: "no-certificate" };
   const old = [user, ownUser].find((one) => isOwnUser(one, trust))?.certificates[0];
@@ -145,13 +161,29 @@ function chooseCredentials({ user, ownUser, name }: ResolvedContext, trust: Clus
   }
   const isAccepted = old === used && isSignedBy(old, trust.signing) && old.notBefore <= trust.at;
   const admin = trust.admins.find(({ certificate }) => formatSubject(certificate) === formatSubject(old));
-  if (admin !== undefined && !wasIssued(old, trust))
+  if (admin !== undefined && choices.validityMs === null && !wasIssued(old, trust))
     return isAccepted && old.notAfter >= admin.certificate.notAfter
       ? { action: "keep", reason: "current" }
       : { action: "copy", credentials: admin };
-  return isAccepted && trust.at < (old.notBefore + old.notAfter) / 2
-    ? { action: "keep", reason: "current" }
-    : { action: "sign", old };
+  const validityMs = choices.validityMs ?? findLifetimeMs(old, trust);
+  if (isAccepted && old.notAfter - trust.at > (validityMs ?? 0) / 2)
+    return { action: "keep", reason: validityMs === null ? "lifetime-unknown" : "current" };
+  if (choices.context === null && mayBeForged(old, trust))
+    throw new AppError("access-refused", { why: "retired-user", name });
+  if (validityMs === null) throw new AppError("access-refused", { why: "lifetime-unknown", name });
+  if (!choices.allowsReserved && [userName, ...organizations(parseName(old.subjectDer))].some(isReservedName))
+    throw new AppError("access-refused", { why: "reserved-group", name });
+  return { action: "sign", old, validityMs };
+}
+
+/**
+ * Returns null if the dates do not show the lifetime. `kubeadm kubeconfig user` gives a certificate its CA's start date. Renewing
+ * the CA moves that date forward, so any earlier start may be a former start date of the CA.
+ */
+function findLifetimeMs(old: Certificate, trust: ClusterTrust): number | null {
+  const mayStartWithCa = trust.known.some((ca) => old.notBefore <= ca.notBefore && isSignedBy(old, ca));
+  if (mayStartWithCa && !wasIssued(old, trust)) return null;
+  return Math.max(old.notAfter - old.notBefore - backdateMs, minValidityMs);
 }
 
 function readUserName({ subjectDer }: Certificate): string {

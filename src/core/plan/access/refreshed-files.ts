@@ -26,6 +26,10 @@ export function refreshFile(file: KubeconfigFile, contexts: readonly RefreshedCo
   return { path, bytes };
 }
 
+export function receivesKey(path: string, contexts: readonly RefreshedContext[]): boolean {
+  return contexts.some((one) => listUserChanges(path, one).length > 0);
+}
+
 function listCaChanges(
   path: string,
   { context: { cluster }, bundle }: RefreshedContext,

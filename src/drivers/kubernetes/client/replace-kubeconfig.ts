@@ -1,7 +1,7 @@
 // Replaces an operator's kubeconfig atomically, under the lock file that kubectl uses.
 import { randomUUID } from "node:crypto";
 import { constants } from "node:fs";
-import { access, open, realpath, rename, rm, stat, writeFile } from "node:fs/promises";
+import { access, chmod, open, realpath, rename, rm, stat, writeFile } from "node:fs/promises";
 import { poll } from "../../../engine/ports/poll.ts";
 import { errnoOf } from "../../system/errno.ts";
 import { systemTimer } from "../../system/system-timer.ts";
@@ -54,7 +54,10 @@ export async function withReplacement<T>(
       await file.writeFile(bytes);
       await file.sync();
       // A file that is mounted into a container cannot be replaced. Like kubectl, write it in place.
-      await rename(temporary, path).catch(() => writeFile(path, bytes));
+      await rename(temporary, path).catch(async () => {
+        if ((mode & maxMode) !== (mode & 0o777)) await chmod(path, mode & maxMode);
+        await writeFile(path, bytes);
+      });
     });
   } finally {
     await file.close();

@@ -10,6 +10,8 @@ export const accessEn = {
   caUpdated: "CA: update",
   kept: {
     current: "Certificate: up to date",
+    "lifetime-unknown":
+      "Certificate: unchanged, because it is valid and its lifetime is unknown; to refresh it early, add --validity",
     "no-certificate": "Credentials: unchanged, because the user has no client certificate",
     component: "Certificate: unchanged, because it belongs to a Kubernetes component",
   },
@@ -24,8 +26,14 @@ export const accessEn = {
   unchanged: "Nothing was changed.",
   confirm: "Write the kubeconfig? Only 'yes' will be accepted to continue: ",
   replaced: (path: string, backup: string) => `Updated ${path}. The previous file is ${backup}.`,
-  issuing: (p: Texts<"user" | "groups" | "validity" | "server">) =>
-    `User: ${p.user}; groups: ${p.groups}; valid for: ${p.validity}; server: ${p.server}`,
+  restricted: (path: string) =>
+    `Set the mode of ${path} to 0600, because other users could have read its new private key.`,
+  missingSan: (host: string, command: string) =>
+    `the API server's certificate does not include ${host}, so kubectl will reject this server. To add the name: ${command}`,
+  serverUnchecked: "Not checked: whether the API server's certificate includes this server's name.",
+  toStdout: "the kubeconfig to standard output",
+  issuing: (p: Texts<"user" | "groups" | "server"> & { readonly notAfter: number }) =>
+    `User: ${p.user}; groups: ${p.groups}; valid until: ${formatDate(p.notAfter)}; server: ${p.server}`,
   irrevocable: "A client certificate cannot be revoked, except by rotating the CA.",
   signed: {
     node: "The certificate is recorded on the control plane.",
@@ -40,7 +48,7 @@ export const accessWords = {
   errors: {
     "access-refused": {
       meaning: "A kubeconfig was not refreshed or issued.",
-      message: ({ why, name }) =>
+      message: ({ why, name, notAfter = 0 }) =>
         ({
           "no-context": `no matching context in ${name} trusts a known CA of this cluster`,
           "foreign-user": `the client certificate of context ${name} is not signed by a known CA of this cluster`,
@@ -54,7 +62,12 @@ export const accessWords = {
           "no-ca-key": `no node that was read has the CA key ${name}`,
           "name-invalid": `"${name}" is not a valid user or group name`,
           "name-reserved": `${name} is reserved for Kubernetes, and may grant access that you cannot withdraw`,
-          "too-short": `the certificate for ${name} must be valid for at least 10 minutes`,
+          "name-is-list": `"${name}" looks like a list, but would be signed as one name`,
+          "name-mistyped": `"${name}" begins with - or =, or contains a quotation mark or a full-width character`,
+          "reserved-group": `the certificate of context ${name} has a name that begins with system: or kubeadm:, and may grant access that you cannot withdraw`,
+          "lifetime-unknown": `the certificate of context ${name} must be replaced, but its lifetime is unknown: its start date may be that of the CA`,
+          "outlives-ca": `${name} exceeds the remaining lifetime of the CA, which expires on ${formatDate(notAfter)}`,
+          "too-short": `${name} must be at least 10 minutes`,
           "too-long": `the cluster signed a longer lifetime than requested for ${name}, so the key was discarded`,
           "no-server": `the kubeconfig for ${name} needs the API server's HTTPS URL`,
           "not-signed": `the cluster returned no usable certificate for ${name}`,
@@ -77,6 +90,14 @@ export const accessWords = {
         "access-no-ca-key": "use a control-plane node, or have your external CA sign the certificate",
         "access-name-invalid": "use 1 to 64 printable characters, without surrounding spaces",
         "access-name-reserved": "choose another name and bind a role to it, or add --allow-reserved",
+        "access-name-is-list":
+          "repeat --group for each group, as in --group ops --group dev; if this is one name, add --literal-names",
+        "access-name-mistyped": "correct the name; if it is intended, add --literal-names",
+        "access-reserved-group":
+          "if this user should keep that access, name the context with --context and add --allow-reserved",
+        "access-lifetime-unknown":
+          "name the context with --context and specify the new lifetime, such as --validity 8h",
+        "access-outlives-ca": "specify a shorter --validity, or renew the CA first",
         "access-too-short": "specify a longer --validity; m means minutes",
         "access-too-long": "before Kubernetes 1.22, sign with a cluster file instead of a kubeconfig",
         "access-no-server": "specify --server https://HOST:PORT",

@@ -10,6 +10,7 @@ export const accessZh: typeof accessEn = {
   caUpdated: "CA：更新",
   kept: {
     current: "证书：已是最新",
+    "lifetime-unknown": "证书：不变，它仍然有效且有效期长度未知；如需提前刷新，请添加 --validity",
     "no-certificate": "凭据：不变，该用户没有客户端证书",
     component: "证书：不变，它属于 Kubernetes 组件",
   },
@@ -20,7 +21,13 @@ export const accessZh: typeof accessEn = {
   unchanged: "未做任何改动。",
   confirm: "写入 kubeconfig？只有输入 'yes' 才会继续：",
   replaced: (path, backup) => `已更新 ${path}。原文件保存在 ${backup}。`,
-  issuing: (p) => `用户：${p.user}；组：${p.groups}；有效期：${p.validity}；服务器：${p.server}`,
+  restricted: (path) => `已将 ${path} 的权限改为 0600，以免其他用户读取其中的新私钥。`,
+  missingSan: (host, command) =>
+    `API 服务器的证书不包含 ${host}，kubectl 将拒绝该服务器。如需添加该名称：${command}`,
+  serverUnchecked: "未检查：API 服务器的证书是否包含该服务器的名称。",
+  toStdout: "stdout（标准输出）",
+  issuing: (p) =>
+    `用户：${p.user}；组：${p.groups}；有效期至：${formatDateIso(p.notAfter)}；服务器：${p.server}`,
   irrevocable: "除非轮换 CA，否则无法吊销客户端证书。",
   signed: { node: "证书已记录在控制平面上。", csr: "证书通过 CSR API 签发，未记录在节点上。" },
   issued: (path, notAfter) => `已写入 ${path}，有效期至 ${formatDateIso(notAfter)}。请通过角色绑定授予权限。`,
@@ -31,7 +38,7 @@ export const accessWords: Translation<typeof englishWords> = {
   errors: {
     "access-refused": {
       meaning: "未刷新或签发 kubeconfig。",
-      message: ({ why, name }) =>
+      message: ({ why, name, notAfter = 0 }) =>
         ({
           "no-context": `${name} 中没有匹配的上下文信任此集群的已知 CA`,
           "foreign-user": `上下文 ${name} 的客户端证书不是由此集群的已知 CA 签发的`,
@@ -45,7 +52,12 @@ export const accessWords: Translation<typeof englishWords> = {
           "no-ca-key": `已读取的节点上都没有 CA 私钥 ${name}`,
           "name-invalid": `“${name}”不是有效的用户名或组名`,
           "name-reserved": `${name} 是 Kubernetes 的保留名称，可能授予无法收回的权限`,
-          "too-short": `${name} 的证书有效期至少为 10 分钟`,
+          "name-is-list": `“${name}”看起来是一个列表，但会被当作一个名称签发`,
+          "name-mistyped": `“${name}”以 - 或 = 开头，或包含引号、全角字符`,
+          "reserved-group": `上下文 ${name} 的证书含有以 system: 或 kubeadm: 开头的名称，可能授予无法收回的权限`,
+          "lifetime-unknown": `上下文 ${name} 的证书需要替换，但有效期长度未知：其生效时间可能沿用了 CA 的生效时间`,
+          "outlives-ca": `${name} 超过了 CA 的剩余有效期；CA 将于 ${formatDateIso(notAfter)} 过期`,
+          "too-short": `${name} 至少为 10 分钟`,
           "too-long": `集群为 ${name} 签发的有效期超过请求值，因此已丢弃私钥`,
           "no-server": `${name} 的 kubeconfig 需要 API 服务器的 HTTPS 地址`,
           "not-signed": `集群没有为 ${name} 返回可用的证书`,
@@ -64,6 +76,13 @@ export const accessWords: Translation<typeof englishWords> = {
         "access-no-ca-key": "请使用控制平面节点，或由外部 CA 签发证书",
         "access-name-invalid": "请使用 1 至 64 个可打印字符，首尾不含空格",
         "access-name-reserved": "请换用其他名称并为其绑定角色，或添加 --allow-reserved",
+        "access-name-is-list":
+          "请为每个组分别指定 --group，例如 --group ops --group dev；如果这确实是一个名称，请添加 --literal-names",
+        "access-name-mistyped": "请更正名称；如果确实要用该名称，请添加 --literal-names",
+        "access-reserved-group":
+          "如果该用户应保留这些权限，请用 --context 指定该上下文并添加 --allow-reserved",
+        "access-lifetime-unknown": "请用 --context 指定该上下文，并指定新的有效期，例如 --validity 8h",
+        "access-outlives-ca": "请指定更短的 --validity，或先续期 CA",
         "access-too-short": "请指定更长的 --validity；m 表示分钟",
         "access-too-long": "Kubernetes 1.22 之前，请使用集群文件而不是 kubeconfig 来签发",
         "access-no-server": "请指定 --server https://HOST:PORT",

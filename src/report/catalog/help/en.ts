@@ -256,7 +256,9 @@ export const cliHelpEn = {
     trustOldKeys:
       "Roll back a key rotation even if revoked keys become trusted again; --yes does not imply this",
     dryRunRefresh: "Show and test the changes without writing them",
-    userKubeconfig: "Write the kubeconfig to this new file (mode 0600)",
+    refreshValidity: "Set the lifetime of new certificates (default: that of the old ones)",
+    literalNames: "Allow names that look mistyped, such as a group with a comma",
+    userKubeconfig: "Write the kubeconfig to this new file (mode 0600), or - for stdout",
     group: "Add the user to this group (repeatable)",
     userValidity: "Set the certificate's lifetime",
     server: "Use this API server URL in the kubeconfig",
