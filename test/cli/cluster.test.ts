@@ -763,8 +763,10 @@ describe("init", () => {
     symlinkSync(join(directory, "elsewhere"), link);
     for (const path of [out, link]) {
       const { code, err } = await runCli(["init", "--root", root, "--out", path], { now });
-      expect([code, err]).toEqual([4, expect.stringContaining(en.errors["file-exists"]({ path }))]);
-      expect(err).toContain(`${en.actions["use-existing-file"]}: perennial check -f ${path}\n`);
+      expect([code, err]).toEqual([4, expect.stringContaining(`${path} already exists`)]);
+      expect(err).toContain(
+        `${en.actions["write-other-file"]}: perennial init --out ${path.replace(".yaml", "-2.yaml")} --root ${root}\n`,
+      );
     }
     expect([readFileSync(out, "utf8"), existsSync(join(directory, "elsewhere"))]).toEqual(["mine\n", false]);
   });

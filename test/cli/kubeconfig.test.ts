@@ -130,7 +130,7 @@ describe("with an API server", needs("api-server", "kubectl"), () => {
     expect([whoAmI(path), statSync(path).mode & 0o777]).toEqual([admin, 0o600]);
   });
 
-  it("does not extend an 8-hour certificate from kubeadm unasked", needs("kubeadm"), async () => {
+  it("does not extend an 8-hour certificate from kubeadm unasked", async () => {
     const settings = write({
       apiVersion: "kubeadm.k8s.io/v1beta4",
       kind: "ClusterConfiguration",
@@ -144,7 +144,7 @@ describe("with an API server", needs("api-server", "kubectl"), () => {
       "---\napiVersion: kubeadm.k8s.io/v1beta4\nkind: InitConfiguration\nlocalAPIEndpoint: {advertiseAddress: 192.0.2.1}\nnodeRegistration: {criSocket: 'unix:///none'}\n",
     );
     const args = "kubeconfig user --client-name night --org system:masters --validity-period 8h --config";
-    const text = execFileSync(programPath("kubeadm"), [...args.split(" "), settings], {
+    const text = execFileSync(join(programPath("kubernetes"), "kubeadm"), [...args.split(" "), settings], {
       encoding: "utf8",
       stdio: "pipe",
     });

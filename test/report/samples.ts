@@ -320,7 +320,7 @@ export function errorSamples(text: string) {
     "reach-unsupported": { node: text, reach: "ssh" },
     "node-is-another": { node: text, found: text },
     "profiles-differ": { cluster: text, profiles: [text] },
-    "file-exists": { path: text },
+    "file-exists": { path: text, instead: { path: text, exists: true }, nodeArgs: [] },
     "store-unreadable": { address: text, reason: foreignText(text), cause: foreignText(text) },
     "store-not-regular": { address: text, type: text },
     "store-too-large": { address: text, bytes: 2, limitBytes: 1 },

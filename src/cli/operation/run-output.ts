@@ -10,6 +10,7 @@ import { clusterStateDirectory } from "../../core/model/run/state-paths.ts";
 import { remainingManualSteps } from "../../core/plan/common/manual.ts";
 import { allSteps } from "../../core/plan/common/steps.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
+import { suggestedPath } from "../../report/commands/cluster-file.ts";
 import { safeText } from "../../report/escape.ts";
 import { manualObject } from "../../report/manual-steps.ts";
 import { messagesFor } from "../../report/messages.ts";
@@ -224,7 +225,7 @@ export function reportRun(result: RunResult, { plan, options, io, printNext }: R
     )
       printLine(
         messages.access.afterRenewal(
-          commandLine(["kubeconfig", "refresh"], ["-f", options.file ?? "cluster.yaml"]),
+          commandLine(["kubeconfig", "refresh"], ["-f", options.file ?? suggestedPath()]),
         ),
       );
     // Print this first, because operators take the last lines as the next thing to do.

@@ -7,6 +7,7 @@ import type { Cluster } from "../../core/model/cluster/cluster.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
+import { setSuggestedFile } from "../../report/commands/cluster-file.ts";
 import { renderJson, renderYaml } from "../../report/json/data-text.ts";
 import { type ClusterPart, clustersToJson, renderClusters } from "../../report/text/checks/clusters.ts";
 import { exitCodeOfError, exitCodes } from "../exit-codes.ts";
@@ -16,6 +17,7 @@ import { getKubeSession } from "./kube-session.ts";
 import { refuseOverriddenFlags, warnOfOtherCluster } from "./named-cluster.ts";
 import { type NodeOptions, nodeArguments } from "./options.ts";
 import { parseLiveChoice, parseProfileChoice } from "./requests.ts";
+import { chooseClusterFile } from "./suggested-file.ts";
 import { warnOfUnsafeSettings } from "./unsafe-settings.ts";
 
 /**
@@ -98,6 +100,7 @@ async function withTargetOf<T>(
   });
   try {
     if (target.named && target.named.match !== "same") warnOfOtherCluster(target.named, io);
+    setSuggestedFile(await chooseClusterFile(target));
     return await action(target);
   } finally {
     await closeTarget(target);

@@ -1,10 +1,10 @@
 // Implements `Io` for the real terminal.
 import { setMaxListeners } from "node:events";
-import { existsSync } from "node:fs";
 import { fstatSync, writeSync } from "node:fs";
-import { defaultClusterFile, setHasClusterFile } from "../../report/commands/cluster-file.ts";
+import { setSuggestedFile } from "../../report/commands/cluster-file.ts";
 import { chooseLanguage, type Language } from "../../report/language.ts";
 import { defaultProgramName, repeatLanguage, setProgramName } from "../../report/program-name.ts";
+import { listFileNames } from "../options/suggested-file.ts";
 import { detectProgramName } from "./called-name.ts";
 import type { Io } from "./io.ts";
 
@@ -19,7 +19,7 @@ export function terminal(lang: Language, words: readonly string[]): Io {
   let unwritten: string | null = null;
   setProgramName(detectProgramName(env) ?? defaultProgramName);
   if (lang !== chooseLanguage({ env }) && !isReadByPrograms(words)) repeatLanguage(lang);
-  setHasClusterFile(existsSync(defaultClusterFile));
+  setSuggestedFile(listFileNames().unused);
   return {
     environment: env,
     lang,

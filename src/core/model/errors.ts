@@ -111,7 +111,13 @@ export interface ErrorParams {
   "node-is-another": { readonly node: string; readonly found: string };
   /** Nodes of one cluster were recognised as different distributions: `PROFILE (NODE, NODE)`. */
   "profiles-differ": { readonly cluster: string; readonly profiles: readonly string[] };
-  "file-exists": { readonly path: string };
+  "file-exists": {
+    readonly path: string;
+    /** The file that lists the node, or an unused name. */
+    readonly instead: { readonly path: string; readonly exists: boolean };
+    /** The `--node` and `--worker` arguments. */
+    readonly nodeArgs: readonly string[];
+  };
   /**
    * The pod of a Job that this tool created cannot start. `reason` comes from Kubernetes, or is `NoPod` or `NotFound`. Unknown
    * fields are empty.

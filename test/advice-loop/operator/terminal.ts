@@ -3,7 +3,6 @@
 import { spawn } from "node:child_process";
 import { existsSync, symlinkSync } from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
-import { defaultClusterFile, setHasClusterFile } from "../../../src/report/commands/cluster-file.ts";
 import { type CliResult, finished, runCli } from "../../support/cli.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { passphrase } from "../faults/damage.ts";
@@ -50,14 +49,11 @@ export function openTreeTerminal(site: Site): Terminal {
     async perennial(args, input = "") {
       const before = process.cwd();
       process.chdir(cwd);
-      // The program does this when it starts.
-      setHasClusterFile(existsSync(defaultClusterFile));
       // With a cluster file, the default state directory is that of the machine that runs the tests.
       const state = args.includes("-f") && !args.includes("--state-dir") ? ["--state-dir", "state"] : [];
       try {
         return await runCli([...args, ...state], { answer: "yes", input: Buffer.from(input) });
       } finally {
-        setHasClusterFile(false);
         process.chdir(before);
       }
     },

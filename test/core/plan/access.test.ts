@@ -1,10 +1,10 @@
 // The names and lifetimes that `kubeconfig refresh` and `kubeconfig issue` sign.
 import { describe, expect, it } from "vitest";
 import { attempt, isAppError } from "../../../src/core/model/errors.ts";
+import { parseCertificate } from "../../../src/core/pki/certificate.ts";
 import { planRefresh } from "../../../src/core/plan/access/plan-refresh.ts";
 import { checkIdentity } from "../../../src/core/plan/access/signing-limits.ts";
 import { makeAuthority, makeLeaf } from "../../../src/lab/lab-issuer.ts";
-import { parseCertificate } from "../../../src/core/pki/certificate.ts";
 
 const hour = 3_600_000;
 const at = Date.UTC(2027, 0, 1);

@@ -10,6 +10,7 @@ import { foreignText, makeReason } from "../../../core/model/reason.ts";
 import { isProfilePath } from "../../../core/profile/is-profile-path.ts";
 import { renewalArguments } from "../../../report/catalog/next-step/advice.ts";
 import { cliMessages } from "../../../report/cli-messages.ts";
+import { initArguments, type SuggestedFile } from "../../../report/commands/cluster-file.ts";
 import { safeText } from "../../../report/escape.ts";
 import { shellQuote } from "../../../report/shell.ts";
 import { renderClusterDraft } from "../../../report/text/checks/cluster-draft.ts";
@@ -18,11 +19,10 @@ import { exitCodes } from "../../exit-codes.ts";
 import { parseDuration } from "../../options/durations.ts";
 import type { NodeOptions } from "../../options/options.ts";
 import { defaultWithin, nodeArguments } from "../../options/options.ts";
+import { chooseClusterFile } from "../../options/suggested-file.ts";
 import { withTarget } from "../../options/targets.ts";
 import type { Io } from "../../terminal/io.ts";
 import { whileReading } from "../../terminal/status-line.ts";
-
-const defaultOut = "cluster.yaml";
 
 export interface InitOptions extends NodeOptions {
   readonly out: string;
@@ -37,12 +37,18 @@ export interface InitOptions extends NodeOptions {
 export async function runInit(options: InitOptions, io: Io): Promise<number> {
   const named = namedNodes(options);
   const request = { named, at: io.now(), withinMs: parseDuration(defaultWithin) * 1000, signal: io.signal };
-  const { draft: found, next } = await withTarget(
+  const {
+    draft: found,
+    next,
+    instead,
+  } = await withTarget(
     { ...options, isAboutThisMachine: true, isQuery: true, reusesFiles: true },
     io,
-    (target) =>
+    async (target) => ({
       // This can take a while, because control-plane nodes that are down have to time out.
-      whileReading(io, () => draftCluster(target, request)),
+      ...(await whileReading(io, () => draftCluster(target, request))),
+      instead: await chooseClusterFile(target, options.out),
+    }),
   );
   const draft = {
     ...found,
@@ -52,7 +58,7 @@ export async function runInit(options: InitOptions, io: Io): Promise<number> {
   const text = renderClusterDraft(draft, io.lang);
   // Validate the draft, because a name taken from a manifest may not be a valid node name.
   parseCluster(text, resolve(options.out));
-  writeNew(options.out, text);
+  writeNew(options, text, instead);
   io.out(closing({ draft, next }, options, io));
   return exitCodes.ok;
 }
@@ -77,13 +83,12 @@ function closing({ draft, next }: InitOutcome, options: InitOptions, io: Io): st
   const { init } = cliMessages(io.lang);
   const ofCluster = toolCommand(["-f", options.out]);
   const ofNode = toolCommand(nodeArguments(options));
-  const out = options.out === defaultOut ? "" : ` --out ${shellQuote(options.out)}`;
   return [
     init.written(options.out, nodes.map(nodeText).join(", ")),
     ...(nodes.length === 1 && !isComplete
       ? [
           init.alone(
-            `rm ${shellQuote(options.out)} && ${ofNode(`init${out} --node NAME=ADDRESS --worker NAME=ADDRESS`)}`,
+            `rm ${shellQuote(options.out)} && ${ofNode(`${initArguments(options.out)} --node NAME=ADDRESS --worker NAME=ADDRESS`)}`,
           ),
         ]
       : []),
@@ -128,12 +133,16 @@ function namedNode(flag: "--node" | "--worker", text: string): NamedNode {
   return { name, address, isWorker: flag === "--worker" };
 }
 
-function writeNew(path: string, text: string): void {
+function writeNew({ out: path, node, worker }: InitOptions, text: string, instead: SuggestedFile): void {
   try {
     writeFileSync(path, text, { flag: "wx", mode: 0o644 });
   } catch (cause) {
     const code = cause instanceof Error && "code" in cause ? String(cause.code) : "unknown";
-    if (code === "EEXIST") throw new AppError("file-exists", { path }, { cause });
+    const nodeArgs = [
+      ...node.flatMap((one) => ["--node", one]),
+      ...worker.flatMap((one) => ["--worker", one]),
+    ];
+    if (code === "EEXIST") throw new AppError("file-exists", { path, instead, nodeArgs }, { cause });
     throw new AppError("out-failed", { path: resolve(path), cause: code }, { cause });
   }
 }

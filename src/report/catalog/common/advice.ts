@@ -2,7 +2,7 @@
 import type { Owner } from "../../../core/model/cluster/owner.ts";
 import type { EtcdClient, EtcdGateProblem } from "../../../core/model/cluster/quorum.ts";
 import { renewCasCommand, renewClusterCommand } from "../../commands/ca-renewal.ts";
-import { initCommands } from "../../commands/cluster-file.ts";
+import { initArguments, initCommands } from "../../commands/cluster-file.ts";
 import { objectionRemedyCommand } from "../../commands/etcdctl.ts";
 import { procedureCommand } from "../../commands/owner-procedure.ts";
 import { logCommand } from "../../commands/processes.ts";
@@ -102,7 +102,10 @@ export function requestFromExternalCa(tool: Tool, names = ""): readonly Action[]
 /** Returns the actions that write a cluster file with `init` and then renew all nodes in one run. */
 export function renewAllNodes(tool: Tool, authorities: readonly string[] = []): readonly Action[] {
   if (initCommands(tool).length === 0) return [renewControlPlane(tool, authorities)];
-  return [run("write-cluster-file", tool("init")), run("renew-all-nodes", renewClusterCommand(authorities))];
+  return [
+    run("write-cluster-file", tool(initArguments())),
+    run("renew-all-nodes", renewClusterCommand(authorities, tool)),
+  ];
 }
 
 /**
@@ -110,7 +113,10 @@ export function renewAllNodes(tool: Tool, authorities: readonly string[] = []): 
  * {@link renewAllNodes}, for findings whose fix is also printed as the recommended next step.
  */
 export function renewControlPlane(tool: Tool, authorities: readonly string[]): Action {
-  return run("renew-control-plane", [...initCommands(tool), renewClusterCommand(authorities)].join(" && "));
+  return run(
+    "renew-control-plane",
+    [...initCommands(tool), renewClusterCommand(authorities, tool)].join(" && "),
+  );
 }
 
 /** Returns the actions that renew CAs. `isShared` is true if other nodes have the same CAs and no cluster file is in use. */
@@ -124,7 +130,7 @@ export function renewCas(names: readonly string[], tool: Tool, isShared = false)
  * Returns an empty list if a cluster file is already in use.
  */
 export function renewFromControlPlane(tool: Tool, authorities: readonly string[] = []): readonly Action[] {
-  return when(!tool.isCluster, onControlPlane(run("renew-worker", renewClusterCommand(authorities))));
+  return when(!tool.isCluster, onControlPlane(run("renew-worker", renewClusterCommand(authorities, tool))));
 }
 
 /** Returns the renewal procedures of a distribution that renews its own certificates. The usual procedure comes first. */

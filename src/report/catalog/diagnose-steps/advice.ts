@@ -6,6 +6,12 @@ import type { UnreadableInput } from "../../../core/model/unreadable-input.ts";
 import { belowRoot } from "../../below-root.ts";
 import { addKeyIdentifiersCommand } from "../../commands/ca-renewal.ts";
 import { clockCommand, syncClockCommand } from "../../commands/clock.ts";
+import {
+  clusterCommand,
+  firstClusterCommand,
+  initArguments,
+  suggestedPath,
+} from "../../commands/cluster-file.ts";
 import { etcdctl, freeEtcdSpaceCommand } from "../../commands/etcdctl.ts";
 import { discoveryFileCommand } from "../../commands/kubeadm.ts";
 import { kubectlForTool } from "../../commands/kubectl-query.ts";
@@ -23,7 +29,7 @@ import { replaceHostCommand } from "../../commands/server-address.ts";
 import { convertFileCommand } from "../../commands/unpack.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
-import { plainTool, remoteTool, type Tool, toolCommand } from "../../tool-command.ts";
+import { plainTool, remoteTool, type Tool } from "../../tool-command.ts";
 import { renewalCommands, repairStepCommand } from "../next-step/advice.ts";
 
 export interface StepContext {
@@ -64,7 +70,7 @@ const commands: Commands = {
   recreate: ({ renewal }, { tool }) => renewalCommand(renewal, tool),
   replace: ({ repair }, { tool, root }) => repairStepCommand(repair, root, tool),
   request: (_, { tool }) => tool(`csr generate ${flags.out} requests`),
-  init: (_, { tool }) => tool("init"),
+  init: (_, { tool }) => firstClusterCommand(tool, "check"),
   run: (_, { tool }) => tool(""),
   "as-root": (_, { tool }) => `sudo ${tool("diagnose")}`,
   authority: ({ renewal }, { tool }) => renewalCommand(renewal, tool),
@@ -148,10 +154,10 @@ const commands: Commands = {
   unpack: ({ path, form }) => unpackCommand(path, form),
 };
 
-/** Returns the command that runs `args` on all nodes. It first creates cluster.yaml if no cluster file exists. */
+/** Returns the command that runs `args` on all nodes. It first creates the cluster file if there is none. */
 function onAllNodes(args: string, tool: Tool): string {
   if (tool.isCluster) return tool(args);
-  return `{ [ -e cluster.yaml ] || ${tool("init")}; } && ${toolCommand(["-f", "cluster.yaml"])(args)}`;
+  return `{ [ -e ${suggestedPath()} ] || ${tool(initArguments())}; } && ${clusterCommand(tool, args)}`;
 }
 
 /** Prefers the node's admin kubeconfig: root often has no default kubeconfig, and another machine's may name another cluster. */

@@ -45,7 +45,7 @@ export const stepNotesEn: StepNotes = {
   request: () =>
     "writes CSRs to ./requests for the external CA to sign, because the CA's key is not on this node",
   init: ({ members }) =>
-    `${members === null ? "other control-plane nodes probably have to be renewed too" : `etcd has ${members} members, which must be recovered together`}. This command writes the node list to cluster.yaml and shows the next step`,
+    `${members === null ? "other control-plane nodes probably have to be renewed too" : `etcd has ${members} members, which must be recovered together`}. This command writes the node list to a cluster file, if there is none, and shows the next step`,
   run: () =>
     "a Perennial run is unfinished or still running on this node. This command shows the run and how to continue",
   "as-root": () => "run as root, because the current user is not allowed to read some files",

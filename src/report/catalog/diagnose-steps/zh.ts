@@ -38,7 +38,7 @@ export const stepNotesZh: StepNotes = {
     `修复 ${repair.repairs.map(({ file }) => file.path).join("、")}，被替换的文件保留为 FILE.damaged；${repair.renewal === undefined ? "然后显示还需要做什么" : "然后显示续期计划，确认后才执行"}`,
   request: () => "CA 私钥不在本节点：把 CSR 写入 requests 目录，交给外部 CA 签发",
   init: ({ members }) =>
-    `${members === null ? "其他控制平面节点很可能也需要续期" : `etcd 有 ${members} 个成员，必须一起恢复`}：先把各节点写入 cluster.yaml，并显示下一步`,
+    `${members === null ? "其他控制平面节点很可能也需要续期" : `etcd 有 ${members} 个成员，必须一起恢复`}：如果还没有集群文件，先把各节点写入其中，并显示下一步`,
   run: () => "本节点上有未结束或正在进行的运行：显示该运行以及如何继续",
   "as-root": () => "当前用户无权读取部分文件，请以 root 身份执行",
   authority: ({ members }) =>

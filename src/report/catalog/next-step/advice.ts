@@ -6,7 +6,7 @@ import { assertNever } from "../../../core/model/errors.ts";
 import { groupBy } from "../../../core/model/group-by.ts";
 import { mergedRefusals } from "../../../core/model/plan/refusal.ts";
 import { clockCommand } from "../../commands/clock.ts";
-import { clusterFileCommands } from "../../commands/cluster-file.ts";
+import { clusterFileCommands, remoteClusterCommands } from "../../commands/cluster-file.ts";
 import { repairCommand } from "../../commands/repair.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
@@ -105,8 +105,8 @@ function adviseByCode(step: NextStep, scope: Scope): readonly Action[] {
         run("request-signing", requestCommand(tool, step.slots), { authorities: step.authorities }),
       ];
     case "use-control-plane":
-      return (step.isDue ? ["init", "renew -f cluster.yaml"] : [""]).map((args) =>
-        onControlPlane(next(remoteTool(args))),
+      return (step.isDue ? remoteClusterCommands("renew") : [remoteTool("")]).map((command) =>
+        onControlPlane(next(command)),
       );
     case "repair-files": {
       const files = step.repairs.map(({ file }) => fileName(file, scope));

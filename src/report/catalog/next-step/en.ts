@@ -16,7 +16,7 @@ export const nextStepWords = {
       `if the clock is correct, it was ahead when the certificates were issued; they become valid on ${formatDate(p.notBefore)}`,
     "renew-before-start-date": "if the clock is correct and you cannot wait, renew them now",
     "renew-worker-before-start-date":
-      "if the clock is correct and you cannot wait, run perennial init and then perennial check -f cluster.yaml on a control-plane node",
+      "if the clock is correct and you cannot wait, run perennial init and then perennial check -f FILE on a control-plane node",
     "synchronize-if-behind": "if the clock is behind, synchronize it (this needs a reachable NTP server)",
     "restore-from-copy": "restore the file from the intact copy that was found",
     "search-copies": "search this node for copies of the missing files",

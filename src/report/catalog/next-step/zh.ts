@@ -16,7 +16,7 @@ export const nextStepWords: Translation<typeof englishWords> = {
       `如果时钟准确，说明签发证书时时钟偏快；这些证书将于 ${formatDateIso(p.notBefore)} 生效`,
     "renew-before-start-date": "如果时钟准确且无法等待，请立即续期",
     "renew-worker-before-start-date":
-      "如果时钟正确且无法等待，请在控制平面节点上依次执行 perennial init 和 perennial check -f cluster.yaml",
+      "如果时钟正确且无法等待，请在控制平面节点上依次执行 perennial init 和 perennial check -f FILE",
     "synchronize-if-behind": "如果时钟落后，请同步时钟（需要能访问 NTP 服务器）",
     "restore-from-copy": "用已找到的完好副本恢复该文件",
     "search-copies": "在本节点上查找缺失文件的副本",

@@ -2,6 +2,7 @@
 import type { Obstacle } from "../../../core/model/checks/finding.ts";
 import { assertNever } from "../../../core/model/errors.ts";
 import { belowRoot } from "../../below-root.ts";
+import { suggestedPath } from "../../commands/cluster-file.ts";
 import { kubeletKubeconfigCommand } from "../../commands/kubeadm.ts";
 import {
   createTokenCommand,
@@ -83,7 +84,7 @@ export function renewUntraced(
 ): Action {
   const args = ["renew", ...slots].map(shellQuote).join(" ");
   return needsControlPlane
-    ? onControlPlane(run("renew-untraced", remoteTool(`${args} -f cluster.yaml`)))
+    ? onControlPlane(run("renew-untraced", remoteTool(`${args} -f ${suggestedPath()}`)))
     : run("renew-untraced", tool(args));
 }
 

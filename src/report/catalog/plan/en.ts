@@ -146,7 +146,7 @@ const notices: MessagesOf<Notice> = {
   "authority-renewed": (n) =>
     `CA ${n.authority} is renewed with its existing key: it expires on ${formatDate(n.newNotAfter)} instead of ${formatDate(n.notAfter)}; the certificates that it signed stay valid (${n.below}), and each is verified before any file is written`,
   "authority-elsewhere": (n) =>
-    `only this node gets the renewed CA: other nodes keep the old certificate of ${n.authorities.join(", ")}, which expires on ${formatDate(n.notAfter)}; use -f cluster.yaml to update all nodes in one run`,
+    `only this node gets the renewed CA: other nodes keep the old certificate of ${n.authorities.join(", ")}, which expires on ${formatDate(n.notAfter)}; use -f FILE to update all nodes in one run`,
   "authority-due": (n) =>
     n.hasEnded
       ? `the CA has expired: ${n.authorities.join(", ")} (${formatDate(n.notAfter)}); all certificates that it signed are rejected, regardless of their expiry dates`
@@ -218,7 +218,7 @@ const head = {
       all: "all control-plane nodes together",
       "one-by-one": "one control-plane node at a time; etcd keeps its quorum",
       "same-authority":
-        "this node; any other nodes also need the new CA certificate: run the same command with -f cluster.yaml",
+        "this node; any other nodes also need the new CA certificate: run the same command with -f FILE",
       own: "this hosted control plane only; others in the hosting cluster have their own certificates",
       alone: "this node; any other control-plane nodes have separate certificates",
     };

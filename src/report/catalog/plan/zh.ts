@@ -57,7 +57,7 @@ export const plan: typeof english = {
       const how = {
         all: "所有控制平面节点，一起处理",
         "one-by-one": "所有控制平面节点，逐个处理，etcd 始终保持法定人数",
-        "same-authority": "仅本节点；如有其他节点，也需要这张新的 CA 证书：同一命令加上 -f cluster.yaml",
+        "same-authority": "仅本节点；如有其他节点，也需要这张新的 CA 证书：同一命令加上 -f FILE",
         own: "仅此托管控制平面；宿主集群中的其他控制平面各有自己的证书",
         alone: "仅本节点；如有其他控制平面节点，各自的证书也要在其节点上续期",
       };
@@ -168,7 +168,7 @@ export const plan: typeof english = {
     "authority-renewed": (n) =>
       `CA ${n.authority} 私钥不变，换新证书：有效期由 ${date(n.notAfter)} 延至 ${date(n.newNotAfter)}；它签发的 ${n.below} 个证书继续有效，写入任何文件之前会逐个校验`,
     "authority-elsewhere": (n) =>
-      `只更新本节点：其他节点仍是 ${n.authorities.join("、")} 的旧证书，从 ${date(n.notAfter)} 起失效；用 -f cluster.yaml 可在一次运行中更新所有节点`,
+      `只更新本节点：其他节点仍是 ${n.authorities.join("、")} 的旧证书，从 ${date(n.notAfter)} 起失效；用 -f FILE 可在一次运行中更新所有节点`,
     "authority-due": (n) =>
       n.hasEnded
         ? `CA 已过期：${n.authorities.join("、")}（${date(n.notAfter)}）；无论证书本身是否到期，它签发的所有证书都会被拒绝`

@@ -3,6 +3,7 @@ import { isBlockedByBudget } from "../../../core/checks/restart/restart-progress
 import { distinct } from "../../../core/model/distinct.ts";
 import { assertNever, type ErrorParams } from "../../../core/model/errors.ts";
 import type { Dependant } from "../../../core/model/plan/key-rotation.ts";
+import { clusterFileCommands } from "../../commands/cluster-file.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
 import { plainTool, type Tool } from "../../tool-command.ts";
@@ -61,7 +62,7 @@ function adviseRefusal(refusal: ErrorParams["rotation-refused"], tool: Tool): re
     case "other-nodes":
       return tool.isCluster
         ? [run("rotation-add-nodes", retry("rotate KEY"))]
-        : [run("rotation-cluster-file", `${tool("init")} && ${plainTool("rotate KEY -f cluster.yaml")}`)];
+        : [run("rotation-cluster-file", clusterFileCommands(tool, "rotate KEY").join(" && "))];
     case "already-open":
       return [note("rotation-finish-first"), status];
     case "not-open":

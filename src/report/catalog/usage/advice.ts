@@ -2,6 +2,7 @@
 import { hasSystemCode } from "../../../core/checks/unreadable.ts";
 import { hasReason } from "../../../core/model/reason.ts";
 import { closestName } from "../../closest-name.ts";
+import { firstClusterCommand, initArguments } from "../../commands/cluster-file.ts";
 import { appliesToAllCertificates } from "../../commands/files.ts";
 import { kubectlForTool } from "../../commands/kubectl-query.ts";
 import { convertFileCommand } from "../../commands/unpack.ts";
@@ -118,13 +119,17 @@ export const usageAdvice = {
     ],
     declined: ({ word = "yes", isOneOfSeveral, isPassword }, tool) => [
       isPassword === true ? note("repeat-with-password") : note("repeat-to-confirm", { word }),
-      ...when(isOneOfSeveral, run("begin-with-init", tool("init"))),
+      ...when(isOneOfSeveral, run("begin-with-init", firstClusterCommand(tool, "renew"))),
     ],
     // The last run may belong to an earlier command. A run that fails prints its own rollback command, with its ID.
     internal: ({ onlyReads }, tool) => [
       run("report-bug", plainTool("version")),
       onlyReads === true ? nothingChanged() : listRuns(tool),
     ],
-    "file-exists": ({ path }) => [run("use-existing-file", toolCommand(["-f", path])("check"))],
+    "file-exists": ({ instead: { path, exists }, nodeArgs }, tool) => [
+      exists
+        ? run("use-existing-file", toolCommand(["-f", path])("check"))
+        : run("write-other-file", tool([initArguments(path), ...nodeArgs.map(shellQuote)].join(" "))),
+    ],
   },
 } satisfies TopicAdvice;

@@ -209,7 +209,7 @@ export const usageWords = {
         "repeat-with-password": "to continue, repeat the command and enter the password",
         "repeat-to-confirm": (p: Texts<"word">) =>
           `only the word ${p.word} confirms the operation; repeat the command when ready`,
-        "begin-with-init": "to renew all control-plane nodes together, first generate a cluster file",
+        "begin-with-init": "to renew all control-plane nodes together, use a cluster file",
       },
     },
     internal: {
@@ -223,6 +223,7 @@ export const usageWords = {
       meaning: "The output file already exists and is not overwritten.",
       message: (p) => `${p.path} already exists and was not overwritten`,
       actions: {
+        "write-other-file": "it may describe another cluster, so write a new file",
         "use-existing-file":
           "write the cluster file to another path with --out FILE, or use the existing cluster file",
       },

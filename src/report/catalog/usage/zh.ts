@@ -189,7 +189,7 @@ export const usageWords: Translation<typeof englishWords> = {
       actions: {
         "repeat-with-password": "如需继续，请重新执行命令并输入密码",
         "repeat-to-confirm": (p) => `只有输入 ${p.word} 才表示确认；准备好后请重新执行`,
-        "begin-with-init": "若要同时为所有控制平面节点续期，请先生成集群文件",
+        "begin-with-init": "如需同时续期所有控制平面节点，请使用集群文件",
       },
     },
     internal: {
@@ -203,6 +203,7 @@ export const usageWords: Translation<typeof englishWords> = {
       meaning: "输出文件已存在，不会被覆盖。",
       message: (p) => `${p.path} 已存在，不会覆盖`,
       actions: {
+        "write-other-file": "它可能描述的是其他集群，请写入新文件",
         "use-existing-file": "可用 --out FILE 把集群文件写到其他路径，或使用现有的集群文件",
       },
     },

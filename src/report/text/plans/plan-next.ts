@@ -5,7 +5,7 @@ import type { Plan } from "../../../core/model/plan/plan.ts";
 import { hasChanges } from "../../../core/plan/common/steps.ts";
 import { adviseNextStep, isPlainSequence } from "../../catalog/next-step/advice.ts";
 import { withoutRun } from "../../catalog/stages/advice.ts";
-import { defaultClusterFile, initCommands } from "../../commands/cluster-file.ts";
+import { firstClusterCommand } from "../../commands/cluster-file.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
 import { toolCommand } from "../../tool-command.ts";
@@ -32,9 +32,7 @@ export function planNextLines(plan: Plan, { lang, targetArgs, next, step }: Opti
       return remainingNextLines((plan.preview ?? []).map(withoutRun), { lang, targetArgs });
     return [
       words.head.next(
-        coversOneOfSeveralMembers(plan)
-          ? (initCommands(toolCommand(targetArgs))[0] ?? toolCommand(["-f", defaultClusterFile])("plan"))
-          : next,
+        coversOneOfSeveralMembers(plan) ? firstClusterCommand(toolCommand(targetArgs), "plan") : next,
       ),
     ];
   }

@@ -1,0 +1,31 @@
+// Decides whether an entry of a cluster file describes the node that a command reads. Pure.
+import { toCanonicalIp } from "../../formats/hosts.ts";
+import type { ClusterNode, NodeConnection } from "../../model/cluster/cluster.ts";
+
+export interface NodeIdentity {
+  /** The real path of the node's root directory. */
+  readonly root: string;
+  readonly name: string;
+  /** The address in its manifests, which a worker does not have. */
+  readonly address: string | null;
+  /** The addresses of its network interfaces. Empty for a directory. */
+  readonly interfaces: readonly string[];
+}
+
+/**
+ * Clusters can share names, addresses and, if cloned, CAs, so the entry's connection must lead to the node. A file can be copied
+ * and a mount point reused, so the name and the address must agree too.
+ */
+export function describesNode({ name, address, reach }: ClusterNode, node: NodeIdentity): boolean {
+  const ip = toCanonicalIp(address ?? "");
+  const own = toCanonicalIp(node.address ?? "");
+  const hasOtherAddress = ip !== null && own !== null && ip !== own && !node.interfaces.includes(ip);
+  return leadsToNode(reach, node) && name === node.name && !hasOtherAddress;
+}
+
+function leadsToNode(reach: NodeConnection, { root, interfaces }: NodeIdentity): boolean {
+  if (reach.kind !== "ssh") return root === (reach.kind === "root" ? reach.root : "/");
+  // A jump host, a forwarded port or an alias can lead to another network.
+  const isDirect = reach.jump === null && reach.sshConfig === null && (reach.port ?? 22) === 22;
+  return isDirect && interfaces.includes(toCanonicalIp(reach.host) ?? "");
+}

@@ -1,0 +1,69 @@
+// Suggested commands never name the cluster file of another cluster.
+import { symlinkSync, writeFileSync } from "node:fs";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { describesNode } from "../../src/core/checks/nodes/listed-node.ts";
+import type { ClusterNode } from "../../src/core/model/cluster/cluster.ts";
+import { runCli } from "../support/cli.ts";
+import { fixture, freshFolder } from "../support/fixtures.ts";
+
+describe("an entry of a cluster file", () => {
+  const node = { root: "/", name: "m1", address: "192.0.2.1", interfaces: ["192.0.2.2"] };
+  const entry: ClusterNode = { name: "m1", address: "192.0.2.1", roles: [], reach: { kind: "local" } };
+  const ssh = {
+    kind: "ssh",
+    host: "192.0.2.2",
+    user: null,
+    port: null,
+    identityFile: null,
+    jump: null,
+    sshConfig: null,
+    sudo: false,
+  } as const;
+
+  it.each<[string, boolean, Partial<ClusterNode>]>([
+    ["its name and address", true, {}],
+    ["no address", true, { address: null }],
+    ["the address to which it has moved", true, { address: "192.0.2.2" }],
+    ["SSH to this machine", true, { reach: ssh }],
+    ["another name", false, { name: "m2" }],
+    ["another address", false, { address: "192.0.2.3" }],
+    ["another directory", false, { reach: { kind: "root", root: "/mnt/m1" } }],
+    ["SSH to the original of this clone", false, { reach: { ...ssh, host: "192.0.2.1" } }],
+    ["a jump host", false, { reach: { ...ssh, jump: "bastion" } }],
+    ["a forwarded port", false, { reach: { ...ssh, port: 2222 } }],
+  ])("with %s describes the node: %s", (_, expected, change) => {
+    expect(describesNode({ ...entry, ...change }, node)).toBe(expected);
+  });
+});
+
+describe("the suggested cluster file", () => {
+  const before = process.cwd();
+  beforeEach(() => process.chdir(freshFolder()));
+  afterEach(() => process.chdir(before));
+  const run = async (words: string, root: string): Promise<string> => {
+    const { out, err } = await runCli([...words.split(" "), "--root", root], { answer: "no" });
+    return out + err;
+  };
+
+  it("is not that of a cluster with the same names, addresses and CA", async () => {
+    const [other, root] = [fixture("kubeadm-ha-expired/m3"), fixture("kubeadm-ha-expired/m3")];
+    await run("init", other);
+    for (const words of ["check", "check -o json", "plan", "renew", "rotate ca", "init"]) {
+      const text = await run(words, root);
+      expect(text, words).toContain("init --out cluster-2.yaml");
+      expect(text, words).not.toContain("-f cluster.yaml");
+    }
+
+    await run("init --out cluster-2.yaml", root);
+
+    symlinkSync(root, "link");
+    expect(await run("check", "link")).toContain("Next: perennial renew -f cluster-2.yaml");
+    expect(await run("init", root)).toContain("perennial check -f cluster-2.yaml");
+    expect(await run("check", other)).toContain("Next: perennial renew -f cluster.yaml");
+  });
+
+  it("is not the file of another tool", async () => {
+    writeFileSync("cluster.yaml", "kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n");
+    expect(await run("check", fixture("kubeadm-ha-expired/m3"))).toContain("renew -f cluster-2.yaml");
+  });
+});
