@@ -2,23 +2,28 @@
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { makeControlPlane } from "../../src/lab/control-plane.ts";
 import { kubeadmDefaultPorts } from "../../src/lab/lab-node.ts";
 import { runCli } from "../support/cli.ts";
-import { closeServers, silent } from "../support/tls-server.ts";
+import { neverMs, setDeadlines } from "../support/deadlines.ts";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 
 const issuedAt = Date.UTC(2025, 0, 1);
 const day = 86_400_000;
 
-afterAll(closeServers);
-
-/**
- * Returns the duration of `plan --probe` in ms, on a node whose API server accepts connections but never responds.
- */
+/** Runs `plan --probe` on a node whose API server accepts connections but never responds. Returns how many it has accepted. */
 async function planning(validitySeconds: number): Promise<number> {
   const directory = join(mkdtempSync(join(tmpdir(), "look-")), "m1");
-  const { port } = await silent();
+  let connections = 0;
+  const server = createServer((socket) => {
+    connections++;
+    socket.on("error", () => {}).resume();
+  });
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as AddressInfo;
   // Nothing listens on this port.
   const ports = {
     ...kubeadmDefaultPorts,
@@ -39,16 +44,14 @@ async function planning(validitySeconds: number): Promise<number> {
     endpoint: address,
     ports: { ...ports, apiServer: port },
   });
-  const before = performance.now();
   await runCli(["plan", "--root", directory, "--probe"], { now: issuedAt + day });
-  return performance.now() - before;
+  return connections;
 }
 
-it("uses a shorter timeout for a process whose certificates have all expired", { retry: 2 }, async () => {
-  // The first call also loads the modules.
-  expect(await planning(300 * 86_400)).toBeGreaterThan(2900);
-  const hurried = await planning(3600);
-  expect(hurried).toBeGreaterThan(450);
-  // The default timeout is three seconds, so waiting for it would exceed this bound.
-  expect(hurried).toBeLessThan(2900);
+it("uses a shorter timeout for a process whose certificates have all expired", async () => {
+  setDeadlines({ localClock: 50, handshake: 50, apiOptional: 50, apiReady: 50, apiRequest: 50 });
+  setDeadlines({ probe: 200, expiredProbe: neverMs });
+  expect(await planning(300 * 86_400)).toBeGreaterThan(0);
+  setDeadlines({ probe: neverMs, expiredProbe: 200 });
+  expect(await planning(3600)).toBeGreaterThan(0);
 });

@@ -11,6 +11,7 @@ import { fixture, freshFolder } from "../support/fixtures.ts";
 import { expectClean, pki, secretsOf, today } from "../support/hostile.ts";
 import { needs } from "../support/prerequisites.ts";
 import { closeServers, http, https, silent } from "../support/tls-server.ts";
+import { neverMs, setDeadlines } from "../support/deadlines.ts";
 
 const root = fixture("kubeadm-valid/m1");
 const at = (path: string): string => join(root, path);
@@ -68,9 +69,9 @@ describe("inspect", () => {
   it("reads and lists 10,000 certificates in bounded time", async () => {
     const crt = readFileSync(at(`${pki}/front-proxy-client.crt`));
     const input = Buffer.concat(Array.from({ length: 10_000 }, () => crt));
-    const startedAt = performance.now();
+    const before = spentMs();
     expect(await items(["-"], { input })).toHaveLength(10_000);
-    expect(performance.now() - startedAt).toBeLessThan(60_000);
+    expect(spentMs() - before).toBeLessThan(60_000);
   });
 
   it("prints JSON and YAML, with a list for several files", async () => {
@@ -296,6 +297,7 @@ describe("inspect of a listener", () => {
   });
 
   it("times out if it never responds", async () => {
+    setDeadlines({ min: neverMs, handshake: 50 });
     const { port } = await silent();
     expect((await inspect([`127.0.0.1:${port}`])).err).toContain("timed out");
   });

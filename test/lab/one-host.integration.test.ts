@@ -25,6 +25,7 @@ import { needs } from "../support/prerequisites.ts";
 import { typeAdvice } from "../support/type-advice.ts";
 import { describeAdvice } from "./advice-suite.ts";
 import { describeRuntime } from "./runtime-suite.ts";
+import { setDeadlines } from "../support/deadlines.ts";
 
 const base = mkdtempSync(join(tmpdir(), "lab-"));
 const dir = join(base, "l");
@@ -163,6 +164,7 @@ describe.sequential("a single-host control plane", needs("lab"), () => {
     needs("kubectl"),
     async () => {
       const etcd = findLabProcesses(readLab(dir)).find(({ name }) => name === "etcd");
+      setDeadlines({ probe: 3000 });
       process.kill(etcd?.pid ?? 0, "SIGSTOP");
       let requested = "";
       try {

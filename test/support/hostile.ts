@@ -16,8 +16,7 @@ import { type CliOptions, type CliResult, runCli } from "./cli.ts";
 export const today = Date.parse("2026-11-22T16:00:00Z");
 
 export const pki = "etc/kubernetes/pki";
-export const limitMs = 2000;
-/** A command that takes longer than this hangs, even on a machine that starts processes and loads modules slowly. */
+/** A command that uses more CPU time than this is stuck in its input. Unlike elapsed time, this does not depend on the load. */
 const hangingMs = 10_000;
 
 /** Runs a command on a tree, and applies the checks that all output must pass. */
@@ -27,24 +26,12 @@ export async function ask(
   options: CliOptions & { readonly slow?: boolean } = {},
 ): Promise<CliResult> {
   const keys = secretsOf(root);
-  const startedAt = performance.now();
-  const result = await runCli([...words, "--root", root], { now: today, ...options });
-  const tookMs = performance.now() - startedAt;
-  expectClean(result, [...keys, ...secretsOf(root)]);
-  if (options.slow !== true) expect(tookMs).toBeLessThan(tookMs < limitMs ? limitMs : hangingMs * slowdown());
-  return result;
-}
-
-/** Measures the ratio of elapsed time to CPU time, to allow for other load on this machine. */
-function slowdown(): number {
-  const busyMs = 50;
-  const startedAt = performance.now();
   const before = process.cpuUsage();
-  for (let spent = 0; spent < busyMs * 1000;) {
-    const { user, system } = process.cpuUsage(before);
-    spent = user + system;
-  }
-  return Math.max(1, (performance.now() - startedAt) / busyMs);
+  const result = await runCli([...words, "--root", root], { now: today, ...options });
+  const { user, system } = process.cpuUsage(before);
+  expectClean(result, [...keys, ...secretsOf(root)]);
+  if (options.slow !== true) expect((user + system) / 1000).toBeLessThan(hangingMs);
+  return result;
 }
 
 /** Asserts that the output has no key material, control characters or stack trace, and that an error comes with a hint. */

@@ -24,9 +24,8 @@ import { systemTimer } from "../../drivers/system/system-timer.ts";
 import type { Processes } from "../../engine/ports/state.ts";
 import type { Place, PlaceOptions } from "./place.ts";
 import { openPlace, type Target, type TargetOptions } from "./target.ts";
+import { getDeadlineMs } from "../../drivers/system/deadlines.ts";
 
-/** The shorter probe timeout for processes that are restarted regardless of their response. */
-const shortProbeTimeoutMs = 1500;
 
 export interface ApiPlaceOptions extends Pick<PlaceOptions, "live"> {
   readonly client: KubeClient;
@@ -78,7 +77,7 @@ export function openApiPlace({ client, namespace, name, live }: ApiPlaceOptions)
       return {
         processes: openWorkloads({ client, consumers, timer: systemTimer, now: () => systemClock.now() }),
         probes: openProbes({ dial }),
-        shortTimeoutProbes: openProbes({ dial, deadlineMs: shortProbeTimeoutMs }),
+        shortTimeoutProbes: openProbes({ dial, deadlineMs: getDeadlineMs("remoteExpiredProbe") }),
         etcd: openEtcdMember("/", { dial }),
         api: openApiServer(dial),
         timer: systemTimer,

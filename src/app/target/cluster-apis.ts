@@ -12,10 +12,10 @@ import { systemTimer } from "../../drivers/system/system-timer.ts";
 import type { ClusterApi, ClusterApis } from "../../engine/ports/cluster-api.ts";
 import type { Store } from "../../engine/ports/store.ts";
 import { placeOfNode, type Target, selectedKubeconfig } from "./target.ts";
+import { getDeadlineMs } from "../../drivers/system/deadlines.ts";
 
 type Reader = Pick<Store, "read">;
 
-const gateDeadlineMs = 3000;
 
 export function openClusterApis(target: Target, store: Reader, share?: ShareLists): ClusterApis {
   return {
@@ -104,7 +104,7 @@ async function whenServed(
 ): Promise<KubeClient> {
   for (const each of new Set(["/readyz", path])) {
     try {
-      await client.text(each, { ...requestOptions, deadlineMs: gateDeadlineMs });
+      await client.text(each, { ...requestOptions, deadlineMs: getDeadlineMs("apiReady") });
     } catch (error) {
       if (isAppError(error, "api-refused") && error.params.status === 404) continue;
       client.close();

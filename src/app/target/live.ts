@@ -23,6 +23,7 @@ import { systemTimer } from "../../drivers/system/system-timer.ts";
 import type { LiveNodePorts, Probes } from "../../engine/ports/live.ts";
 import type { NodeProcesses } from "../../engine/ports/node-processes.ts";
 import type { LiveChoice } from "./place.ts";
+import { getDeadlineMs } from "../../drivers/system/deadlines.ts";
 
 /**
  * Rejects custom process commands (`--process`) that name an unknown process. They would otherwise be silently ignored.
@@ -67,7 +68,7 @@ export function openLive(
       pollMs: 100,
     }),
     probes: openProbes({ clients }),
-    shortTimeoutProbes: openProbes({ clients, deadlineMs: shortProbeTimeoutMs }),
+    shortTimeoutProbes: openProbes({ clients, deadlineMs: getDeadlineMs("expiredProbe") }),
     etcd: openEtcdMember(root),
     api: openApiServer(),
     network: openNodeNetwork(host),
@@ -100,8 +101,6 @@ export function isMoveUnsafe(processes: readonly ProcessSlot[]): boolean {
   return /^1\.2[23]\./.test(version);
 }
 
-/** The shorter probe timeout for a process whose certificates have all expired. Such a process is expected to hang. */
-const shortProbeTimeoutMs = 500;
 
 /**
  * Returns a function that checks whether all certificates of a process have expired. Such a process is restarted whether or not

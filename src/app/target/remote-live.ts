@@ -13,9 +13,8 @@ import { systemTimer } from "../../drivers/system/system-timer.ts";
 import type { LiveNodePorts } from "../../engine/ports/live.ts";
 import { toDriverConsumer, isMoveUnsafe } from "./live.ts";
 import type { LiveChoice } from "./place.ts";
+import { getDeadlineMs } from "../../drivers/system/deadlines.ts";
 
-/** The shorter probe timeout for expired processes. It allows for the network round trip. */
-const shortProbeTimeoutMs = 1500;
 
 export interface RemoteLiveOptions {
   /** The absolute path of the node's own state directory, `/var/lib/perennial`. */
@@ -51,7 +50,7 @@ export function openRemoteLive(
       pollMs: 200,
     }),
     probes: openProbes({ dial, clients }),
-    shortTimeoutProbes: openProbes({ dial, clients, deadlineMs: shortProbeTimeoutMs }),
+    shortTimeoutProbes: openProbes({ dial, clients, deadlineMs: getDeadlineMs("remoteExpiredProbe") }),
     etcd: openEtcdMember("/", {
       dial,
       coldCopy: remoteColdCopy(copies),

@@ -14,9 +14,8 @@ import { listColdCopyFiles as listColdFiles } from "./etcd-cold-copy.ts";
 import { requestSequentially, requestHedged } from "./etcd-endpoints.ts";
 import { type Etcd, type EtcdOptions, writeVerifiedSnapshot } from "./etcd.ts";
 import { createSnapshotFile, syncDirectoryAt } from "./snapshot-file.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 
-export const readDeadlineMs = 5000;
-const snapshotDeadlineMs = 30_000;
 const v2FileName = "etcd-v2-keys.json";
 
 /** The connection and file operations for an etcd member on a remote machine. */
@@ -37,21 +36,21 @@ export function openEtcdMember(dataRoot: string, remote?: RemoteEtcdAccess): Etc
   return {
     checkHealth: (target, signal) =>
       captureFailure(() =>
-        requestHedged(target, within(readDeadlineMs), (etcd) => etcd.linearizableRead(withSignal(signal))),
+        requestHedged(target, within(getDeadlineMs("etcdRequest")), (etcd) => etcd.linearizableRead(withSignal(signal))),
       ),
     snapshot: (target, file, signal) =>
-      requestSequentially(target, within(snapshotDeadlineMs), (etcd) => snapshot(etcd, file, signal)),
+      requestSequentially(target, within(getDeadlineMs("etcdSnapshot")), (etcd) => snapshot(etcd, file, signal)),
     readStatus: (target, signal) =>
       readMember(() =>
-        requestHedged(target, within(readDeadlineMs), (etcd) => readMemberStatus(etcd, withSignal(signal))),
+        requestHedged(target, within(getDeadlineMs("etcdRequest")), (etcd) => readMemberStatus(etcd, withSignal(signal))),
       ),
     moveLeader: (target, memberId, signal) =>
-      requestSequentially(target, within(readDeadlineMs), (etcd) =>
+      requestSequentially(target, within(getDeadlineMs("etcdRequest")), (etcd) =>
         etcd.moveLeader(BigInt(memberId), withSignal(signal)),
       ),
     async listPeers(target, signal) {
       const listed = await orError(
-        requestHedged(target, within(readDeadlineMs), async (etcd) => {
+        requestHedged(target, within(getDeadlineMs("etcdRequest")), async (etcd) => {
           await etcd.linearizableRead(withSignal(signal));
           return etcd.memberList(withSignal(signal));
         }),
@@ -61,7 +60,7 @@ export function openEtcdMember(dataRoot: string, remote?: RemoteEtcdAccess): Etc
     },
     updatePeer: (target, { id, peerUrls }, signal) =>
       captureFailure(() =>
-        requestSequentially(target, within(readDeadlineMs), (etcd) =>
+        requestSequentially(target, within(getDeadlineMs("etcdRequest")), (etcd) =>
           etcd.memberUpdate(BigInt(id), peerUrls, withSignal(signal)),
         ),
       ),

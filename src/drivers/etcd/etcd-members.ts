@@ -4,7 +4,7 @@ import { toFailureReason } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { EtcdTarget } from "../../engine/ports/live.ts";
 import { requestHedged } from "./etcd-endpoints.ts";
-import { readDeadlineMs } from "./etcd-member.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 
 export interface ListedMember {
   /** The member's name; empty until it has started for the first time. */
@@ -18,7 +18,7 @@ export async function listEtcdMembers(
   signal: AbortSignal,
 ): Promise<ObservationResult<readonly ListedMember[]>> {
   try {
-    const { members } = await requestHedged(target, { deadlineMs: readDeadlineMs }, (etcd) =>
+    const { members } = await requestHedged(target, { deadlineMs: getDeadlineMs("etcdRequest") }, (etcd) =>
       etcd.memberList({ signal }),
     );
     return { state: "seen", value: members.map(({ name, peerUrls }) => ({ name, peerUrls })) };

@@ -11,9 +11,9 @@ import { listApiServices } from "./resources/api-services.ts";
 import { listPods, mainStart } from "./resources/pods.ts";
 import { formatLabelSelector } from "./resources/schema.ts";
 import { readService } from "./resources/services.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 
 const serverName = "apiserver-loopback-client";
-const handshakeMs = 5000;
 /** The lifetime in k8s.io/apiserver before 1.33. */
 const lifetimeMs = 365 * 86_400_000;
 
@@ -51,7 +51,7 @@ async function readServed(
   client: KubeClient,
   pod: Parameters<KubeClient["connect"]>[0],
 ): Promise<number | null> {
-  const signal = timeoutSignal(handshakeMs);
+  const signal = timeoutSignal(getDeadlineMs("handshake"));
   try {
     const socket = tlsOver(await client.connect(pod, signal), { ...anyCertificate, servername: serverName });
     signal.addEventListener("abort", () => socket.destroy(), { once: true });

@@ -16,20 +16,20 @@ import type { KubeRequestOptions, KubeClient } from "./client/client.ts";
 import { patchIfUnchanged } from "./conditional-write.ts";
 import { toApiObject, isOwn } from "./object-fields.ts";
 import { parseApiGroup } from "./resources/discovery.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 
 /** Large pages save round trips, but each page is held in memory twice: as text and as parsed objects. */
 const pageSize = 500;
-const pageDeadlineMs = 60_000;
 
-/** Limits for custom resources, of which a cluster can have hundreds. A conversion webhook that is down makes a list hang. */
-const customLimits = { concurrency: 8, pageMs: 5000, totalMs: 20_000 };
+/** A cluster can have hundreds of custom resources. */
+const customConcurrency = 8;
 
 type Visit = (object: ApiObject) => void;
 
 export function openObjects(
   client: KubeClient,
   requestOptions: KubeRequestOptions,
-  limits = customLimits,
+  limits = { concurrency: customConcurrency, pageMs: getDeadlineMs("customPage"), totalMs: getDeadlineMs("allCustomPages") },
 ): ObjectApi {
   return {
     scan: (query, visit) => scan({ client, asking: requestOptions }, query, visit),
@@ -106,7 +106,7 @@ async function* readPages(
   }
   const options = {
     pageSize,
-    deadlineMs: pageDeadlineMs,
+    deadlineMs: getDeadlineMs("apiSearchPage"),
     ...requestOptions,
     ...(fieldSelector && { fieldSelector }),
   };

@@ -14,9 +14,8 @@ import { type Dial, tlsOver } from "./dial.ts";
 import { anyCertificate } from "./presented-chain.ts";
 import { buildConnectionOptions, sendHttpRequest } from "./probes.ts";
 import { describeRequestError } from "./request-error.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 
-/** The timeout of one request, including the connection through SSH. */
-const deadlineMs = 15_000;
 /** A reset can overtake the TLS alert of a refusal. It counts as a refusal only if it happens this many times in a row. */
 const resetAttempts = 3;
 const certificateAlert =
@@ -39,7 +38,7 @@ export async function requestWithCertificate(
   const tls = secureContext === null ? anyCertificate : { rejectUnauthorized: false, secureContext };
   const { host, port } = endpoint;
   for (let attempt = 1; ; attempt += 1) {
-    const deadline = timeoutSignal(deadlineMs);
+    const deadline = timeoutSignal(getDeadlineMs("clientAuth"));
     const signal = AbortSignal.any([deadline, ...(caller ? [caller] : [])]);
     try {
       const connection = await buildConnectionOptions(endpoint, { dial, tls, signal });
@@ -66,7 +65,7 @@ export async function readRequestedCaNames(
   { host, port }: Endpoint,
   { dial, signal: caller }: ListenerAccess,
 ): Promise<readonly Uint8Array[]> {
-  const signal = AbortSignal.any([timeoutSignal(deadlineMs), ...(caller ? [caller] : [])]);
+  const signal = AbortSignal.any([timeoutSignal(getDeadlineMs("clientAuth")), ...(caller ? [caller] : [])]);
   const stream = dial
     ? await dial({ kind: "tcp", host, port }, signal).catch(() => null)
     : connect({ host, port });

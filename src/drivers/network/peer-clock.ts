@@ -4,13 +4,8 @@ import { request as requestTls } from "node:https";
 import type { Socket } from "node:net";
 import { networkInterfaces } from "node:os";
 import { timeoutSignal } from "../system/timeout-signal.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 
-const deadlineMs = 2000;
-/**
- * The timeout for a listener on this machine, which either responds immediately or hangs because its certificates have expired. It
- * is also enough for a local proxy, whose backends are nearby.
- */
-const ownDeadlineMs = 600;
 
 export interface PeerTime {
   /** The server's origin, such as `https://HOST:PORT`. */
@@ -43,7 +38,7 @@ function httpUrl(text: string): URL | null {
 }
 
 function dateOf(url: URL): Promise<string | null> {
-  const signal = timeoutSignal(deadlineMs);
+  const signal = timeoutSignal(getDeadlineMs("peerClock"));
   return new Promise((resolve) => {
     const options = { method: "GET", path: "/version", agent: false as const, signal };
     const host = {
@@ -60,7 +55,7 @@ function dateOf(url: URL): Promise<string | null> {
     });
     clientRequest.once("socket", (socket) =>
       socket.once("connect", () => {
-        if (isOwn(socket)) setTimeout(() => clientRequest.destroy(), ownDeadlineMs).unref();
+        if (isOwn(socket)) setTimeout(() => clientRequest.destroy(), getDeadlineMs("localClock")).unref();
       }),
     );
     // Any error means that the time is unknown.

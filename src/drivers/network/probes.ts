@@ -26,10 +26,8 @@ import { timeoutSignal } from "../system/timeout-signal.ts";
 import { type Dial, tlsOver } from "./dial.ts";
 import { anyCertificate, readPresentedChain } from "./presented-chain.ts";
 import { describeRequestError } from "./request-error.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 
-const defaultDeadlineMs = 3000;
-/** The timeout for connecting through another host. The probe's own timeout starts afterwards. */
-const dialDeadlineMs = 15_000;
 const bodyLimit = 4096;
 const healthAttempts = 3;
 
@@ -42,7 +40,7 @@ export interface ClientPair {
 export type ClientPairs = () => AsyncIterable<ClientPair>;
 
 export interface ProbesOptions {
-  /** The timeout of each probe in milliseconds. Defaults to 3000. Connecting through `dial` has a separate timeout of 15 s. */
+  /** The timeout of each probe in milliseconds. Connecting through `dial` has a separate timeout. */
   readonly deadlineMs?: number;
   /** Opens connections to the listeners. Defaults to connecting directly from this machine. */
   readonly dial?: Dial;
@@ -55,7 +53,7 @@ interface ProbeTransport {
   readonly dial: Dial | undefined;
 }
 
-export function openProbes({ deadlineMs = defaultDeadlineMs, dial, clients }: ProbesOptions = {}): Probes {
+export function openProbes({ deadlineMs = getDeadlineMs("probe"), dial, clients }: ProbesOptions = {}): Probes {
   const transport = { deadlineMs, dial };
   return {
     served: (endpoint, signal) => served(endpoint, transport, signal),
@@ -106,7 +104,7 @@ async function reach(
   { host, port }: Pick<Endpoint, "host" | "port">,
   signal: AbortSignal | undefined,
 ): Promise<Duplex> {
-  const late = timeoutSignal(dialDeadlineMs);
+  const late = timeoutSignal(getDeadlineMs("dial"));
   try {
     return await dial({ kind: "tcp", host, port }, AbortSignal.any([late, ...(signal ? [signal] : [])]));
   } catch (error) {

@@ -6,8 +6,8 @@ import { AppError } from "../../core/model/errors.ts";
 import { TimeoutError } from "../system/timeout-error.ts";
 import { unreachable } from "./grpc-connect.ts";
 import { anyCertificate, readPresentedChain } from "./presented-chain.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 
-const defaultDeadlineMs = 5000;
 
 /**
  * Returns the served certificates as DER, leaf first. `serverName` is sent as SNI (RFC 6066) and defaults to the host unless that
@@ -16,7 +16,7 @@ const defaultDeadlineMs = 5000;
  */
 export async function fetchServedChain(
   { host, port, serverName }: Pick<Endpoint, "host" | "port" | "serverName">,
-  { deadlineMs = defaultDeadlineMs }: { readonly deadlineMs?: number } = {},
+  { deadlineMs = getDeadlineMs("handshake") }: { readonly deadlineMs?: number } = {},
 ): Promise<readonly Uint8Array[]> {
   const name = serverName ?? (isIP(host) === 0 ? host : null);
   const socket = connect({

@@ -16,6 +16,7 @@ import {
   stopRequest,
 } from "./cri-messages.ts";
 import { systemNamespace, type PodContainer, type PodRuntime } from "./pod-runtime.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 
 /**
  * The CRI versions to try. containerd 1.6+, CRI-O 1.20+ and cri-dockerd support v1; older runtimes and dockershim use v1alpha2.
@@ -34,7 +35,6 @@ type Method =
 /** Makes one call on an open connection. */
 type Call = (method: Method, request: Uint8Array, extraMs?: number) => Promise<Uint8Array>;
 
-const deadlineMs = 20_000;
 /** The extra timeout for calls that stop or remove something. Stopping a sandbox runs CNI plugins. */
 const effectMs = 120_000;
 const statusCacheMs = 3000;
@@ -45,7 +45,7 @@ export function criRuntime(socket: string, dial?: Dial): PodRuntime {
   let version: Version | null = null;
   const readStatus = createStatusReader();
   const withConnection = shareConnection(() =>
-    openGrpc({ kind: "unix", path: socket }, { deadlineMs, dial }),
+    openGrpc({ kind: "unix", path: socket }, { deadlineMs: getDeadlineMs("containerRuntime"), dial }),
   );
 
   async function connected<T>(action: (call: Call) => Promise<T>, signal?: AbortSignal): Promise<T> {
@@ -56,7 +56,7 @@ export function criRuntime(socket: string, dial?: Dial): PodRuntime {
         return action((method, request, extraMs = 0) =>
           connection.unary(`/runtime.${knownVersion}.RuntimeService/${method}`, request, {
             ...(signal && { signal }),
-            deadlineMs: deadlineMs + extraMs,
+            deadlineMs: getDeadlineMs("containerRuntime") + extraMs,
           }),
         );
       });

@@ -101,8 +101,6 @@ export interface ConnectOptions extends DatabaseAccess {
   readonly database: string;
 }
 
-/** The timeout of one SQL statement, in ms. It is shorter than the 50 s for which InnoDB waits for a lock by default. */
-export const statementMs = 20_000;
 
 export function textOfFirstValue({ rows }: SqlResult): string {
   return Buffer.from(rows[0]?.[0] ?? []).toString();

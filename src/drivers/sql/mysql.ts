@@ -2,17 +2,8 @@
 import type { Connection } from "mysql2";
 import { foreignText, makeReason } from "../../core/model/reason.ts";
 import { timeoutSignal } from "../system/timeout-signal.ts";
-import {
-  type SqlResult,
-  bytesOfRow,
-  type ConnectOptions,
-  type Database,
-  type Dialect,
-  type StatementPart,
-  SqlError,
-  type SqlFault,
-  statementMs,
-} from "./database.ts";
+import { type SqlResult, bytesOfRow, type ConnectOptions, type Database, type Dialect, type StatementPart, SqlError, type SqlFault } from "./database.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 
 const name = (identifier: string): string => `\`${identifier.replaceAll("`", "``")}\``;
 const read = (column: string, isText: boolean): string =>
@@ -51,7 +42,7 @@ const faults: Readonly<Record<number, SqlFault>> = {
 
 export async function connectMysql(options: ConnectOptions): Promise<Database> {
   const { dial, target, user, password, database, tls, allowsPublicKeyRetrieval = false } = options;
-  const stream = await dial(target, timeoutSignal(statementMs));
+  const stream = await dial(target, timeoutSignal(getDeadlineMs("sql")));
   try {
     const { createConnection } = await import("mysql2");
     const connection = createConnection({
@@ -102,7 +93,7 @@ function execute(connection: Connection, parts: readonly StatementPart[]): Promi
     })
     .join("");
   return new Promise((done, fail) => {
-    connection.query({ sql, rowsAsArray: true, timeout: statementMs }, (error, result) => {
+    connection.query({ sql, rowsAsArray: true, timeout: getDeadlineMs("sql") }, (error, result) => {
       if (error) fail(sqlError(error));
       else if (Array.isArray(result)) done({ rows: result.map(bytesOfRow), changed: 0 });
       else done({ rows: [], changed: (result as { readonly affectedRows: number }).affectedRows });

@@ -3,17 +3,8 @@ import type { Duplex } from "node:stream";
 import type { Client } from "pg";
 import { foreignText, makeReason } from "../../core/model/reason.ts";
 import { timeoutSignal } from "../system/timeout-signal.ts";
-import {
-  type SqlResult,
-  bytesOfRow,
-  type ConnectOptions,
-  type Database,
-  type Dialect,
-  type StatementPart,
-  SqlError,
-  type SqlFault,
-  statementMs,
-} from "./database.ts";
+import { type SqlResult, bytesOfRow, type ConnectOptions, type Database, type Dialect, type StatementPart, SqlError, type SqlFault } from "./database.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 
 const name = (identifier: string): string => `"${identifier.replaceAll('"', '""')}"`;
 
@@ -44,7 +35,7 @@ const faults: Readonly<Record<string, SqlFault>> = {
 
 export async function connectPostgresql(options: ConnectOptions): Promise<Database> {
   const { dial, target, user, password, database, tls } = options;
-  const stream = connected(await dial(target, timeoutSignal(statementMs)));
+  const stream = connected(await dial(target, timeoutSignal(getDeadlineMs("sql"))));
   try {
     const { Client: PgClient } = await import("pg");
     const client = new PgClient({
@@ -58,8 +49,8 @@ export async function connectPostgresql(options: ConnectOptions): Promise<Databa
         ...(tls.verifies === "name" ? {} : { checkServerIdentity: () => undefined }),
         ...(tls.ca === null ? {} : { ca: tls.ca }),
       },
-      connectionTimeoutMillis: statementMs,
-      query_timeout: statementMs,
+      connectionTimeoutMillis: getDeadlineMs("sql"),
+      query_timeout: getDeadlineMs("sql"),
     });
     // Errors are reported by the statement that they affect.
     client.on("error", () => {});

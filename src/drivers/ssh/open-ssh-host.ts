@@ -21,6 +21,7 @@ import {
 import { toLoginError, toShellError } from "./ssh-errors.ts";
 import { openForwards, type Forwards } from "./ssh-forwards.ts";
 import { startMaster, type SshMaster } from "./ssh-master.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 
 export interface OpenSshHostOptions {
   readonly name: string;
@@ -70,7 +71,7 @@ function passwordIn({ sudoPasswordFile }: SshReach): OpenSshHostOptions["sudoPas
  * command-failed or endpoint-unreachable.
  */
 export function openSshHost(options: OpenSshHostOptions): Host {
-  const { name, reach, connectTimeoutMs: timeoutMs = 30_000 } = options;
+  const { name, reach, connectTimeoutMs: timeoutMs = getDeadlineMs("sshLogin") } = options;
   const ssh: SshProgram = { host: name, program: options.sshProgram ?? "ssh" };
   const login = once(options.sshPassword);
   const sudo = reach.sudo ? { password: once(options.sudoPassword ?? passwordIn(reach)) } : null;

@@ -2,6 +2,7 @@
 import type { NodeConnection } from "../../core/model/cluster/cluster.ts";
 import { hostPort } from "../../core/model/cluster/live.ts";
 import type { StreamTarget } from "../system/host.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 
 export type SshReach = Extract<NodeConnection, { readonly kind: "ssh" }>;
 
@@ -14,7 +15,6 @@ export interface SshConnectionConfig {
 
 /** Disables the terminal, X11 forwarding and agent forwarding. */
 const quiet = ["-T", "-x", "-a"] as const;
-const connectSeconds = 10;
 
 /** Returns the connection options that the operator specified: configuration file, user, port, identity and jump host. */
 function connectionArguments({
@@ -51,7 +51,7 @@ export function masterArguments(place: SshConnectionConfig, usesPassword: boolea
     place.controlPath,
     ...options([
       `ControlPersist=${idleSeconds}`,
-      `ConnectTimeout=${connectSeconds}`,
+      `ConnectTimeout=${Math.ceil(getDeadlineMs("sshConnect") / 1000)}`,
       "ServerAliveInterval=5",
       "ServerAliveCountMax=3",
       "ClearAllForwardings=yes",

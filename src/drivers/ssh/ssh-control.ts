@@ -2,13 +2,13 @@
 // `ssh -O` does without starting a process. Callers fall back to `ssh -O` on any failure, which also explains the failure.
 import { connect } from "node:net";
 import type { Forward } from "./ssh-arguments.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 
 const protocolVersion = 4;
 const types = { hello: 1, terminate: 0x1000_0005, openForward: 0x1000_0006, ok: 0x8000_0001 } as const;
 const localForward = 1;
 /** The port number which means that the host field is the path of a Unix socket. */
 const unixSocketPort = 0xffff_fffe;
-const timeoutMs = 3000;
 
 type Field = number | string;
 
@@ -35,7 +35,7 @@ export async function requestExit(controlPath: string): Promise<void> {
 function sendRequests(path: string, requests: readonly (readonly Field[])[]): Promise<boolean> {
   const expected = [types.hello, ...requests.map(() => types.ok)];
   return new Promise((resolve) => {
-    const socket = connect({ path, timeout: timeoutMs });
+    const socket = connect({ path, timeout: getDeadlineMs("sshControl") });
     let received = Buffer.alloc(0);
     const finish = (isConfirmed: boolean): void => {
       socket.destroy();

@@ -16,6 +16,7 @@ import { requestForwards } from "./ssh-control.ts";
 import type { ChannelOutcome } from "./ssh-log.ts";
 import type { SshMaster } from "./ssh-master.ts";
 import { waitForConnect, plainTarget } from "./streams.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 
 export interface Forwards {
   connect(target: StreamTarget, signal: AbortSignal | undefined): Promise<Socket>;
@@ -28,7 +29,6 @@ export interface ForwardsOptions {
   readonly master: SshMaster;
 }
 
-const verdictMs = 10_000;
 /**
  * How long to wait for ssh to log a new channel. ssh logs it immediately, so a timeout means that the log format is not
  * recognized.
@@ -83,7 +83,7 @@ export function openForwards({ ssh, place, directory: folder, master }: Forwards
 
   async function connect(target: StreamTarget, signal: AbortSignal | undefined): Promise<Socket> {
     const { socket, verdict } = await begin(await pathTo(target), signal);
-    const found = await awaitWithTimeout(verdict ?? unloggedOutcome(master), verdictMs, late);
+    const found = await awaitWithTimeout(verdict ?? unloggedOutcome(master), getDeadlineMs("sshForward"), late);
     if (found.isOpen && !signal?.aborted) return socket;
     socket.destroy();
     signal?.throwIfAborted();

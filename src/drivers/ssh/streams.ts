@@ -3,8 +3,8 @@ import type { Socket } from "node:net";
 import type { GrpcTarget } from "../network/grpc-connect.ts";
 import type { StreamTarget } from "../system/host.ts";
 import { TimeoutError } from "../system/timeout-error.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 
-const connectMs = 10_000;
 
 /** Converts the address of a TCP or Unix socket to a `GrpcTarget` without TLS, for use in error messages. */
 export function plainTarget(target: StreamTarget): GrpcTarget {
@@ -25,7 +25,7 @@ export function waitForConnect(socket: Socket, signal: AbortSignal | undefined):
       settle(() => reject(error));
     };
     const onAbort = (): void => fail(signal?.reason as Error);
-    const timer = setTimeout(() => fail(new TimeoutError()), connectMs);
+    const timer = setTimeout(() => fail(new TimeoutError()), getDeadlineMs("sshForward"));
     signal?.addEventListener("abort", onAbort, { once: true });
     socket.once("error", fail);
     socket.once("connect", () => settle(() => resolve(socket)));

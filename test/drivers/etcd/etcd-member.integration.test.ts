@@ -18,7 +18,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
 import { isReason } from "../../../src/core/model/reason.ts";
-import { openEtcdMember, readDeadlineMs } from "../../../src/drivers/etcd/etcd-member.ts";
+import { openEtcdMember } from "../../../src/drivers/etcd/etcd-member.ts";
 import type { EtcdTarget } from "../../../src/engine/ports/live.ts";
 import type { LabPair } from "../../../src/lab/lab-issuer.ts";
 import {
@@ -35,6 +35,7 @@ import {
 import { freshFolder } from "../../support/fixtures.ts";
 import { day, expired, now, valid } from "../../support/machine-time.ts";
 import { needs } from "../../support/prerequisites.ts";
+import { neverMs, setDeadlines } from "../../support/deadlines.ts";
 
 const member = openEtcdMember("/");
 
@@ -105,19 +106,18 @@ describe("an etcd member whose server certificate has expired", needs("etcd", "e
     const silent = createServer((socket) => void taken.push(socket));
     await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
     const { port } = silent.address() as AddressInfo;
-    const elapsed = async (endpoints: EtcdTarget["endpoints"]) => {
-      const since = performance.now();
-      const failure = await member.checkHealth(target({ endpoints }));
-      return { failure, ms: performance.now() - since };
-    };
     try {
-      const answered = await elapsed([at(port), at(made.etcd.port)]);
-      expect(answered.failure).toBeNull();
-      expect(answered.ms).toBeLessThan(readDeadlineMs);
-      const mute = await elapsed([at(port), at(port)]);
-      expect(mute.failure).toSatisfy(isReason);
-      expect(mute.ms).toBeGreaterThan(readDeadlineMs - 100);
-      expect(mute.ms).toBeLessThan(2 * readDeadlineMs);
+      setDeadlines({ etcdRequest: neverMs });
+      expect(await member.checkHealth(target({ endpoints: [at(port), at(made.etcd.port)] }))).toBeNull();
+      // Both silent endpoints are tried before the first one times out.
+      const [stop, before] = [new AbortController(), taken.length];
+      const mute = target({ endpoints: [at(port), at(port)] });
+      const waiting = Promise.allSettled([member.checkHealth(mute, stop.signal)]);
+      await expect.poll(() => taken.length).toBe(before + 2);
+      stop.abort();
+      await waiting;
+      setDeadlines({ etcdRequest: 100 });
+      expect(await member.checkHealth(mute)).toSatisfy(isReason);
     } finally {
       for (const socket of taken) socket.destroy();
       silent.close();

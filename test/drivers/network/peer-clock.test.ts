@@ -6,6 +6,7 @@ import { findNewestChangeUnder } from "../../../src/drivers/discovery/files/newe
 import { fetchPeerTime } from "../../../src/drivers/network/peer-clock.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { closeServers, http, silent } from "../../support/tls-server.ts";
+import { neverMs, setDeadlines } from "../../support/deadlines.ts";
 
 afterAll(closeServers);
 
@@ -33,6 +34,7 @@ describe("another machine", () => {
     const garbled = await http((_, response) => void response.writeHead(200, { date: "soon" }).end());
     expect(await fetchPeerTime(urlOf(undated))).toBeNull();
     expect(await fetchPeerTime(urlOf(garbled))).toBeNull();
+    setDeadlines({ peerClock: 50, localClock: neverMs });
     expect(await fetchPeerTime(urlOf(await silent()))).toBeNull();
     expect(await fetchPeerTime("http://127.0.0.1:1")).toBeNull();
     expect(await fetchPeerTime("not a url")).toBeNull();
@@ -42,9 +44,8 @@ describe("another machine", () => {
 
 describe("a local listener", () => {
   it("times out sooner than a remote one if it accepts connections but never responds", async () => {
-    const from = performance.now();
+    setDeadlines({ peerClock: neverMs, localClock: 50 });
     expect(await fetchPeerTime(urlOf(await silent()))).toBeNull();
-    expect(performance.now() - from).toBeLessThan(1900);
   });
 });
 

@@ -1,8 +1,7 @@
 // Probes against real loopback servers with various certificates.
 import { connect } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
 import { createSecureContext } from "node:tls";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Endpoint } from "../../../src/core/model/cluster/live.ts";
 import { parseCertificate } from "../../../src/core/pki/certificate.ts";
 import { sha256Hex } from "../../../src/core/pki/fingerprints.ts";
@@ -12,6 +11,7 @@ import { freePorts } from "../../support/etcd-server.ts";
 import { expired, valid, years } from "../../support/machine-time.ts";
 import { needs } from "../../support/prerequisites.ts";
 import { closeServers, http, https, mutualTls, servingPair, silent } from "../../support/tls-server.ts";
+import { neverMs, setDeadlines } from "../../support/deadlines.ts";
 
 const probes = openProbes();
 const made = {} as { valid: LabPair; expired: LabPair };
@@ -81,22 +81,22 @@ describe("the certificate presented", () => {
   });
 
   it("times out at the deadline, regardless of what the server sends", async () => {
-    const before = performance.now();
+    setDeadlines({ min: neverMs, probe: 300 });
+    const hurried = openProbes();
     const results = await Promise.all([
-      probes.served(await silent()),
+      hurried.served(await silent()),
       // The beginning of a TLS record, byte by byte.
-      probes.served(await silent("\u0016\u0003\u0003\u003f\u0000")),
-      probes.checkHealth(await silent(), "/readyz"),
+      hurried.served(await silent("\u0016\u0003\u0003\u003f\u0000")),
+      hurried.checkHealth(await silent(), "/readyz"),
     ]);
     expect(results[0]).toEqual({ state: "unreachable", reason: "no answer in time" });
     expect(results[1]).toMatchObject({ state: "unreachable" });
     expect(results[2]).toEqual("/readyz is not answered: no answer in time");
-    expect(performance.now() - before).toBeLessThan(10_000);
   });
 
   it("is awaited for exactly the configured timeout", async () => {
+    setDeadlines({ min: neverMs });
     const hurried = openProbes({ deadlineMs: 100 });
-    const before = performance.now();
     expect(await hurried.served(await silent())).toEqual({
       state: "unreachable",
       reason: "no answer in time",
@@ -104,7 +104,6 @@ describe("the certificate presented", () => {
     expect(await hurried.checkHealth(await silent(), "/readyz")).toEqual(
       "/readyz is not answered: no answer in time",
     );
-    expect(performance.now() - before).toBeLessThan(5000);
   });
 
   it("is not awaited once the signal is aborted", async () => {
@@ -175,10 +174,12 @@ describe("a health check", () => {
 describe("a tunnel through another host", () => {
   it("does not count a slow connection setup against the listener's timeout", async () => {
     const endpoint = await answering(200);
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
     const slow = openProbes({
       deadlineMs: 1500,
       dial: async () => {
-        await sleep(2000);
+        await vi.advanceTimersByTimeAsync(2000);
         return connect({ host: endpoint.host, port: endpoint.port });
       },
     });

@@ -371,12 +371,11 @@ esac
     });
     expect(await processes.stop("etcd", { graceSeconds: 1 })).toEqual([]);
     expect(readFileSync(join(directory, "said"), "utf8")).toBe("stop\n");
-    const since = performance.now();
-    await expect(processes.revive("etcd", { timeoutSeconds: 5 })).rejects.toMatchObject({
+    await expect(processes.revive("etcd", { timeoutSeconds: 20 })).rejects.toMatchObject({
       code: "process-not-revived",
+      // Waiting for the background process would end in a timeout instead.
       params: { consumer: "etcd", through: "command", reason: "no such unit" },
     });
-    expect(performance.now() - since).toBeLessThan(4000);
     expect(existsSync(pidFile)).toBe(false);
   });
 

@@ -24,6 +24,7 @@ import { codeOf, failureOf } from "../../support/failures.ts";
 import { needs } from "../../support/prerequisites.ts";
 import { readProcFile } from "../../support/proc-file.ts";
 import { startSshd, type Sshd, type SshdOptions } from "../../support/sshd.ts";
+import { finished } from "../../support/cli.ts";
 
 const reach: SshReach = {
   kind: "ssh",
@@ -499,13 +500,11 @@ describe("over OpenSSH", needs("ssh-server"), () => {
     ],
   ])("does not delay process exit once it is closed%s", async (_, before) => {
     const sshd = await sshdWith();
-    const body = `${before} await host.close(); console.log("closed");`;
+    const body = `${before} await host.close();
+      console.log(process.getActiveResourcesInfo().includes("Timeout") ? "timer pending" : "closed");`;
     const outfile = await ownerOf(sshd, ownDirectory(), body);
     const owner = spawn(process.execPath, [outfile], { stdio: ["ignore", "pipe", "inherit"] });
-    await new Promise((resolve) => owner.stdout.once("data", resolve));
-    const since = performance.now();
-    await new Promise((resolve) => owner.once("exit", resolve));
-    expect(performance.now() - since).toBeLessThan(5000);
+    expect(await finished(owner)).toMatchObject({ code: 0, out: "closed\n" });
   });
 
   it("leaves no process, socket or directory behind", async () => {

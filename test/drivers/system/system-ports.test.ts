@@ -54,7 +54,8 @@ describe("concurrently requested keys", () => {
 
 describe("clock and randomness", () => {
   it("return milliseconds and the requested number of bytes", () => {
-    expect(Math.abs(systemClock.now() - Date.now())).toBeLessThan(1000);
+    const times = [Date.now(), systemClock.now(), Date.now()];
+    expect(times).toEqual(times.toSorted((a, b) => a - b));
     expect(systemRandomness.bytes(32)).toHaveLength(32);
     expect(systemRandomness.bytes(32)).not.toEqual(systemRandomness.bytes(32));
   });

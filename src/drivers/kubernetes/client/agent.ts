@@ -5,8 +5,8 @@ import type { Duplex } from "node:stream";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { type Dial, tlsOver } from "../../network/dial.ts";
 import { timeoutSignal } from "../../system/timeout-signal.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
-const dialDeadlineMs = 15_000;
 
 /** Proxies and firewalls drop idle connections. Closing them first keeps a write from using a dead one. */
 const idleMs = 30_000;
@@ -33,7 +33,7 @@ function withDial<T extends PlainAgent>(
     const place = { kind: "tcp", host: options.host ?? "", port: Number(options.port) } as const;
     const pending = new AbortController();
     dials.add(pending);
-    dial(place, AbortSignal.any([pending.signal, timeoutSignal(dialDeadlineMs)]))
+    dial(place, AbortSignal.any([pending.signal, timeoutSignal(getDeadlineMs("dial"))]))
       .finally(() => dials.delete(pending))
       .then((stream) => start(stream, options as ConnectionOptions))
       .then((socket) => done(null, socket), done);

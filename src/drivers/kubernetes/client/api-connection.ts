@@ -11,6 +11,7 @@ import { TimeoutError } from "../../system/timeout-error.ts";
 import type { KubeRequestOptions } from "./client.ts";
 import { isUpgraded, parseRetryAfter, parseApiError, type Upgraded } from "./http-responses.ts";
 import type { ApiRequest, ApiTransport, TlsAndCredentials } from "./transport.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
 export interface ApiCallOptions extends KubeRequestOptions {
   readonly limitBytes?: number;
@@ -40,7 +41,6 @@ export interface ApiConnection extends Pick<ApiTransport, "presented" | "respond
 /** The details about the Kubernetes API client that are included in an `api-refused` error, which reports a rejected request. */
 export type ApiClientDetails = Pick<AppError<"api-refused">["params"], "kubectl" | "credentials">;
 
-const defaultDeadlineMs = 10_000;
 /** Enough for a page of 250 objects of 250 KB each. */
 const defaultLimitBytes = 64 * 2 ** 20;
 const refusalLimitBytes = 2 ** 20;
@@ -135,7 +135,7 @@ async function withTimeout<T>(
   work: (attempt: Attempt) => Promise<T>,
   mayLogInAgain = true,
 ): Promise<T> {
-  const { signal, deadlineMs = defaultDeadlineMs, ignoresRetryAfter } = options;
+  const { signal, deadlineMs = getDeadlineMs("apiRequest"), ignoresRetryAfter } = options;
   const credentials = await untilAborted(transport.loadTlsAndCredentials(), signal);
   const late = new TimeoutError();
   const timer = startCallTimer({ deadlineMs, idleMs: deadlineMs }, () => late);

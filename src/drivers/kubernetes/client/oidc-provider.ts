@@ -23,8 +23,8 @@ import { readPem } from "./kubeconfig-files.ts";
 import { dialThroughProxy, proxyFor } from "./proxy.ts";
 import { bareHost, portOf } from "./server-url.ts";
 import { readSystemRoots } from "./system-roots.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
-const timeoutMs = 15_000;
 const maxResponseBytes = 2 ** 20;
 
 interface Provider {
@@ -109,7 +109,7 @@ async function send(
           ...(form && { "content-type": "application/x-www-form-urlencoded" }),
           ...headers,
         },
-        signal: timeoutSignal(timeoutMs),
+        signal: timeoutSignal(getDeadlineMs("oidc")),
       },
       form && new URLSearchParams(form).toString(),
     );

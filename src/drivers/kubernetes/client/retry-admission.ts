@@ -3,6 +3,7 @@ import { isAppError, orError } from "../../../core/model/errors.ts";
 import type { Timer } from "../../../engine/ports/live.ts";
 import { poll } from "../../../engine/ports/poll.ts";
 import type { KubeClient } from "./client.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
 const retryMs = 20_000;
 
@@ -22,7 +23,7 @@ export function withAdmissionRetry(client: KubeClient, timer: Timer): KubeClient
     return last;
   };
   // A webhook may take 30 s, which is longer than the default timeout of a request.
-  const slow = { deadlineMs: 35_000 };
+  const slow = { deadlineMs: getDeadlineMs("apiAdmission") };
   return {
     ...client,
     patch: (path, change, options) => retry(() => client.patch(path, change, { ...slow, ...options })),

@@ -10,6 +10,7 @@ import { type KubeClient, type KubeListOptions, refusalStatus } from "../client/
 import { collectionPath, objectPath } from "../objects.ts";
 import { identify } from "../resources/read-all.ts";
 import { createLimit } from "./limit.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
 export type ResourceVersion = Pick<ObjectRef, "group" | "version" | "resource">;
 
@@ -52,7 +53,7 @@ export interface ApiReader {
 
 /** Each parallel request needs its own connection, because the client uses HTTP/1.1. */
 const concurrency = 6;
-const pageDefaults = { pageSize: 500, deadlineMs: 30_000, isCompressed: true };
+const pageDefaults = { pageSize: 500, isCompressed: true };
 
 /** Runs `work` with a reader. Requests that are still running when `work` ends are cancelled. */
 export async function withApiReader<T>(
@@ -107,7 +108,7 @@ function createApiReader(client: KubeClient, signal: AbortSignal): ApiReader {
         const found = new Map<unknown, T>();
         const path = collectionPath({ namespace: null, ...query });
         try {
-          for await (const page of client.pages(path, { ...pageDefaults, ...query, signal })) {
+          for await (const page of client.pages(path, { ...pageDefaults, deadlineMs: getDeadlineMs("apiCheckPage"), ...query, signal })) {
             for (const item of page) {
               const value = convert(item);
               if (value !== null) found.set(identify(item), value);

@@ -9,8 +9,8 @@ import { unreachable } from "../../network/grpc-connect.ts";
 import { anyCertificate, readPresentedChain } from "../../network/presented-chain.ts";
 import { TimeoutError } from "../../system/timeout-error.ts";
 import { parseCertificates } from "./parse-pem-value.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
-export const handshakeMs = 5000;
 
 /**
  * Returns the certificates that the server at the other end of `stream` presents, and closes the stream. Rejects with the error
@@ -27,7 +27,7 @@ export async function handshake(
     ...(isIP(serverName) === 0 && { servername: serverName }),
   });
   const timeout = new TimeoutError();
-  const timer = setTimeout(() => socket.destroy(timeout), handshakeMs);
+  const timer = setTimeout(() => socket.destroy(timeout), getDeadlineMs("handshake"));
   const abort = (): void => void socket.destroy();
   signal?.addEventListener("abort", abort, { once: true });
   try {

@@ -13,9 +13,10 @@ import type { ApiReader } from "./api-reader.ts";
 import { handshake, toHandshakeError } from "./handshake.ts";
 import { createLimit } from "./limit.ts";
 import { findSecrets, type ParsedWorkload } from "./read-users.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
 /** A probe of a pod on an unreachable node takes until the timeout, and a DaemonSet can have thousands of pods. */
-const limits = { concurrency: 8, totalMs: 30_000 };
+const concurrency = 8;
 
 type Probe = (target: ProbeTarget) => Promise<Served>;
 
@@ -37,11 +38,11 @@ export function readBackends(
 }
 
 function createProbe(reader: ApiReader): Probe {
-  const limit = createLimit(limits.concurrency);
+  const limit = createLimit(concurrency);
   let endsAt: number | undefined;
   return (target) =>
     limit(async () => {
-      endsAt ??= performance.now() + limits.totalMs;
+      endsAt ??= performance.now() + getDeadlineMs("allPodProbes");
       const served: Served =
         performance.now() < endsAt
           ? await probePod(reader.client, target, reader.signal)

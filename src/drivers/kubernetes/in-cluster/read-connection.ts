@@ -12,9 +12,10 @@ import { readPem } from "../client/kubeconfig-files.ts";
 import { connectKubeClient, type KubeClientOptions, kubectlFlags } from "../client/open-kube-client.ts";
 import { dialThroughProxy, proxyFor } from "../client/proxy.ts";
 import { bareHost, portOf } from "../client/server-url.ts";
-import { handshake, handshakeMs, toHandshakeError } from "./handshake.ts";
+import { handshake, toHandshakeError } from "./handshake.ts";
 import { parseBundle } from "./parse-pem-value.ts";
 import { emptyFacts, type ReadOptions, tryReadInCluster } from "./read-in-cluster.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
 /**
  * Reads all facts, including `connection`. An unreachable API server or rejected credentials are reported in
@@ -86,7 +87,7 @@ async function probeServer(
     const stream = proxy
       ? await dialThroughProxy(proxy, { environment, cluster: access.cluster })(
           { kind: "tcp", ...target },
-          AbortSignal.any([timeoutSignal(handshakeMs), ...(signal ? [signal] : [])]),
+          AbortSignal.any([timeoutSignal(getDeadlineMs("handshake")), ...(signal ? [signal] : [])]),
         )
       : connect(target);
     return await handshake(stream, serverName, signal);

@@ -15,6 +15,7 @@ import {
   toStoredObject,
   mayHoldPem,
 } from "./parse-stored.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
 /** The API server leaves these objects out. Helm releases are often most of the bytes in a cluster's Secrets. */
 const fieldSelectors = {
@@ -83,7 +84,7 @@ export async function readClusterCa(reader: ScopedReader): Promise<readonly Cert
 
 /** Reads when cert-manager plans to renew each of its Secrets. */
 export async function readRenewalTimes(reader: ScopedReader): Promise<ReadonlyMap<string, number>> {
-  const query = { group: "cert-manager.io", versions: ["v1"], resource: "certificates", deadlineMs: 10_000 };
+  const query = { group: "cert-manager.io", versions: ["v1"], resource: "certificates", deadlineMs: getDeadlineMs("apiRequest") };
   return new Map((await listInScope(reader, query, parseRenewalTime)).items);
 }
 

@@ -11,6 +11,7 @@ import { toPodTemplate } from "../resources/pod-template.ts";
 import { rootCa, parsePodObjects } from "../resources/pods.ts";
 import { parseController } from "../resources/workloads.ts";
 import { listInScope, type ScopedList, type ScopedReader } from "./list-in-scope.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
 /** An object, as `KIND/NAMESPACE/NAME`, and the formatted names of the Secrets and ConfigMaps that it refers to. */
 export interface References {
@@ -88,7 +89,7 @@ async function readGateways<T>(
   api: { readonly group: string; readonly versions: readonly string[] },
   convert: (item: Json) => T,
 ): Promise<ScopedList<T>> {
-  const query = { ...api, resource: "gateways", deadlineMs: 10_000, isRequired } as const;
+  const query = { ...api, resource: "gateways", deadlineMs: getDeadlineMs("apiRequest"), isRequired } as const;
   const isQuiet = reader.scope.namespaces.length > 0;
   const everywhere = { ...reader, scope: { ...reader.scope, namespaces: [] } };
   const all = await listInScope(everywhere, { ...query, isQuiet }, convert);

@@ -15,6 +15,7 @@ import { parseCsr, withCondition } from "../resources/csrs.ts";
 import { withApiReader } from "./api-reader.ts";
 import { readBackends } from "./read-backends.ts";
 import { readCsrFacts } from "./read-csrs.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
 export interface RepairObjectsOptions {
   readonly client: KubeClient;
@@ -52,7 +53,7 @@ export function openRepairObjects(
     },
     async checkKubelet(node) {
       const result = await orError(
-        client.text(`/api/v1/nodes/${encodeURIComponent(node)}/proxy/healthz`, { deadlineMs: 10_000 }),
+        client.text(`/api/v1/nodes/${encodeURIComponent(node)}/proxy/healthz`, { deadlineMs: getDeadlineMs("apiRequest") }),
       );
       return isAppError(result) ? toFailureReason(result) : null;
     },

@@ -10,18 +10,19 @@ import { withoutValues } from "../conditional-write.ts";
 import type { ApiReader } from "./api-reader.ts";
 import { createLimit } from "./limit.ts";
 import type { ParsedCaller } from "./parse-callers.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
 /** A backend that is down makes a call hang, and hundreds of custom resources can share one conversion webhook. */
-const limits = { concurrency: 8, callMs: 8000, totalMs: 20_000 };
+const concurrency = 8;
 
 const notSent = { state: "not-sent" } as const;
 const timedOut = { state: "failed", message: makeReason("timed-out") } as const;
 
 /** Returns the callers with the results of their calls. No call is sent outside the scope, or to a backend that has timed out. */
 export function sendCalls(reader: ApiReader, callers: readonly ParsedCaller[]): Promise<readonly Caller[]> {
-  const limit = createLimit(limits.concurrency);
+  const limit = createLimit(concurrency);
   const hanging = new Set<string>();
-  const endsAt = performance.now() + limits.totalMs;
+  const endsAt = performance.now() + getDeadlineMs("allBackendCalls");
   const send = async ({ caller, callPath }: ParsedCaller): Promise<Caller> => {
     if (callPath === null || !caller.isInScope) return caller;
     const call = await limit(async () => {
@@ -47,7 +48,7 @@ export function sendCalls(reader: ApiReader, callers: readonly ParsedCaller[]): 
 async function sendCall({ client, signal }: ApiReader, { ref }: Caller, path: string): Promise<CallResult> {
   const isConversion = ref.kind === "conversion";
   try {
-    const response = await client.get(path, { signal, deadlineMs: limits.callMs });
+    const response = await client.get(path, { signal, deadlineMs: getDeadlineMs("backendCall") });
     // A 404 can come from the API server itself, and an empty list needs no conversion.
     const wasCalled = response !== null && (!isConversion || arrayOrEmpty(response["items"]).length > 0);
     return wasCalled ? { state: "succeeded" } : notSent;

@@ -10,6 +10,7 @@ import { withApiReader } from "./api-reader.ts";
 import { parseCallers } from "./parse-callers.ts";
 import { sendCalls } from "./send-calls.ts";
 import { listTestWrites, type TestWrite } from "./test-writes.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
 const notSent = { state: "not-sent" } as const;
 const maxWrites = 6;
@@ -45,7 +46,7 @@ async function sendWrite(
   { name, failurePolicy, matchConditions }: Webhook,
 ): Promise<CallResult> {
   try {
-    await client[verb](path, body, { dryRun: true, deadlineMs: 35_000 });
+    await client[verb](path, body, { dryRun: true, deadlineMs: getDeadlineMs("apiAdmission") });
     // An accepted write proves nothing if the API server may have skipped the webhook or ignored its failure.
     const isCertain = failurePolicy !== "Ignore" && matchConditions.length === 0;
     return isCertain ? { state: "succeeded" } : notSent;

@@ -3,9 +3,9 @@ import { timeoutSignal } from "../../system/timeout-signal.ts";
 import type { NodeLogin } from "../client/node-access.ts";
 import { parseDataObject } from "../resources/data-objects.ts";
 import { withProbe } from "./probe.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
 const path = "/api/v1/namespaces/kube-system/configmaps/kubeadm-config";
-const timeoutMs = 3000;
 
 /**
  * Returns kubeadm's ClusterConfiguration as text, or null if it cannot be read for any reason: a renewal must not depend on the
@@ -13,7 +13,7 @@ const timeoutMs = 3000;
  */
 export async function fetchClusterConfiguration(login: NodeLogin): Promise<string | null> {
   try {
-    const item = await withProbe(login, [timeoutSignal(timeoutMs)], ({ client, options }) =>
+    const item = await withProbe(login, [timeoutSignal(getDeadlineMs("apiOptional"))], ({ client, options }) =>
       client.get(path, options),
     );
     return item && (parseDataObject(item).data["ClusterConfiguration"] ?? "");

@@ -12,11 +12,10 @@ import { parsePodFields } from "../resources/pods.ts";
 import { ignoreNotFound, readAll } from "../resources/read-all.ts";
 import { awaitChanges, prepareWatch } from "./await-changes.ts";
 import { describeProbeError, withProbe, type Probe } from "./probe.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
 const namespace = "kube-system";
 const annotation = "control-plane.alpha.kubernetes.io/leader";
-/** Releasing a lease saves at most 15 s, so it must not take long. */
-const releaseMs = 3000;
 const releaseAttempts = 3;
 
 /**
@@ -60,7 +59,7 @@ export async function releaseLease(
   release: LeaseRelease & NodeLogin,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  const deadline = AbortSignal.any([timeoutSignal(releaseMs), ...(signal ? [signal] : [])]);
+  const deadline = AbortSignal.any([timeoutSignal(getDeadlineMs("apiOptional")), ...(signal ? [signal] : [])]);
   for (let attempt = 0; attempt < releaseAttempts && !deadline.aborted; attempt += 1) {
     try {
       return await withProbe(release, [deadline], (probe) => clearHolder(probe, release));

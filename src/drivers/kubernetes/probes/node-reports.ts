@@ -15,8 +15,8 @@ import { listNodes, type Node, nodesPath, parseNode } from "../resources/nodes.t
 import { ignoreNotFound, readAll } from "../resources/read-all.ts";
 import { awaitChanges, prepareWatch } from "./await-changes.ts";
 import { describeProbeError, describeRefusal, failAs, withProbe, type Probe } from "./probe.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
-const proxyMs = 3000;
 const nodeLeasesPath = leasesPath("kube-node-lease");
 
 type NodeReportsResult = { readonly nodes: readonly NodeReport[] } | { readonly failure: Reason };
@@ -95,7 +95,7 @@ export async function isRejectedByKubelet(
   signal?: AbortSignal,
 ): Promise<boolean> {
   try {
-    await withProbe(access, [timeoutSignal(proxyMs), signal], ({ client, options }) =>
+    await withProbe(access, [timeoutSignal(getDeadlineMs("apiOptional")), signal], ({ client, options }) =>
       client.text(`${nodesPath}/${encodeURIComponent(node)}/proxy/healthz`, options),
     );
     return false;

@@ -6,9 +6,8 @@ import { timeoutSignal } from "../../system/timeout-signal.ts";
 import { refusalStatus } from "../client/client.ts";
 import type { NodeLogin } from "../client/node-access.ts";
 import { describeProbeError, describeRefusal, failAs, withProbe } from "./probe.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 
-/** The timeout of the whole check. */
-const deadlineMs = 10_000;
 const namespace = "kube-system";
 const collection = `/api/v1/namespaces/${namespace}/configmaps`;
 
@@ -17,7 +16,7 @@ export async function checkWrite(
   { name, ...login }: WriteCheckRequest & NodeLogin,
   signal?: AbortSignal,
 ): Promise<Reason | null> {
-  const deadline = timeoutSignal(deadlineMs);
+  const deadline = timeoutSignal(getDeadlineMs("apiWriteCheck"));
   try {
     return await withProbe(login, [deadline, signal], async ({ client, options }) => {
       await client.create(collection, configMap(name), options).catch((error: unknown) => {
