@@ -63,6 +63,16 @@ function filesWith(cluster: MemoryRepair, text: string): readonly string[] {
 }
 
 describe("a repair", () => {
+  it("also refreshes the volumes of a retiring pod, which it does not probe", async () => {
+    const cluster = new MemoryRepair();
+    const { ports } = cluster.spawn();
+    const retiring = { namespace: "default", name: "retiring" };
+    const refreshed: unknown[] = [];
+    const api = { ...ports.api!, listBackendPods: async () => [retiring], refreshVolumes: async (pods: readonly unknown[]) => void refreshed.push(...pods) };
+    await runPlan({ ...ports, api }, cluster.plan());
+    expect(refreshed).toEqual([retiring]);
+  });
+
   it("replaces a CA without its key, while the caBundle trusts every pod", async () => {
     const cluster = new MemoryRepair();
     const process = cluster.spawn();

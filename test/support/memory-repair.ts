@@ -308,6 +308,7 @@ export class MemoryRepair {
         this.patch(ref, patch);
         return true;
       },
+      listBackendPods: async ({ namespace }) => this.pods.map(({ id }) => ({ namespace, name: id })),
       probePods: async () =>
         this.pods.map(({ id, leaf }) => ({
           id,

@@ -110,6 +110,8 @@ interface WorkloadApi {
 
 /** The servers behind webhooks and aggregated APIs. */
 interface BackendApi {
+  /** Lists the active pods that a Service selects. Unlike `probePods`, this includes those that a handover is retiring. */
+  listBackendPods(address: ServiceAddress): Promise<readonly Pick<Pod, "namespace" | "name">[]>;
   /** Returns the active pods that a Service selects, with the certificates that they serve. */
   probePods(address: ServiceAddress): Promise<readonly ProbedPod[]>;
   /** Sends a request that changes nothing and makes the API server call the backend. `not-sent` means that nothing was proved. */

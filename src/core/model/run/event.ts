@@ -99,7 +99,7 @@ export type RunEvent =
   /** `name` is the new peer URL, the ConfigMap, the workload, the CSR or the node. */
   | {
       readonly type: "reconfigured";
-      readonly what: "member" | "object" | "proxy" | "csr" | "stale-csr" | "kubelet";
+      readonly what: "member" | "object" | "proxy" | "stale-proxy" | "csr" | "stale-csr" | "kubelet";
       readonly name: string;
     }
   | { readonly type: "swept"; readonly paths: readonly string[] }

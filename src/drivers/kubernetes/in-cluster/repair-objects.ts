@@ -28,15 +28,19 @@ export function openRepairObjects(
   options: RepairObjectsOptions,
 ): Pick<
   ClusterApi,
-  "requireAccess" | "probePods" | "refreshVolumes" | "checkKubelet" | "readCsrs" | "decideCsr"
+  "requireAccess" | "listBackendPods" | "probePods" | "refreshVolumes" | "checkKubelet" | "readCsrs" | "decideCsr"
 > {
   const { client, clock } = options;
   return {
     async requireAccess(actions) {
       for (const action of actions) if (!(await isAllowed(client, action))) throw forbidden(options, action);
     },
+    async listBackendPods(address) {
+      const { pods } = await readBackend(client, address, false);
+      return pods.map(({ name }) => ({ namespace: address.namespace, name }));
+    },
     async probePods(address) {
-      const { pods } = await readBackend(client, address);
+      const { pods } = await readBackend(client, address, true);
       return pods.flatMap(({ uid, name, isReady, labels, served }) =>
         retiringLabel in labels ? [] : [{ id: uid, name, isReady, served }],
       );
@@ -106,9 +110,9 @@ function forbidden(
   });
 }
 
-function readBackend(client: KubeClient, address: ServiceAddress): Promise<Backend> {
+function readBackend(client: KubeClient, address: ServiceAddress, probes: boolean): Promise<Backend> {
   return withApiReader(client, undefined, async (reader) => {
-    const [backend] = await readBackends(reader, [address], { probes: true, workloads: Promise.resolve([]) });
+    const [backend] = await readBackends(reader, [address], { probes, workloads: Promise.resolve([]) });
     if (backend !== undefined && backend.state !== "unknown") return backend;
     const reason = makeReason("pod-list-failed", { cause: reader.unchecked()[0]?.reason ?? noReason });
     throw new AppError("step-failed", { step: formatBackend(address), reason });

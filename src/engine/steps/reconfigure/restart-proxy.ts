@@ -91,16 +91,21 @@ async function readText({ plan, ports }: RunContext, node: NodeName, path: strin
   return isAppError(found) || found.state === "absent" ? null : new TextDecoder().decode(found.bytes);
 }
 
-/** kube-proxy need not become ready in a rollback, because the old endpoint may be gone. */
+/** kube-proxy need not become ready in a rollback, because the old endpoint may be gone. A restart that was skipped is reported. */
+async function restartInRollback(context: RunContext, step: RestartProxyStep, nodes: readonly NodeName[]): Promise<void> {
+  const reason = await restartProxy(context, step, nodes);
+  if (reason?.code === "volume-stale") context.emit({ type: "reconfigured", what: "stale-proxy", name: reason.params.node });
+}
+
 async function prepareUndo(context: RunContext, steps: readonly RestartProxyStep[]): Promise<PreparedUndo> {
   const pending = steps.filter(({ id }) => currentRunView(context).steps.get(id)?.undone !== true);
   const inOrder = pending.map((step) => ({
     at: step.id,
     async run() {
-      await restartProxy(context, step, findReconfigured(context, step) ?? []);
+      await restartInRollback(context, step, findReconfigured(context, step) ?? []);
       await context.journal.append({ type: "undone", step: step.id, sha256: "restarted" });
     },
   }));
-  const afterRestore = finishRollback(context, steps, (_, step) => restartProxy(context, step, step.nodes));
+  const afterRestore = finishRollback(context, steps, (_, step) => restartInRollback(context, step, step.nodes));
   return { ...(await nothingToUndo()), inOrder, afterRestore };
 }

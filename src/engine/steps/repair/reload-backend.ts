@@ -143,10 +143,11 @@ async function reload(
     return last;
   };
 
-  const before = await api.probePods(address);
+  // A retiring pod still serves requests, and is reinstated if the handover fails.
+  const mounting = await api.listBackendPods(address);
   await context.lock.fence();
-  await api.refreshVolumes(before.map(({ name }) => ({ namespace: address.namespace, name })));
-  if (before.some(servesOther)) report(context, { what: "awaiting-reload", address, seconds: reloadSeconds });
+  await api.refreshVolumes(mounting);
+  if ((await api.probePods(address)).some(servesOther)) report(context, { what: "awaiting-reload", address, seconds: reloadSeconds });
   // A pod that cannot be probed is restarted too, because nothing shows that it has loaded the Secret.
   const outdated = (await awaitCurrent()).filter((pod) => !isCurrent(pod));
   const restarted = new Set<string>();
