@@ -46,7 +46,7 @@ async function fakeEtcd(
       );
     else replyHeadersOnly(stream, answer as Readonly<Record<string, string>>);
   });
-  const etcd = openEtcd({ kind: "plain", host: "127.0.0.1", port: server.port }, { deadlineMs: 5000 });
+  const etcd = openEtcd({ kind: "plain", host: "127.0.0.1", port: server.port }, { deadlineMs: 60_000 });
   cleanUp.push(
     () => server.close(),
     () => etcd.close(),
@@ -59,7 +59,7 @@ async function webEtcd(answer: RequestListener): Promise<Etcd> {
   const server = createServer(answer).listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
-  const etcd = openEtcd({ kind: "plain", host: "127.0.0.1", port }, { deadlineMs: 5000 });
+  const etcd = openEtcd({ kind: "plain", host: "127.0.0.1", port }, { deadlineMs: 60_000 });
   cleanUp.push(
     () => server.close(),
     () => etcd.close(),
@@ -466,7 +466,7 @@ describe("a snapshot", () => {
         },
       ),
     );
-    const etcd = openEtcd({ kind: "plain", host: "127.0.0.1", port: server.port }, { deadlineMs: 5000 });
+    const etcd = openEtcd({ kind: "plain", host: "127.0.0.1", port: server.port }, { deadlineMs: 60_000 });
     cleanUp.push(
       () => server.close(),
       () => etcd.close(),

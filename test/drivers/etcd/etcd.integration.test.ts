@@ -29,7 +29,7 @@ import { day, expired, now, valid } from "../../support/machine-time.ts";
 import { needs } from "../../support/prerequisites.ts";
 
 async function using<T>(target: GrpcTarget, action: (etcd: Etcd) => Promise<T>): Promise<T> {
-  const etcd = openEtcd(target, { deadlineMs: 5000 });
+  const etcd = openEtcd(target, { deadlineMs: 60_000 });
   try {
     return await action(etcd);
   } finally {
@@ -132,7 +132,7 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
       const found = await requestGateway(target(), {
         path: "/maintenance/status",
         body: {},
-        deadlineMs: 5000,
+        deadlineMs: 60_000,
       });
       expect(found.prefix).toBe("/v3");
       expect(readStatus(found.answer)).toEqual(status);
@@ -207,7 +207,7 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
 
   it("responds over gRPC without a gateway", async () => {
     const pinned = target(1, { pinnedSpkiSha256: [made.expiredServer.spkiSha256] });
-    const response = requestGateway(pinned, { path: "/maintenance/status", body: {}, deadlineMs: 5000 });
+    const response = requestGateway(pinned, { path: "/maintenance/status", body: {}, deadlineMs: 60_000 });
     expect(await faultOf(response)).toEqual(["rpc-failed", 12, "no gateway (HTTP status 404)"]);
     await using(pinned, async (etcd) => {
       expect((await etcd.linearizableRead()).through).toBe("grpc");

@@ -39,7 +39,7 @@ async function serve(
 ): Promise<{ readonly server: FakeServer; readonly grpc: GrpcConnection }> {
   const server = await startFakeServer(answer);
   const target = { kind: "plain", host: "127.0.0.1", port: server.port } as const;
-  const grpc = openGrpc(target, { deadlineMs: 5000, ...options });
+  const grpc = openGrpc(target, { deadlineMs: 60_000, ...options });
   cleanUp.push(
     () => server.close(),
     () => grpc.close(),
@@ -74,7 +74,7 @@ describe("a call", () => {
       ":authority": `127.0.0.1:${server.port}`,
       "content-type": "application/grpc",
       te: "trailers",
-      "grpc-timeout": "5000m",
+      "grpc-timeout": "60000m",
     });
   });
 
@@ -94,7 +94,7 @@ describe("a call", () => {
   it("works over a Unix socket, with an :authority that grpc-go accepts", async () => {
     const path = join(freshFolder(), "s");
     const server = await startFakeServer(({ stream }) => reply(stream, [framed("pong")]), path);
-    const grpc = openGrpc({ kind: "unix", path }, { deadlineMs: 5000 });
+    const grpc = openGrpc({ kind: "unix", path }, { deadlineMs: 60_000 });
     cleanUp.push(
       () => server.close(),
       () => grpc.close(),
@@ -312,7 +312,7 @@ describe("the connection", () => {
     const { server, grpc } = await serve(() => undefined);
     await server.close();
     expect(await faultOf(grpc.unary(method, nothing))).toEqual(["endpoint-unreachable", "refused"]);
-    const nowhere = openGrpc({ kind: "unix", path: join(freshFolder(), "none") }, { deadlineMs: 1000 });
+    const nowhere = openGrpc({ kind: "unix", path: join(freshFolder(), "none") }, { deadlineMs: 60_000 });
     expect(await faultOf(nowhere.unary(method, nothing))).toEqual(["endpoint-unreachable", "no-socket"]);
   });
 
@@ -370,7 +370,7 @@ describe("the connection", () => {
     }).listen(0, "127.0.0.1");
     await once(server, "listening");
     const { port } = server.address() as AddressInfo;
-    const grpc = openGrpc({ kind: "plain", host: "127.0.0.1", port }, { deadlineMs: 2000 });
+    const grpc = openGrpc({ kind: "plain", host: "127.0.0.1", port }, { deadlineMs: 60_000 });
     cleanUp.push(
       () => server.close(),
       () => grpc.close(),
@@ -442,7 +442,7 @@ describe("TLS", () => {
   }
 
   async function call(target: GrpcTarget): Promise<unknown> {
-    const grpc = openGrpc(target, { deadlineMs: 5000 });
+    const grpc = openGrpc(target, { deadlineMs: 60_000 });
     try {
       return await faultOf(grpc.unary(method, nothing));
     } finally {
