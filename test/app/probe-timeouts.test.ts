@@ -1,5 +1,7 @@
 // Probe timeouts on a running node: a hung process gets a shorter timeout if all its certificates have expired.
+import { once } from "node:events";
 import { mkdtempSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -7,8 +9,6 @@ import { makeControlPlane } from "../../src/lab/control-plane.ts";
 import { kubeadmDefaultPorts } from "../../src/lab/lab-node.ts";
 import { runCli } from "../support/cli.ts";
 import { neverMs, setDeadlines } from "../support/deadlines.ts";
-import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
 
 const issuedAt = Date.UTC(2025, 0, 1);
 const day = 86_400_000;

@@ -7,11 +7,11 @@ import { en } from "../../src/report/catalog/en.ts";
 import { spentMs } from "../core/formats/support.ts";
 import { catalogPattern, reasonPattern, regex } from "../support/catalog-patterns.ts";
 import { type CliOptions, type CliResult, runCli } from "../support/cli.ts";
+import { neverMs, setDeadlines } from "../support/deadlines.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { expectClean, pki, secretsOf, today } from "../support/hostile.ts";
 import { needs } from "../support/prerequisites.ts";
 import { closeServers, http, https, silent } from "../support/tls-server.ts";
-import { neverMs, setDeadlines } from "../support/deadlines.ts";
 
 const root = fixture("kubeadm-valid/m1");
 const at = (path: string): string => join(root, path);

@@ -23,11 +23,20 @@ describe("poll", () => {
   const endless = { timeoutMs: 300, intervalMs: 100, until: () => false };
 
   it("accepts a result that it reads at the timeout", async () => {
-    expect(await poll(count, { ...endless, timer: manualTimer(), until: (n) => n === 4 })).toEqual({ last: 4, isTimedOut: false });
+    expect(await poll(count, { ...endless, timer: manualTimer(), until: (n) => n === 4 })).toEqual({
+      last: 4,
+      isTimedOut: false,
+    });
   });
 
-  it.each([[0, 1], [300, 4]])("returns the last result after %i ms", async (timeoutMs, last) => {
-    expect(await poll(count, { ...endless, timer: manualTimer(), timeoutMs })).toEqual({ last, isTimedOut: true });
+  it.each([
+    [0, 1],
+    [300, 4],
+  ])("returns the last result after %i ms", async (timeoutMs, last) => {
+    expect(await poll(count, { ...endless, timer: manualTimer(), timeoutMs })).toEqual({
+      last,
+      isTimedOut: true,
+    });
   });
 
   it("backs off, and does not sleep after the last read", async () => {
@@ -39,7 +48,9 @@ describe("poll", () => {
   it("throws the signal's reason instead of reading again", async () => {
     const stop = new AbortController();
     const timer = manualTimer(() => stop.abort("SIGINT"));
-    await expect(poll(count, { ...endless, timer, signal: stop.signal, until: (n) => n === 2 })).rejects.toBe("SIGINT");
+    await expect(poll(count, { ...endless, timer, signal: stop.signal, until: (n) => n === 2 })).rejects.toBe(
+      "SIGINT",
+    );
   });
 
   it("prefers a cancellation to a timeout, and an accepted result to both", async () => {
@@ -51,7 +62,11 @@ describe("poll", () => {
 
 describe("pollApi", () => {
   const lost = new AppError("endpoint-unreachable", { endpoint: "m1", reason: "timeout", detail: noReason });
-  const options = { id: "step", place: { id: "cluster", servers: [] }, gate: { path: "/readyz", timeoutSeconds: 2 } } as const;
+  const options = {
+    id: "step",
+    place: { id: "cluster", servers: [] },
+    gate: { path: "/readyz", timeoutSeconds: 2 },
+  } as const;
 
   function setUp(failures: AppError[] = []) {
     const [timer, stop] = [manualTimer(), new AbortController()];
@@ -62,7 +77,13 @@ describe("pollApi", () => {
       if (failure) throw failure;
       return { close: (): void => void calls.push("close") } as ClusterApi;
     };
-    return { timer, stop, calls, connect, context: { ports: { apis: { timer, connect } }, signal: stop.signal } };
+    return {
+      timer,
+      stop,
+      calls,
+      connect,
+      context: { ports: { apis: { timer, connect } }, signal: stop.signal },
+    };
   }
 
   it("connects once a server responds, and closes the connection", async () => {
@@ -92,13 +113,17 @@ describe("pollApi", () => {
 
   it("leaves the caller's connection open", async () => {
     const { context, calls, connect } = setUp();
-    expect(await pollApi(context, async () => 0, { ...options, api: await connect(), until: Boolean })).toEqual({ value: 0 });
+    expect(
+      await pollApi(context, async () => 0, { ...options, api: await connect(), until: Boolean }),
+    ).toEqual({ value: 0 });
     expect(calls).toEqual(["open"]);
   });
 
   it("closes its connection when it is cancelled", async () => {
     const { context, calls, stop } = setUp();
-    await expect(pollApi(context, async () => stop.abort("SIGINT"), { ...options, until: () => false })).rejects.toBe("SIGINT");
+    await expect(
+      pollApi(context, async () => stop.abort("SIGINT"), { ...options, until: () => false }),
+    ).rejects.toBe("SIGINT");
     expect(calls).toEqual(["open", "close"]);
   });
 });

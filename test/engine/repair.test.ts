@@ -68,7 +68,11 @@ describe("a repair", () => {
     const { ports } = cluster.spawn();
     const retiring = { namespace: "default", name: "retiring" };
     const refreshed: unknown[] = [];
-    const api = { ...ports.api!, listBackendPods: async () => [retiring], refreshVolumes: async (pods: readonly unknown[]) => void refreshed.push(...pods) };
+    const api = {
+      ...ports.api!,
+      listBackendPods: async () => [retiring],
+      refreshVolumes: async (pods: readonly unknown[]) => void refreshed.push(...pods),
+    };
     await runPlan({ ...ports, api }, cluster.plan());
     expect(refreshed).toEqual([retiring]);
   });

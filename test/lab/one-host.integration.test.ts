@@ -20,12 +20,12 @@ import { releases, surfaceIn, unpackRelease } from "../compatibility/unpack-rele
 import { anyText, anyExcept, messagePattern } from "../support/catalog-patterns.ts";
 import { type CliResult, type ProcessResult, runCli, spawnCli } from "../support/cli.ts";
 import { selectFailpoints } from "../support/crash-points.ts";
+import { setDeadlines } from "../support/deadlines.ts";
 import { etcdctl } from "../support/etcd-server.ts";
 import { needs } from "../support/prerequisites.ts";
 import { typeAdvice } from "../support/type-advice.ts";
 import { describeAdvice } from "./advice-suite.ts";
 import { describeRuntime } from "./runtime-suite.ts";
-import { setDeadlines } from "../support/deadlines.ts";
 
 const base = mkdtempSync(join(tmpdir(), "lab-"));
 const dir = join(base, "l");

@@ -142,7 +142,12 @@ export function startCli(
   environment: Readonly<Record<string, string>> = {},
 ): ChildProcess {
   return spawn(process.execPath, [builtCli(), ...words], {
-    env: { PATH: process.env["PATH"] ?? "", LANG: "C", PERENNIAL_DEADLINES: process.env["PERENNIAL_DEADLINES"], ...environment },
+    env: {
+      PATH: process.env["PATH"] ?? "",
+      LANG: "C",
+      PERENNIAL_DEADLINES: process.env["PERENNIAL_DEADLINES"],
+      ...environment,
+    },
     stdio: ["ignore", "pipe", "pipe"],
   });
 }

@@ -13,7 +13,8 @@ import { failOnSpawnErrors } from "./spawn-failures.ts";
 process.env["TMPDIR"] = process.env["PERENNIAL_TEST_FOLDER"];
 // A busy machine must not make a server seem silent. Labs without a quorum wait for etcd's whole deadline, so that one stays.
 // Real clusters are tested with the real deadlines.
-if (!expect.getState().testPath?.includes("/test/e2e/")) process.env["PERENNIAL_DEADLINES"] = "min=10000,etcdRequest=5000";
+if (!expect.getState().testPath?.includes("/test/e2e/"))
+  process.env["PERENNIAL_DEADLINES"] = "min=10000,etcdRequest=5000";
 addFetchedProgramsToPath();
 failOnSpawnErrors();
 useStock(join(tmpdir(), "keys"));

@@ -18,14 +18,13 @@ import { openWorkloads } from "../../drivers/kubernetes/restart/workloads.ts";
 import { openKubeStateDirectory, stateSecrets } from "../../drivers/kubernetes/state-directory.ts";
 import { openClusterStore } from "../../drivers/kubernetes/store.ts";
 import { openProbes } from "../../drivers/network/probes.ts";
+import { getDeadlineMs } from "../../drivers/system/deadlines.ts";
 import { systemProcesses } from "../../drivers/system/processes.ts";
 import { systemClock } from "../../drivers/system/system-ports.ts";
 import { systemTimer } from "../../drivers/system/system-timer.ts";
 import type { Processes } from "../../engine/ports/state.ts";
 import type { Place, PlaceOptions } from "./place.ts";
 import { openPlace, type Target, type TargetOptions } from "./target.ts";
-import { getDeadlineMs } from "../../drivers/system/deadlines.ts";
-
 
 export interface ApiPlaceOptions extends Pick<PlaceOptions, "live"> {
   readonly client: KubeClient;

@@ -7,15 +7,14 @@ import type { KubeRequestOptions, KubeClient } from "../../drivers/kubernetes/cl
 import { openKubeClient } from "../../drivers/kubernetes/client/open-kube-client.ts";
 import type { ClusterApiOptions } from "../../drivers/kubernetes/cluster-api.ts";
 import type { ShareLists } from "../../drivers/kubernetes/shared-lists.ts";
+import { getDeadlineMs } from "../../drivers/system/deadlines.ts";
 import { failpointsFromEnvironment, systemClock } from "../../drivers/system/system-ports.ts";
 import { systemTimer } from "../../drivers/system/system-timer.ts";
 import type { ClusterApi, ClusterApis } from "../../engine/ports/cluster-api.ts";
 import type { Store } from "../../engine/ports/store.ts";
 import { placeOfNode, type Target, selectedKubeconfig } from "./target.ts";
-import { getDeadlineMs } from "../../drivers/system/deadlines.ts";
 
 type Reader = Pick<Store, "read">;
-
 
 export function openClusterApis(target: Target, store: Reader, share?: ShareLists): ClusterApis {
   return {

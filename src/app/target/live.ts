@@ -19,11 +19,11 @@ import { openNodeNetwork } from "../../drivers/network/node-network.ts";
 import { type ClientPairs, openProbes } from "../../drivers/network/probes.ts";
 import { type ProcessConsumer, openProcesses } from "../../drivers/runtime/open-processes.ts";
 import { openLocalHost } from "../../drivers/ssh/local-host.ts";
+import { getDeadlineMs } from "../../drivers/system/deadlines.ts";
 import { systemTimer } from "../../drivers/system/system-timer.ts";
 import type { LiveNodePorts, Probes } from "../../engine/ports/live.ts";
 import type { NodeProcesses } from "../../engine/ports/node-processes.ts";
 import type { LiveChoice } from "./place.ts";
-import { getDeadlineMs } from "../../drivers/system/deadlines.ts";
 
 /**
  * Rejects custom process commands (`--process`) that name an unknown process. They would otherwise be silently ignored.
@@ -100,7 +100,6 @@ export function isMoveUnsafe(processes: readonly ProcessSlot[]): boolean {
   const version = processes.find(({ consumer }) => consumer === "kube-apiserver")?.version ?? "";
   return /^1\.2[23]\./.test(version);
 }
-
 
 /**
  * Returns a function that checks whether all certificates of a process have expired. Such a process is restarted whether or not

@@ -8,13 +8,12 @@ import { dialThrough } from "../../drivers/network/dial.ts";
 import { openNodeNetwork } from "../../drivers/network/node-network.ts";
 import { type ClientPairs, openProbes } from "../../drivers/network/probes.ts";
 import { openProcesses } from "../../drivers/runtime/open-processes.ts";
+import { getDeadlineMs } from "../../drivers/system/deadlines.ts";
 import type { Host } from "../../drivers/system/host.ts";
 import { systemTimer } from "../../drivers/system/system-timer.ts";
 import type { LiveNodePorts } from "../../engine/ports/live.ts";
 import { toDriverConsumer, isMoveUnsafe } from "./live.ts";
 import type { LiveChoice } from "./place.ts";
-import { getDeadlineMs } from "../../drivers/system/deadlines.ts";
-
 
 export interface RemoteLiveOptions {
   /** The absolute path of the node's own state directory, `/var/lib/perennial`. */

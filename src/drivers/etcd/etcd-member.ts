@@ -10,11 +10,11 @@ import { type Reason, makeReason } from "../../core/model/reason.ts";
 import type { DataSize, EtcdMember, SavedEtcdData } from "../../engine/ports/live.ts";
 import { writeFailed } from "../files/directory-handles.ts";
 import type { Dial } from "../network/dial.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 import { listColdCopyFiles as listColdFiles } from "./etcd-cold-copy.ts";
 import { requestSequentially, requestHedged } from "./etcd-endpoints.ts";
 import { type Etcd, type EtcdOptions, writeVerifiedSnapshot } from "./etcd.ts";
 import { createSnapshotFile, syncDirectoryAt } from "./snapshot-file.ts";
-import { getDeadlineMs } from "../system/deadlines.ts";
 
 const v2FileName = "etcd-v2-keys.json";
 
@@ -36,13 +36,19 @@ export function openEtcdMember(dataRoot: string, remote?: RemoteEtcdAccess): Etc
   return {
     checkHealth: (target, signal) =>
       captureFailure(() =>
-        requestHedged(target, within(getDeadlineMs("etcdRequest")), (etcd) => etcd.linearizableRead(withSignal(signal))),
+        requestHedged(target, within(getDeadlineMs("etcdRequest")), (etcd) =>
+          etcd.linearizableRead(withSignal(signal)),
+        ),
       ),
     snapshot: (target, file, signal) =>
-      requestSequentially(target, within(getDeadlineMs("etcdSnapshot")), (etcd) => snapshot(etcd, file, signal)),
+      requestSequentially(target, within(getDeadlineMs("etcdSnapshot")), (etcd) =>
+        snapshot(etcd, file, signal),
+      ),
     readStatus: (target, signal) =>
       readMember(() =>
-        requestHedged(target, within(getDeadlineMs("etcdRequest")), (etcd) => readMemberStatus(etcd, withSignal(signal))),
+        requestHedged(target, within(getDeadlineMs("etcdRequest")), (etcd) =>
+          readMemberStatus(etcd, withSignal(signal)),
+        ),
       ),
     moveLeader: (target, memberId, signal) =>
       requestSequentially(target, within(getDeadlineMs("etcdRequest")), (etcd) =>

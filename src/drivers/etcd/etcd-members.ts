@@ -3,8 +3,8 @@ import type { ObservationResult } from "../../core/model/checks/verification.ts"
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { EtcdTarget } from "../../engine/ports/live.ts";
-import { requestHedged } from "./etcd-endpoints.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
+import { requestHedged } from "./etcd-endpoints.ts";
 
 export interface ListedMember {
   /** The member's name; empty until it has started for the first time. */

@@ -5,13 +5,13 @@ import { attempt, isAppError } from "../../core/model/errors.ts";
 import { parseCertificate } from "../../core/pki/certificate.ts";
 import { tlsOver } from "../network/dial.ts";
 import { anyCertificate, readPresentedChain } from "../network/presented-chain.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 import { timeoutSignal } from "../system/timeout-signal.ts";
 import type { KubeRequestOptions, KubeClient } from "./client/client.ts";
 import { listApiServices } from "./resources/api-services.ts";
 import { listPods, mainStart } from "./resources/pods.ts";
 import { formatLabelSelector } from "./resources/schema.ts";
 import { readService } from "./resources/services.ts";
-import { getDeadlineMs } from "../system/deadlines.ts";
 
 const serverName = "apiserver-loopback-client";
 /** The lifetime in k8s.io/apiserver before 1.33. */

@@ -11,12 +11,12 @@ import type { UncheckedItem } from "../../core/model/plan/stage.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import type { Json } from "../../core/model/untrusted-json.ts";
 import type { ObjectApi, ObjectQuery } from "../../engine/ports/cluster-api.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 import { timeoutSignal } from "../system/timeout-signal.ts";
 import type { KubeRequestOptions, KubeClient } from "./client/client.ts";
 import { patchIfUnchanged } from "./conditional-write.ts";
 import { toApiObject, isOwn } from "./object-fields.ts";
 import { parseApiGroup } from "./resources/discovery.ts";
-import { getDeadlineMs } from "../system/deadlines.ts";
 
 /** Large pages save round trips, but each page is held in memory twice: as text and as parsed objects. */
 const pageSize = 500;
@@ -29,7 +29,11 @@ type Visit = (object: ApiObject) => void;
 export function openObjects(
   client: KubeClient,
   requestOptions: KubeRequestOptions,
-  limits = { concurrency: customConcurrency, pageMs: getDeadlineMs("customPage"), totalMs: getDeadlineMs("allCustomPages") },
+  limits = {
+    concurrency: customConcurrency,
+    pageMs: getDeadlineMs("customPage"),
+    totalMs: getDeadlineMs("allCustomPages"),
+  },
 ): ObjectApi {
   return {
     scan: (query, visit) => scan({ client, asking: requestOptions }, query, visit),

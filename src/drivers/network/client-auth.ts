@@ -9,12 +9,12 @@ import type { ListenerResponse } from "../../core/checks/key-rotation/probe-resu
 import type { CertificateTest } from "../../core/checks/key-rotation/probe-targets.ts";
 import type { Endpoint } from "../../core/model/cluster/live.ts";
 import { foreignText } from "../../core/model/reason.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 import { timeoutSignal } from "../system/timeout-signal.ts";
 import { type Dial, tlsOver } from "./dial.ts";
 import { anyCertificate } from "./presented-chain.ts";
 import { buildConnectionOptions, sendHttpRequest } from "./probes.ts";
 import { describeRequestError } from "./request-error.ts";
-import { getDeadlineMs } from "../system/deadlines.ts";
 
 /** A reset can overtake the TLS alert of a refusal. It counts as a refusal only if it happens this many times in a row. */
 const resetAttempts = 3;

@@ -3,9 +3,8 @@ import { request as requestPlain, type IncomingMessage } from "node:http";
 import { request as requestTls } from "node:https";
 import type { Socket } from "node:net";
 import { networkInterfaces } from "node:os";
-import { timeoutSignal } from "../system/timeout-signal.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
-
+import { timeoutSignal } from "../system/timeout-signal.ts";
 
 export interface PeerTime {
   /** The server's origin, such as `https://HOST:PORT`. */

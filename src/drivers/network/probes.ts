@@ -22,11 +22,11 @@ import { type Certificate, parseCertificate } from "../../core/pki/certificate.t
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { formatName, parseName } from "../../core/pki/names.ts";
 import type { Probes } from "../../engine/ports/live.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 import { timeoutSignal } from "../system/timeout-signal.ts";
 import { type Dial, tlsOver } from "./dial.ts";
 import { anyCertificate, readPresentedChain } from "./presented-chain.ts";
 import { describeRequestError } from "./request-error.ts";
-import { getDeadlineMs } from "../system/deadlines.ts";
 
 const bodyLimit = 4096;
 const healthAttempts = 3;
@@ -53,7 +53,11 @@ interface ProbeTransport {
   readonly dial: Dial | undefined;
 }
 
-export function openProbes({ deadlineMs = getDeadlineMs("probe"), dial, clients }: ProbesOptions = {}): Probes {
+export function openProbes({
+  deadlineMs = getDeadlineMs("probe"),
+  dial,
+  clients,
+}: ProbesOptions = {}): Probes {
   const transport = { deadlineMs, dial };
   return {
     served: (endpoint, signal) => served(endpoint, transport, signal),

@@ -3,11 +3,10 @@ import { isIP } from "node:net";
 import { connect } from "node:tls";
 import type { Endpoint } from "../../core/model/cluster/live.ts";
 import { AppError } from "../../core/model/errors.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 import { TimeoutError } from "../system/timeout-error.ts";
 import { unreachable } from "./grpc-connect.ts";
 import { anyCertificate, readPresentedChain } from "./presented-chain.ts";
-import { getDeadlineMs } from "../system/deadlines.ts";
-
 
 /**
  * Returns the served certificates as DER, leaf first. `serverName` is sent as SNI (RFC 6066) and defaults to the host unless that

@@ -6,6 +6,7 @@ import type { Dial } from "../network/dial.ts";
 import { grpcStatus } from "../network/grpc-status.ts";
 import { type GrpcConnection, openGrpc } from "../network/grpc.ts";
 import { shareConnection } from "../network/shared-grpc.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 import {
   idRequest,
   listRequest,
@@ -16,7 +17,6 @@ import {
   stopRequest,
 } from "./cri-messages.ts";
 import { systemNamespace, type PodContainer, type PodRuntime } from "./pod-runtime.ts";
-import { getDeadlineMs } from "../system/deadlines.ts";
 
 /**
  * The CRI versions to try. containerd 1.6+, CRI-O 1.20+ and cri-dockerd support v1; older runtimes and dockershim use v1alpha2.

@@ -101,7 +101,6 @@ export interface ConnectOptions extends DatabaseAccess {
   readonly database: string;
 }
 
-
 export function textOfFirstValue({ rows }: SqlResult): string {
   return Buffer.from(rows[0]?.[0] ?? []).toString();
 }

@@ -1,9 +1,18 @@
 // The driver for MariaDB and MySQL. Values are sent as hexadecimal literals, which mean the same in every SQL mode.
 import type { Connection } from "mysql2";
 import { foreignText, makeReason } from "../../core/model/reason.ts";
-import { timeoutSignal } from "../system/timeout-signal.ts";
-import { type SqlResult, bytesOfRow, type ConnectOptions, type Database, type Dialect, type StatementPart, SqlError, type SqlFault } from "./database.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
+import { timeoutSignal } from "../system/timeout-signal.ts";
+import {
+  type SqlResult,
+  bytesOfRow,
+  type ConnectOptions,
+  type Database,
+  type Dialect,
+  type StatementPart,
+  SqlError,
+  type SqlFault,
+} from "./database.ts";
 
 const name = (identifier: string): string => `\`${identifier.replaceAll("`", "``")}\``;
 const read = (column: string, isText: boolean): string =>

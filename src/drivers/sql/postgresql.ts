@@ -2,9 +2,18 @@
 import type { Duplex } from "node:stream";
 import type { Client } from "pg";
 import { foreignText, makeReason } from "../../core/model/reason.ts";
-import { timeoutSignal } from "../system/timeout-signal.ts";
-import { type SqlResult, bytesOfRow, type ConnectOptions, type Database, type Dialect, type StatementPart, SqlError, type SqlFault } from "./database.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
+import { timeoutSignal } from "../system/timeout-signal.ts";
+import {
+  type SqlResult,
+  bytesOfRow,
+  type ConnectOptions,
+  type Database,
+  type Dialect,
+  type StatementPart,
+  SqlError,
+  type SqlFault,
+} from "./database.ts";
 
 const name = (identifier: string): string => `"${identifier.replaceAll('"', '""')}"`;
 

@@ -4,6 +4,7 @@
 import { join } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { readSecretSetting } from "../files/secret-file.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 import type { Host, StreamTarget } from "../system/host.ts";
 import type { FrameShell } from "./frame-shell.ts";
 import { generateMarkerToken } from "./local-host.ts";
@@ -21,7 +22,6 @@ import {
 import { toLoginError, toShellError } from "./ssh-errors.ts";
 import { openForwards, type Forwards } from "./ssh-forwards.ts";
 import { startMaster, type SshMaster } from "./ssh-master.ts";
-import { getDeadlineMs } from "../system/deadlines.ts";
 
 export interface OpenSshHostOptions {
   readonly name: string;

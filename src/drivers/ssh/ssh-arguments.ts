@@ -1,8 +1,8 @@
 // Builds argument arrays for the system's OpenSSH client.
 import type { NodeConnection } from "../../core/model/cluster/cluster.ts";
 import { hostPort } from "../../core/model/cluster/live.ts";
-import type { StreamTarget } from "../system/host.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
+import type { StreamTarget } from "../system/host.ts";
 
 export type SshReach = Extract<NodeConnection, { readonly kind: "ssh" }>;
 

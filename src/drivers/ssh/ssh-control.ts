@@ -1,8 +1,8 @@
 // Sends requests to an SSH master connection through its control socket (PROTOCOL.mux of OpenSSH, version 4). This does what
 // `ssh -O` does without starting a process. Callers fall back to `ssh -O` on any failure, which also explains the failure.
 import { connect } from "node:net";
-import type { Forward } from "./ssh-arguments.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
+import type { Forward } from "./ssh-arguments.ts";
 
 const protocolVersion = 4;
 const types = { hello: 1, terminate: 0x1000_0005, openForward: 0x1000_0006, ok: 0x8000_0001 } as const;

@@ -7,6 +7,7 @@ import type { EndpointFault } from "../../core/model/faults.ts";
 import { foreignText } from "../../core/model/reason.ts";
 import { formatGrpcEndpoint } from "../network/grpc-connect.ts";
 import { batchCalls } from "../system/batch-calls.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 import type { StreamTarget } from "../system/host.ts";
 import { awaitWithTimeout } from "./await-with-timeout.ts";
 import { firstPrintableLine } from "./pooled-host.ts";
@@ -16,7 +17,6 @@ import { requestForwards } from "./ssh-control.ts";
 import type { ChannelOutcome } from "./ssh-log.ts";
 import type { SshMaster } from "./ssh-master.ts";
 import { waitForConnect, plainTarget } from "./streams.ts";
-import { getDeadlineMs } from "../system/deadlines.ts";
 
 export interface Forwards {
   connect(target: StreamTarget, signal: AbortSignal | undefined): Promise<Socket>;
@@ -83,7 +83,11 @@ export function openForwards({ ssh, place, directory: folder, master }: Forwards
 
   async function connect(target: StreamTarget, signal: AbortSignal | undefined): Promise<Socket> {
     const { socket, verdict } = await begin(await pathTo(target), signal);
-    const found = await awaitWithTimeout(verdict ?? unloggedOutcome(master), getDeadlineMs("sshForward"), late);
+    const found = await awaitWithTimeout(
+      verdict ?? unloggedOutcome(master),
+      getDeadlineMs("sshForward"),
+      late,
+    );
     if (found.isOpen && !signal?.aborted) return socket;
     socket.destroy();
     signal?.throwIfAborted();

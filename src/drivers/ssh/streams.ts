@@ -1,10 +1,9 @@
 // Helpers for sockets that connect to a host's listeners.
 import type { Socket } from "node:net";
 import type { GrpcTarget } from "../network/grpc-connect.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 import type { StreamTarget } from "../system/host.ts";
 import { TimeoutError } from "../system/timeout-error.ts";
-import { getDeadlineMs } from "../system/deadlines.ts";
-
 
 /** Converts the address of a TCP or Unix socket to a `GrpcTarget` without TLS, for use in error messages. */
 export function plainTarget(target: StreamTarget): GrpcTarget {

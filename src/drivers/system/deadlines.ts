@@ -71,5 +71,9 @@ export function getDeadlineMs(name: DeadlineName, environment = process.env): nu
 function parseOverride(value: string): readonly [string, number] {
   const [, name = "", ms] = /^(\w+)=(\d{1,9})$/.exec(value) ?? [];
   if (name === "min" || Object.hasOwn(defaultsMs, name)) return [name, Number(ms)];
-  throw new AppError("value-invalid", { what: foreignText("PERENNIAL_DEADLINES"), value, expected: foreignText("NAME=MS") });
+  throw new AppError("value-invalid", {
+    what: foreignText("PERENNIAL_DEADLINES"),
+    value,
+    expected: foreignText("NAME=MS"),
+  });
 }

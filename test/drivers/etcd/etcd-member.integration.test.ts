@@ -21,6 +21,7 @@ import { isReason } from "../../../src/core/model/reason.ts";
 import { openEtcdMember } from "../../../src/drivers/etcd/etcd-member.ts";
 import type { EtcdTarget } from "../../../src/engine/ports/live.ts";
 import type { LabPair } from "../../../src/lab/lab-issuer.ts";
+import { neverMs, setDeadlines } from "../../support/deadlines.ts";
 import {
   clientPair,
   etcdAuthority,
@@ -35,7 +36,6 @@ import {
 import { freshFolder } from "../../support/fixtures.ts";
 import { day, expired, now, valid } from "../../support/machine-time.ts";
 import { needs } from "../../support/prerequisites.ts";
-import { neverMs, setDeadlines } from "../../support/deadlines.ts";
 
 const member = openEtcdMember("/");
 

@@ -350,7 +350,9 @@ describe("the port of a repair", needs("api-server"), () => {
     it("and lists a retiring pod, which it does not probe", async () => {
       const namespace = "listed";
       await createBackend(namespace);
-      await made.kube.patch(`/api/v1/namespaces/${namespace}/pods/old`, { metadata: { labels: { [retiringLabel]: "hook" } } });
+      await made.kube.patch(`/api/v1/namespaces/${namespace}/pods/old`, {
+        metadata: { labels: { [retiringLabel]: "hook" } },
+      });
       const address = { kind: "service", namespace, name: "hook", port: 443 } as const;
       expect(await open().listBackendPods(address)).toEqual([{ namespace, name: "old" }]);
       expect(await open().probePods(address)).toEqual([]);

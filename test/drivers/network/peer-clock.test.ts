@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { findNewestChangeUnder } from "../../../src/drivers/discovery/files/newest-change.ts";
 import { fetchPeerTime } from "../../../src/drivers/network/peer-clock.ts";
+import { neverMs, setDeadlines } from "../../support/deadlines.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { closeServers, http, silent } from "../../support/tls-server.ts";
-import { neverMs, setDeadlines } from "../../support/deadlines.ts";
 
 afterAll(closeServers);
 

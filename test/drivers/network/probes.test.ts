@@ -7,11 +7,11 @@ import { parseCertificate } from "../../../src/core/pki/certificate.ts";
 import { sha256Hex } from "../../../src/core/pki/fingerprints.ts";
 import { openProbes } from "../../../src/drivers/network/probes.ts";
 import { certificatePem, keyPem, type LabPair, makeAuthority } from "../../../src/lab/lab-issuer.ts";
+import { neverMs, setDeadlines } from "../../support/deadlines.ts";
 import { freePorts } from "../../support/etcd-server.ts";
 import { expired, valid, years } from "../../support/machine-time.ts";
 import { needs } from "../../support/prerequisites.ts";
 import { closeServers, http, https, mutualTls, servingPair, silent } from "../../support/tls-server.ts";
-import { neverMs, setDeadlines } from "../../support/deadlines.ts";
 
 const probes = openProbes();
 const made = {} as { valid: LabPair; expired: LabPair };

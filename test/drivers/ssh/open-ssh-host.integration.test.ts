@@ -20,11 +20,11 @@ import { openSshHost, type OpenSshHostOptions } from "../../../src/drivers/ssh/o
 import type { SshReach } from "../../../src/drivers/ssh/ssh-arguments.ts";
 import type { Host } from "../../../src/drivers/system/host.ts";
 import { describeHost } from "../../contract/host-contract.ts";
+import { finished } from "../../support/cli.ts";
 import { codeOf, failureOf } from "../../support/failures.ts";
 import { needs } from "../../support/prerequisites.ts";
 import { readProcFile } from "../../support/proc-file.ts";
 import { startSshd, type Sshd, type SshdOptions } from "../../support/sshd.ts";
-import { finished } from "../../support/cli.ts";
 
 const reach: SshReach = {
   kind: "ssh",

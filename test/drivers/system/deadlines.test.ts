@@ -3,7 +3,9 @@ import { expect, it } from "vitest";
 import { getDeadlineMs } from "../../../src/drivers/system/deadlines.ts";
 
 const read = (text?: string): readonly number[] =>
-  (["expiredProbe", "probe", "localClock", "peerClock", "sql"] as const).map((name) => getDeadlineMs(name, { PERENNIAL_DEADLINES: text }));
+  (["expiredProbe", "probe", "localClock", "peerClock", "sql"] as const).map((name) =>
+    getDeadlineMs(name, { PERENNIAL_DEADLINES: text }),
+  );
 
 it("has shorter deadlines for expired processes and local clocks", () => {
   expect(read()).toEqual([500, 3000, 600, 2000, 20_000]);

@@ -4,9 +4,8 @@ import { Agent, type RequestOptions } from "node:https";
 import type { Duplex } from "node:stream";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { type Dial, tlsOver } from "../../network/dial.ts";
-import { timeoutSignal } from "../../system/timeout-signal.ts";
 import { getDeadlineMs } from "../../system/deadlines.ts";
-
+import { timeoutSignal } from "../../system/timeout-signal.ts";
 
 /** Proxies and firewalls drop idle connections. Closing them first keeps a write from using a dead one. */
 const idleMs = 30_000;

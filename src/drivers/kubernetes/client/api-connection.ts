@@ -6,12 +6,12 @@ import { poll } from "../../../engine/ports/poll.ts";
 import { startCallTimer } from "../../network/call-timer.ts";
 import { unreachable } from "../../network/grpc-connect.ts";
 import { readLimitedBody } from "../../network/read-body.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 import { systemTimer } from "../../system/system-timer.ts";
 import { TimeoutError } from "../../system/timeout-error.ts";
 import type { KubeRequestOptions } from "./client.ts";
 import { isUpgraded, parseRetryAfter, parseApiError, type Upgraded } from "./http-responses.ts";
 import type { ApiRequest, ApiTransport, TlsAndCredentials } from "./transport.ts";
-import { getDeadlineMs } from "../../system/deadlines.ts";
 
 export interface ApiCallOptions extends KubeRequestOptions {
   readonly limitBytes?: number;

@@ -15,6 +15,7 @@ import {
   tryParseJsonBytes,
 } from "../../../core/model/untrusted-json.ts";
 import { readLimitedBody } from "../../network/read-body.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 import { timeoutSignal } from "../../system/timeout-signal.ts";
 import { agentOver } from "./agent.ts";
 import { isUpgraded, sendApiRequest } from "./http-responses.ts";
@@ -23,7 +24,6 @@ import { readPem } from "./kubeconfig-files.ts";
 import { dialThroughProxy, proxyFor } from "./proxy.ts";
 import { bareHost, portOf } from "./server-url.ts";
 import { readSystemRoots } from "./system-roots.ts";
-import { getDeadlineMs } from "../../system/deadlines.ts";
 
 const maxResponseBytes = 2 ** 20;
 

@@ -2,8 +2,8 @@
 import { isAppError, orError } from "../../../core/model/errors.ts";
 import type { Timer } from "../../../engine/ports/live.ts";
 import { poll } from "../../../engine/ports/poll.ts";
-import type { KubeClient } from "./client.ts";
 import { getDeadlineMs } from "../../system/deadlines.ts";
+import type { KubeClient } from "./client.ts";
 
 const retryMs = 20_000;
 

@@ -6,11 +6,11 @@ import { AppError, isAppError } from "../../../core/model/errors.ts";
 import type { UncheckedItem } from "../../../core/model/plan/stage.ts";
 import { foreignText, makeReason } from "../../../core/model/reason.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 import { type KubeClient, type KubeListOptions, refusalStatus } from "../client/client.ts";
 import { collectionPath, objectPath } from "../objects.ts";
 import { identify } from "../resources/read-all.ts";
 import { createLimit } from "./limit.ts";
-import { getDeadlineMs } from "../../system/deadlines.ts";
 
 export type ResourceVersion = Pick<ObjectRef, "group" | "version" | "resource">;
 
@@ -108,7 +108,12 @@ function createApiReader(client: KubeClient, signal: AbortSignal): ApiReader {
         const found = new Map<unknown, T>();
         const path = collectionPath({ namespace: null, ...query });
         try {
-          for await (const page of client.pages(path, { ...pageDefaults, deadlineMs: getDeadlineMs("apiCheckPage"), ...query, signal })) {
+          for await (const page of client.pages(path, {
+            ...pageDefaults,
+            deadlineMs: getDeadlineMs("apiCheckPage"),
+            ...query,
+            signal,
+          })) {
             for (const item of page) {
               const value = convert(item);
               if (value !== null) found.set(identify(item), value);

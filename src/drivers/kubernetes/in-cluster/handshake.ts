@@ -7,10 +7,9 @@ import { makeReason } from "../../../core/model/reason.ts";
 import { tlsOver } from "../../network/dial.ts";
 import { unreachable } from "../../network/grpc-connect.ts";
 import { anyCertificate, readPresentedChain } from "../../network/presented-chain.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 import { TimeoutError } from "../../system/timeout-error.ts";
 import { parseCertificates } from "./parse-pem-value.ts";
-import { getDeadlineMs } from "../../system/deadlines.ts";
-
 
 /**
  * Returns the certificates that the server at the other end of `stream` presents, and closes the stream. Rejects with the error

@@ -5,6 +5,7 @@ import { resolveTargetPort, type Pod } from "../../../core/model/cluster/pod.ts"
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import { makeReason } from "../../../core/model/reason.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 import { type KubeClient, refusalStatus } from "../client/client.ts";
 import { parsePod, mainStart } from "../resources/pods.ts";
 import { formatLabelSelector } from "../resources/schema.ts";
@@ -13,7 +14,6 @@ import type { ApiReader } from "./api-reader.ts";
 import { handshake, toHandshakeError } from "./handshake.ts";
 import { createLimit } from "./limit.ts";
 import { findSecrets, type ParsedWorkload } from "./read-users.ts";
-import { getDeadlineMs } from "../../system/deadlines.ts";
 
 /** A probe of a pod on an unreachable node takes until the timeout, and a DaemonSet can have thousands of pods. */
 const concurrency = 8;

@@ -5,6 +5,7 @@ import type { ClusterAccess } from "../../../core/formats/cluster-access.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import { makeReason } from "../../../core/model/reason.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 import { timeoutSignal } from "../../system/timeout-signal.ts";
 import { refusalStatus } from "../client/client.ts";
 import { type Environment, kubeSource, openKubeSource } from "../client/kube-source.ts";
@@ -15,7 +16,6 @@ import { bareHost, portOf } from "../client/server-url.ts";
 import { handshake, toHandshakeError } from "./handshake.ts";
 import { parseBundle } from "./parse-pem-value.ts";
 import { emptyFacts, type ReadOptions, tryReadInCluster } from "./read-in-cluster.ts";
-import { getDeadlineMs } from "../../system/deadlines.ts";
 
 /**
  * Reads all facts, including `connection`. An unreachable API server or rejected credentials are reported in

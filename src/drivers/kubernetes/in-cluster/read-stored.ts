@@ -3,6 +3,7 @@ import type { StoredObject } from "../../../core/checks/in-cluster/facts.ts";
 import { formatObjectName } from "../../../core/model/cluster/api-object.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
 import type { Certificate } from "../../../core/pki/certificate.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 import { parseCertManagerCertificate } from "../resources/cert-manager-certificates.ts";
 import { parseDataObject } from "../resources/data-objects.ts";
 import { rootCa } from "../resources/pods.ts";
@@ -15,7 +16,6 @@ import {
   toStoredObject,
   mayHoldPem,
 } from "./parse-stored.ts";
-import { getDeadlineMs } from "../../system/deadlines.ts";
 
 /** The API server leaves these objects out. Helm releases are often most of the bytes in a cluster's Secrets. */
 const fieldSelectors = {
@@ -84,7 +84,12 @@ export async function readClusterCa(reader: ScopedReader): Promise<readonly Cert
 
 /** Reads when cert-manager plans to renew each of its Secrets. */
 export async function readRenewalTimes(reader: ScopedReader): Promise<ReadonlyMap<string, number>> {
-  const query = { group: "cert-manager.io", versions: ["v1"], resource: "certificates", deadlineMs: getDeadlineMs("apiRequest") };
+  const query = {
+    group: "cert-manager.io",
+    versions: ["v1"],
+    resource: "certificates",
+    deadlineMs: getDeadlineMs("apiRequest"),
+  };
   return new Map((await listInScope(reader, query, parseRenewalTime)).items);
 }
 

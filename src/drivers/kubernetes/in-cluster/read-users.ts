@@ -4,6 +4,7 @@ import { hasRestartGap } from "../../../core/checks/restart/restart-gap.ts";
 import type { PodTemplate } from "../../../core/model/cluster/pod.ts";
 import { type ControllerKind, controllerKinds, type Workload } from "../../../core/model/cluster/workload.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 import { parseGateway, parseIstioGateway, type IstioGateway } from "../resources/gateways.ts";
 import { parseIngress } from "../resources/ingresses.ts";
 import { parseCronJob } from "../resources/jobs.ts";
@@ -11,7 +12,6 @@ import { toPodTemplate } from "../resources/pod-template.ts";
 import { rootCa, parsePodObjects } from "../resources/pods.ts";
 import { parseController } from "../resources/workloads.ts";
 import { listInScope, type ScopedList, type ScopedReader } from "./list-in-scope.ts";
-import { getDeadlineMs } from "../../system/deadlines.ts";
 
 /** An object, as `KIND/NAMESPACE/NAME`, and the formatted names of the Secrets and ConfigMaps that it refers to. */
 export interface References {
@@ -89,7 +89,12 @@ async function readGateways<T>(
   api: { readonly group: string; readonly versions: readonly string[] },
   convert: (item: Json) => T,
 ): Promise<ScopedList<T>> {
-  const query = { ...api, resource: "gateways", deadlineMs: getDeadlineMs("apiRequest"), isRequired } as const;
+  const query = {
+    ...api,
+    resource: "gateways",
+    deadlineMs: getDeadlineMs("apiRequest"),
+    isRequired,
+  } as const;
   const isQuiet = reader.scope.namespaces.length > 0;
   const everywhere = { ...reader, scope: { ...reader.scope, namespaces: [] } };
   const all = await listInScope(everywhere, { ...query, isQuiet }, convert);

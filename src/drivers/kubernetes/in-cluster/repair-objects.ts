@@ -8,6 +8,7 @@ import { foreignText, makeReason, noReason } from "../../../core/model/reason.ts
 import type { RequiredAccess } from "../../../core/plan/repair/required-access.ts";
 import type { ServiceAddress, ClusterApi } from "../../../engine/ports/cluster-api.ts";
 import type { Clock } from "../../../engine/ports/environment.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 import type { KubeClient } from "../client/client.ts";
 import { unlessChanged } from "../conditional-write.ts";
 import { collectionPath } from "../objects.ts";
@@ -15,7 +16,6 @@ import { parseCsr, withCondition } from "../resources/csrs.ts";
 import { withApiReader } from "./api-reader.ts";
 import { readBackends } from "./read-backends.ts";
 import { readCsrFacts } from "./read-csrs.ts";
-import { getDeadlineMs } from "../../system/deadlines.ts";
 
 export interface RepairObjectsOptions {
   readonly client: KubeClient;
@@ -28,7 +28,13 @@ export function openRepairObjects(
   options: RepairObjectsOptions,
 ): Pick<
   ClusterApi,
-  "requireAccess" | "listBackendPods" | "probePods" | "refreshVolumes" | "checkKubelet" | "readCsrs" | "decideCsr"
+  | "requireAccess"
+  | "listBackendPods"
+  | "probePods"
+  | "refreshVolumes"
+  | "checkKubelet"
+  | "readCsrs"
+  | "decideCsr"
 > {
   const { client, clock } = options;
   return {
@@ -57,7 +63,9 @@ export function openRepairObjects(
     },
     async checkKubelet(node) {
       const result = await orError(
-        client.text(`/api/v1/nodes/${encodeURIComponent(node)}/proxy/healthz`, { deadlineMs: getDeadlineMs("apiRequest") }),
+        client.text(`/api/v1/nodes/${encodeURIComponent(node)}/proxy/healthz`, {
+          deadlineMs: getDeadlineMs("apiRequest"),
+        }),
       );
       return isAppError(result) ? toFailureReason(result) : null;
     },

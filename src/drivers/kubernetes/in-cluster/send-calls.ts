@@ -5,12 +5,12 @@ import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import { makeReason, mapReasonText } from "../../../core/model/reason.ts";
 import { arrayOrEmpty } from "../../../core/model/untrusted-json.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 import { refusalStatus } from "../client/client.ts";
 import { withoutValues } from "../conditional-write.ts";
 import type { ApiReader } from "./api-reader.ts";
 import { createLimit } from "./limit.ts";
 import type { ParsedCaller } from "./parse-callers.ts";
-import { getDeadlineMs } from "../../system/deadlines.ts";
 
 /** A backend that is down makes a call hang, and hundreds of custom resources can share one conversion webhook. */
 const concurrency = 8;

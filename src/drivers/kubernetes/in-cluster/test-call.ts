@@ -3,6 +3,7 @@ import type { CallResult } from "../../../core/checks/in-cluster/facts.ts";
 import type { CallerRef } from "../../../core/model/cluster/in-cluster.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import { foreignText } from "../../../core/model/reason.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 import type { KubeClient } from "../client/client.ts";
 import { objectPath } from "../objects.ts";
 import { type Webhook, parseWebhookConfiguration } from "../resources/webhook-configurations.ts";
@@ -10,7 +11,6 @@ import { withApiReader } from "./api-reader.ts";
 import { parseCallers } from "./parse-callers.ts";
 import { sendCalls } from "./send-calls.ts";
 import { listTestWrites, type TestWrite } from "./test-writes.ts";
-import { getDeadlineMs } from "../../system/deadlines.ts";
 
 const notSent = { state: "not-sent" } as const;
 const maxWrites = 6;

@@ -1,9 +1,9 @@
 // Reads the ClusterConfiguration that kubeadm stores in the kubeadm-config ConfigMap.
+import { getDeadlineMs } from "../../system/deadlines.ts";
 import { timeoutSignal } from "../../system/timeout-signal.ts";
 import type { NodeLogin } from "../client/node-access.ts";
 import { parseDataObject } from "../resources/data-objects.ts";
 import { withProbe } from "./probe.ts";
-import { getDeadlineMs } from "../../system/deadlines.ts";
 
 const path = "/api/v1/namespaces/kube-system/configmaps/kubeadm-config";
 
@@ -13,8 +13,10 @@ const path = "/api/v1/namespaces/kube-system/configmaps/kubeadm-config";
  */
 export async function fetchClusterConfiguration(login: NodeLogin): Promise<string | null> {
   try {
-    const item = await withProbe(login, [timeoutSignal(getDeadlineMs("apiOptional"))], ({ client, options }) =>
-      client.get(path, options),
+    const item = await withProbe(
+      login,
+      [timeoutSignal(getDeadlineMs("apiOptional"))],
+      ({ client, options }) => client.get(path, options),
     );
     return item && (parseDataObject(item).data["ClusterConfiguration"] ?? "");
   } catch {

@@ -3,6 +3,7 @@
 // tools/leaderelection/resourcelock).
 import type { Reason } from "../../../core/model/reason.ts";
 import type { LeaderLease, LeaseRelease, LeasesRequest } from "../../../engine/ports/live.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 import { timeoutSignal } from "../../system/timeout-signal.ts";
 import type { WatchEvent } from "../client/client.ts";
 import type { NodeLogin } from "../client/node-access.ts";
@@ -12,7 +13,6 @@ import { parsePodFields } from "../resources/pods.ts";
 import { ignoreNotFound, readAll } from "../resources/read-all.ts";
 import { awaitChanges, prepareWatch } from "./await-changes.ts";
 import { describeProbeError, withProbe, type Probe } from "./probe.ts";
-import { getDeadlineMs } from "../../system/deadlines.ts";
 
 const namespace = "kube-system";
 const annotation = "control-plane.alpha.kubernetes.io/leader";
@@ -59,7 +59,10 @@ export async function releaseLease(
   release: LeaseRelease & NodeLogin,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  const deadline = AbortSignal.any([timeoutSignal(getDeadlineMs("apiOptional")), ...(signal ? [signal] : [])]);
+  const deadline = AbortSignal.any([
+    timeoutSignal(getDeadlineMs("apiOptional")),
+    ...(signal ? [signal] : []),
+  ]);
   for (let attempt = 0; attempt < releaseAttempts && !deadline.aborted; attempt += 1) {
     try {
       return await withProbe(release, [deadline], (probe) => clearHolder(probe, release));

@@ -7,6 +7,7 @@ import { type RegisteredNode, registeredNode } from "../../../core/model/cluster
 import type { Reason } from "../../../core/model/reason.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
 import type { NodeReportsRequest } from "../../../engine/ports/live.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 import { timeoutSignal } from "../../system/timeout-signal.ts";
 import { refusalStatus, type WatchEvent } from "../client/client.ts";
 import type { NodeLogin } from "../client/node-access.ts";
@@ -15,7 +16,6 @@ import { listNodes, type Node, nodesPath, parseNode } from "../resources/nodes.t
 import { ignoreNotFound, readAll } from "../resources/read-all.ts";
 import { awaitChanges, prepareWatch } from "./await-changes.ts";
 import { describeProbeError, describeRefusal, failAs, withProbe, type Probe } from "./probe.ts";
-import { getDeadlineMs } from "../../system/deadlines.ts";
 
 const nodeLeasesPath = leasesPath("kube-node-lease");
 

@@ -2,11 +2,11 @@
 import type { Reason } from "../../../core/model/reason.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
 import type { WriteCheckRequest } from "../../../engine/ports/live.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 import { timeoutSignal } from "../../system/timeout-signal.ts";
 import { refusalStatus } from "../client/client.ts";
 import type { NodeLogin } from "../client/node-access.ts";
 import { describeProbeError, describeRefusal, failAs, withProbe } from "./probe.ts";
-import { getDeadlineMs } from "../../system/deadlines.ts";
 
 const namespace = "kube-system";
 const collection = `/api/v1/namespaces/${namespace}/configmaps`;

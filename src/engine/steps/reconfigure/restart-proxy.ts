@@ -92,9 +92,14 @@ async function readText({ plan, ports }: RunContext, node: NodeName, path: strin
 }
 
 /** kube-proxy need not become ready in a rollback, because the old endpoint may be gone. A restart that was skipped is reported. */
-async function restartInRollback(context: RunContext, step: RestartProxyStep, nodes: readonly NodeName[]): Promise<void> {
+async function restartInRollback(
+  context: RunContext,
+  step: RestartProxyStep,
+  nodes: readonly NodeName[],
+): Promise<void> {
   const reason = await restartProxy(context, step, nodes);
-  if (reason?.code === "volume-stale") context.emit({ type: "reconfigured", what: "stale-proxy", name: reason.params.node });
+  if (reason?.code === "volume-stale")
+    context.emit({ type: "reconfigured", what: "stale-proxy", name: String(reason.params["node"]) });
 }
 
 async function prepareUndo(context: RunContext, steps: readonly RestartProxyStep[]): Promise<PreparedUndo> {
@@ -106,6 +111,8 @@ async function prepareUndo(context: RunContext, steps: readonly RestartProxyStep
       await context.journal.append({ type: "undone", step: step.id, sha256: "restarted" });
     },
   }));
-  const afterRestore = finishRollback(context, steps, (_, step) => restartInRollback(context, step, step.nodes));
+  const afterRestore = finishRollback(context, steps, (_, step) =>
+    restartInRollback(context, step, step.nodes),
+  );
   return { ...(await nothingToUndo()), inOrder, afterRestore };
 }

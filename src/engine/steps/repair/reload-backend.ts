@@ -147,7 +147,8 @@ async function reload(
   const mounting = await api.listBackendPods(address);
   await context.lock.fence();
   await api.refreshVolumes(mounting);
-  if ((await api.probePods(address)).some(servesOther)) report(context, { what: "awaiting-reload", address, seconds: reloadSeconds });
+  if ((await api.probePods(address)).some(servesOther))
+    report(context, { what: "awaiting-reload", address, seconds: reloadSeconds });
   // A pod that cannot be probed is restarted too, because nothing shows that it has loaded the Secret.
   const outdated = (await awaitCurrent()).filter((pod) => !isCurrent(pod));
   const restarted = new Set<string>();

@@ -32,7 +32,8 @@ export const reconfiguration = {
     member: (name: string) => `set etcd peer URL ${name}`,
     object: (name: string) => `updated ${name}`,
     proxy: (name: string) => `restarted ${name}`,
-    "stale-proxy": (node: string) => `warning: kube-proxy was not restarted, because the kubelet on ${node} has not loaded the restored ConfigMap; restart that kubelet, and then the DaemonSet kube-system/kube-proxy`,
+    "stale-proxy": (node: string) =>
+      `warning: kube-proxy was not restarted, because the kubelet on ${node} has not loaded the restored ConfigMap; restart that kubelet, and then the DaemonSet kube-system/kube-proxy`,
     csr: (name: string) => `approved ${name}`,
     "stale-csr": (name: string) => `denied ${name}, which requests the old address`,
     kubelet: (name: string) => `verified the kubelet on ${name}`,

@@ -31,7 +31,8 @@ export const reconfiguration: typeof english = {
     member: (name) => `已设置 etcd peer URL ${name}`,
     object: (name) => `已更新 ${name}`,
     proxy: (name) => `已重启 ${name}`,
-    "stale-proxy": (node) => `警告：${node} 上的 kubelet 尚未加载恢复后的配置，因此未重启 kube-proxy；请先重启该 kubelet，再重启 kube-system/kube-proxy`,
+    "stale-proxy": (node) =>
+      `警告：${node} 上的 kubelet 尚未加载恢复后的配置，因此未重启 kube-proxy；请先重启该 kubelet，再重启 kube-system/kube-proxy`,
     csr: (name) => `已批准 ${name}`,
     "stale-csr": (name) => `已拒绝申请旧地址的 ${name}`,
     kubelet: (name) => `已验证 ${name} 上的 kubelet`,
