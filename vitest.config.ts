@@ -4,7 +4,7 @@ import { SlowTestsSequencer } from "./test/support/slow-tests-sequencer.ts";
 
 // What a test needs determines its tier, and its file name shows the tier. See docs/development/testing.md.
 
-/** `npm run test:integration`. `npm test` runs the other files, as the projects "quick" and "main". */
+/** `npm run test:integration`. `npm test` runs the other files, as the project "unit". */
 const integration = "test/**/*.integration.test.ts";
 
 /** `npm run test:quick`. The exceptions read whole clusters or run slow programs. */
@@ -23,14 +23,14 @@ const release = [
 ];
 
 /** Checks whether the command line names a tier that runs only on request: with `--project NAME`, or a path in test/NAME. */
-function isRequested(name: "e2e" | "release"): boolean {
+function isRequested(name: "e2e" | "quick" | "release"): boolean {
   const pattern = new RegExp(`(?:^|=|test/)${name}(?:/|$)`);
   return process.argv.slice(2).some((argument) => pattern.test(argument));
 }
 
 /** The settings of all projects. */
 const common = {
-  setupFiles: ["test/support/each-file.ts"],
+  setupFiles: ["test/support/audit-file.ts", "test/support/each-file.ts"],
   // A process per core: descriptors, signals and native locks of one test are not another's, which they would be with threads.
   pool: "forks",
   isolate: false,
@@ -41,36 +41,36 @@ const common = {
   // Against hanging: what takes a second alone takes twenty where others are at work on the same cores.
   testTimeout: 600_000,
   hookTimeout: 600_000,
-  // Each stage of `npm test` is a separate vitest process. With the cache, only the first one compiles the sources.
+  // Each tier is a separate vitest process. With the cache, only the first one compiles the sources.
   experimental: { fsModuleCache: true },
   expect: { poll: { timeout: 60_000, interval: 20 } },
 } as const;
+
+const firstTier = {
+  ...common,
+  exclude: [integration, "test/{e2e,release}/**"],
+  // See test/support/tier.ts.
+  env: { ...common.env, PERENNIAL_TEST_TIER: "unit" },
+};
 
 export default defineConfig({
   test: {
     globalSetup: ["test/support/temp-directory-setup.ts"],
     // The run's folder holds some ten thousand files at the end; removing them may last longer than the 10 s after which vitest gives up.
     teardownTimeout: 60_000,
-    // Of two runs side by side neither may draw over the other's lines.
     reporters: process.env["PERENNIAL_TEST_JSON"]
       ? [
           ["default", { summary: false }],
           ["json", { outputFile: process.env["PERENNIAL_TEST_JSON"] }],
         ]
       : ["default"],
-    sequence: { sequencer: SlowTestsSequencer },
+    // Vitest shuffles files only with its own sequencer.
+    sequence: process.argv.includes("--sequence.shuffle.files") ? {} : { sequencer: SlowTestsSequencer },
     // Many tests wait for child processes, so two workers would leave two cores idle at times.
     maxWorkers: Math.max(3, availableParallelism()),
     projects: [
-      { test: { ...common, name: "quick", include: quick, exclude: [integration] } },
-      {
-        test: {
-          ...common,
-          name: "main",
-          include: ["test/**/*.test.ts"],
-          exclude: [...quick, integration, "test/{e2e,release}/**"],
-        },
-      },
+      { test: { ...firstTier, name: "unit", include: ["test/**/*.test.ts"] } },
+      { test: { ...firstTier, name: "quick", include: isRequested("quick") ? quick : [] } },
       { test: { ...common, name: "integration", include: [integration], sequence: { groupOrder: 1 } } },
       {
         test: {

@@ -1,5 +1,5 @@
 // @ts-check
-// Deliberate one-line faults that would harm an operator, each with a test file of `npm test` that fails because of it.
+// Deliberate one-line faults that would harm an operator, each with a test file that fails because of it.
 // `npm run test:faults` checks the list. When you move the code or delete the test of a fault, update its entry.
 
 /**
@@ -116,7 +116,7 @@ export const faults = {
     file: "src/app/snapshot/probes/key-listeners.ts",
     correct: "if (failing.length > 0) throw",
     faulty: "if (failing.length > probes.length) throw",
-    test: "test/app/rotation-gate.test.ts",
+    test: "test/app/rotation-gate.integration.test.ts",
   },
   "advice-loses-cluster-file": {
     harm: "The advised renew, resume or rollback acts on this machine instead of the cluster",

@@ -7,8 +7,8 @@ import { condaBinDirectory } from "./conda.mjs";
 
 /**
  * @typedef {object} Program
- * @property {string} [debian] The Debian package, which `npm test` installs with CI=true.
- * @property {import("./conda.mjs").CondaPackage} [conda] The package that `npm test` fetches into the checkout.
+ * @property {string} [debian] The Debian package, which `npm run test:integration` installs with CI=true.
+ * @property {import("./conda.mjs").CondaPackage} [conda] The package that `npm run test:integration` fetches into the checkout.
  * @property {true} [isPinned] The conda package is fetched even if the system has the program.
  * @property {() => string | null} [locate] Finds a program or file that is not looked up on the PATH.
  */

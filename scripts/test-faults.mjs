@@ -25,8 +25,8 @@ import { ensureDependencies } from "./setup.mjs";
 
 const root = resolve(import.meta.dirname, "..");
 
-/** The projects of vitest.config.ts that `npm test` runs on every machine. */
-const projects = ["quick", "main", "integration"].flatMap((name) => ["--project", name]);
+/** The projects of vitest.config.ts that `npm test` and `npm run test:integration` run. */
+const projects = ["unit", "integration"].flatMap((name) => ["--project", name]);
 
 /** Copies the current files, committed or not, and links the dependencies and the fetched programs. */
 function copyCheckout() {
@@ -72,7 +72,7 @@ function tryFault({ file, correct, faulty, test }, control) {
   const parts = source.split(correct);
   if (parts.length !== 2)
     return { isCaught: false, detail: `${file} does not contain the text exactly once` };
-  if (control === undefined) return { isCaught: false, detail: `npm test does not run ${test}` };
+  if (control === undefined) return { isCaught: false, detail: `neither tier runs ${test}` };
   if (control.status !== "passed") return { isCaught: false, detail: `${test} fails without the fault` };
   writeFileSync(path, parts.join(faulty));
   const results = runTests(["--bail", "1", test]).flatMap(({ assertionResults }) => assertionResults);
@@ -98,12 +98,14 @@ const copy = copyCheckout();
 run(process.execPath, ["scripts/build.mjs"], { cwd: copy });
 console.log("Running the test files without faults");
 const controls = runTests(selected.map(([, { test }]) => test));
-let caught = 0;
+let [caught, inFirstTier] = [0, 0];
 for (const [name, fault] of selected) {
   const control = controls.find((result) => result.name.endsWith(`/${fault.test}`));
   const { isCaught, detail } = tryFault(fault, control);
   console.log(`${isCaught ? "caught" : "FAILED"}  ${name}: ${fault.harm}\n        ${detail}`);
   if (isCaught) caught += 1;
+  if (isCaught && !fault.test.endsWith(".integration.test.ts")) inFirstTier += 1;
 }
+console.log(`Detected by npm test: ${inFirstTier}`);
 console.log(`${caught} passed, ${selected.length - caught} failed`);
 process.exitCode = caught === selected.length ? 0 : 1;

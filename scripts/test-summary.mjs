@@ -1,5 +1,5 @@
 // @ts-check
-// Turns vitest's JSON reports into the closing lines of `npm test`: failures, slow files, missing prerequisites and the counts.
+// Turns vitest's JSON reports into the closing lines of `npm test`: failures, CPU times, missing prerequisites and the counts.
 import { relative } from "node:path";
 import { programs } from "./programs.mjs";
 
@@ -14,14 +14,13 @@ import { programs } from "./programs.mjs";
  * @property {string} name
  * @property {string} status
  * @property {string} message
- * @property {number} startTime
- * @property {number} endTime
  * @property {readonly TestResult[]} assertionResults
  *
  * @typedef {object} Report
  * @property {boolean} success
  * @property {number | null} status The exit code of vitest.
  * @property {readonly FileResult[]} testResults
+ * @property {readonly { readonly name: string, readonly seconds: number }[]} [cpuTimes] Of each file, with its child processes.
  */
 
 /** @type {Readonly<Record<string, import("./programs.mjs").Program | undefined>>} */
@@ -38,9 +37,9 @@ const optIn = {
 /**
  * Returns the lines to print and the number of failures. With `isCi`, a test that lacks a prerequisite counts as failed.
  * @param {readonly (Report | null)[]} reports null for a run that wrote no report
- * @param {{ readonly root: string, readonly isCi: boolean, readonly elapsedMs: number }} options
+ * @param {{ readonly root: string, readonly isCi: boolean, readonly elapsedMs: number, readonly cpuSeconds?: number }} options
  */
-export function summarize(reports, { root, isCi, elapsedMs }) {
+export function summarize(reports, { root, isCi, elapsedMs, cpuSeconds }) {
   const files = reports
     .flatMap((report) => report?.testResults ?? [])
     .map((file) => ({ ...file, name: relative(root, file.name) }));
@@ -51,12 +50,12 @@ export function summarize(reports, { root, isCi, elapsedMs }) {
   const skipped = notRun.length - required;
   const failed = reports.reduce((total, report) => total + countFailures(report), required);
   const lines = [
-    ...listSlowest(files),
+    ...listCpuTimes(reports, root),
     ...listMissing(notRun),
     ...files.flatMap(listFailures),
     ...(required > 0 ? ["", `error: ${countTests(required)} must not be skipped with CI=true`] : []),
     "",
-    `Total time: ${formatDuration(elapsedMs)}`,
+    `This command took ${formatDuration(elapsedMs)}${cpuSeconds === undefined ? "" : ` and ${Math.round(cpuSeconds)} CPU seconds`}`,
     `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ""}`,
   ];
   return { lines, failed };
@@ -85,7 +84,7 @@ function failedTests(file) {
 }
 
 /**
- * Failures are repeated at the end because the output of a parallel run may have pushed them off the screen.
+ * Failures are repeated at the end because later output may have pushed them off the screen.
  * @param {FileResult} file
  */
 function listFailures(file) {
@@ -98,14 +97,19 @@ function listFailures(file) {
   ];
 }
 
-/** @param {readonly FileResult[]} files */
-function listSlowest(files) {
+/**
+ * @param {readonly (Report | null)[]} reports
+ * @param {string} root
+ */
+function listCpuTimes(reports, root) {
+  const files = reports.flatMap((report) => report?.cpuTimes ?? []);
+  if (files.length === 0) return [];
+  const total = files.reduce((sum, { seconds }) => sum + seconds, 0);
   const rows = files
-    .map(({ name, startTime, endTime }) => ({ name, seconds: (endTime - startTime) / 1000 }))
     .toSorted((a, b) => b.seconds - a.seconds)
-    .slice(0, 15)
-    .map(({ name, seconds }) => `${seconds.toFixed(1).padStart(7)}  ${name}`);
-  return ["", "Slowest files, in seconds:", ...rows];
+    .slice(0, 10)
+    .map(({ name, seconds }) => `${seconds.toFixed(1).padStart(7)}  ${relative(root, name)}`);
+  return ["", `The test files used ${Math.round(total)} CPU seconds. The largest:`, ...rows];
 }
 
 /** @param {readonly TestResult[]} notRun */

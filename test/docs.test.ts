@@ -1,13 +1,10 @@
-// Checks the documentation against the repository: links, paths in messages, translations, flags and terminal sessions.
-import { spawnSync } from "node:child_process";
+// Checks the documentation against the repository: links, paths in messages, translations and flags.
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { describe, expect, it } from "vitest";
 import { referencePages } from "../scripts/reference/pages.ts";
 import { exitCodes } from "../src/cli/exit-codes.ts";
-import { builtCli } from "./support/cli.ts";
 import { createTestProgram, listCommands, parseCommand } from "./support/parse-command.ts";
-import { needs } from "./support/prerequisites.ts";
 
 const root = resolve(import.meta.dirname, "..");
 const top = ["README.md", "README.zh.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md"];
@@ -335,16 +332,6 @@ describe("the documents", () => {
     );
     expect(empty).toEqual([]);
     expect(read("docs/quickstart.md")).toMatch(/^<!-- session: check -->\n```console\n\$ /m);
-  });
-
-  it("show sessions whose commands still exit as they say", { ...needs("openssl"), timeout: 900_000 }, () => {
-    const result = spawnSync(process.execPath, [join(root, "scripts/sessions.mjs"), "--check", builtCli()], {
-      encoding: "utf8",
-      timeout: 900_000,
-    });
-    expect(result.stderr).toBe("");
-    expect(result.stdout).toMatch(/^\d+ sessions hold\n$/);
-    expect(result.status).toBe(0);
   });
 });
 

@@ -25,6 +25,7 @@ import { encodeFrame, readFrames } from "../src/drivers/network/grpc-frames.ts";
 import { decodeMessage, encodeMessage } from "../src/drivers/network/protobuf.ts";
 import { readJournal } from "../src/engine/journal/read-journal.ts";
 import { spentMs } from "./core/formats/support.ts";
+import { sampleSize } from "./support/cases.ts";
 import { runCli } from "./support/cli.ts";
 import { fixture } from "./support/fixtures.ts";
 import { newKeyPair } from "./support/key-pair.ts";
@@ -176,7 +177,9 @@ describe("corrupted input", () => {
     );
     await fc.assert(
       property,
-      seconds > 0 ? { seed, numRuns: 1e9, interruptAfterTimeLimit: seconds * 1000 } : { seed, numRuns: 150 },
+      seconds > 0
+        ? { seed, numRuns: 1e9, interruptAfterTimeLimit: seconds * 1000 }
+        : { seed, numRuns: sampleSize(150) },
     );
   });
 });

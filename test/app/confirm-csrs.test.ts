@@ -1,58 +1,18 @@
 // Which kubelet CSRs may be approved unattended, given a cluster file and the nodes' files.
-import { readFileSync, writeFileSync } from "node:fs";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
 import { readSnapshot } from "../../src/app/snapshot/read-snapshot.ts";
 import { collectConfirmedNames, listConfirmedCsrs } from "../../src/core/checks/in-cluster/confirm-csrs.ts";
 import { evaluateInCluster } from "../../src/core/checks/in-cluster/evaluate.ts";
-import { parsePlan } from "../../src/core/plan/common/parse-plan.ts";
-import { listRepairSteps } from "../../src/core/plan/repair/to-plan.ts";
 import { toInClusterScan } from "../../src/daemon/commands/scan-document.ts";
-import type { Proposal } from "../../src/daemon/model/proposal.ts";
-import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
 import { noCsrs } from "../../src/drivers/kubernetes/in-cluster/read-csrs.ts";
-import {
-  certificatePem,
-  keyPem,
-  type LabPair,
-  type LeafRequest,
-  makeAuthority,
-} from "../../src/lab/lab-issuer.ts";
+import { makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { inClusterToJson } from "../../src/report/json/in-cluster-json.ts";
-import { startApiServer } from "../support/api-server.ts";
-import { runCli } from "../support/cli.ts";
-import { authorityIn, controlPlane, day, edit, pki, today } from "../support/control-plane.ts";
+import { day, today } from "../support/control-plane.ts";
 import { makeFacts, now } from "../support/in-cluster-facts.ts";
 import { makeCsr, makeNode } from "../support/kubelet-csrs.ts";
 import { years } from "../support/machine-time.ts";
-import { needs } from "../support/prerequisites.ts";
-import { createKubeletCsr, createNode } from "../support/repair-objects.ts";
 import { clusterSession } from "../support/sessions.ts";
-import { localShell } from "../support/type-advice.ts";
-import { clusterWith, expiredClient, put, workerOf } from "../support/unlisted-leaves.ts";
-
-const alias = "w1.example.com";
-
-/** Creates m1, and w1 with a serving certificate for `alias`. `ownCa` replaces the cluster CA on w1. */
-async function createNodes(changes: Partial<LeafRequest> = {}, ownCa?: LabPair) {
-  const root = await controlPlane({ address: "127.0.0.1", endpoint: "localhost" });
-  const worker = await workerOf(root);
-  const ca = ownCa ?? authorityIn(root, "ca");
-  const pair = await expiredClient(ca, {
-    commonName: "system:node:w1",
-    usages: ["serverAuth"],
-    sans: [{ kind: "dns", value: alias }],
-    notAfter: today + 30 * day,
-    ...changes,
-  });
-  put(worker, "etc/kubernetes/pki/ca.crt", certificatePem(ca));
-  put(worker, "var/lib/kubelet/config.yaml", "kind: KubeletConfiguration\nserverTLSBootstrap: true\n");
-  put(
-    worker,
-    "var/lib/kubelet/pki/kubelet-server-current.pem",
-    Buffer.concat([certificatePem(pair), keyPem(pair)]),
-  );
-  return { root, worker };
-}
+import { alias, createNodes } from "./confirm-csrs-support.ts";
 
 async function readNames(...args: Parameters<typeof createNodes>) {
   const { root, worker } = await createNodes(...args);
@@ -112,52 +72,3 @@ it("selects recent CSRs with confirmed names, and reports the others", () => {
     ],
   });
 });
-
-it(
-  "plans only the confirmed CSRs of a real API server, and none without the setting",
-  needs("api-server", "kubectl"),
-  async () => {
-    const { root, worker } = await createNodes();
-    const api = await startApiServer(
-      [
-        `--tls-cert-file=${pki(root, "apiserver.crt")}`,
-        `--tls-private-key-file=${pki(root, "apiserver.key")}`,
-      ],
-      authorityIn(root, "ca"),
-    );
-    onTestFinished(() => api.stop());
-    edit(root, "etc/kubernetes/manifests/kube-apiserver.yaml", "6443", String(api.port));
-    const kube = await openKubeClient({ environment: {}, kubeconfig: api.kubeconfig, context: null });
-    await kube.create("/api/v1/nodes", {
-      metadata: { name: "w1" },
-      status: { addresses: ["w1", alias].map((address) => ({ type: "InternalDNS", address })) },
-    });
-    await createNode(kube, "unlisted");
-    kube.close();
-    const shell = localShell({ environment: { KUBECONFIG: api.kubeconfig } });
-    await shell(
-      "kubectl create clusterrolebinding test --clusterrole cluster-admin --group system:nodes --group kubeadm:cluster-admins",
-    );
-    await createKubeletCsr(shell, "good", { node: "w1", names: ["w1", alias] });
-    await createKubeletCsr(shell, "unlisted", { node: "unlisted" });
-    await createKubeletCsr(shell, "evil", { node: "unlisted", names: ["w1"] });
-    const args = clusterWith(root, worker);
-    const propose = async (isUnattended?: true) => {
-      const request = JSON.stringify({ operation: "approve-csrs", names: [], isUnattended });
-      const { code, out, err } = await runCli(["serve-operation", request, ...args, "--probe"], {
-        now: Date.now(),
-      });
-      expect(code, out + err).toBe(0);
-      const { proposal } = JSON.parse(out) as { proposal: Proposal | null };
-      if (proposal === null) return null;
-      const plan = parsePlan("plan", Buffer.from(proposal.document));
-      expect(plan.repair?.isUnattended).toBe(isUnattended);
-      return listRepairSteps(plan).map(({ id }) => id);
-    };
-
-    expect(await propose(true)).toBeNull();
-    writeFileSync(args[1]!, readFileSync(args[1]!, "utf8").replace("{", '{"upkeep":{"kubeletCsrs":"auto"},'));
-    expect(await propose(true)).toEqual(["approve/good"]);
-    expect(await propose()).toEqual(["approve/good", "approve/unlisted"]);
-  },
-);

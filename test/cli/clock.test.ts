@@ -1,6 +1,6 @@
-// A wrong clock blocks a renewal unless `--accept-clock` is given. A started run can always be rolled back.
+// A wrong clock blocks a renewal unless `--accept-clock` is given.
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
@@ -10,16 +10,8 @@ import { zh } from "../../src/report/catalog/zh.ts";
 import { anyText, catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
-import { expiredMaster, killedAt, on, renewal, runsOf, wholeTree } from "../support/operator.ts";
-
-const hour = 3_600_000;
-const manifest = "etc/kubernetes/manifests/kube-apiserver.yaml";
-
-/** Dates the file one hour in the future, as if the clock had been set back since it was written. */
-function writtenLater(root: string, path = manifest, ms = hour): void {
-  const at = (Date.now() + ms) / 1000;
-  utimesSync(join(root, path), at, at);
-}
+import { expiredMaster, on, renewal, runsOf, wholeTree } from "../support/operator.ts";
+import { hour, manifest, writtenLater, clockBehind, windowOf } from "./clock-support.ts";
 
 function journalOf(root: string, run: string): string {
   return readFileSync(join(root, "var/lib/perennial/runs", run, "journal.jsonl"), "utf8");
@@ -28,8 +20,6 @@ function journalOf(root: string, run: string): string {
 afterEach(() => {
   vi.useRealTimers();
 });
-
-const clockBehind = regex`${catalogPattern(en.refusals["clock-behind-file"])}|${catalogPattern(en.refusals["clock-behind-run"])}|${catalogPattern(en.refusals["clock-behind-certificate"])}`;
 
 describe("a clock that was set back", () => {
   it("can be accepted when CSRs are generated", async () => {
@@ -132,19 +122,6 @@ describe("a clock that was set back", () => {
     expect((await on(root, "rollback", "last", "--yes")).code).toBe(0);
   });
 
-  it("blocks a resume, but not a rollback", async () => {
-    const root = expiredMaster();
-    const before = wholeTree(root);
-    await killedAt(root, "run.between-pair", ...renewal);
-    writtenLater(root);
-    const refused = await on(root, "resume");
-    expect(refused.code).toBe(4);
-    expect(refused.err).toMatch(clockBehind);
-    expect((await on(root, "rollback", "last", "--yes")).code).toBe(0);
-    writtenLater(root, manifest, -hour);
-    expect(Object.keys(wholeTree(root))).toEqual(Object.keys(before));
-  });
-
   it("does not block read-only commands", async () => {
     const root = expiredMaster();
     writtenLater(root);
@@ -196,32 +173,7 @@ describe("a clock that is far ahead, without another machine to compare with", (
   });
 });
 
-function windowOf(from: number, to: number): string {
-  const text = (ms: number): string => new Date(Date.now() + ms).toISOString().replace(/\.\d+Z$/, "Z");
-  return `${text(from)}/${text(to)}`;
-}
-
 describe("the maintenance window of a run", () => {
-  it("applies to resume until another one is given; a rollback needs none", async () => {
-    const root = expiredMaster();
-    const plan = join(root, "../m1.plan");
-    expect((await on(root, "plan", "apiserver", "--out", plan)).code).toBe(0);
-    const window = windowOf(-hour, hour);
-    await killedAt(root, "run.between-pair", "apply", plan, "--yes", "--window", window);
-    vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 2 * hour });
-    const before = wholeTree(root);
-    const refused = await on(root, "resume");
-    expect(refused.code).toBe(4);
-    expect(refused.err).toMatch(regex`^error: ${catalogPattern(en.errors["outside-window"])}`);
-    expect(refused.err).toMatch(/perennial resume \S+ --window \d{4}-\d\d-\d\dT\d\d:\d\dZ\/\S+ --root /);
-    expect(refused.err).toMatch(/perennial rollback \S+ --root /);
-    expect(Object.keys(wholeTree(root)).filter((path) => !path.includes("/lock/"))).toEqual(
-      Object.keys(before).filter((path) => !path.includes("/lock/")),
-    );
-    expect((await on(root, "resume", "--window", windowOf(-hour, hour))).code).toBe(0);
-    expect((await on(root, "rollback", "last", "--yes")).code).toBe(0);
-  });
-
   it.each(["renew apiserver", "repair webhook/policy", "csr install signed"])(
     "keeps %s from starting outside it",
     async (line) => {
@@ -233,28 +185,4 @@ describe("the maintenance window of a run", () => {
       expect(wholeTree(root)).toEqual(before);
     },
   );
-
-  it("is recorded by renew, and applies to its resume", async () => {
-    const root = expiredMaster();
-    await killedAt(
-      root,
-      "run.between-pair",
-      "renew",
-      "apiserver",
-      "--yes",
-      "--window",
-      windowOf(-hour, hour),
-    );
-    vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 2 * hour });
-    expect((await on(root, "resume")).code).toBe(4);
-  });
-
-  it("does not block a rollback", async () => {
-    const root = expiredMaster();
-    const plan = join(root, "../m1.plan");
-    expect((await on(root, "plan", "apiserver", "--out", plan)).code).toBe(0);
-    await killedAt(root, "run.between-pair", "apply", plan, "--yes", "--window", windowOf(-hour, hour));
-    vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 2 * hour });
-    expect((await on(root, "rollback", "last", "--yes")).code).toBe(0);
-  });
 });

@@ -6,57 +6,24 @@ import { beforeAll, describe, expect, it } from "vitest";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { zh } from "../../src/report/catalog/zh.ts";
-import { type Person, person, unpack } from "../support/age.ts";
+import { person } from "../support/age.ts";
 import { catalogPattern, regex } from "../support/catalog-patterns.ts";
-import { type CliResult, runCli, spawnCli } from "../support/cli.ts";
+import { type CliResult, runCli } from "../support/cli.ts";
 import { freshFolder } from "../support/fixtures.ts";
-import { allFiles, keyPieces, leftovers, lockState, wholeTree } from "../support/operator.ts";
-import { type TreeCluster, treeCluster } from "../support/tree-cluster.ts";
-
-const names = ["m1", "m2"] as const;
-const people = {} as { reader: Person };
+import { allFiles, keyPieces, leftovers, lockState } from "../support/operator.ts";
+import {
+  people,
+  type Scene,
+  scene,
+  backUpTo,
+  renewal,
+  runIn,
+  expectHeld,
+} from "./cluster-archive-support.ts";
 
 beforeAll(async () => {
   people.reader = await person();
 });
-
-interface Scene extends TreeCluster {
-  readonly out: string;
-}
-
-function scene(): Scene {
-  const cluster = treeCluster(names);
-  const out = join(cluster.folder, "out");
-  mkdirSync(out);
-  return { ...cluster, out };
-}
-
-const backUpTo = (place: string): readonly string[] => [
-  "--backup-to",
-  place,
-  "--backup-recipient",
-  people.reader.recipient,
-];
-
-/** One key pair per node. ECDSA keeps the test fast. */
-const renewal = ["renew", "apiserver", "--yes", "--key-algorithm", "ECDSA-P256"] as const;
-
-/** Returns the name of the only run. */
-function runIn({ state }: Scene): string {
-  return readdirSync(join(state, "runs"))[0] ?? "";
-}
-
-/** Asserts that the archive holds each node's own backup. */
-async function expectHeld(here: Scene, file: string): Promise<string> {
-  const inside = await unpack(file, people.reader);
-  expect(readdirSync(join(inside, "before"))).toEqual([...names]);
-  for (const [index, name] of names.entries()) {
-    const kept = join(here.roots[index] ?? "", "var/lib/perennial/clusters/prod/runs", runIn(here), "before");
-    expect(allFiles(kept)).toContain(`${name}/etc/kubernetes/pki/apiserver.key`);
-    expect(wholeTree(join(inside, "before", name))).toEqual(wholeTree(join(kept, name)));
-  }
-  return inside;
-}
 
 /** Asserts that no output and no file on the operator's machine contains a node's private key. */
 function expectNoKeysHere({ state }: Scene, pieces: readonly string[], reported: CliResult): void {
@@ -158,20 +125,5 @@ describe("an encrypted backup of a cluster", () => {
     expect(failed.code).toBe(1);
     expect([here.trees(), readdirSync(here.out)]).toEqual([here.before, []]);
     for (const root of here.roots) expect([leftovers(root), lockState(root)]).toEqual([[], "free"]);
-  });
-
-  it("is rewritten once by resume after a SIGKILL just after it got its final name", async () => {
-    const here = scene();
-    const killed = await spawnCli(here.words(...renewal, ...backUpTo(here.out)), {
-      PERENNIAL_FAILPOINT: "archive.after-publish",
-    });
-    expect(killed).toMatchObject({ signal: "SIGKILL" });
-    expect(here.trees()).toEqual(here.before);
-    const [name = ""] = readdirSync(here.out);
-    const first = readFileSync(join(here.out, name));
-    expect(await runCli(here.words("resume"))).toMatchObject({ code: 0, err: "" });
-    expect(readdirSync(here.out)).toEqual([name]);
-    expect(readFileSync(join(here.out, name)).equals(first)).toBe(false);
-    await expectHeld(here, join(here.out, name));
   });
 });

@@ -1,69 +1,29 @@
 // An external CA with a cluster file: CSRs are created for all nodes at once, and the signed certificates are
 // installed in one run.
 import { execFileSync } from "node:child_process";
-import {
-  existsSync,
-  lstatSync,
-  mkdirSync,
-  readFileSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { lstatSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { zh } from "../../src/report/catalog/zh.ts";
-import { type CaTeam, caTeamOf, signAll, signOne } from "../support/ca-team.ts";
+import { signAll, signOne } from "../support/ca-team.ts";
 import { catalogPattern, reasonPattern, regex } from "../support/catalog-patterns.ts";
-import { type CliResult, runCli, spawnCli } from "../support/cli.ts";
+import { runCli } from "../support/cli.ts";
 import { certificateIn, pki } from "../support/control-plane.ts";
 import { allFiles, keyPieces, leftovers, lockState, misplacedKeys, on } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
-import { type TreeCluster, treeCluster } from "../support/tree-cluster.ts";
-
-const names = ["m1", "m2", "m3"] as const;
-const ecdsa = ["--key-algorithm", "ECDSA-P256"] as const;
-
-interface Site extends TreeCluster {
-  readonly team: CaTeam;
-}
-
-/** The cluster CA's key is held by another team and is on no node. */
-function site(): Site {
-  const kept: CaTeam[] = [];
-  const cluster = treeCluster(names, (roots) => {
-    kept.push(caTeamOf(roots[0] ?? ""));
-    for (const root of roots.slice(1)) rmSync(pki(root, "ca.key"));
-  });
-  const [team] = kept;
-  if (!team) throw new Error("no team");
-  return { ...cluster, team };
-}
-
-function requestCsrs({ words: args, team }: Site, ...what: readonly string[]): Promise<CliResult> {
-  return runCli(args("renew", ...what, "--csr-dir", team.requests));
-}
-
-function install({ words: args, team }: Site, ...more: readonly string[]): Promise<CliResult> {
-  return runCli(args("renew", "--signed", team.answers, "--yes", ...more));
-}
-
-function pendingOn(root: string, node: string): readonly string[] {
-  const directory = join(root, "var/lib/perennial/pending", node);
-  return existsSync(directory) ? readdirSync(directory).toSorted() : [];
-}
-
-function eachNode(here: Site): readonly { readonly name: string; readonly root: string }[] {
-  return names.map((name, index) => ({ name, root: here.roots[index] ?? "" }));
-}
-
-function holds(root: string, answer: string): boolean {
-  return Buffer.compare(certificateIn(pki(root, "apiserver.crt")).der, certificateIn(answer).der) === 0;
-}
+import {
+  names,
+  ecdsa,
+  site,
+  requestCsrs,
+  install,
+  pendingOn,
+  eachNode,
+  holds,
+} from "./cluster-external-ca-support.ts";
 
 describe("three control-plane nodes with an external CA", () => {
   it(
@@ -261,41 +221,6 @@ describe("three control-plane nodes with an external CA", () => {
       mkdirSync(here.team.answers);
       writeFileSync(join(here.team.answers, "note.txt"), "nothing yet\n");
       expect((await install(here)).err).toMatch(reasonPattern("no-certificate"));
-    },
-  );
-
-  it.each(["pending.after-key:2", "pending.after-record:3", "pending.after-request"])(
-    "keep issued CSRs valid when the command is killed at %s and run again",
-    needs("openssl"),
-    async (at) => {
-      const here = site();
-      const args = here.words("renew", "apiserver", "--csr-dir", here.team.requests, ...ecdsa);
-      expect(await spawnCli(args, { PERENNIAL_FAILPOINT: at })).toMatchObject({ signal: "SIGKILL" });
-      const received = existsSync(here.team.requests) ? readdirSync(here.team.requests) : [];
-      const before = received.map((name) => readFileSync(join(here.team.requests, name), "utf8"));
-      expect(await runCli(args)).toMatchObject({ code: 0, err: "" });
-      expect(received.map((name) => readFileSync(join(here.team.requests, name), "utf8"))).toEqual(before);
-      signAll(here.team);
-      expect(await install(here)).toMatchObject({ code: 0, err: "" });
-      for (const { name, root } of eachNode(here)) expect(pendingOn(root, name)).toEqual([]);
-    },
-  );
-
-  it.each(["run.after-issue", "run.after-all-staged", "run.after-effect:2", "pending.after-remove-record:2"])(
-    "are finished by resume when the installing run is killed at %s",
-    needs("openssl"),
-    async (at) => {
-      const here = site();
-      await requestCsrs(here, "apiserver", ...ecdsa);
-      signAll(here.team);
-      const args = here.words("renew", "--signed", here.team.answers, "--yes");
-      expect(await spawnCli(args, { PERENNIAL_FAILPOINT: at })).toMatchObject({ signal: "SIGKILL" });
-      expect(await runCli(here.words("resume"))).toMatchObject({ code: 0, err: "" });
-      for (const { name, root } of eachNode(here)) {
-        expect(holds(root, join(here.team.answers, `${name}.apiserver.crt`))).toBe(true);
-        expect(pendingOn(root, name)).toEqual([]);
-        expect(leftovers(root)).toEqual([]);
-      }
     },
   );
 });

@@ -1,7 +1,6 @@
 // `-f`: check, diagnose and the bare command over the nodes of a cluster file, and `init`, which writes one.
 import { execFileSync } from "node:child_process";
 import {
-  chmodSync,
   cpSync,
   existsSync,
   mkdirSync,
@@ -24,7 +23,7 @@ import { noReason } from "../../src/core/model/reason.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
 import { en } from "../../src/report/catalog/en.ts";
-import { zh } from "../../src/report/catalog/zh.ts";
+import { hasAllCases } from "../support/cases.ts";
 import {
   anyText,
   catalogPattern,
@@ -41,47 +40,7 @@ import { asDialled, clusterSession, fakeRemotePlace } from "../support/sessions.
 import { readStored } from "../support/snapshots.ts";
 import { layTkestackOver } from "../support/tkestack.ts";
 import { snapshotTree } from "../support/tree.ts";
-
-const now = Date.UTC(2026, 10, 22, 16);
-
-interface Check {
-  readonly kind: string;
-  readonly perennial: {
-    readonly cluster: string;
-    readonly nodes: readonly string[];
-    readonly worst: string;
-    readonly exitCode: number;
-  };
-  readonly certificates: readonly Readonly<Record<string, unknown>>[];
-  readonly findings: readonly {
-    readonly code: string;
-    readonly severity: string;
-    readonly node: string;
-    readonly params: Readonly<Record<string, unknown>>;
-    readonly next: readonly string[];
-  }[];
-  readonly error?: { readonly code: string };
-}
-
-function clusterFile(directory: string, file: string, lines: readonly string[]): string {
-  const path = join(directory, file);
-  const [name] = file.split(".");
-  writeFileSync(
-    path,
-    ["apiVersion: perennial/v1", "kind: Cluster", `name: ${name}`, "nodes:", ...lines, ""].join("\n"),
-  );
-  return path;
-}
-
-function controlPlaneNode(name: string, root = join(unpackFixtures(), "kubeadm-ha-expired", name)): string {
-  return `- {name: ${name}, root: ${root}}`;
-}
-
-async function json(...args: readonly string[]): Promise<Check> {
-  const { out } = await runCli([...args, "-o", "json"], { now });
-  const data: Check = JSON.parse(out);
-  return data;
-}
+import { now, type Check, clusterFile, controlPlaneNode, json } from "./cluster-support.ts";
 
 describe("check -f", () => {
   it("shows the rows of every node with its name, and repeats -f in every command", async () => {
@@ -108,42 +67,6 @@ describe("check -f", () => {
     expect(both.certificates.filter((_, index) => index % 2 === 0)).toEqual(singleNode.certificates);
     expect(both.findings.filter(({ node }) => node === "m1").map(({ code }) => code)).toEqual(
       singleNode.findings.map(({ code }) => code),
-    );
-  });
-
-  it("reports a node that cannot be read, and all others", needs("ssh"), async () => {
-    const directory = freshFolder();
-    const hidden = join(directory, "hidden");
-    mkdirSync(hidden);
-    chmodSync(hidden, 0o000);
-    const path = clusterFile(directory, "prod.yaml", [
-      controlPlaneNode("m1"),
-      controlPlaneNode("m2", hidden),
-      // Nothing listens there.
-      "- {name: w1, roles: [worker], ssh: 127.0.0.9:1}",
-    ]);
-    const { findings, certificates, perennial } = await json("check", "-f", path);
-    expect(perennial.nodes).toEqual(["m1", "m2", "w1"]);
-    expect(certificates).toHaveLength(10);
-    const failed = findings.filter(({ code }) => code === "node-unreachable");
-    expect(failed.map(({ node, severity }) => [node, severity])).toEqual([
-      ["m2", "critical"],
-      ["w1", "warning"],
-    ]);
-    expect(failed[0]?.params).toEqual({
-      reach: "root",
-      where: hidden,
-      roles: ["control-plane", "etcd"],
-      error: { code: "not-a-node", params: { root: hidden } },
-    });
-    expect(failed[1]?.params).toMatchObject({
-      where: expect.stringContaining("127.0.0.9"),
-      error: { code: "host-unreachable", params: { host: "w1", reason: "refused" } },
-    });
-    const { code, out } = await runCli(["check", "-f", path], { now, lang: "zh" });
-    expect(code).toBe(3);
-    expect(out).toMatch(
-      multilineRegex`^严重 m2：${catalogPattern(zh.findings["node-unreachable"], { params: { reach: "root", roles: ["etcd"], error: { code: "not-a-node", params: { cause: undefined } } } })}$`,
     );
   });
 
@@ -394,20 +317,6 @@ describe("other commands with -f", () => {
 });
 
 describe("plan -f", () => {
-  it.each([
-    ["one node of two", (): readonly string[] => [controlPlaneNode("m1"), "- {name: m2, ssh: 127.0.0.9:1}"]],
-    ["every node", (): readonly string[] => ["- {name: m2, ssh: 127.0.0.9:1}"]],
-  ])("explains why %s cannot be used, with a hint", needs("ssh"), async (_, lines) => {
-    const path = clusterFile(freshFolder(), "prod.yaml", lines());
-    const { code, err } = await runCli(["plan", "-f", path], { now });
-    expect(code).toBe(4);
-    expect(err).toMatch(
-      multilineRegex`^ {2}${catalogPattern(en.errors["host-unreachable"], { host: "m2", reason: "refused" })}$`,
-    );
-    expect(err).toContain(`hint: ${en.actions["connect-by-hand"]}: ssh -v -p 1 127.0.0.9 true\n`);
-    expect(err).toContain("--skip-unreachable");
-  });
-
   it("refers to the cluster file, not to --root, if a tree is missing", async () => {
     const lines = [controlPlaneNode("m1"), "- {name: m2, root: /nowhere/m2}"];
     const path = clusterFile(freshFolder(), "prod.yaml", lines);
@@ -616,7 +525,7 @@ describe("two hundred nodes", () => {
   it("are read at most 32 at a time", async () => {
     const session = await open();
     const counts = { now: 0, most: 0 };
-    const places = session.places.map((place) => ({
+    const places = session.places.slice(0, hasAllCases ? undefined : 40).map((place) => ({
       ...place,
       openStore: (node: string) => {
         counts.now += 1;

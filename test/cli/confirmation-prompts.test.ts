@@ -8,7 +8,7 @@ import { en } from "../../src/report/catalog/en.ts";
 import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
-import { expiredMaster, killedAt, on, renewal, runsOf, wholeTree } from "../support/operator.ts";
+import { expiredMaster, on, renewal, runsOf, wholeTree } from "../support/operator.ts";
 
 describe("without a terminal", () => {
   it("repeats the whole command with --yes, and shows how to read the plan", async () => {
@@ -130,16 +130,6 @@ describe("a stale saved plan", () => {
     expect(again.err).toMatch(
       regex`^error: ${catalogPattern(en.errors["plan-done"], { run: String(run?.run) })}\nhint: `,
     );
-  });
-});
-
-describe("an interrupted run", () => {
-  it("blocks another run before its plan is shown", async () => {
-    const root = expiredMaster();
-    expect((await killedAt(root, "run.between-pair", ...renewal)).signal).toBe("SIGKILL");
-    const refused = await on(root, "renew", "--all", "--yes");
-    expect(refused).toMatchObject({ code: 6, out: "" });
-    expect(refused.err).toMatch(regex`^error: ${catalogPattern(en.errors["run-unfinished"])}`);
   });
 });
 

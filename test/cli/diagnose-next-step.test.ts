@@ -9,7 +9,6 @@ import { controlPlane, pki } from "../support/control-plane.ts";
 import { diagnosed, follow } from "../support/diagnosis.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { treeOf } from "../support/owned-node.ts";
-import { needs } from "../support/prerequisites.ts";
 import { localShell, typeAdvice } from "../support/type-advice.ts";
 
 const untrusted = "x509: certificate signed by unknown authority";
@@ -51,16 +50,6 @@ it("a node that is denied the CA leads to its server URL, without its token", as
   const shown = await typeAdvice("step join-url: grep", diagnosing(root, line));
   expect(shown).toContain("server: https://192.0.2.11:6443");
   expect(shown).not.toContain("hidden");
-});
-
-it("kubectl's own kubeconfig is shown with its certificates", needs("kubectl"), async () => {
-  const root = await controlPlane();
-  const shell = (command: string) =>
-    localShell()(`export KUBECONFIG=${root}/etc/kubernetes/admin.conf; ${command}`);
-  const line = `Unable to connect to the server: ${untrusted}`;
-  const shown = await typeAdvice("step client-config: kubectl", diagnosing(root, line), { shell });
-  expect(shown).toContain("kubernetes-admin");
-  expect(shown).not.toMatch(/PRIVATE KEY-----|LS0tLS1/);
 });
 
 it("an unknown authority on one of several consistent nodes leads to the node with another CA", async () => {

@@ -2,7 +2,6 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { parseKubeconfig } from "../../src/core/formats/kubeconfig.ts";
 import { parseKubeletConfig } from "../../src/core/formats/kubelet-config.ts";
 import { makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { runCli } from "../support/cli.ts";
@@ -16,7 +15,6 @@ import {
   today,
 } from "../support/control-plane.ts";
 import { causes, diagnosed } from "../support/diagnosis.ts";
-import { freshFolder } from "../support/fixtures.ts";
 import {
   newAuthority,
   newLeaf,
@@ -28,7 +26,6 @@ import {
   validity,
 } from "../support/installations.ts";
 import { treeOf } from "../support/owned-node.ts";
-import { needs } from "../support/prerequisites.ts";
 import { typeAdvice } from "../support/type-advice.ts";
 
 /** Later than the creation of every tree, so that a log line from just before it is not obsolete. */
@@ -217,23 +214,6 @@ describe("kubeadm join is rejected with Unauthorized", () => {
     expect(answer.diagnoses[0]?.evidence[0]?.message).toContain(`${field} in /etc/kubernetes/`);
     expect(answer.next.code).toBe("discovery-file");
   });
-
-  it(
-    "writes a discovery file with a token and without the administrator's key",
-    needs("kubectl"),
-    async () => {
-      const root = await nodeWith("--anonymous-auth=false");
-      const directory = freshFolder();
-
-      await typeAdvice("step discovery-file: install", diagnosing(root, line), {
-        shell: shellWithFakes(directory),
-      });
-
-      const { users, clusters, contexts } = parseKubeconfig(readFileSync(join(directory, "discovery.conf")));
-      expect(users).toEqual([{ name: "join", certificate: undefined, key: undefined, other: ["token"] }]);
-      expect([clusters.length, contexts[0]?.user]).toEqual([1, "join"]);
-    },
-  );
 
   it("looks at the other nodes if this API server allows the request", async () => {
     const conditions =

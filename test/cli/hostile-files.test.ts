@@ -14,32 +14,14 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { leftOverTemporaries } from "../../src/app/queries/check/check.ts";
-import { foreignText } from "../../src/core/model/reason.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { en } from "../../src/report/catalog/en.ts";
-import { reasonText } from "../../src/report/reason-text.ts";
-import {
-  anyText,
-  catalogPattern,
-  multilineRegex,
-  reasonPattern,
-  regex,
-} from "../support/catalog-patterns.ts";
-import { builtCli } from "../support/cli.ts";
+import { anyText, catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
 import { fixture } from "../support/fixtures.ts";
-import {
-  ask,
-  type CheckAnswer,
-  checkTree,
-  expectClean,
-  pki,
-  planTree,
-  summary,
-  today,
-} from "../support/hostile.ts";
+import { ask, type CheckAnswer, checkTree, pki, planTree, summary } from "../support/hostile.ts";
 import { needs } from "../support/prerequisites.ts";
 import { nodeSession } from "../support/sessions.ts";
 import { readStored } from "../support/snapshots.ts";
@@ -140,49 +122,6 @@ describe("modes and owners", needs("root"), () => {
     );
     const { mode, gid } = statSync(join(root, key));
     expect({ mode: mode & 0o777, gid }).toEqual({ mode: 0o600, gid: 998 });
-  });
-
-  it("as another user, reports and skips unreadable keys, and changes nothing", () => {
-    const root = fixture("kubeadm-valid/m1");
-    const cli = join(mkdtempSync(join(tmpdir(), "perennial-nobody-")), "perennial.cjs");
-    writeFileSync(cli, readFileSync(join(dirname(builtCli()), "perennial.cjs")));
-    for (const dir of [join(root, ".."), join(cli, "..")]) chmodSync(dir, 0o755);
-    const before = snapshotTree(root);
-    const run = (
-      ...args: readonly string[]
-    ): { readonly code: number; readonly out: string; readonly err: string } => {
-      const script = 'setpriv --reuid=65534 --regid=65534 --clear-groups "$@" 2>"$0"; echo "exit $?"';
-      const errors = join(cli, "../errors");
-      const out = execFileSync("sh", ["-c", script, errors, process.execPath, cli, ...args, "--root", root], {
-        encoding: "utf8",
-        env: { PATH: process.env["PATH"] ?? "", LANG: "C" },
-      });
-      return { code: Number(/exit (\d+)\n$/.exec(out)?.[1]), out, err: readFileSync(errors, "utf8") };
-    };
-    const check = run("check", "--at", new Date(today).toISOString());
-    expectClean(check);
-    expect(check.code).toBe(3);
-    expect(check.out).toMatch(
-      multilineRegex`^CRITICAL ${catalogPattern(en.findingsMany["object-unreadable"] ?? "")}: `,
-    );
-    expect(check.out).not.toMatch(
-      regex`${catalogPattern(en.findings["common-name-unexpected"])}|${catalogPattern(en.actions["repair-ca-first"])}`,
-    );
-    const renew = run("renew", "--yes");
-    expectClean(renew);
-    expect(renew.code).toBe(3);
-    // Each certificate is reported once, with the plan.
-    expect(renew.out).toMatch(
-      reasonPattern("key-unreadable", {
-        path: `${anyText}/${key}`,
-        cause: reasonText(foreignText("EACCES"), "en"),
-      }),
-    );
-    expect(renew.err).toMatch(
-      regex`^error: ${catalogPattern(cliEn.leftOutUnread)}\nhint: sudo perennial renew --root [^\n]*\n$`,
-    );
-    expect(snapshotTree(root)).toEqual(before);
-    rmSync(join(cli, ".."), { recursive: true });
   });
 });
 

@@ -6,8 +6,7 @@ import { describe, expect, it } from "vitest";
 import { detectProgramName } from "../../src/cli/terminal/called-name.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { catalogPattern } from "../support/catalog-patterns.ts";
-import { runCli, builtCli } from "../support/cli.ts";
-import { controlPlane } from "../support/control-plane.ts";
+import { runCli } from "../support/cli.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { snapshotTree } from "../support/tree.ts";
 
@@ -113,19 +112,6 @@ describe("the tool's own name", () => {
       "kubectl perennial",
     );
     expect(detectProgramName({})).toBeNull();
-  });
-
-  it("is used in advised commands, and does not alter the operator's own text", async () => {
-    const root = await controlPlane();
-    const reason = "perennial check found it";
-    await runCli(["renew", "apiserver", "--root", root, "--yes", "--reason", reason]);
-    const program = resolve(import.meta.dirname, "../../bin/perennial");
-    const env = { PATH: "/usr/bin:/bin", PERENNIAL_CALLED: program };
-    const call = (...args: string[]) =>
-      spawnSync(process.execPath, [builtCli(), ...args, "--root", root], { env, encoding: "utf8" });
-    expect(call("runs", "show", "last", "-o", "json").stdout).toContain(JSON.stringify(reason));
-    expect(call("runs", "show", "unknown").stderr).toContain(`: ${program} runs list --root ${root}
-`);
   });
 
   it("is the kubectl plugin name if it was called as a plugin", () => {

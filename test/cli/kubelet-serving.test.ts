@@ -1,6 +1,5 @@
 // The kubelet's serving certificate in its three forms: self-signed, signed by the cluster CA, and requested from the API.
 import { execFileSync } from "node:child_process";
-import { X509Certificate, createPrivateKey } from "node:crypto";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -15,7 +14,6 @@ import { catalogPattern } from "../support/catalog-patterns.ts";
 import {
   authorityIn,
   certificateIn,
-  certificatesIn,
   controlPlane,
   day,
   edit,
@@ -29,7 +27,6 @@ import { fakeLiveScan } from "../support/live-facts.ts";
 import { on } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
 import { renewRequest } from "../support/renew-request.ts";
-import { runScript } from "../support/script-run.ts";
 import { snapshotTree } from "../support/tree.ts";
 import {
   addSelfSignedKubelet,
@@ -41,19 +38,12 @@ import {
   put,
   putPair,
 } from "../support/unlisted-leaves.ts";
-
-const [certificateFile, keyFile] = kubeletPair;
+import { certificateFile, selfSignedNode, expectSelfSigned } from "./kubelet-serving-support.ts";
 
 function verifyKubelets(root: string): void {
   const flag = "    - --kubelet-client-key";
   const verifying = "    - --kubelet-certificate-authority=/etc/kubernetes/pki/ca.crt";
   edit(root, "etc/kubernetes/manifests/kube-apiserver.yaml", flag, `${verifying}\n${flag}`);
-}
-
-async function selfSignedNode(): Promise<string> {
-  const root = await controlPlane();
-  await addSelfSignedKubelet(root);
-  return root;
 }
 
 async function effectOn(root: string): Promise<unknown> {
@@ -66,21 +56,6 @@ async function effectOn(root: string): Promise<unknown> {
     params: finding?.params,
     harms: diagnoses.flatMap(({ harms }) => harms),
   };
-}
-
-function expectSelfSigned(root: string): void {
-  const certificate = new X509Certificate(readFileSync(join(root, certificateFile)));
-  expect(certificate).toMatchObject({
-    subject: "CN=m1@1700000000",
-    issuer: "CN=m1@1700000000",
-    subjectAltName: "DNS:m1",
-    keyUsage: ["1.3.6.1.5.5.7.3.1"],
-    ca: false,
-  });
-  expect(certificate.verify(certificate.publicKey)).toBe(true);
-  expect(certificate.checkPrivateKey(createPrivateKey(readFileSync(join(root, keyFile))))).toBe(true);
-  expect(Math.round((Date.parse(certificate.validTo) - Date.now()) / day)).toBe(400);
-  expect(certificatesIn(join(root, certificateFile))).toHaveLength(1);
 }
 
 it("reports a self-signed kubelet only if the API server verifies kubelets with the cluster CA", async () => {
@@ -131,13 +106,6 @@ describe("an expired self-signed serving certificate", () => {
       harms: ["exec-logs-if-verified"],
     });
     expect(await on(root, "renew", "--yes")).toMatchObject({ code: 0 });
-    expectSelfSigned(root);
-  });
-
-  it("is renewed by the script", needs("openssl"), async () => {
-    const root = await selfSignedNode();
-    const { code, text } = await runScript((await on(root, "plan", "--script")).out, ["apply", "--yes"]);
-    expect(code, text).toBe(0);
     expectSelfSigned(root);
   });
 

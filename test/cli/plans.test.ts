@@ -1,5 +1,4 @@
-// A saved plan becomes stale when its inputs change, and otherwise stays valid for days. A concurrent
-// modification stops a run.
+// A saved plan becomes stale when its inputs change, and otherwise stays valid for days.
 import {
   chmodSync,
   chownSync,
@@ -19,13 +18,10 @@ import { runCli } from "../support/cli.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import {
   allFiles,
-  brokenPairs,
   expectNoKeys,
   expectRolledBack,
   expectTidy,
   expiredMaster,
-  heldAt,
-  keyPieces,
   on,
   pkiFile,
   runFolders,
@@ -258,36 +254,6 @@ describe("a saved plan", () => {
 describe.concurrent("a concurrent modification during a run", () => {
   const foreign = "-----BEGIN CERTIFICATE-----\nZm9yZWlnbg==\n-----END CERTIFICATE-----\n";
 
-  it.each([
-    ["run.after-all-staged", "apiserver.crt"],
-    ["run.after-all-staged", "apiserver.key"],
-    ["run.between-pair", "apiserver.crt"],
-    ["file.before-rename:2", "apiserver.crt"],
-    ["run.after-effect", "../admin.conf"],
-    ["run.before-stage:3", "../admin.conf"],
-  ])("at %s is detected: %s is kept, and everything else is restored", async (failpoint, name) => {
-    const root = expiredMaster();
-    const original = wholeTree(root);
-    const held = await heldAt(root, failpoint, "renew", ...request, "--yes");
-    const keys = keyPieces(root);
-    writeFileSync(join(root, pkiFile(name)), foreign);
-    const isForeign = ([path]: readonly [string, string]): boolean => path === join(pkiFile(name));
-    const written = Object.entries(wholeTree(root)).filter(isForeign);
-    held.letGo();
-    const stopped = await held.ended;
-    expect(stopped).toMatchObject({ code: 1, signal: null });
-    expect(stopped.err).toMatch(/^error: /);
-    expect(stopped.err).toContain(join("/etc/kubernetes/pki", name));
-    const after = wholeTree(root);
-    expect(Object.entries(after).filter(isForeign)).toEqual(written);
-    const others = (tree: Readonly<Record<string, string>>) =>
-      Object.entries(tree).filter((entry) => !isForeign(entry));
-    expect(others(after)).toEqual(others(original));
-    expectTidy(root, original);
-    expect((await runsOf(root)).map(({ state }) => state)).not.toContain("running-or-crashed");
-    expectNoKeys(root, [stopped], keys);
-  });
-
   it("of a file that was already swapped is not overwritten by the rollback", async () => {
     const root = expiredMaster();
     const original = wholeTree(root);
@@ -299,20 +265,5 @@ describe.concurrent("a concurrent modification during a run", () => {
     expect(refused.err).toContain("/etc/kubernetes/pki/apiserver.crt");
     expect(everything(root)).toEqual(before);
     expectTidy(root, original);
-  });
-
-  it("leaves no mismatched pair if kubeadm renews the same pair concurrently", async () => {
-    const root = expiredMaster();
-    const other = expiredMaster();
-    expect(await on(other, "renew", "apiserver", "--yes", "--key-algorithm", "ECDSA-P256")).toMatchObject({
-      code: 0,
-    });
-    const held = await heldAt(root, "run.after-all-staged", "renew", ...request, "--yes");
-    for (const name of ["apiserver.crt", "apiserver.key"])
-      copyFileSync(join(other, pkiFile(name)), join(root, pkiFile(name)));
-    held.letGo();
-    expect(await held.ended).toMatchObject({ code: 1 });
-    expect(brokenPairs(root)).toEqual([]);
-    expect(validPairs(root)).toEqual(["apiserver"]);
   });
 });

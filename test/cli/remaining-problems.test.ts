@@ -1,27 +1,13 @@
 // A run that leaves a problem reports it, and prints the next command. test/advice-loop covers the advised renewals.
-import { copyFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { copyFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { en } from "../../src/report/catalog/en.ts";
-import { runCli, spawnCli } from "../support/cli.ts";
+import { runCli } from "../support/cli.ts";
 import { controlPlane, pki } from "../support/control-plane.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
-
-async function nodeWithoutEtcdKey(): Promise<string> {
-  const root = await controlPlane();
-  rmSync(pki(root, "etcd/peer.key"));
-  return root;
-}
-
-function expectRemainingKey(out: string, root: string): void {
-  const lines = out.trimEnd().split("\n").slice(-3);
-  expect(lines).toEqual([
-    en.nextStep.remaining,
-    expect.stringContaining("etcd-peer"),
-    en.nextStep.here(`perennial renew --root ${root}`),
-  ]);
-}
+import { nodeWithoutEtcdKey, expectRemainingKey } from "./remaining-problems-support.ts";
 
 it("renew NAME ends with the problem of another certificate, and keeps exit code 0", async () => {
   const root = await nodeWithoutEtcdKey();
@@ -37,15 +23,6 @@ it("apply ends with a problem that its plan does not cover", async () => {
   await runCli(["plan", "apiserver", "--out", plan, "--root", root]);
 
   expectRemainingKey((await runCli(["apply", plan, "--yes", "--root", root])).out, root);
-});
-
-it("resume ends with a problem that its run does not cover", async () => {
-  const root = await nodeWithoutEtcdKey();
-  await spawnCli(["renew", "apiserver", "--yes", "--root", root], {
-    PERENNIAL_FAILPOINT: "run.after-back-up",
-  });
-
-  expectRemainingKey((await runCli(["resume", "--root", root])).out, root);
 });
 
 it("a run that leaves no problem prints no next step", async () => {

@@ -31,7 +31,7 @@ import * as engineRuns from "../../src/engine/journal/runs.ts";
 import { renderError } from "../../src/report/text/error-text.ts";
 import { rotationMessages } from "../../src/report/text/plans/rotation-text.ts";
 import { rotationRefusalSamples } from "../report/rotation-samples.ts";
-import { type CliOptions, runCli } from "../support/cli.ts";
+import { type CliOptions, runCliFromSource } from "../support/cli.ts";
 import { choice, controlPlane, pki } from "../support/control-plane.ts";
 
 let root: string;
@@ -58,8 +58,8 @@ beforeAll(async () => {
 
 afterEach(() => void vi.restoreAllMocks());
 
-function cli(args: readonly string[], options?: CliOptions): ReturnType<typeof runCli> {
-  return runCli([...args, "--root", root], options);
+function cli(args: readonly string[], options?: CliOptions): ReturnType<typeof runCliFromSource> {
+  return runCliFromSource([...args, "--root", root], options);
 }
 
 function lastLine(text: string): string {

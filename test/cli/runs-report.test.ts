@@ -5,11 +5,11 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { runReportEn } from "../../src/report/catalog/run-report/en.ts";
 import { runReportZh } from "../../src/report/catalog/run-report/zh.ts";
-import { catalogPattern, regex } from "../support/catalog-patterns.ts";
+import { regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { certificateIn } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
-import { expiredMaster, keyPieces, killedAt, on, pkiFile, renewal, runsOf } from "../support/operator.ts";
+import { expiredMaster, keyPieces, on, pkiFile, renewal, runsOf } from "../support/operator.ts";
 
 const hostile = "</td><script>alert(1)</script>|`x`\u202e\u001b[31m";
 
@@ -65,24 +65,6 @@ describe("runs report", () => {
     expect(markdown).not.toMatch(/(?<!\\)<script|\u202e|\u001b/);
     expect(markdown).toMatch(/^\| Ticket \| [^\n]*\\\|\\`x\\`[^\n]* \|$/m);
     expectKeyFree(root, html);
-  });
-
-  it("reports an open run, and one that was rolled back", async () => {
-    const root = expiredMaster();
-    await killedAt(root, "run.between-pair", ...renewal);
-    const open = await on(root, "runs", "report");
-    expect(open.code).toBe(0);
-    expect(open.out).toContain(`| ${runReportEn.labels.ended} | ${runReportEn.notEnded} |`);
-    expect(open.out).toMatch(
-      regex`\| ${runReportEn.labels.outcome} \| ${runReportEn.states["running-or-crashed"]}`,
-    );
-    expect(await on(root, "rollback", "last", "--yes")).toMatchObject({ code: 0 });
-    const undone = await on(root, "runs", "report");
-    expect(undone.out).toMatch(
-      regex`\| ${runReportEn.labels.outcome} \| ${runReportEn.states["rolled-back"]}`,
-    );
-    expect(undone.out).toMatch(regex`\| ${catalogPattern(runReportEn.event.rollback, undefined, false)} \|`);
-    expectKeyFree(root, undone.out);
   });
 
   it("is available in Chinese", async () => {

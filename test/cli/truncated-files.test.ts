@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { subjectAltNames } from "../../src/core/pki/extensions.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { combinations } from "../support/cases.ts";
 import { catalogPattern, multilineRegex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import {
@@ -33,9 +34,10 @@ const files = [
 const renew = ["renew", "--yes", "--key-algorithm", "ECDSA-P256"];
 
 describe.each(
-  files.flatMap((file) =>
-    (["empty", "filled with zeros", "truncated"] as const).map((how) => ({ file, how })),
-  ),
+  combinations(files, ["empty", "filled with zeros", "truncated"] as const).map(([file, how]) => ({
+    file,
+    how,
+  })),
 )("$file, $how,", ({ file, how }) => {
   it("is replaced by renew and restored by rollback", async () => {
     const root = await controlPlane();

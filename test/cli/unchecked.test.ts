@@ -1,14 +1,11 @@
 // A result without findings names what was not checked, and the advised commands work as printed.
-import { spawnSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { catalogPattern, multilineRegex, regex } from "../support/catalog-patterns.ts";
-import { builtCli, runCli } from "../support/cli.ts";
+import { runCli } from "../support/cli.ts";
 import { controlPlane } from "../support/control-plane.ts";
-import { fixture, freshFolder } from "../support/fixtures.ts";
+import { fixture } from "../support/fixtures.ts";
 import { clusterWith, workerOf } from "../support/unlisted-leaves.ts";
 
 describe("a control-plane node without a cluster file", () => {
@@ -32,16 +29,6 @@ describe("a control-plane node without a cluster file", () => {
       expect(code).toBe(0);
       expect(out).not.toMatch(catalogPattern(cliEn.bare.otherNodes));
     }
-  });
-
-  it("is not advised to run init if cluster.yaml exists", () => {
-    const cwd = freshFolder();
-    const args = [builtCli(), "--root", fixture("kubeadm-ha-expired/m3")];
-    const next = () =>
-      /^Next: .*/m.exec(spawnSync(process.execPath, args, { cwd, encoding: "utf8" }).stdout)?.[0];
-    expect(next()).toMatch(/^Next: perennial init .*; then perennial renew -f cluster.yaml$/);
-    writeFileSync(join(cwd, "cluster.yaml"), "");
-    expect(next()).toBe("Next: perennial renew -f cluster.yaml");
   });
 });
 

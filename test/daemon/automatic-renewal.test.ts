@@ -10,6 +10,7 @@ import { bareDigest } from "../../src/daemon/model/plan-id.ts";
 import { maxFailures } from "../../src/daemon/policy/failures.ts";
 import { isAllowedByPolicy } from "../../src/daemon/policy/renewal.ts";
 import { finding } from "../report/check-samples.ts";
+import { sampleSize } from "../support/cases.ts";
 import { startFleet } from "./fake-fleet.ts";
 import { dayMs, minuteMs, onlyClusters, simulated } from "./simulated.ts";
 
@@ -124,7 +125,7 @@ it("never approves the renewal of an unlisted CA or an outage of etcd automatica
       if (own.leaves === "alone" && facts.certificates > 0 && facts.authorities.length === 0)
         expect(isAllowed).toBe(!facts.mustAllow);
     }),
-    { seed: 7, numRuns: 500 },
+    { seed: 7, numRuns: sampleSize(500) },
   );
 });
 

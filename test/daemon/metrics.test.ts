@@ -1,5 +1,4 @@
 // The daemon's `/metrics`, with simulated clusters.
-import { spawnSync } from "node:child_process";
 import { gunzipSync } from "node:zlib";
 import { expect, it, onTestFinished } from "vitest";
 import { parseScanDocument, type ScanDocument } from "../../src/daemon/commands/scan-document.ts";
@@ -10,18 +9,8 @@ import { defaultSettings } from "../../src/daemon/model/settings.ts";
 import { assess } from "../../src/daemon/policy/status.ts";
 import { runCli } from "../support/cli.ts";
 import { controlPlane, today } from "../support/control-plane.ts";
-import { needs } from "../support/prerequisites.ts";
-import { createFile, minuteMs, recordWith, type Simulated, simulated, start } from "./simulated.ts";
-
-async function startSimulated(...args: Parameters<typeof simulated>): Promise<Simulated> {
-  const daemon = await simulated(...args);
-  onTestFinished(daemon.close);
-  return daemon;
-}
-
-function scrape({ service }: Simulated): string {
-  return gunzipSync(service.metrics()).toString();
-}
+import { startSimulated, scrape } from "./metrics-support.ts";
+import { createFile, minuteMs, recordWith, type Simulated, start } from "./simulated.ts";
 
 function listSamples(text: string, name: string): readonly string[] {
   return text.split("\n").filter((line) => line.startsWith(`${name}{`) || line.startsWith(`${name} `));
@@ -156,10 +145,4 @@ it("exports once when an unreachable node was last read", async () => {
   expect(
     listSamples(render({ ...scan, certificates }), "perennial_node_last_read_timestamp_seconds"),
   ).toEqual([expect.stringMatching(/\} 5$/)]);
-});
-
-it("passes promtool's checks", needs("promtool"), async () => {
-  const input = scrape(await startSimulated());
-  const { status, stdout, stderr } = spawnSync("promtool", ["check", "metrics"], { input, encoding: "utf8" });
-  expect([stdout, stderr, status]).toEqual(["", "", 0]);
 });

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { offsetAt, listWindows } from "../../src/daemon/policy/windows.ts";
+import { sampleSize } from "../support/cases.ts";
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
@@ -40,7 +41,7 @@ it("starts every window at its local time, or at the clock change that skips tha
         expect(missed === 0 || (jump > 0 && missed > 0 && missed * minuteMs <= jump)).toBe(true);
       }
     }),
-    { seed: 7, numRuns: 300 },
+    { seed: 7, numRuns: sampleSize(300) },
   );
 });
 

@@ -1,4 +1,4 @@
-// The main path of the README on a real cluster. This is the one real recovery that `npm test` runs with CI=true.
+// The main path of the README on a real cluster. This is the one real recovery that CI runs.
 import { describe, expect, it } from "vitest";
 import { readCommands } from "../support/guides.ts";
 import { needs } from "../support/prerequisites.ts";

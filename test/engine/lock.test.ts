@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import { isAppError } from "../../src/core/model/errors.ts";
 import { acquireLock, readLock, type Lock, type LockPorts } from "../../src/engine/lock/lock.ts";
 import type { StateDirectory } from "../../src/engine/ports/state.ts";
+import { sampleSize } from "../support/cases.ts";
 import { errorOf } from "../support/errors.ts";
 import { MemoryWorld, startOfTime } from "../support/memory-world.ts";
 
@@ -166,7 +167,7 @@ describe("two to four contenders in any interleaving", () => {
           expect(next.token).toBeGreaterThan(Math.max(0, ...held));
         },
       ),
-      { numRuns: 400 },
+      { numRuns: sampleSize(400) },
     );
   });
 });

@@ -354,7 +354,7 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
     },
   );
 
-  // `npm test` has the recovery of hosts.test.ts, and the kills of test/crash/engine-cluster.test.ts.
+  // CI has the recovery of hosts.integration.test.ts, and the kills of test/crash/engine-cluster.test.ts.
   if (isExhaustive)
     it(
       "recovers all nodes together from an outage over IPv6, although the tool was killed midway",

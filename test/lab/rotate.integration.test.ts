@@ -57,7 +57,7 @@ describe.sequential("a key rotation on a running node", needs("lab"), () => {
     expect(snapshotFiles()).toEqual(original.files);
   });
 
-  // `npm test` rolls a rotation back in test/compatibility/operations.integration.test.ts.
+  // CI rolls a rotation back in test/compatibility/operations.integration.test.ts.
   if (isExhaustive)
     it("restores every file with rollback after a SIGKILL in the clients stage", async () => {
       // Failpoints are counted per run, and `clients` is the first stage that reaches this one.

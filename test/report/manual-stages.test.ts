@@ -1,33 +1,12 @@
 // The last section of a script and of a runbook: the work in the cluster's API.
 import { describe, expect, it } from "vitest";
 import { tryParseObjectName } from "../../src/core/model/cluster/api-object.ts";
-import type { Plan } from "../../src/core/model/plan/plan.ts";
-import type { Survey } from "../../src/core/model/plan/stage.ts";
-import { foreignText } from "../../src/core/model/reason.ts";
 import { manualStagesEn } from "../../src/report/catalog/manual-steps/en.ts";
 import { manualStagesZh } from "../../src/report/catalog/manual-steps/zh.ts";
 import { renderRunbook } from "../../src/report/runbook/plan-runbook.ts";
-import { renderScript } from "../../src/report/script/render-script.ts";
 import { runCli } from "../support/cli.ts";
 import { controlPlane } from "../support/control-plane.ts";
-import { needs } from "../support/prerequisites.ts";
-import { renewRequest } from "../support/renew-request.ts";
-import { runScript } from "../support/script-run.ts";
-import { nodeSession } from "../support/sessions.ts";
-import { planFor } from "../support/snapshots.ts";
-
-const empty: Survey = { stage: "copies", isReached: true, copies: [], workloads: [], unchecked: [] };
-const unreached: Survey = {
-  ...empty,
-  isReached: false,
-  unchecked: [{ what: "kube-apiserver", reason: foreignText("connection refused") }],
-};
-
-async function planWith(survey: Survey, flags: Partial<Plan["request"]> = {}): Promise<Plan> {
-  const request = { ...renewRequest, names: ["apiserver"] };
-  const plan = await planFor(nodeSession(await controlPlane()), { request, at: Date.now() });
-  return { ...plan, request: { ...request, ...flags }, preview: [survey] };
-}
+import { empty, unreached, planWith } from "./manual-stages-support.ts";
 
 describe("a runbook", () => {
   it("has no section about an API without outdated copies", async () => {
@@ -70,17 +49,4 @@ describe("a runbook", () => {
     const { code, err } = await runCli(["plan", "--runbook", "--out", "plan.json", "--copies", "all"]);
     expect([code, err]).toEqual([2, expect.stringContaining("--runbook --out and --copies all")]);
   });
-});
-
-it("a script prints the section when it has finished, without evaluating it", needs("openssl"), async () => {
-  const survey = {
-    ...unreached,
-    unchecked: [{ what: "$(echo evaluated)\nEND", reason: foreignText("denied") }],
-  };
-  const script = renderScript(await planWith(survey), { lang: "en" });
-  const { code, text } = await runScript(script, ["apply", "--yes"]);
-  expect(code).toBe(0);
-  expect(text.split(`${manualStagesEn.heading}\n`)[1]).toMatch(
-    /\$\(echo evaluated\).*\n +perennial renew\n$/s,
-  );
 });

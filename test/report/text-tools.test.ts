@@ -18,6 +18,7 @@ import {
   spanEn,
   spanZh,
 } from "../../src/report/time.ts";
+import { sampleSize } from "../support/cases.ts";
 import { hostile } from "./samples.ts";
 
 const [second, day] = [1000, 86_400_000];
@@ -163,7 +164,7 @@ describe("data as text", () => {
         expect(parse(renderYaml(plain))).toEqual(plain);
         expect(parse(renderYaml(plain), { version: "1.1" })).toEqual(plain);
       }),
-      { numRuns: 300 },
+      { numRuns: sampleSize(300) },
     );
   });
 });

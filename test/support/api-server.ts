@@ -12,6 +12,7 @@ import { freshFolder } from "./fixtures.ts";
 import { kubeconfigText } from "./kubeconfig-text.ts";
 import { valid, years } from "./machine-time.ts";
 import { programPath } from "./prerequisites.ts";
+import { requireIntegrationTier } from "./tier.ts";
 import { servingPair } from "./tls-server.ts";
 
 export interface RealApiServer {
@@ -27,6 +28,7 @@ export interface RealApiServer {
 
 /** Starts the server, with `flags` in addition to the default ones. */
 export async function startApiServer(flags: readonly string[] = [], ca?: LabPair): Promise<RealApiServer> {
+  requireIntegrationTier("starts an API server");
   const program = join(programPath("kubernetes"), "kube-apiserver");
   const etcd = await startEtcd();
   const [port = 0] = await freePorts(1);

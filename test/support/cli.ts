@@ -1,13 +1,8 @@
 // Runs the command line in tests, either in this process with a fake terminal or as a child process of the built bundle.
-import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
-import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
-import { buildSync } from "esbuild";
-import { bundleOptions, onlyAscii } from "../../scripts/bundle-options.mjs";
-import { main } from "../../src/cli/main.ts";
+import { type ChildProcess, spawn } from "node:child_process";
 import type { Io } from "../../src/cli/terminal/io.ts";
-import { fixture } from "./fixtures.ts";
+import { bundleProgram, loadBundledMain } from "./cli-bundles.ts";
+import { requireIntegrationTier } from "./tier.ts";
 
 export interface CliResult {
   readonly code: number;
@@ -74,52 +69,32 @@ export async function runCli(words: readonly string[], options: CliOptions = {})
     now: () => options.now ?? Date.now(),
     isMachineClock: options.isMachineClock ?? options.now === undefined,
   };
+  const { main } = sourceUsers > 0 ? await import("../../src/cli/main.ts") : loadBundledMain();
   const code = await main(words, io);
   return { code, out: out.join(""), err: err.join("") };
 }
 
-/** Returns the script that starts the command line. It is bundled once for all tests, into the test run's temporary directory. */
-export function builtCli(): string {
-  const home = join(process.env["PERENNIAL_TEST_FOLDER"] ?? tmpdir(), "program");
-  const claim = `${home}.building`;
-  // The first worker builds, and the others wait for it. If it fails, the next one tries and reports the error too.
-  while (!existsSync(home)) {
-    if (mkdirSync(claim, { recursive: true }) === undefined) {
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
-      continue;
-    }
-    try {
-      if (existsSync(home)) break;
-      build(claim);
-      renameSync(claim, home);
-    } finally {
-      rmSync(claim, { recursive: true, force: true });
-    }
-  }
-  return join(home, "start.cjs");
+/** Like `runCli`, for a test that spies on a module of `src`. The bundle has its own copies of those modules. */
+export function runCliFromSource(words: readonly string[], options?: CliOptions): Promise<CliResult> {
+  return withCliFromSource(() => runCli(words, options));
 }
 
-/** Bundles the command line, and runs it to fill V8's code cache. */
-function build(directory: string): void {
-  const outfile = join(directory, "perennial.cjs");
-  const entry = resolve(import.meta.dirname, "../../src/cli/start.ts");
-  buildSync({ ...bundleOptions, entryPoints: [entry], outfile });
-  onlyAscii(outfile);
-  const start = join(directory, "start.cjs");
-  copyFileSync(join(import.meta.dirname, "cached-start.cjs"), start);
-  copyFileSync(resolve(import.meta.dirname, "../../src/cli/loader.cjs"), join(directory, "loader.cjs"));
-  for (const name of ["quick-keys.cjs", "primes.bin"])
-    copyFileSync(join(import.meta.dirname, name), join(directory, name));
-  const wasm = "node-sqlite3-wasm.wasm";
-  copyFileSync(
-    resolve(import.meta.dirname, "../../node_modules/node-sqlite3-wasm/dist", wasm),
-    join(directory, wasm),
-  );
-  const env = { LANG: "C", PERENNIAL_KEEP_CACHE: "1" };
-  const words = ["renew", "apiserver", "--yes", "--root", fixture("kubeadm-ecdsa-expired/m1")];
-  execFileSync(process.execPath, [start, ...words], { env, stdio: ["ignore", "ignore", "pipe"] });
-  // Cache the lab code, which is started most often. The command only reports that there is no lab.
-  spawnSync(process.execPath, [start, "lab", "status", "--dir", directory], { env, stdio: "ignore" });
+let sourceUsers = 0;
+
+/** Makes `runCli` call the sources until `action` has ended. */
+export async function withCliFromSource<Result>(action: () => Promise<Result>): Promise<Result> {
+  sourceUsers += 1;
+  try {
+    return await action();
+  } finally {
+    sourceUsers -= 1;
+  }
+}
+
+/** Returns the script that starts the command line as a process. */
+export function builtCli(): string {
+  requireIntegrationTier("starts Perennial as a process");
+  return bundleProgram();
 }
 
 export interface ProcessResult extends CliResult {

@@ -11,6 +11,7 @@ import { certificatePem, keyPem, makeAuthority, makeLeaf } from "../../src/lab/l
 import { freePorts } from "./etcd-server.ts";
 import { freshFolder } from "./fixtures.ts";
 import { programPath } from "./prerequisites.ts";
+import { requireIntegrationTier } from "./tier.ts";
 
 export interface DatabaseServer {
   readonly product: DatabaseProduct;
@@ -49,6 +50,7 @@ export async function startDatabase(
   product: DatabaseProduct,
   { isOracleMysql = false, hasTls = true }: ServerOptions = {},
 ): Promise<DatabaseServer> {
+  requireIntegrationTier("starts a database");
   const directory = freshFolder();
   const [port = 0] = await freePorts(1);
   const ca = await writePair(directory);

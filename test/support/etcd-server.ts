@@ -15,6 +15,7 @@ import {
   type Validity,
 } from "../../src/lab/lab-issuer.ts";
 import { freshFolder } from "./fixtures.ts";
+import { requireIntegrationTier } from "./tier.ts";
 
 export interface EtcdProcess {
   readonly port: number;
@@ -51,6 +52,7 @@ process.once("exit", () => {
 
 /** Starts etcd, and resolves when it logs that it serves clients. */
 export async function startEtcd(options: EtcdOptions = {}): Promise<EtcdProcess> {
+  requireIntegrationTier("starts etcd");
   const { program = "etcd", tls, name = "m1", more = [] } = options;
   const [port = 0, peerPort = 0] = options.ports ?? (await freePorts(2));
   const dataDir = join(freshFolder(), "etcd");

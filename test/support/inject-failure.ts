@@ -3,7 +3,7 @@ import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, vi } from "vitest";
 import { systemTimer } from "../../src/drivers/system/system-timer.ts";
-import { type CliResult, runCli } from "./cli.ts";
+import { type CliResult, runCliFromSource } from "./cli.ts";
 import { freshFolder } from "./fixtures.ts";
 
 /** Returns a call that runs `happen` while the command waits at the failpoint. Timeouts then expire `haste` times as fast. */
@@ -15,7 +15,7 @@ export function withInjectedFailure(
 ) {
   return async (): Promise<CliResult> => {
     const hold = join(freshFolder(), "hold");
-    const ended = runCli(words, { environment: { PERENNIAL_FAILPOINT: `${point}:hold=${hold}` } });
+    const ended = runCliFromSource(words, { environment: { PERENNIAL_FAILPOINT: `${point}:hold=${hold}` } });
     const early: CliResult[] = [];
     void ended.then((result) => early.push(result));
     await expect.poll(() => existsSync(hold) || early.length > 0).toBe(true);

@@ -9,6 +9,7 @@ import { AppError } from "../../src/core/model/errors.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
 import type { Host, ShellOptions, ShellResult } from "../../src/drivers/system/host.ts";
 import { needs, programPath } from "./prerequisites.ts";
+import { requireIntegrationTier } from "./tier.ts";
 
 /** `uutils` is dash with the Rust coreutils, as on Ubuntu 26.04. */
 export type ShellName = "dash" | "bash" | "busybox" | "uutils";
@@ -49,6 +50,7 @@ export function describeShells<Name extends ShellName>(
 
 /** Opens the host. With busybox, PATH has only a directory of its applets, so that every program is busybox's. */
 export function openLocalShell(options: LocalShellOptions = {}): LocalShell {
+  requireIntegrationTier("opens a shell session");
   const { shell = "dash" } = options;
   const directory = mkdtempSync(join(tmpdir(), "perennial-shell-"));
   execFileSync("chmod", ["755", directory]);

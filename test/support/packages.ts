@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { freshFolder } from "./fixtures.ts";
+import { requireIntegrationTier } from "./tier.ts";
 
 /** Creates a small substitute for the downloaded Node.js that shows which binary ran. */
 export function createFakeNode(): string {
@@ -14,6 +15,7 @@ export function createFakeNode(): string {
 
 /** Builds the package without Node.js and the one for linux-x64, and returns their directory. */
 export function buildPackages(nodeBinary: string): string {
+  requireIntegrationTier("builds the packages");
   const out = join(freshFolder(), "out");
   const script = resolve(import.meta.dirname, "../../scripts/package.mjs");
   const platforms = ["--platform", "any", "--platform", "linux-x64"];

@@ -1,33 +1,7 @@
 // `needs` is the only way to skip a test, so that `npm test` can name everything that did not run.
-import { readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { readFileSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { afterEach, describe, expect, it, vi } from "vitest";
-import { freshFolder } from "./fixtures.ts";
-import { needs, programPath } from "./prerequisites.ts";
-
-describe("needs", () => {
-  afterEach(() => vi.unstubAllEnvs());
-
-  it("skips a test and names the missing program, also behind a capability", () => {
-    const directory = freshFolder();
-    vi.stubEnv("KUBEBUILDER_ASSETS", directory);
-    vi.stubEnv("PATH", directory);
-    expect(needs("kubernetes", "cfssl")).toEqual({
-      skip: true,
-      meta: { missing: ["kubernetes", "cfssl"] },
-    });
-    expect(needs("api-server").meta?.missing).toContain("kubernetes");
-    expect(() => programPath("kubernetes")).toThrow('declare it with needs("kubernetes")');
-  });
-
-  it("runs a test whose program is there", () => {
-    const directory = freshFolder();
-    writeFileSync(join(directory, "cfssl"), "", { mode: 0o755 });
-    vi.stubEnv("PATH", directory);
-    expect(needs("cfssl")).toEqual({});
-    expect(programPath("cfssl")).toBe(join(directory, "cfssl"));
-  });
-});
+import { describe, expect, it } from "vitest";
 
 describe("other ways to skip a test", () => {
   const otherSkips = [

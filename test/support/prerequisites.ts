@@ -1,5 +1,5 @@
 // The only way to skip a test: `it("title", needs("etcd", "root"), () => ...)`, and the same for `describe`.
-// `npm test` names the missing prerequisites at the end of the run. With CI=true it fails on them.
+// `npm test` names the missing prerequisites at the end of the run. CI fails on them.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { locateProgram, type ProgramName, programs } from "../../scripts/programs.mjs";
 import { canUseNamespaces } from "../../src/lab/namespaces.ts";
 import { canHaveSystemd } from "./systemd-sandbox.ts";
+import { requireIntegrationTier } from "./tier.ts";
 
 declare module "vitest" {
   interface TaskMeta {
@@ -103,6 +104,19 @@ const capabilities: Readonly<Record<CapabilityName, Capability>> = {
   systemd: { requires: ["ssh-server", "ip", "systemd-analyze"], probe: canHaveSystemd },
 };
 
+/** What a test of the first tier may need: OpenSSL, basic system tools, and privileges. */
+const basics: ReadonlySet<Prerequisite> = new Set([
+  "bash",
+  "dash",
+  "device-files",
+  "extended-attributes",
+  "immutable-files",
+  "mounts",
+  "openssl",
+  "openssl-v1-certificates",
+  "root",
+]);
+
 export interface SkipOptions {
   readonly skip?: true;
   readonly meta?: { readonly missing: readonly string[] };
@@ -113,6 +127,7 @@ export interface SkipOptions {
  * The body of a skipped `describe` still runs, so start programs only in hooks and tests.
  */
 export function needs(...prerequisites: readonly Prerequisite[]): SkipOptions {
+  for (const name of prerequisites) if (!basics.has(name)) requireIntegrationTier(`needs ${name}`);
   const missing = [...new Set(prerequisites.flatMap(findMissing))];
   return missing.length === 0 ? {} : { skip: true, meta: { missing } };
 }

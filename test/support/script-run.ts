@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runCli } from "./cli.ts";
 import { quickPrograms } from "./quick-programs.ts";
+import { requireIntegrationTier } from "./tier.ts";
 import { snapshotTree } from "./tree.ts";
 
 /** The shells to test. dash is sh on Debian, busybox on minimal hosts, and bash in POSIX mode on CentOS. */
@@ -42,6 +43,7 @@ export function runScript(
   words: readonly string[],
   options: ScriptOptions = {},
 ): Promise<ScriptResult> {
+  requireIntegrationTier("runs a generated script");
   const [program, ...args] = shells[options.shell ?? "dash"];
   const home = mkdtempSync(join(tmpdir(), "perennial-script-"));
   const file = join(home, "script.sh");

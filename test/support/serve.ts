@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { mkdirSync, writeFileSync, cpSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import { builtCli, finished, runCli } from "./cli.ts";
+import { builtCli, finished, runCliFromSource } from "./cli.ts";
 import { freshFolder } from "./fixtures.ts";
 
 export interface RunningServe {
@@ -47,10 +47,14 @@ export async function startServe(
   writeFileSync(join(home, "start.cjs"), launcher);
   Object.assign(process, { argv: [process.execPath, join(home, "start.cjs")], execArgv: [] });
   let output = "";
-  const ended = runCli(["serve", directory, "--state-dir", state, ...args, "--listen", "127.0.0.1:0"], {
-    signal: controller.signal,
-    onOut: (text) => (output += text),
-  });
+  // Tests replace the daemon's clock.
+  const ended = runCliFromSource(
+    ["serve", directory, "--state-dir", state, ...args, "--listen", "127.0.0.1:0"],
+    {
+      signal: controller.signal,
+      onOut: (text) => (output += text),
+    },
+  );
   const stop = async (): Promise<void> => {
     controller.abort("SIGTERM");
     await ended;

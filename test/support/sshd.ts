@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { programPath } from "./prerequisites.ts";
 import { listChildren } from "./proc-file.ts";
+import { requireIntegrationTier } from "./tier.ts";
 
 export interface SshdOptions {
   /** Lines of sshd_config. */
@@ -13,7 +14,7 @@ export interface SshdOptions {
   /** Lines of ssh_config for the alias, before the usual ones. */
   readonly clientSettings?: readonly string[];
   readonly banner?: string;
-  /** Root's password, for this sshd only, which gets a private /etc/shadow. Needs "ssh-passwords". */
+  /** Root's password, for this sshd only, which gets a private /etc/shadow and /var/lib. Needs "ssh-passwords". */
   readonly password?: string;
   /** One line of POSIX sh that runs before the command and may print anything, like ~/.ssh/rc. */
   readonly prelude?: string;
@@ -37,6 +38,7 @@ export interface Sshd {
 }
 
 export async function startSshd(options: SshdOptions = {}): Promise<Sshd> {
+  requireIntegrationTier("starts sshd");
   const directory = mkdtempSync(join(tmpdir(), "sshd-"));
   for (const name of ["host", "other", "user"]) {
     spawnSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "", "-f", join(directory, name)]);
@@ -131,7 +133,9 @@ function shadowed(directory: string, password: string): readonly string[] {
   const shadow = join(directory, "shadow");
   const hash = spawnSync("openssl", ["passwd", "-6", "-stdin"], { input: `${password}\n`, encoding: "utf8" });
   writeFileSync(shadow, `root:${hash.stdout.trim()}:19000:0:99999:7:::\n`, { mode: 0o600 });
-  return ["-m", "sh", "-c", `mount --bind '${shadow}' /etc/shadow && exec "$@"`, "sh"];
+  // A check of this "node" sees the kubelets of other tests, and records how to start them in the node's state directory.
+  const mounts = `mount --bind '${shadow}' /etc/shadow && mount -t tmpfs tmpfs /var/lib`;
+  return ["-m", "sh", "-c", `${mounts} && exec "$@"`, "sh"];
 }
 
 function freePort(): Promise<number> {

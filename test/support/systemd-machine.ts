@@ -17,6 +17,7 @@ import { expect, vi } from "vitest";
 import { builtCli, type CliResult, finished } from "./cli.ts";
 import { readProcFile } from "./proc-file.ts";
 import { cgroups, namespaces, restrained, systemd } from "./systemd-sandbox.ts";
+import { requireIntegrationTier } from "./tier.ts";
 
 const env = { PATH: "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", LANG: "C", HOME: "/root" };
 
@@ -61,6 +62,7 @@ export interface Machine {
 
 /** Boots the machine. `folders` are directories of this machine that are also visible in it. */
 export async function bootMachine(root: string, directories: readonly string[] = []): Promise<Machine> {
+  requireIntegrationTier("starts systemd");
   const put = (path: string, text: string, mode = 0o644): void => {
     mkdirSync(dirname(join(root, path)), { recursive: true });
     writeFileSync(join(root, path), `${text}\n`, { mode });

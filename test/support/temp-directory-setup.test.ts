@@ -2,12 +2,9 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { mount } from "../drivers/store/files-support.ts";
-import { builtCli } from "./cli.ts";
-import { controlPlane } from "./control-plane.ts";
-import { fixture } from "./fixtures.ts";
 import { needs } from "./prerequisites.ts";
 import { removeFolder, setup } from "./temp-directory-setup.ts";
 import { useDisk } from "./use-disk.ts";
@@ -25,13 +22,6 @@ function warningsWhileRemoving(directory: string): readonly string[] {
 }
 
 describe("the temporary directory of the test run", () => {
-  it("holds every tree and bundle", async () => {
-    const own = [process.env["PERENNIAL_TEST_FOLDER"] ?? "", tmpdir()];
-    for (const directory of own) expect(basename(directory)).toMatch(/^perennial-\d+-\w{6}$/);
-    for (const path of [fixture("kubeadm-valid/m1"), await controlPlane(), builtCli()])
-      expect(own.some((directory) => path.startsWith(`${directory}/`))).toBe(true);
-  });
-
   it("is gone at the end of the run, with what killed runs have left, and TMPDIR is as before", () => {
     const before = tmpdir();
     // No process can have this PID, which is above Linux's PID_MAX_LIMIT.

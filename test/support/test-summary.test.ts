@@ -14,8 +14,6 @@ function file(assertionResults: readonly TestResult[], status = "passed") {
     name: "/checkout/a.test.ts",
     status,
     message: "cannot load",
-    startTime: 0,
-    endTime: 1,
     assertionResults,
   };
 }
@@ -51,4 +49,21 @@ it("counts failed tests, files that do not load and runs without a report", () =
   const { lines } = summarize([{ success: false, status: 1, testResults }, null], options);
   expect(lines).toEqual(expect.arrayContaining(["Failed: a.test.ts", "  fails", "  cannot load"]));
   expect(lines.at(-1)).toBe("1 passed, 3 failed");
+});
+
+it("prints the total CPU time and the ten largest files", () => {
+  const cpuTimes = Array.from({ length: 12 }, (_, seconds) => ({
+    name: `/checkout/${seconds}.test.ts`,
+    seconds,
+  }));
+  const { lines } = summarize([{ ...report(passing), cpuTimes }], { ...options, cpuSeconds: 80.2 });
+  expect(lines.slice(1, 3)).toEqual([
+    "The test files used 66 CPU seconds. The largest:",
+    "   11.0  11.test.ts",
+  ]);
+  expect(lines.slice(11, -1)).toEqual([
+    "    2.0  2.test.ts",
+    "",
+    "This command took 0 min 0 s and 80 CPU seconds",
+  ]);
 });

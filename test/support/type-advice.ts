@@ -1,4 +1,4 @@
-// Runs the commands that real output recommends. test/cli/advice.test.ts fails for any advice that no `typeAdvice` call covers.
+// Runs the commands that real output recommends. test/cli/advice.integration.test.ts fails for any advice that no `typeAdvice` call covers.
 import { spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -17,7 +17,7 @@ import { refusalAdvisers } from "../../src/report/catalog/refusals/advice.ts";
 import { manualCommands, manualUndo } from "../../src/report/manual-steps.ts";
 import { actionLine } from "../../src/report/text/action-text.ts";
 import { advisedIn, headOf } from "./advised-commands.ts";
-import { builtCli, type CliOptions, type CliResult, finished, runCli } from "./cli.ts";
+import { builtCli, type CliOptions, type CliResult, finished, runCli, withCliFromSource } from "./cli.ts";
 import { freshFolder } from "./fixtures.ts";
 
 export type Adviser =
@@ -113,7 +113,7 @@ async function linesOf(kind: string, code: string, answer: Answer) {
   }
   const heard = vi.spyOn(table as Sentences, key);
   try {
-    const result = await answer();
+    const result = await withCliFromSource(answer);
     const made = heard.mock.results.flatMap((one): readonly (string | Action)[] | string =>
       one.type === "return" ? one.value : [],
     );

@@ -1,4 +1,4 @@
-// The recommended commands that no test runs, grouped by reason. test/cli/advice.test.ts checks that the list is exact.
+// The recommended commands that no test runs, grouped by reason. test/cli/advice.integration.test.ts checks that the list is exact.
 import type { Advice } from "./type-advice.ts";
 
 export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {

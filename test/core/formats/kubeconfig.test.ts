@@ -5,6 +5,7 @@ import { describe, expect, it } from "vitest";
 import { currentUser, parseKubeconfig } from "../../../src/core/formats/kubeconfig.ts";
 import type { Kubeconfig } from "../../../src/core/formats/kubeconfig.ts";
 import { isAppError } from "../../../src/core/model/errors.ts";
+import { sampleSize } from "../../support/cases.ts";
 import { base64, bytesOf, faultOf, pem, sample, textOf } from "./support.ts";
 
 function read(text: string): Kubeconfig {
@@ -223,7 +224,7 @@ describe("parseKubeconfig", () => {
           expect(isAppError(error, "yaml-malformed") || isAppError(error, "kubeconfig-malformed")).toBe(true);
         }
       }),
-      { numRuns: 1000 },
+      { numRuns: sampleSize(1000) },
     );
   });
 
@@ -256,7 +257,7 @@ describe("parseKubeconfig", () => {
           expect(isAppError(error, "yaml-malformed") || isAppError(error, "kubeconfig-malformed")).toBe(true);
         }
       }),
-      { numRuns: 1000 },
+      { numRuns: sampleSize(1000) },
     );
   });
 });

@@ -2,6 +2,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parseKubeletConfig, parseKubeletFlags } from "../../../src/core/formats/kubelet-config.ts";
+import { sampleSize } from "../../support/cases.ts";
 import { bytesOf, faultOf } from "./support.ts";
 
 const config = `apiVersion: kubelet.config.k8s.io/v1beta1
@@ -131,7 +132,7 @@ describe("parseKubeletFlags", () => {
         for (const name of parseKubeletFlags(parts.join("")).keys())
           expect(name).toMatch(/^[A-Za-z][\w.-]*$/);
       }),
-      { numRuns: 1000 },
+      { numRuns: sampleSize(1000) },
     );
   });
 });

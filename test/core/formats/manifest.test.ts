@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import { resolveHostPath, imageVersion, parseManifest } from "../../../src/core/formats/manifest.ts";
 import type { StaticPod } from "../../../src/core/formats/manifest.ts";
 import { isAppError } from "../../../src/core/model/errors.ts";
+import { sampleSize } from "../../support/cases.ts";
 import { bytesOf, faultOf, hostileMs, sample, spentMs } from "./support.ts";
 
 function read(text: string): StaticPod {
@@ -232,7 +233,7 @@ describe("parseManifest", () => {
           }
         },
       ),
-      { numRuns: 600 },
+      { numRuns: sampleSize(600) },
     );
   });
 

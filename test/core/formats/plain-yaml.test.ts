@@ -8,6 +8,7 @@ import { defaultBounds } from "../../../src/core/formats/yaml/yaml-bounds.ts";
 import { readWithLibrary } from "../../../src/core/formats/yaml/yaml-library.ts";
 import { decodeYaml, parseYaml } from "../../../src/core/formats/yaml/yaml-source.ts";
 import { isAppError } from "../../../src/core/model/errors.ts";
+import { sampleSize } from "../../support/cases.ts";
 import { unpackFixtures } from "../../support/fixtures.ts";
 import { hostileMs, sample, spentMs } from "./support.ts";
 
@@ -168,7 +169,7 @@ describe("readPlainYaml", () => {
       fc.property(document, (text) => {
         expect(answersAlike(text), text).toBe(true);
       }),
-      { numRuns: 1500 },
+      { numRuns: sampleSize(1500) },
     );
   });
 
@@ -208,7 +209,7 @@ describe("readPlainYaml", () => {
       fc.property(fc.array(indented, { minLength: 1, maxLength: 6 }), (lines) => {
         answersAlike(lines.map((parts) => `${parts.join("")}\n`).join(""));
       }),
-      { numRuns: 6000 },
+      { numRuns: sampleSize(6000) },
     );
   });
 
@@ -225,7 +226,7 @@ describe("readPlainYaml", () => {
       fc.property(fc.array(change, { minLength: 1, maxLength: 3 }), (changes) => {
         answersAlike(changes.reduce(applyChange, text));
       }),
-      { numRuns: 2000 },
+      { numRuns: sampleSize(2000) },
     );
   });
 
@@ -304,7 +305,7 @@ describe("readPlainYaml", () => {
         const node = readPlainYaml(text, given);
         if (node !== undefined) expect(written(readWithLibrary(text, given))).toBe(written([node]));
       }),
-      { numRuns: 1000 },
+      { numRuns: sampleSize(1000) },
     );
   });
 

@@ -5,6 +5,7 @@ import { parseKubeconfig } from "../../../src/core/formats/kubeconfig.ts";
 import { spliceKubeconfig } from "../../../src/core/formats/yaml/splice.ts";
 import type { KubeconfigEdits } from "../../../src/core/formats/yaml/splice.ts";
 import { isAppError } from "../../../src/core/model/errors.ts";
+import { sampleSize } from "../../support/cases.ts";
 import { base64, bytesOf, faultOf, pem, sample, textOf } from "./support.ts";
 
 const certificate = pem("new certificate");
@@ -420,7 +421,7 @@ describe("spliceKubeconfig on files of any layout", () => {
           expect(textOf(spliceKubeconfig(spliced, editsOf(pieces, undo)))).toBe(textOf(original));
         },
       ),
-      { numRuns: 400 },
+      { numRuns: sampleSize(400) },
     );
   });
 
@@ -453,7 +454,7 @@ describe("spliceKubeconfig on files of any layout", () => {
           if (!known) throw error;
         }
       }),
-      { numRuns: 400 },
+      { numRuns: sampleSize(400) },
     );
   });
 });

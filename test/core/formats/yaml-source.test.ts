@@ -6,6 +6,7 @@ import { child, isNull, toBoolean, toInteger } from "../../../src/core/formats/y
 import type { YamlNode } from "../../../src/core/formats/yaml/yaml-tree.ts";
 import { isAppError } from "../../../src/core/model/errors.ts";
 import { CodedReason } from "../../../src/core/model/reason.ts";
+import { sampleSize } from "../../support/cases.ts";
 import { faultOf, hostileMs, spentMs } from "./support.ts";
 
 function plain(node: YamlNode): unknown {
@@ -194,7 +195,7 @@ describe("parseYaml", () => {
           expect(isAppError(error, "yaml-malformed")).toBe(true);
         }
       }),
-      { numRuns: 3000 },
+      { numRuns: sampleSize(3000) },
     );
   });
 });

@@ -16,6 +16,7 @@ import {
 import { extensionOids } from "../../../src/core/pki/extensions.ts";
 import { encodePem, parsePem } from "../../../src/core/pki/pem.ts";
 import { requestedExtensions } from "../../../src/core/pki/renew-extensions.ts";
+import { sampleSize } from "../../support/cases.ts";
 import { needs } from "../../support/prerequisites.ts";
 import { type Issued, makeAuthority, makeLeaf, openssl } from "./openssl.ts";
 import { peculiar } from "./peculiar.ts";
@@ -111,7 +112,7 @@ describe("a corrupted CSR", needs("openssl"), () => {
         }
         expect(isGood).toBe(false);
       }),
-      { numRuns: 300 },
+      { numRuns: sampleSize(300) },
     );
   });
 

@@ -19,6 +19,7 @@ import {
 } from "../../../src/core/pki/extensions.ts";
 import { formatIpAddress, parseIpAddress, tryParseIpAddress } from "../../../src/core/pki/ip-address.ts";
 import { encodeName } from "../../../src/core/pki/names.ts";
+import { sampleSize } from "../../support/cases.ts";
 import { peculiar } from "./peculiar.ts";
 
 function hex(value: Uint8Array): string {
@@ -75,7 +76,7 @@ describe("IP addresses", () => {
         // URL does not support mixed notation. Everything else follows RFC 5952.
         if (!text.includes(".")) expect(new URL(`http://[${text}]/`).hostname).toBe(`[${text}]`);
       }),
-      { numRuns: 500 },
+      { numRuns: sampleSize(500) },
     );
   });
 });

@@ -1,8 +1,6 @@
 // Renewal changes only the required fields. Results are compared byte for byte and verified with openssl.
-import { execFileSync } from "node:child_process";
 import { createHash, createPrivateKey } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { decodeReason } from "../../../src/core/model/decode-reason.ts";
@@ -22,18 +20,14 @@ import {
   subjectAltNames,
   subjectKeyId,
 } from "../../../src/core/pki/extensions.ts";
-import {
-  issueCertificate,
-  renewAuthority,
-  renewCertificate,
-  type RenewRequest,
-} from "../../../src/core/pki/issue.ts";
+import { issueCertificate, renewAuthority, type RenewRequest } from "../../../src/core/pki/issue.ts";
 import { asPrivateKey } from "../../../src/core/pki/keys.ts";
 import { commonName, encodeName, parseName } from "../../../src/core/pki/names.ts";
 import { isSignedBy, keyMatches, verifyChain } from "../../../src/core/pki/verify.ts";
 import { unpackFixtures } from "../../support/fixtures.ts";
 import { newKeyPair } from "../../support/key-pair.ts";
 import { needs } from "../../support/prerequisites.ts";
+import { dayMs, serial, dir, newKey, renew } from "./issue-support.ts";
 import {
   keyKinds,
   makeAuthority,
@@ -45,29 +39,9 @@ import {
 } from "./openssl.ts";
 import type { Issued } from "./openssl.ts";
 
-const dayMs = 86_400_000;
-const serial = Uint8Array.of(0xfe, 1, 2, 3, 4, 5, 6, 7);
-const dir = mkdtempSync(join(tmpdir(), "perennial-issue-"));
 afterAll(() => {
   rmSync(dir, { recursive: true, force: true });
 });
-
-const newKey = asPrivateKey(newKeyPair("ec", { namedCurve: "P-256" }).privateKey);
-
-function renew(old: Certificate, ca: Issued, more: Partial<RenewRequest> = {}): Certificate {
-  const { notBefore } = ca.certificate;
-  const der = renewCertificate({
-    old,
-    issuer: ca.certificate,
-    issuerKey: ca.key,
-    publicKeySpki: newKey.spkiDer,
-    serial,
-    notBefore,
-    notAfter: notBefore + 365 * dayMs,
-    ...more,
-  });
-  return parseCertificate(der);
-}
 
 function hex(bytes: Uint8Array | undefined): string {
   return Buffer.from(bytes ?? []).toString("hex");
@@ -333,15 +307,6 @@ describe("renewing", needs("openssl"), () => {
     expect(hex(subjectKeyId(rolled))).toBe(keyIdOf(newKey.spkiDer));
     expect(isSignedBy(rolled, rolled)).toBe(true);
     expect(isSignedBy(rolled, ca.certificate)).toBe(false);
-  });
-
-  it("satisfies cfssl certinfo", needs("cfssl"), () => {
-    const path = writeCertificate(join(dir, "cfssl.crt"), renew(old.certificate, ca).der);
-    const info: unknown = JSON.parse(
-      execFileSync("cfssl", ["certinfo", "-cert", path], { encoding: "utf8" }),
-    );
-    const sans = ["kubernetes.default.svc", "*.example.internal", "10.96.0.1", "fd00::100"];
-    expect(info).toMatchObject({ sans });
   });
 });
 

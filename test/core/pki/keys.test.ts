@@ -18,6 +18,7 @@ import {
   readPrivateKey,
 } from "../../../src/core/pki/keys.ts";
 import { encodePem, parsePem } from "../../../src/core/pki/pem.ts";
+import { sampleSize } from "../../support/cases.ts";
 import { unpackFixtures } from "../../support/fixtures.ts";
 import { newKeyPair } from "../../support/key-pair.ts";
 import { needs } from "../../support/prerequisites.ts";
@@ -190,7 +191,7 @@ describe("readPrivateKey", needs("openssl"), () => {
           expect(String(error_)).not.toContain(Buffer.from(der.subarray(30, 40)).toString("hex"));
         }
       }),
-      { numRuns: 400 },
+      { numRuns: sampleSize(400) },
     );
   });
 });

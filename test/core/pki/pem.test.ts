@@ -2,6 +2,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodePem, parsePem, replacePemBlocks, type PemFile } from "../../../src/core/pki/pem.ts";
+import { sampleSize } from "../../support/cases.ts";
 
 const one = Uint8Array.from({ length: 100 }, (_, i) => i);
 const two = Uint8Array.of(7, 7, 7);
@@ -183,7 +184,7 @@ describe("replacePemBlocks", () => {
         }
         expect(at).toBeLessThanOrEqual(content.length);
       }),
-      { numRuns: 500 },
+      { numRuns: sampleSize(500) },
     );
   });
 });

@@ -15,6 +15,7 @@ import { parsePlan } from "../../../src/core/plan/common/parse-plan.ts";
 import { buildPlan } from "../../../src/core/plan/renew/build.ts";
 import { findSkippedCertificates } from "../../../src/core/plan/renew/skipped-certificates.ts";
 import { makeAuthority } from "../../../src/lab/lab-issuer.ts";
+import { sampleSize } from "../../support/cases.ts";
 import {
   apiserverLeaf,
   authorityIn,
@@ -538,7 +539,7 @@ describe("for arbitrary facts", () => {
         if (plan.refusals.length > 0) expect([plan.phases, plan.guards]).toEqual([[], []]);
         expect(buildPlan(facts, { ...renewRequest, all, keepKey, names }, frame)).toEqual(plan);
       }),
-      { numRuns: 60 },
+      { numRuns: sampleSize(60) },
     );
   });
 });

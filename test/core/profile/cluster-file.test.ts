@@ -7,6 +7,7 @@ import { defaultRenewalPolicy } from "../../../src/core/model/cluster/renewal-po
 import type { ConfigProblem } from "../../../src/core/model/config-problem.ts";
 import { AppError } from "../../../src/core/model/errors.ts";
 import { renderError } from "../../../src/report/text/error-text.ts";
+import { sampleSize } from "../../support/cases.ts";
 
 const path = "/home/ops/clusters/prod.yaml";
 
@@ -363,7 +364,7 @@ describe("an error in a cluster file", () => {
         const text = [...head, "nodes:", `- {name: a, ssh: {${key}: ${JSON.stringify(value)}}}`].join("\n");
         expect(faultsOf(text).length).toBeGreaterThan(0);
       }),
-      { numRuns: 100 },
+      { numRuns: sampleSize(100) },
     );
   });
 
@@ -394,7 +395,7 @@ describe("an error in a cluster file", () => {
           expect(fault.line).toBeLessThanOrEqual(text.split("\n").length);
         }
       }),
-      { numRuns: 500 },
+      { numRuns: sampleSize(500) },
     );
   });
 

@@ -6,6 +6,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { tarEnd, type TarEntry, tarHeader, tarPadding, tarSize } from "../../../src/core/codec/tar.ts";
 import { untar } from "../../support/age.ts";
+import { sampleSize } from "../../support/cases.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 
 const file: TarEntry = {
@@ -99,7 +100,7 @@ describe("tar", () => {
         const entries = paths.map((each) => ({ ...file, path: each, sizeBytes: 0 }));
         expect(tarOutput(saved(archiveOf(entries)))).toEqual(paths);
       }),
-      { numRuns: 30 },
+      { numRuns: sampleSize(30) },
     );
   });
 

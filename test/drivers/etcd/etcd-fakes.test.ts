@@ -18,10 +18,8 @@ import {
 } from "../../../src/drivers/etcd/etcd.ts";
 import { createSnapshotFile } from "../../../src/drivers/etcd/snapshot-file.ts";
 import { encodeMessage, type ProtoField } from "../../../src/drivers/network/protobuf.ts";
-import { etcdctl, startEtcd } from "../../support/etcd-server.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { framed, reply, replyHeadersOnly, startFakeServer } from "../../support/h2-server.ts";
-import { needs } from "../../support/prerequisites.ts";
 
 const cleanUp: (() => unknown)[] = [];
 afterEach(async () => {
@@ -579,21 +577,5 @@ describe("a cold copy", () => {
 
   it("reports v2 keys as unknown without a raft snapshot", async () => {
     expect((await listColdCopyFiles(dataDir({ "member/snap/db": "db" }))).v2Keys).toBe("unknown");
-  });
-
-  it("detects v2 keys in the data of a real etcd", needs("etcd", "etcdctl"), async () => {
-    const etcd = await startEtcd({ more: ["--enable-v2", "--snapshot-count", "3"] });
-    try {
-      const url = `http://127.0.0.1:${etcd.port}`;
-      await fetch(`${url}/v2/keys/coreos.com/network/config`, {
-        method: "PUT",
-        body: new URLSearchParams({ value: "{}" }),
-      });
-      for (const value of ["1", "2", "3", "4", "5"]) etcdctl("--endpoints", url, "put", "k", value);
-      await etcd.stop();
-      expect((await listColdCopyFiles(etcd.dataDir)).v2Keys).toBe("present");
-    } finally {
-      await etcd.remove();
-    }
   });
 });

@@ -1,7 +1,6 @@
-// The local state directory: its contract, a failing disk, and the state after kill -9.
+// The local state directory: its contract, and a failing disk.
 import {
   appendFileSync,
-  existsSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -13,14 +12,13 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { foreignText, makeReason } from "../../../src/core/model/reason.ts";
 import { openStateDirectory } from "../../../src/drivers/files/state-directory.ts";
 import type { StateDirectory } from "../../../src/engine/ports/state.ts";
 import { describeStateDirectory } from "../../contract/state-contract.ts";
 import { bytesOf, failure } from "../../contract/store-contract.ts";
 import { needs } from "../../support/prerequisites.ts";
-import { bundleChild, type Child } from "../store/files-support.ts";
 
 describeStateDirectory("local", (path) => openStateDirectory(path));
 
@@ -106,40 +104,6 @@ describe("the local state directory", () => {
       const old = openStateDirectory(path, { failpoints: { hit: fail } });
       await expect(old.append("journal", bytesOf("abcd\n"))).rejects.toThrow("ENOSPC");
       expect(textOf("journal")).toBe("1\nab\nthief\n");
-    });
-  });
-
-  describe("when killed", () => {
-    let child: Child;
-    beforeAll(() => {
-      child = bundleChild(join(import.meta.dirname, "state-child.ts"));
-    });
-    afterAll(() => child.close());
-
-    it("during an append, leaves a partial last line and all earlier lines", async () => {
-      await state.append("journal.jsonl", bytesOf("whole\n"));
-      expect(child.run([path, "append"], { failpoint: "state.torn-append" }).signal).toBe("SIGKILL");
-      expect(textOf("journal.jsonl")).toBe("whole\n01234");
-    });
-
-    it("after create, leaves only the complete file", () => {
-      expect(child.run([path, "create"], { failpoint: "state.after-create" }).signal).toBe("SIGKILL");
-      expect(textOf("lock")).toBe("0123456789\n");
-      expect(readdirSync(path)).toEqual(["lock"]);
-      expect(child.run([path, "create"]).answer).toBe(false);
-    });
-
-    it("after keep, leaves the copy with its mode", () => {
-      expect(child.run([path, "keep"], { failpoint: "state.after-keep" }).signal).toBe("SIGKILL");
-      expect(textOf("runs/r/before/m1/a")).toBe("0123456789\n");
-      expect(modeOf("runs/r/before/m1/a")).toBe("644");
-    });
-
-    it("during create, may leave an unfinished file that is never listed", async () => {
-      await state.create("a", bytesOf("a"));
-      writeFileSync(join(path, ".new-123-abc"), "half");
-      expect(await state.list("")).toEqual(["a"]);
-      expect(existsSync(join(path, ".new-123-abc"))).toBe(true);
     });
   });
 });

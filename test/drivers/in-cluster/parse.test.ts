@@ -8,6 +8,7 @@ import { toStoredObject } from "../../../src/drivers/kubernetes/in-cluster/parse
 import { parseGatewayReferences } from "../../../src/drivers/kubernetes/in-cluster/read-users.ts";
 import { parseDataObject } from "../../../src/drivers/kubernetes/resources/data-objects.ts";
 import { certificatePem, keyPem, makeAuthority, makeLeaf } from "../../../src/lab/lab-issuer.ts";
+import { sampleSize } from "../../support/cases.ts";
 import { kubeconfigText } from "../../support/kubeconfig-text.ts";
 import { valid, years } from "../../support/machine-time.ts";
 
@@ -87,7 +88,7 @@ describe("a value of a Secret", () => {
         const start = at % text.length;
         expect(() => parseSecret(text.slice(0, start) + inserted + text.slice(start + length))).not.toThrow();
       }),
-      { numRuns: 500 },
+      { numRuns: sampleSize(500) },
     );
   });
 

@@ -14,6 +14,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { buildSync } from "esbuild";
+import { requireIntegrationTier } from "../../support/tier.ts";
 
 export function makeTree(): string {
   const root = mkdtempSync(join(tmpdir(), "perennial-files-"));
@@ -68,6 +69,7 @@ export interface ChildEnd {
 
 /** Bundles a TypeScript program (Node 20 cannot run one) and starts it. */
 export function bundleChild(source: string): Child {
+  requireIntegrationTier("kills a child process");
   const directory = mkdtempSync(join(tmpdir(), "perennial-child-"));
   chmodSync(directory, 0o755);
   const file = join(directory, "child.mjs");

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { findProgram } from "../../../../scripts/programs.mjs";
+import { requireIntegrationTier } from "../../../support/tier.ts";
 
 export interface Daemon {
   readonly folder: string;
@@ -24,6 +25,7 @@ export async function startDaemon(
   [program = "", ...args]: readonly string[],
   isUp: () => unknown,
 ): Promise<Daemon> {
+  requireIntegrationTier("starts a container runtime");
   const logPath = join(directory, "log");
   const output = openSync(logPath, "a");
   const child = spawn(findProgram(program) ?? program, args, { stdio: ["ignore", output, output] });

@@ -1,0 +1,19 @@
+// Advice that depends on the working directory of the process.
+import { spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { builtCli } from "../support/cli.ts";
+import { fixture, freshFolder } from "../support/fixtures.ts";
+
+describe("a control-plane node without a cluster file", () => {
+  it("is not advised to run init if cluster.yaml exists", () => {
+    const cwd = freshFolder();
+    const args = [builtCli(), "--root", fixture("kubeadm-ha-expired/m3")];
+    const next = () =>
+      /^Next: .*/m.exec(spawnSync(process.execPath, args, { cwd, encoding: "utf8" }).stdout)?.[0];
+    expect(next()).toMatch(/^Next: perennial init .*; then perennial renew -f cluster.yaml$/);
+    writeFileSync(join(cwd, "cluster.yaml"), "");
+    expect(next()).toBe("Next: perennial renew -f cluster.yaml");
+  });
+});
