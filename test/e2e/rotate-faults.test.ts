@@ -86,8 +86,8 @@ describe("an interrupted key rotation", needs("cluster"), () => {
     expect(listFiles(cluster)).toEqual(before);
     await cluster.prove();
     // The power cut is no rolling restart, so the rules about stops do not apply.
-    const rules: readonly Violation["rule"][] = ["no-writes", "lost-write", "rejected", "long-gap"];
-    expect(findViolations(load, { maxGapMs }).filter(({ rule }) => rules.includes(rule))).toEqual([]);
+    const rules = new Set<Violation["rule"]>(["no-writes", "lost-write", "rejected", "long-gap"]);
+    expect(findViolations(load, { maxGapMs }).filter(({ rule }) => rules.has(rule))).toEqual([]);
   });
 
   it("continues after the repair of files that were damaged meanwhile", async () => {
