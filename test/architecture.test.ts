@@ -251,6 +251,7 @@ describe("the layering of imports", () => {
     );
     expect(importers.map((file) => relative(src, file)).toSorted()).toEqual([
       "core/model/decode-reason.ts",
+      "core/model/reason-codes.ts",
       "core/model/reason.ts",
     ]);
   });

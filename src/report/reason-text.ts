@@ -7,8 +7,6 @@ import { messagesFor } from "./messages.ts";
 export function reasonText(reason: Reason, lang: Language): string {
   if (reason.code === "foreign-text") return explainTerm(reason.text, lang);
   const { reasons } = messagesFor(lang);
-  // A record of a later version may contain a code that this version does not know.
-  if (!Object.hasOwn(reasons, reason.code)) return String(reason);
   const wording = reasons[reason.code];
   return typeof wording === "string"
     ? wording

@@ -10,7 +10,7 @@ export const reasonCodes = Object.keys(reasons) as readonly ReasonCode[];
 /** The parameters that the English wording reads have the values 7001, 7002 and so on, in the types of the released sentence. */
 export function sampleReason(code: ReasonCode): CodedReason {
   const types = new Map(
-    [...(releasedSentences[code] ?? "").matchAll(placeholder)].map(([, name, type]) => [name, type]),
+    [...releasedSentences[code].matchAll(placeholder)].map(([, name, type]) => [name, type]),
   );
   const params = listParamNames(code).map((name, index): [string, ReasonParam] => {
     const value = 7001 + index;

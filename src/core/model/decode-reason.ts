@@ -4,10 +4,11 @@ import type { ReasonCode } from "./reason-codes.ts";
 import { isReasonField } from "./reason-fields.ts";
 import { CodedReason, type Reason, type ReasonParam, foreignText, isReason, makeReason } from "./reason.ts";
 import { placeholder, releasedSentences } from "./released-reasons.ts";
+import { objectOrEmpty, tryParseJsonBytes } from "./untrusted-json.ts";
 
 /**
- * Returns a copy of parsed JSON in which the stored reasons are `Reason` values. The copy serializes to the same JSON. `code` is
- * that of the error or finding whose parameters `record` holds.
+ * Returns a copy of parsed JSON in which the stored reasons are `Reason` values. The copy serializes to the same JSON, except
+ * that a tagged reason becomes its sentence. `code` is that of the error or finding whose parameters `record` holds.
  */
 export function decodeReasons<T>(record: T, code?: string): T;
 export function decodeReasons(record: unknown, code = ""): unknown {
@@ -39,21 +40,18 @@ function decodeFixed(text: string): Reason | null {
   return code === undefined ? null : new CodedReason(code, {});
 }
 
-/** Decodes a reason that has no released sentence. Its code may be that of a later version. */
+/** Decodes `reason:CODE PARAMS`, in which version 0.2.0 stored eight reasons. All their parameters are strings. */
 function decodeTagged(text: string): Reason | null {
-  const [, code, json = "{}"] = /^reason:([a-z\d-]+)(?: (\{.*\}))?$/s.exec(text) ?? [];
-  if (code === undefined) return null;
-  try {
-    const stored: Record<string, string | number | { readonly reason: string }> = JSON.parse(json);
-    const params = Object.entries(stored).map(([name, value]): [string, ReasonParam] => [
-      name,
-      typeof value === "object" ? decodeReason(value.reason) : value,
-    ]);
-    const reason = new CodedReason(toCode(code), Object.fromEntries(params));
-    return String(reason) === text ? reason : null;
-  } catch {
-    return null;
+  const [, code = "", json = "{}"] = /^reason:([a-z\d-]+)(?: (\{.*\}))?$/s.exec(text) ?? [];
+  if (!isReasonCode(code)) return null;
+  const stored = objectOrEmpty(tryParseJsonBytes(Buffer.from(json)));
+  const params: Record<string, string> = {};
+  for (const [, name = "", type = "word"] of releasedSentences[code].matchAll(placeholder)) {
+    const value = stored[name];
+    if (type !== "word" || typeof value !== "string") return null;
+    params[name] = value;
   }
+  return new CodedReason(code, params);
 }
 
 function decodeTemplate(text: string): Reason | null {
@@ -132,11 +130,12 @@ let sentences: Sentences | undefined;
 /** Indexes the released sentences on first use. Those that consist only of punctuation would match too much, and are left out. */
 function getSentences(): Sentences {
   if (sentences) return sentences;
-  const all = Object.entries(releasedSentences)
-    .map(([code, sentence]) => ({
-      code: toCode(code),
-      sentence,
-      literal: sentence.replace(placeholder, ""),
+  const all = Object.keys(releasedSentences)
+    .filter(isReasonCode)
+    .map((code) => ({
+      code,
+      sentence: releasedSentences[code],
+      literal: releasedSentences[code].replace(placeholder, ""),
     }))
     .filter(({ code }) => !ambiguousCodes.includes(code));
   sentences = {
@@ -157,8 +156,6 @@ function compileTemplate(code: ReasonCode, sentence: string): Template {
   return { code, pattern: new RegExp(`^${source}$`, "s"), placeholders: [...sentence.matchAll(placeholder)] };
 }
 
-/** `reasonText` prints the stored form of a code that this version does not know. */
-function toCode(code: string): ReasonCode {
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-  return code as ReasonCode;
+function isReasonCode(code: string): code is ReasonCode {
+  return Object.hasOwn(releasedSentences, code);
 }

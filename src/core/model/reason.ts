@@ -39,15 +39,8 @@ export class CodedReason extends SerializableReason {
     this.params = params;
   }
 
-  /** Returns the released sentence. A code that has none is stored as `reason:CODE`, followed by its parameters as JSON. */
   override toString(): string {
-    const sentence = releasedSentences[this.code];
-    if (sentence !== undefined)
-      return sentence.replace(placeholder, (_, name: string) => String(this.params[name]));
-    const entries = Object.entries(this.params)
-      .toSorted(([a], [b]) => (a < b ? -1 : 1))
-      .map(([name, value]) => [name, isReason(value) ? { reason: value } : value]);
-    return `reason:${this.code}${entries.length === 0 ? "" : ` ${JSON.stringify(Object.fromEntries(entries))}`}`;
+    return releasedSentences[this.code].replace(placeholder, (_, name: string) => String(this.params[name]));
   }
 }
 

@@ -1,11 +1,11 @@
-// The sentences that stand for reasons in JSON output, plans, journals and the daemon's records. This table is frozen: never
-// add, remove or reword an entry (ADR 0029). The displayed wording is in report/catalog/reasons.
-import type { ReasonCode } from "./reason-codes.ts";
+// The sentences that stand for reasons in JSON output, plans, journals and the daemon's records. This table defines every
+// reason and its parameters. Only append: never remove, move or reword an entry (ADR 0029). The displayed wording is in
+// report/catalog/reasons.
 
 /** A placeholder is `{NAME}` for a string, `{NAME:word}` for one that is decoded only if it has no whitespace, `{NAME:number}` or `{NAME:reason}`. */
 export const placeholder = /\{(\w+)(?::(word|number|reason))?\}/g;
 
-export const releasedSentences: Readonly<Partial<Record<ReasonCode, string>>> = {
+export const releasedSentences = {
   "content-truncated": "its end is missing",
   truncated: "truncated",
   "der-length-truncated": "truncated length",
@@ -598,4 +598,14 @@ export const releasedSentences: Readonly<Partial<Record<ReasonCode, string>>> = 
   "with-cause": "{summary:reason}: {cause:reason}",
   "with-detail": "{summary:reason} ({detail:reason})",
   both: "{first:reason}; {second:reason}",
-};
+  "expect-address-change": "OLD=NEW with two IP addresses of the same family",
+  "expect-endpoint-change": "[OLD=]NEW, each as HOST or HOST:PORT",
+  "address-change-missing": "specify OLD=NEW for each node that moves, or --endpoint",
+  "address-gone": "its node no longer has the address {name:word}",
+  "address-still-reported": "node {node:word} still reports the address {name:word}",
+  "serving-certificate-awaited":
+    "the kubelet on {node:word} serves no certificate from the cluster CA for its address",
+  "volume-stale":
+    "the kubelet on {node:word} has not loaded the changed ConfigMap {name:word}; restart that kubelet",
+  "csr-names-refused": "CSR {name:word} for {names} differs from the plan or fails the review",
+} as const;
