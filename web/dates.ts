@@ -1,7 +1,8 @@
 // Formats dates in the dashboard's language and in the daemon's time zone, to match the times in the daemon's messages.
 import type { Language } from "./address.ts";
 
-const dayLong = 86_400_000;
+/** The dashboard imports no code from src, so it has its own definition. */
+export const dayMs = 86_400_000;
 
 export interface DateFormats {
   /** Formats as "Dec 30", with the year if the date is more than 300 days from today. */
@@ -37,7 +38,7 @@ export function createDateFormats(lang: Language, zone: string): DateFormats {
     timeStyle: "medium",
   });
   const iso = (at: number): string => isoDay.format(at);
-  const day = (at: number): string => (Math.abs(at - Date.now()) > 300 * dayLong ? far(at) : near(at));
+  const day = (at: number): string => (Math.abs(at - Date.now()) > 300 * dayMs ? far(at) : near(at));
   /** Returns the time zone's offset from UTC at a timestamp, in milliseconds. */
   const offsetAt = (at: number): number =>
     Date.parse(`${isoSecond.format(at).replace(" ", "T")}Z`) - Math.floor(at / 1000) * 1000;

@@ -1,10 +1,9 @@
 // The layout of the timeline. Positions are percentages of its width, so that resizing needs no rendering.
 import type { ClusterRow, ExpiryMark } from "../src/daemon/views/documents.ts";
 import type { Range } from "./address.ts";
-import type { DateFormats } from "./dates.ts";
+import { type DateFormats, dayMs } from "./dates.ts";
 import { hasOutdatedScan } from "./status.ts";
 
-export const dayMs = 86_400_000;
 /** The position of today. Expired certificates are drawn to its left. */
 export const todayAt = 8;
 const lastAt = 98;

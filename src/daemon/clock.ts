@@ -1,4 +1,6 @@
 // The daemon's source of time, which tests replace.
+import { dayMs } from "../core/model/duration.ts";
+
 export interface Clock {
   /** Returns the time in ms since the epoch. */
   readonly now: () => number;
@@ -7,7 +9,7 @@ export interface Clock {
 }
 
 /** Timers of Node.js overflow after 24 days. A caller with a longer delay has to check the time when the timer fires. */
-const maxDelayMs = 86_400_000;
+const maxDelayMs = dayMs;
 
 export const machineClock: Clock = {
   now: Date.now,

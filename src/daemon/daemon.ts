@@ -1,4 +1,5 @@
 // Starts the daemon: connects the store, the background jobs and the operations that the HTTP server offers.
+import { dayMs } from "../core/model/duration.ts";
 import type { Language } from "../report/language.ts";
 import { serveMessages } from "../report/text/checks/cluster-status-text.ts";
 import { renderError } from "../report/text/error-text.ts";
@@ -55,7 +56,7 @@ export interface Daemon extends Service {
 }
 
 const refreshMs = 1_000;
-const cleanUpMs = 86_400_000;
+const cleanUpMs = dayMs;
 
 /** Starts the daemon, also if the database is unavailable. */
 export async function startDaemon(options: DaemonOptions): Promise<Daemon> {

@@ -3,6 +3,7 @@
 // OUTPUTS  etc/kubernetes/{pki,manifests,*.conf}, root/.kube/config, var/lib/kubelet, etc/hostname
 import { createPublicKey } from "node:crypto";
 import { isIP } from "node:net";
+import { daySeconds } from "../core/model/duration.ts";
 import type { SanInput } from "../core/pki/extensions.ts";
 import { kubeconfigText } from "./kubeconfig-text.ts";
 import {
@@ -81,8 +82,6 @@ interface Leaf {
   readonly request: Omit<LeafRequest, keyof Validity>;
 }
 
-const day = 86_400;
-
 /** Writes a control-plane node's files with kubeadm's modes: 0600 for keys and kubeconfigs, 0644 for certificates. */
 export async function makeControlPlane(options: ControlPlaneOptions): Promise<void> {
   const authorities = options.authorities ?? (await makeAuthorities(options));
@@ -120,7 +119,12 @@ export async function makeWorker(
 export async function makeAuthorities(
   options: Pick<ControlPlaneOptions, "keySpec" | "issuedAt" | "caIssuedAt" | "caValiditySeconds">,
 ): Promise<LabAuthorities> {
-  const { keySpec = "RSA-2048", issuedAt, caIssuedAt = issuedAt, caValiditySeconds = 3650 * day } = options;
+  const {
+    keySpec = "RSA-2048",
+    issuedAt,
+    caIssuedAt = issuedAt,
+    caValiditySeconds = 3650 * daySeconds,
+  } = options;
   const validity = validityOf(caIssuedAt, caValiditySeconds);
   const [ca, etcdCa, frontProxyCa, serviceAccount] = await Promise.all([
     makeAuthority("kubernetes", keySpec, validity),
@@ -147,7 +151,7 @@ function labNode(options: ControlPlaneOptions): LabNode {
   return { node, address, endpoint, kubernetesVersion, pkiDir, ports, etcdVersion, members };
 }
 
-function leafValidity({ issuedAt, validitySeconds = 365 * day }: ControlPlaneOptions): Validity {
+function leafValidity({ issuedAt, validitySeconds = 365 * daySeconds }: ControlPlaneOptions): Validity {
   return validityOf(issuedAt, validitySeconds);
 }
 

@@ -1,9 +1,8 @@
 // Generates a disposable, expired control plane in a directory, for `npm start`.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { dayMs } from "../core/model/duration.ts";
 import { makeControlPlane } from "./control-plane.ts";
-
-const dayMs = 86_400_000;
 
 /** Writes a control plane whose leaf certificates expired ten days ago, and whose CAs are valid for years. */
 export async function makeExpiredControlPlane(directory: string, now: number): Promise<void> {

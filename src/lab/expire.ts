@@ -4,6 +4,7 @@
 import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { dayMs } from "../core/model/duration.ts";
 import { AppError } from "../core/model/errors.ts";
 import { type Certificate, parseCertificate } from "../core/pki/certificate.ts";
 import { isAuthority } from "../core/pki/extensions.ts";
@@ -25,7 +26,7 @@ export interface ExpireOptions {
   readonly authorities: boolean | string;
 }
 
-const yearMs = 365 * 86_400_000;
+const yearMs = 365 * dayMs;
 const graceSeconds = 10;
 const restartMs = 30_000;
 

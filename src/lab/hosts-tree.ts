@@ -11,6 +11,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, join } from "node:path";
+import { dayMs } from "../core/model/duration.ts";
 import { type ControlPlaneOptions, makeAuthorities, makeControlPlane, makeWorker } from "./control-plane.ts";
 import { type Lab, type LabHost, type LabNetwork, hostRootDirectory, writeLab } from "./lab-file.ts";
 import { initScript, sharedDirectories, systemctlText } from "./namespace-scripts.ts";
@@ -21,8 +22,6 @@ export interface TreeOptions {
   /** Tag of etcd's image. */
   readonly etcdVersion: string | null;
 }
-
-const dayMs = 86_400_000;
 
 /**
  * Writes the files of all hosts. Leaf certificates are issued now; CAs are backdated so that `lab expire` can backdate leaves.

@@ -1,4 +1,5 @@
 // Generates manifests and kubelet files in kubeadm's format (cmd/kubeadm/app/phases/controlplane, phases/kubelet).
+import { isLoopbackAddress } from "../core/formats/hosts.ts";
 import {
   type LabNode,
   type LabRuntime,
@@ -173,7 +174,8 @@ function apiserverFlags({ address, pkiDir, ports }: LabNode): readonly string[] 
   return [
     `advertise-address=${address}`,
     "authorization-mode=Node,RBAC",
-    ...(isLoopback(address) ? [`bind-address=${address}`] : []),
+    // A loopback node binds only its own address, so that other machines cannot reach it. kubeadm would bind all addresses.
+    ...(isLoopbackAddress(address) ? [`bind-address=${address}`] : []),
     `client-ca-file=${pkiDir}/ca.crt`,
     `etcd-cafile=${pkiDir}/etcd/ca.crt`,
     `etcd-certfile=${pkiDir}/apiserver-etcd-client.crt`,
@@ -196,11 +198,6 @@ function apiserverFlags({ address, pkiDir, ports }: LabNode): readonly string[] 
     `tls-cert-file=${pkiDir}/apiserver.crt`,
     `tls-private-key-file=${pkiDir}/apiserver.key`,
   ];
-}
-
-/** A loopback node binds only its own address, so that other machines cannot reach it. kubeadm would bind all addresses. */
-function isLoopback(address: string): boolean {
-  return address.startsWith("127.");
 }
 
 function controllerManagerFlags({ pkiDir, ports, kubernetesVersion }: LabNode): readonly string[] {

@@ -1,5 +1,6 @@
 // Generates self-signed certificates as Kubernetes components do (k8s.io/client-go/util/cert, GenerateSelfSignedCertKey).
 import { isIP } from "node:net";
+import { dayMs } from "../core/model/duration.ts";
 import { certificatePem, keyPem, makeAuthority, makeLeaf } from "./lab-issuer.ts";
 
 export interface ServingPair {
@@ -9,7 +10,7 @@ export interface ServingPair {
 
 /** Kubernetes uses RSA, but no client checks that, and RSA keys take seconds to generate on a busy machine. */
 const algorithm = "ECDSA-P256";
-const yearMs = 365 * 86_400_000;
+const yearMs = 365 * dayMs;
 
 /**
  * Generates a leaf certificate and its CA, both valid for a year. `cert` in the result contains both certificates.

@@ -4,6 +4,7 @@ import { randomUUID } from "node:crypto";
 import { mkdirSync, readdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { dayMs } from "../core/model/duration.ts";
 import { AppError } from "../core/model/errors.ts";
 import { type Reason, makeReason, noReason } from "../core/model/reason.ts";
 import { makeControlPlane } from "./control-plane.ts";
@@ -27,7 +28,6 @@ export interface UpOptions {
   readonly assets?: string | null;
 }
 
-const dayMs = 86_400_000;
 /** A generous timeout, because six processes start slowly on a busy machine. */
 const startMs = 300_000;
 /** The maximum length of a Unix socket path: `sun_path` holds 108 bytes, including the terminating NUL (unix(7)). */

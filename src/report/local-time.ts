@@ -1,7 +1,7 @@
 // Short dates in the time zone of this machine, for the dashboard. Everything else uses UTC (time.ts).
+import { dayMs } from "../core/model/duration.ts";
 import { dateParts, formatDayIso, inLocalTime } from "./time.ts";
 
-const dayMs = 86_400_000;
 /** The year is included if a date is further than this from now. */
 const showYearAfterMs = 300 * dayMs;
 

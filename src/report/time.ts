@@ -1,9 +1,9 @@
 // Formats timestamps and durations. It avoids `Intl`, which takes longer to load than a command takes to run.
+import { dayMs } from "../core/model/duration.ts";
 
 const months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
-const dayMs = 24 * hourMs;
 
 let isLocal = false;
 

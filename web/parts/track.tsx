@@ -1,8 +1,9 @@
 // The timeline of one cluster.
 import type { JSX } from "preact";
 import type { ClusterRow } from "../../src/daemon/views/documents.ts";
+import { dayMs } from "../dates.ts";
 import { usePage } from "../page.ts";
-import { type PointGroup, dayMs, type Point, groupTimelinePoints, type Scale, todayAt } from "../timeline.ts";
+import { type PointGroup, type Point, groupTimelinePoints, type Scale, todayAt } from "../timeline.ts";
 
 const middle = 11;
 

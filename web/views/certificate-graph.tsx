@@ -7,9 +7,9 @@ import type {
   StoredLine,
   UsedLine,
 } from "../../src/daemon/views/documents.ts";
+import { dayMs } from "../dates.ts";
 import { usePage } from "../page.ts";
 import { Icon } from "../parts/icon.tsx";
-import { dayMs } from "../timeline.ts";
 
 interface GraphProps {
   readonly authorities: readonly ShownAuthority[];

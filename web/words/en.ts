@@ -1,5 +1,6 @@
 // English: the dashboard's own text. Statuses and findings come from the daemon.
 import type { ClusterStatus, PlanState, Role, RunRow } from "../../src/daemon/views/documents.ts";
+import { dayMs } from "../dates.ts";
 
 const counted = (count: number, one: string): string => `${count} ${one}${count === 1 ? "" : "s"}`;
 
@@ -132,7 +133,7 @@ export const en = {
         ? `scanned ${Math.round(seconds / 60)} min ago`
         : seconds < 172_800
           ? `scanned ${Math.round(seconds / 3600)} h ago`
-          : `scanned ${Math.round(seconds / 86_400)} days ago`,
+          : `scanned ${Math.round((seconds * 1000) / dayMs)} days ago`,
   nodes: (count: number) => counted(count, "node"),
   findings: "Findings",
   whichOnes: "Show list",

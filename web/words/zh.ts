@@ -1,5 +1,6 @@
 // Chinese: the dashboard's own text, in the terms of the glossary.
 import type { ClusterStatus, PlanState, Role, RunRow } from "../../src/daemon/views/documents.ts";
+import { dayMs } from "../dates.ts";
 import type { Words } from "./en.ts";
 
 const statuses: Record<ClusterStatus, string> = {
@@ -125,7 +126,7 @@ export const zh: Words = {
         ? `${Math.round(seconds / 60)} 分钟前扫描`
         : seconds < 172_800
           ? `${Math.round(seconds / 3600)} 小时前扫描`
-          : `${Math.round(seconds / 86_400)} 天前扫描`,
+          : `${Math.round((seconds * 1000) / dayMs)} 天前扫描`,
   nodes: (count) => `${count} 个节点`,
   findings: "检查结果",
   whichOnes: "显示列表",

@@ -7,6 +7,7 @@ import type { LocalTime } from "../../core/checks/diagnose/log-times.ts";
 import { recogniseLine } from "../../core/checks/diagnose/symptoms.ts";
 import { type Tally, createTally } from "../../core/checks/diagnose/tally.ts";
 import type { Symptom } from "../../core/model/checks/diagnosis.ts";
+import { dayMs } from "../../core/model/duration.ts";
 import { type Reason, isSystemCode } from "../../core/model/reason.ts";
 import { readLogFile } from "../../drivers/discovery/logs/logs-files.ts";
 import { readJournal } from "../../drivers/discovery/logs/logs-journal.ts";
@@ -42,12 +43,11 @@ export async function readLogs(
 
 /** Resolves log timestamps without a year to the latest such date. Up to a day ahead is accepted as a time zone difference. */
 function localTimeBefore(now: number): LocalTime {
-  const day = 86_400_000;
   return ({ month, day: date, clock }) => {
     const [hours = 0, minutes = 0, seconds = 0] = clock.split(":").map(Number);
     const year = new Date(now).getFullYear();
     const inYear = (one: number): number => new Date(one, month - 1, date, hours, minutes, seconds).getTime();
-    return inYear(year) > now + day ? inYear(year - 1) : inYear(year);
+    return inYear(year) > now + dayMs ? inYear(year - 1) : inYear(year);
   };
 }
 

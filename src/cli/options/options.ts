@@ -1,6 +1,6 @@
 // Defines the options that several commands share. They are interpreted in requests.ts, which loads much more code.
 import type { Command } from "commander";
-import { defaultWithinMs } from "../../core/model/duration.ts";
+import { dayMs, defaultWithinMs } from "../../core/model/duration.ts";
 import type { CliMessages } from "../../report/cli-messages.ts";
 import { flags } from "../../report/flags.ts";
 import { addOptionAliases } from "./option-aliases.ts";
@@ -53,7 +53,7 @@ export interface RenewOptions extends NodeOptions {
   readonly restart?: readonly string[];
 }
 
-export const defaultWithin = `${defaultWithinMs / 86_400_000}d`;
+export const defaultWithin = `${defaultWithinMs / dayMs}d`;
 
 /** Appends a value to a repeatable option. */
 export function collect(value: string, previous: readonly string[]): readonly string[] {

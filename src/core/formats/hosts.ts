@@ -9,6 +9,16 @@ export function toCanonicalIp(text: string): string | null {
   return bytes === undefined ? null : formatIpAddress(bytes);
 }
 
+/** Checks whether a host is an IP address in 127.0.0.0/8, or ::1. */
+export function isLoopbackAddress(host: string): boolean {
+  return /^(?:127\.|::1$)/.test(toCanonicalIp(host) ?? "");
+}
+
+/** Checks whether a host is `localhost` or a loopback address. */
+export function isLoopback(host: string): boolean {
+  return host === "localhost" || isLoopbackAddress(host);
+}
+
 /** Parses `[https://]HOST[:PORT]`. A URL defaults to port 443, and anything else to 6443, as in kubeadm. */
 export function tryParseEndpoint(text: string): Endpoint | null {
   const [, scheme, bracketed, name = "", digits] =

@@ -1,5 +1,8 @@
 // The duration syntax of all flags and files: Go's (`8760h0m0s`, `1.5h`, `20ms`), with the additional units `d`, `w` and `y`.
 
+export const daySeconds = 86_400;
+export const dayMs = daySeconds * 1000;
+
 const msPerUnit: Readonly<Record<string, number>> = {
   ns: 1e-6,
   us: 1e-3,
@@ -10,13 +13,13 @@ const msPerUnit: Readonly<Record<string, number>> = {
   s: 1000,
   m: 60_000,
   h: 3_600_000,
-  d: 86_400_000,
+  d: dayMs,
   w: 604_800_000,
   y: 31_536_000_000,
 };
 
 /** The default of `--within`: a certificate that expires within this time is due for renewal. */
-export const defaultWithinMs = 30 * 86_400_000;
+export const defaultWithinMs = 30 * dayMs;
 
 const term = /(\d+(?:\.\d*)?|\.\d+)([nu\u00b5\u03bcm]?s|[mhdwy])/gy;
 

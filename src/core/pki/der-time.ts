@@ -1,10 +1,11 @@
 // The two time types of X.509 as milliseconds since 1970: UTCTime (1950 to 2049) and GeneralizedTime (years 0000 to 9999).
+import { dayMs } from "../model/duration.ts";
 import { AppError } from "../model/errors.ts";
 import { makeReason } from "../model/reason.ts";
 import { derMalformed, encodeTlv, tags, type Tlv } from "./der.ts";
 
 // Date.UTC reads years below 100 as 19xx; the Gregorian calendar repeats after 400 years.
-const fourHundredYearsMs = 146_097 * 86_400_000;
+const fourHundredYearsMs = 146_097 * dayMs;
 
 function daysIn(year: number, month: number): number {
   if (month === 2) return year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0) ? 29 : 28;

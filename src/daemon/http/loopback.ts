@@ -1,4 +1,5 @@
 // Protects a daemon without users, in which every request acts as the local user.
+import { isLoopback } from "../../core/formats/hosts.ts";
 import { refusal } from "./refusal.ts";
 
 const proxyHeaders = [
@@ -19,7 +20,8 @@ export function assertLocalRequest(headers: Headers): void {
   if (URL.canParse(origin) && !isLoopbackName(new URL(origin).hostname)) throw refusal("token");
 }
 
-/** Checks a host name or an address, without a port. */
+/** Checks the host of a URL, without a port. Browsers also resolve the subdomains of `localhost` locally (RFC 6761). */
 export function isLoopbackName(name: string): boolean {
-  return /^(?:localhost|(?:[a-z0-9-]+\.)+localhost|127(?:\.\d{1,3}){3}|\[::1\]|::1)\.?$/i.test(name);
+  const host = name.toLowerCase().replace(/\.$/, "");
+  return isLoopback(host) || host === "[::1]" || /^(?:[a-z0-9-]+\.)+localhost$/.test(host);
 }

@@ -1,6 +1,7 @@
 // Creates, lists and revokes API tokens. Each change is stored together with its history entry.
 import { randomUUID } from "node:crypto";
 import { formatSelector } from "../../core/model/cluster/labels.ts";
+import { dayMs } from "../../core/model/duration.ts";
 import type { FleetStore, FleetTransaction } from "../store/fleet-store.ts";
 import { type Binding, hasRoleEverywhere, includesRole } from "./bindings.ts";
 import type { Credential, CredentialStore } from "./credential-store.ts";
@@ -40,7 +41,7 @@ export function createTokens(
       if (!includesRole(by.role, request.role)) throw refusal("role", request.role);
       const secret = `perennial_${generateSecret()}`;
       const details = { ...request, id: randomUUID(), createdAt: now() };
-      const expiresAt = details.createdAt + expiresInDays * 86_400_000;
+      const expiresAt = details.createdAt + expiresInDays * dayMs;
       const token = { hash: hashSecret(secret), identity: by.identity, expiresAt, details };
       await store.write(async (transaction) => {
         await credentials.insert(transaction.sql, token);

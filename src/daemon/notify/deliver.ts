@@ -1,5 +1,6 @@
 // The job that delivers a receiver's outbox. A message is deleted only after the receiver has accepted it, so a crash in
 // between sends it twice.
+import { dayMs } from "../../core/model/duration.ts";
 import { type JobContext, writeWithRetry } from "../jobs/context.ts";
 import { toLegacyStatus } from "../model/legacy-status.ts";
 import type { FleetTransaction } from "../store/fleet-store.ts";
@@ -36,7 +37,7 @@ const backOffMs = [1_000, 5_000, 30_000, 120_000, 600_000];
 const maxCombined = 100;
 /** After this many rejections, a message is dropped if it delays a later one of its cluster, or is older than `maxRejectedMs`. */
 const maxRejections = 5;
-const maxRejectedMs = 7 * 86_400_000;
+const maxRejectedMs = 7 * dayMs;
 
 /** Sends requests until none is due. */
 export async function deliverOutbox(

@@ -1,6 +1,7 @@
 // Turns new notifications into messages in each receiver's outbox. It runs under the store's write lock, and stores the
 // messages together with the receiver's position, so each notification is routed once, whichever replica does it.
 import { matchesSelector } from "../../core/model/cluster/labels.ts";
+import { dayMs } from "../../core/model/duration.ts";
 import type { Notification } from "../model/events.ts";
 import { localize } from "../model/localized-text.ts";
 import type { ClusterRecord } from "../model/records.ts";
@@ -25,7 +26,7 @@ import { acceptsSeverity, type OpenAlert, route } from "./routing.ts";
 /** The number of notifications that one transaction routes for a receiver, so that other writes do not wait for long. */
 const batchSize = 200;
 /** A receiver that no replica is configured with is forgotten after this time. */
-const retentionMs = 30 * 86_400_000;
+const retentionMs = 30 * dayMs;
 
 export interface EnqueueOptions {
   readonly receivers: readonly Receiver[];

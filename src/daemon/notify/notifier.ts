@@ -1,6 +1,7 @@
 // Fills the outboxes when clusters change, and sends a delivery job to the queue of each receiver that has messages due.
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
+import { dayMs } from "../../core/model/duration.ts";
 import type { MetricName, Sample } from "../../report/metrics/metric-text.ts";
 import type { JobContext } from "../jobs/context.ts";
 import type { JobEngine } from "../jobs/queue.ts";
@@ -34,7 +35,7 @@ const retryMs = 1_000;
 /** The longest pause, after which the work of other replicas is noticed. */
 const maxIdleMs = 30_000;
 /** How often the receivers are saved without a change, which shows that they are still configured. */
-const keepAliveMs = 86_400_000;
+const keepAliveMs = dayMs;
 
 export function startNotifier(
   context: Pick<JobContext, "store" | "files" | "clock" | "log">,

@@ -1,5 +1,6 @@
 // Decides whether a plan is approved. An approval is always checked against the current cluster file and scan.
 import type { RenewalPolicy } from "../../core/model/cluster/renewal-policy.ts";
+import { dayMs } from "../../core/model/duration.ts";
 import { kubeletWaitMs } from "../../core/model/pki/kubelet-csr.ts";
 import type { ClusterFile } from "../model/cluster-file.ts";
 import {
@@ -23,7 +24,6 @@ export const daemonUser = "perennial";
 /** How long an approval to start immediately stays valid if the run cannot start. */
 export const startNowMs = 15 * 60_000;
 
-const dayMs = 86_400_000;
 const maxRejectionMs = 7 * dayMs;
 /** Unlike a renewal plan, the plan of an operation is not created again when the cluster changes. */
 const maxOperationPlanMs = 30 * dayMs;

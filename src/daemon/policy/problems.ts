@@ -1,6 +1,7 @@
 // Ranks the findings of a scan, and returns the one that decides the cluster's status.
 import type { AnyFinding, FindingCode } from "../../core/model/checks/finding.ts";
 import { distinct } from "../../core/model/distinct.ts";
+import { dayMs } from "../../core/model/duration.ts";
 import { findRemedies } from "../../core/plan/copies/remedies.ts";
 import type { ClusterStatusDetail, ClusterStatusReason } from "../../report/catalog/serve/cluster-status.ts";
 import { replacesCertificate } from "../model/plan-summary.ts";
@@ -25,8 +26,6 @@ export interface Problem {
   /** True if no plan of the daemon would resolve the problem. */
   readonly isManual?: boolean;
 }
-
-const dayMs = 86_400_000;
 
 /** Returns the reason why the control plane fails, or null if it works. `scan` has been advanced to the current time. */
 export function findOutage(scan: ScanResult): Problem | null {

@@ -1,14 +1,13 @@
 // Applies a renewal policy to certificates: when they are due, and whether they are renewed without an approval.
 import type { RenewalPolicy } from "../../core/model/cluster/renewal-policy.ts";
 import { distinct } from "../../core/model/distinct.ts";
-import { defaultWithinMs } from "../../core/model/duration.ts";
+import { dayMs, defaultWithinMs } from "../../core/model/duration.ts";
 import type { PlanRequest } from "../commands/commands.ts";
 import type { PlanSummary } from "../model/plan-summary.ts";
 import type { ScannedCertificate, ScanResult } from "../model/scan-result.ts";
 import { listUnrotated } from "./findings.ts";
 import { listWindows, type TimeWindow } from "./windows.ts";
 
-const dayMs = 86_400_000;
 /** A CA is due earlier than a leaf certificate, because the new one has to reach every client that trusts it. */
 const authorityBeforeMs = 90 * dayMs;
 /** Keeps a short-lived certificate from being due on its first day. */

@@ -1,5 +1,6 @@
 // Converts weekly maintenance windows to timestamps, also where a clock change skips or repeats an hour.
 import type { WeeklyWindow } from "../../core/model/cluster/renewal-policy.ts";
+import { dayMs } from "../../core/model/duration.ts";
 
 export interface TimeWindow {
   readonly fromAt: number;
@@ -7,7 +8,6 @@ export interface TimeWindow {
 }
 
 const minuteMs = 60_000;
-const dayMs = 86_400_000;
 
 /** Returns the current windows and those of the next `days` days, earliest first. Overlapping windows are not merged. */
 export function listWindows(windows: readonly WeeklyWindow[], now: number, days = 8): readonly TimeWindow[] {

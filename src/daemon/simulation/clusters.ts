@@ -1,6 +1,7 @@
 // Simulates a fleet for `perennial serve --simulate`, tests and benchmarks. The same seed gives the same clusters.
 import { setTimeout as sleep } from "node:timers/promises";
 import { defaultRenewalPolicy } from "../../core/model/cluster/renewal-policy.ts";
+import { dayMs } from "../../core/model/duration.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
 import type { Clock } from "../clock.ts";
@@ -11,7 +12,6 @@ import { createCluster, examples, type SimulatedCluster } from "./fleet.ts";
 import { simulateRuns } from "./runs.ts";
 import { type ScanContext, simulateScan } from "./scan.ts";
 
-const dayMs = 86_400_000;
 const hourMs = 3_600_000;
 
 export interface Simulation {

@@ -1,10 +1,11 @@
 // The findings that `verify` would report for a simulated cluster.
 import { fileAddress } from "../../core/model/address.ts";
 import type { AnyFinding } from "../../core/model/checks/finding.ts";
+import { dayMs } from "../../core/model/duration.ts";
 import type { ScannedCertificate, ServedCertificate } from "../model/scan-result.ts";
 import type { SimulatedCluster } from "./fleet.ts";
 
-const warningMs = 30 * 86_400_000;
+const warningMs = 30 * dayMs;
 
 export function listRunFindings({ id, interruptedRun }: SimulatedCluster): readonly AnyFinding[] {
   if (interruptedRun === null) return [];

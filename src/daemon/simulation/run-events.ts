@@ -1,5 +1,6 @@
 // The events that a real run would report for a simulated plan.
 import { createHash } from "node:crypto";
+import { dayMs } from "../../core/model/duration.ts";
 import type { PhaseId, Step } from "../../core/model/plan/plan.ts";
 import type { RunEvent } from "../../core/model/run/event.ts";
 import type { PlanSummary, RunColumn } from "../model/plan-summary.ts";
@@ -36,7 +37,7 @@ export function listApplyEvents(plan: PlanSummary, run: string, at: number): rea
       slot,
       serialHex,
       notBefore: at,
-      notAfter: at + 365 * 86_400_000,
+      notAfter: at + 365 * dayMs,
       spkiSha256: "",
       certificateSha256: "",
     };

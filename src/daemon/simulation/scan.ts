@@ -1,5 +1,6 @@
 // Builds the scan result of a simulated cluster.
 import { createHash } from "node:crypto";
+import { dayMs } from "../../core/model/duration.ts";
 import type {
   LoadedCertificates,
   ScannedCertificate,
@@ -24,7 +25,6 @@ type CertificateSpec = Pick<ScannedCertificate, "node" | "name" | "authority" | 
   readonly days: number;
 };
 
-const dayMs = 86_400_000;
 /** The expiry of the certificate in a process that was not restarted, in days from the start of the simulation. */
 const oldProcessDays = 9.2;
 

@@ -1,7 +1,6 @@
 // Deletes old history entries, notifications and plans.
+import { dayMs } from "../../core/model/duration.ts";
 import type { Sql } from "./sql.ts";
-
-const dayMs = 86_400_000;
 
 export async function deleteOldRows(sql: Sql, now: number): Promise<void> {
   await sql.all("DELETE FROM history WHERE at < ?", [now - 730 * dayMs]);

@@ -1,6 +1,7 @@
 // Renders the details of a cluster. Certificates that are equal on several nodes share a line.
 import type { AnyFinding } from "../../core/model/checks/finding.ts";
 import type { RenewalPolicy } from "../../core/model/cluster/renewal-policy.ts";
+import { dayMs } from "../../core/model/duration.ts";
 import { groupBy } from "../../core/model/group-by.ts";
 import type { Language } from "../../report/language.ts";
 import { localizeActions } from "../../report/text/action-text.ts";
@@ -182,8 +183,6 @@ function listLocations(
     return [first.readAt === undefined ? line : { ...line, lastKnownAt: first.readAt }];
   });
 }
-
-const dayMs = 86_400_000;
 
 interface CertificateUse {
   readonly node: string;

@@ -1,12 +1,11 @@
 // Groups a cluster's expiry dates by day, for the timeline of the overview.
 import type { RenewalPolicy } from "../../core/model/cluster/renewal-policy.ts";
+import { dayMs } from "../../core/model/duration.ts";
 import { groupBy } from "../../core/model/group-by.ts";
 import type { ScanResult } from "../model/scan-result.ts";
 import { listInClusterExpiries } from "../policy/in-cluster.ts";
 import { isRenewedAutomatically, renewalAt } from "../policy/renewal.ts";
 import type { ExpiryMark } from "./documents.ts";
-
-const dayMs = 86_400_000;
 
 /** Returns the marks, earliest first. */
 export function listExpiryMarks(

@@ -1,6 +1,5 @@
 // Finds the IP addresses on which the etcd member and the kubelet of a node depend.
-import { isLoopback } from "../../core/checks/certificates/former-addresses.ts";
-import { toCanonicalIp, toEndpointHost } from "../../core/formats/hosts.ts";
+import { isLoopback, toCanonicalIp, toEndpointHost } from "../../core/formats/hosts.ts";
 import { type StaticPod, resolveHostPath } from "../../core/formats/manifest.ts";
 import type { BoundAddress } from "../../core/model/cluster/moved-node.ts";
 import { distinctBy, distinct } from "../../core/model/distinct.ts";

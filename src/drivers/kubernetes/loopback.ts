@@ -1,6 +1,7 @@
 // Reads when the in-memory certificates of aggregated API servers expire. k8s.io/apiserver creates one at start-up for calls to
 // itself.
 import { resolveTargetPort } from "../../core/model/cluster/pod.ts";
+import { dayMs } from "../../core/model/duration.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import { parseCertificate } from "../../core/pki/certificate.ts";
 import { tlsOver } from "../network/dial.ts";
@@ -15,7 +16,7 @@ import { readService } from "./resources/services.ts";
 
 const serverName = "apiserver-loopback-client";
 /** The lifetime in k8s.io/apiserver before 1.33. */
-const lifetimeMs = 365 * 86_400_000;
+const lifetimeMs = 365 * dayMs;
 
 /**
  * Returns the expiry times of the in-memory loopback certificates of a namespace's aggregated API servers, by pod UID. If a pod

@@ -3,6 +3,7 @@ import { request as requestPlain, type IncomingMessage } from "node:http";
 import { request as requestTls } from "node:https";
 import type { Socket } from "node:net";
 import { networkInterfaces } from "node:os";
+import { isLoopbackAddress } from "../../core/formats/hosts.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
 import { timeoutSignal } from "../system/timeout-signal.ts";
 
@@ -66,5 +67,5 @@ function dateOf(url: URL): Promise<string | null> {
 function isOwn({ remoteAddress = "" }: Socket): boolean {
   const address = remoteAddress.replace(/^::ffff:/, "");
   const all = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
-  return all.some((each) => each.address === address) || address.startsWith("127.");
+  return all.some((each) => each.address === address) || isLoopbackAddress(address);
 }

@@ -1,4 +1,5 @@
 // Lists, reads and prunes the runs of a state directory, and finds the unfinished one.
+import { dayMs } from "../../core/model/duration.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { decodePlan } from "../../core/model/plan/decode-refusal.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
@@ -127,8 +128,6 @@ export interface PruneOptions {
   readonly only?: ReadonlySet<RunId>;
   readonly breakLock?: boolean;
 }
-
-const dayMs = 86_400_000;
 
 /**
  * Returns the runs that {@link pruneRuns} would remove: those older than `olderThanMs` and not among the newest `keep`. Open runs,

@@ -1,4 +1,5 @@
 // Builds the runbook commands that issue a certificate, install an externally signed one, or reuse an existing one.
+import { daySeconds } from "../../core/model/duration.ts";
 import { parseAddress } from "../../core/model/parse-address.ts";
 import type {
   Correction,
@@ -27,7 +28,7 @@ export function issueCommands(step: IssueStep, plan: Plan): StepCommands {
     step.isChained ??
     (step.authoritySha256 !== issuedHere && plan.notices.some(({ code }) => code === "authority-bundle"));
   const certificate = isAmongOthers ? `${name}.issuer.crt` : file;
-  const days = Math.floor(step.validitySeconds / 86_400);
+  const days = Math.floor(step.validitySeconds / daySeconds);
   const add = addedNames(step);
   return {
     run: [
@@ -65,7 +66,7 @@ function addedNames({ addSans }: IssueStep): string {
 
 function selfSignedCommands(step: IssueStep, template: Template, plan: Plan): StepCommands {
   const name = workFileName(step.slot);
-  const days = Math.floor(step.validitySeconds / 86_400);
+  const days = Math.floor(step.validitySeconds / daySeconds);
   const add = addedNames(step);
   return {
     run: [
@@ -180,7 +181,7 @@ function authorityCommands(step: IssueStep, commonName: string): StepCommands {
     "subjectKeyIdentifier=hash",
     `subjectAltName=DNS:${commonName}`,
   ];
-  const days = Math.floor(step.validitySeconds / 86_400);
+  const days = Math.floor(step.validitySeconds / daySeconds);
   return {
     run: [
       ...newKey(step.key.algorithm, name),
@@ -217,7 +218,7 @@ function successorCommands(
     const isKeyHere = parseAddress(step.authorityKey).node === own;
     return { run: [old, ...(isKeyHere ? [key] : []), fetched, compared], undo };
   }
-  const days = Math.floor(step.validitySeconds / 86_400);
+  const days = Math.floor(step.validitySeconds / daySeconds);
   const serial = keepsSerial === true ? "" : ` -set_serial "0x1$(openssl rand -hex 7)"`;
   return {
     run: [

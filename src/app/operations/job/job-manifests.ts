@@ -1,6 +1,7 @@
 // Builds the manifests for in-cluster renewal: a ServiceAccount with its Role, the state Secrets, a Job and a CronJob.
 import { createHash } from "node:crypto";
 import { ownLabels } from "../../../core/model/cluster/labels.ts";
+import { daySeconds } from "../../../core/model/duration.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
 
 export interface JobManifestOptions {
@@ -90,7 +91,7 @@ function jobSpec({ image, args: words }: JobManifestOptions, account: string): J
   return {
     backoffLimit: 5,
     activeDeadlineSeconds: 1800,
-    ttlSecondsAfterFinished: 7 * 86_400,
+    ttlSecondsAfterFinished: 7 * daySeconds,
     template: {
       metadata: { labels: ownLabels },
       spec: {

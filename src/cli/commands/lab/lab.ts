@@ -1,6 +1,7 @@
 // `perennial lab up|expire|status|down`: manages a simulated cluster on this machine for practising recovery.
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { dayMs } from "../../../core/model/duration.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import { makeReason } from "../../../core/model/reason.ts";
 import { labDown } from "../../../lab/down.ts";
@@ -59,7 +60,7 @@ export interface LabRunOptions extends LabOptions {
 }
 
 /** By default, `lab expire` makes the certificates expire ten days ago. */
-const agoMs = 10 * 86_400_000;
+const agoMs = 10 * dayMs;
 const maxHosts = 7;
 const maxWorkers = 100;
 

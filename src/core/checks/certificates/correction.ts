@@ -1,4 +1,5 @@
 // Finds the properties of an old certificate that contradict its role, which a renewal corrects instead of copying. Pure.
+import { isLoopback } from "../../formats/hosts.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
 import type { ExpectedIdentity } from "../../model/pki/inventory.ts";
 import type { Correction } from "../../model/plan/certificate-step.ts";
@@ -14,7 +15,7 @@ import { commonName, formatName, nameStringFaults, organizations, parseName } fr
 import { isSelfIssued, isSignedBy, looksSelfSigned } from "../../pki/verify.ts";
 import { type Facts, findSigningAuthority, type SlotFacts } from "../facts.ts";
 import { findOtherNode } from "../nodes/other-node.ts";
-import { isLoopback, withoutFormerAddresses } from "./former-addresses.ts";
+import { withoutFormerAddresses } from "./former-addresses.ts";
 
 export interface SanValue {
   readonly kind: "dns" | "ip";

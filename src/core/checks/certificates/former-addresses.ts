@@ -1,11 +1,8 @@
 // Finds the addresses that a node had before its manifests were changed to a new one. Pure.
+import { isLoopback } from "../../formats/hosts.ts";
 import type { ExpectedSan } from "../../model/pki/inventory.ts";
 import { subjectAltNames } from "../../pki/extensions.ts";
 import type { Facts, SlotFacts } from "../facts.ts";
-
-export function isLoopback(value: string): boolean {
-  return value === "localhost" || value === "::1" || value.startsWith("127.");
-}
 
 /**
  * Returns pairs of a node's previous and current address. kubeadm puts only the node's own addresses into etcd's

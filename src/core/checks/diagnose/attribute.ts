@@ -11,7 +11,7 @@ import {
   findSlotByPath,
   slotsNamed,
 } from "./knowledge.ts";
-import { isLoopback, isThisNode, leadsToOwnApiServer } from "./node-addresses.ts";
+import { isLocalTarget, isThisNode, leadsToOwnApiServer } from "./node-addresses.ts";
 import { isDistribution, isOwnProgram } from "./programs.ts";
 
 const own = { owner: "node" } as const;
@@ -31,7 +31,7 @@ export function attribute(symptom: Symptom, node: NodeKnowledge): Attribution {
   if (code === "loopback-expired" && symptom.component !== "kube-apiserver") return own;
   const writer = attributeWriter(symptom, node);
   const server = findServer(symptom);
-  const isOnLoggingHost = server !== undefined && writer.owner === "host" && isLoopback(server);
+  const isOnLoggingHost = server !== undefined && writer.owner === "host" && isLocalTarget(server);
   if (server !== undefined && !isOnLoggingHost) return attributeServer({ symptom, server, writer }, node);
   if (writer.owner === "host") return writer;
   // If an aggregated API server rejects a client, the certificate may be the API server's front-proxy certificate.
@@ -49,8 +49,8 @@ export function attributeLineAlone(symptom: Symptom): Extract<Attribution, { rea
   const { code, component, params } = symptom;
   const { side, peer, service } = params;
   const server = findServer(symptom);
-  if (service !== undefined || (server !== undefined && !isLoopback(server))) return null;
-  if (side === "client" && peer !== undefined && !isLoopback(peer) && code !== "wrong-name")
+  if (service !== undefined || (server !== undefined && !isLocalTarget(server))) return null;
+  if (side === "client" && peer !== undefined && !isLocalTarget(peer) && code !== "wrong-name")
     return { owner: "host", host: peer, role: "client" };
   if (component !== null && !isOwnProgram(component, null) && side !== "client" && server === undefined) {
     const inProgram = attributeInProgram(symptom, component);
@@ -105,7 +105,11 @@ interface Connection {
 function attributeServer({ symptom, server, writer }: Connection, node: NodeKnowledge): Attribution {
   const { code, params } = symptom;
   // Rancher runs a k3s of its own in a container, on nodes of any distribution.
-  if (k3sPorts.has(params.port) && isLoopback(server) && node.facts.inventory.nodes[0]?.owner === undefined)
+  if (
+    k3sPorts.has(params.port) &&
+    isLocalTarget(server) &&
+    node.facts.inventory.nodes[0]?.owner === undefined
+  )
     return unknown;
   const isLocal = nodePorts.has(params.port)
     ? listsNamesOfOwnKubelet(symptom, node) || isThisNode(server, node)

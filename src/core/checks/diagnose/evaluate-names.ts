@@ -6,7 +6,7 @@ import type { SlotFacts } from "../facts.ts";
 import { findCandidateSlotNames } from "./candidate-slots.ts";
 import { type DiagnosisDraft, logEvidence } from "./draft.ts";
 import { type NodeKnowledge, toConcernedCertificate, storedLeaf, slotsNamed } from "./knowledge.ts";
-import { canonicalizeHost, isEtcdMember, isLoopback, isThisNode } from "./node-addresses.ts";
+import { canonicalizeHost, isEtcdMember, isLocalTarget, isThisNode } from "./node-addresses.ts";
 
 const cause = "wrong-name";
 const servers = ["apiserver", "etcd-server", "etcd-peer", "kubelet-server"];
@@ -108,7 +108,7 @@ function evaluatePeerAddress(
 export function listsNamesOfOwnServer({ params: { names = [] } }: Symptom, node: NodeKnowledge): boolean {
   if (names.length === 0) return false;
   const isOwnAddress = (name: string): boolean =>
-    tryParseIpAddress(name) !== undefined && !isLoopback(name) && isThisNode(name, node) === true;
+    tryParseIpAddress(name) !== undefined && !isLocalTarget(name) && isThisNode(name, node) === true;
   return slotsNamed(node, servers).some((slot) => isListed(slot, names)) || names.some(isOwnAddress);
 }
 
@@ -120,7 +120,7 @@ export function listsNamesOfOwnKubelet(
   { params: { names = [], port } }: Symptom,
   node: NodeKnowledge,
 ): boolean {
-  const isDistinct = names.some((name) => !isLoopback(name));
+  const isDistinct = names.some((name) => !isLocalTarget(name));
   return (
     port === 10_250 &&
     isDistinct &&

@@ -5,7 +5,7 @@ import { isRefusal } from "./certificate-rejections.ts";
 import { type DiagnosisDraft, logEvidence } from "./draft.ts";
 import { evaluateService } from "./evaluate-services.ts";
 import { type NodeKnowledge, adminFile, slotsNamed } from "./knowledge.ts";
-import { isClusterEndpoint, isEtcdMember, isLoopback, isThisNode } from "./node-addresses.ts";
+import { isClusterEndpoint, isEtcdMember, isLocalTarget, isThisNode } from "./node-addresses.ts";
 import { findNamespace } from "./programs.ts";
 
 type Other = Extract<Attribution, { readonly owner: "host" | "program" }>;
@@ -38,7 +38,7 @@ export function reassign(
 ): readonly DiagnosisDraft[] {
   const step: DiagnosisStep =
     attribution.owner === "host"
-      ? { code: "other-host", host: isLoopback(attribution.host) ? null : attribution.host }
+      ? { code: "other-host", host: isLocalTarget(attribution.host) ? null : attribution.host }
       : inspectProgram(symptom);
   return drafts.map((draft) => ({
     ...draft,
@@ -69,7 +69,7 @@ export function evaluateOtherServer(
   const address = `${host.includes(":") && !host.startsWith("[") ? `[${host}]` : host}:${port}`;
   const drafts =
     evaluateService({ ...symptom, params: { ...params, service: { kind, address, name: null } } }) ?? [];
-  const isOwnCluster = kind === "api-server" && (isLoopback(host) || isClusterEndpoint(host, node));
+  const isOwnCluster = kind === "api-server" && (isLocalTarget(host) || isClusterEndpoint(host, node));
   // Managed services answer on port 443. `inspect` would only repeat that the certificate has expired.
   const isSelfManaged = kind === "api-server" && port !== 443 && symptom.code === "expired" && !isOwnCluster;
   const isNode =
@@ -149,7 +149,7 @@ function findCredentials(
   if (code === "wrong-name" && port !== undefined) return { code: "inspect", target: `${target}:${port}` };
   if (etcdPorts.has(port)) {
     const mayBeOwnEtcd = isThisNode(target, node) === true || isEtcdMember(target, node) !== false;
-    return mayBeOwnEtcd && !isLoopback(target) ? findEtcdCopies(node) : null;
+    return mayBeOwnEtcd && !isLocalTarget(target) ? findEtcdCopies(node) : null;
   }
   // Pods reach the API server through its Service, on port 443.
   return port === 443 && !isClusterEndpoint(target, node)

@@ -1,5 +1,6 @@
 // Evaluates time-related symptoms: expired or not yet valid certificates, old certificates held in memory, and wrong clocks.
 import type { Evidence, Symptom } from "../../model/checks/diagnosis.ts";
+import { dayMs } from "../../model/duration.ts";
 import { isExpired } from "../../model/pki/validity.ts";
 import { type AuthorityFacts, isSlotExpired, type SlotFacts } from "../facts.ts";
 import { findExpiredIssuer } from "../owner-procedures.ts";
@@ -19,7 +20,7 @@ import {
 import { isObsoleteError, wasStartedAfter } from "./obsolete-errors.ts";
 import { mayInvolveKubeletServer } from "./unrelated-findings.ts";
 
-const yearMs = 365 * 86_400_000;
+const yearMs = 365 * dayMs;
 /** The lifetime of an API server's loopback certificate: one year from startup, backdated by an hour. */
 const loopbackMs = yearMs - 3_600_000;
 

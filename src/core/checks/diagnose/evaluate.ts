@@ -40,7 +40,7 @@ import { evaluateClock, evaluateExpired, evaluateLoopback, evaluateNotYetValid }
 import { explain } from "./explain.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
 import { evaluateFormerAddress } from "./moved-server.ts";
-import { isEtcdMember, isLoopback, isThisNode } from "./node-addresses.ts";
+import { isEtcdMember, isLocalTarget, isThisNode } from "./node-addresses.ts";
 import { isStartupError } from "./obsolete-errors.ts";
 import { isOwnProgram } from "./programs.ts";
 import { evaluateStrictClient } from "./strict-clients.ts";
@@ -143,7 +143,7 @@ function resolveOwnMember(symptom: Symptom, node: NodeKnowledge): Symptom {
   const { service, ...params } = symptom.params;
   const { wanted, isCut } = params;
   if (service?.kind !== "etcd-member" || wanted === undefined || isCut === true) return symptom;
-  if (isLoopback(wanted) || isThisNode(wanted, node) !== true) return symptom;
+  if (isLocalTarget(wanted) || isThisNode(wanted, node) !== true) return symptom;
   return { ...symptom, params: { ...params, side: "dialled", target: wanted, port: 2380 } };
 }
 

@@ -10,7 +10,7 @@ import { withAddedNames } from "../../model/cluster/owner.ts";
 import type { DiagnosisDraft } from "./draft.ts";
 import { findHolder, isAnonymous, isApiServerName } from "./holder.ts";
 import { type NodeKnowledge, slotsNamed } from "./knowledge.ts";
-import { isLoopback, isThisNode } from "./node-addresses.ts";
+import { isLocalTarget, isThisNode } from "./node-addresses.ts";
 import { compareTokenKeysStep } from "./token-keys.ts";
 
 interface ExplanationInput {
@@ -78,7 +78,7 @@ function inspect(symptom: Symptom): DiagnosisStep | undefined {
   const target = findEndpoint(symptom);
   // A node cannot resolve the name of a Service. The default step for a Service reads the Secrets in its namespace instead.
   if (target === undefined || /\.svc[.:]/.test(target)) return undefined;
-  return { code: "inspect", target, ...(isLoopback(symptom.params.target ?? "") && { isOnWriter: true }) };
+  return { code: "inspect", target, ...(isLocalTarget(symptom.params.target ?? "") && { isOnWriter: true }) };
 }
 
 /**
@@ -192,7 +192,7 @@ function readStart({ draft: { cause, certainty } }: ExplanationInput): Reading |
 function readExpired({ symptom: { params }, node, holder }: ExplanationInput): Reading {
   const code = params.isUndated === true ? "outside-validity" : "expired";
   const isOnOtherHost = node === null && (holder === "kubelet-server" || holder.startsWith("etcd-"));
-  const host = holder === "etcd-client" || isLoopback(params.target ?? "") ? undefined : params.target;
+  const host = holder === "etcd-client" || isLocalTarget(params.target ?? "") ? undefined : params.target;
   return { code, step: isOnOtherHost && host !== undefined ? { code: "other-host", host } : undefined };
 }
 
@@ -236,7 +236,7 @@ function readName({ symptom, draft, node, holder }: ExplanationInput): Reading {
  */
 function readUsage({ symptom, node, holder }: ExplanationInput): Reading {
   const { side, peer } = symptom.params;
-  if (holder === "etcd-client" && peer !== undefined && isLoopback(peer)) {
+  if (holder === "etcd-client" && peer !== undefined && isLocalTarget(peer)) {
     const step = { code: "inspect", target: "127.0.0.1:2379", isOnWriter: true } as const;
     return { code: "etcd-own-usage", step, isDecisive: true };
   }
@@ -247,8 +247,8 @@ function readUsage({ symptom, node, holder }: ExplanationInput): Reading {
 /** Returns a step that examines the peer. A TLS alert has no details, but the log of its sender does. */
 function examinePeerStep({ params: { side, target, peer } }: Symptom): DiagnosisStep | undefined {
   const host = side === "own" ? target : undefined;
-  if (host !== undefined) return isLoopback(host) ? onWriter : { code: "other-host", host };
-  return peer === undefined || isLoopback(peer) ? undefined : { code: "address", address: peer };
+  if (host !== undefined) return isLocalTarget(host) ? onWriter : { code: "other-host", host };
+  return peer === undefined || isLocalTarget(peer) ? undefined : { code: "address", address: peer };
 }
 
 function readUnauthorized({ symptom, draft, node, holder }: ExplanationInput): Reading | null {

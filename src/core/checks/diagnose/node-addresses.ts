@@ -1,4 +1,5 @@
 // Determines which addresses and host names in a log line belong to this node.
+import { isLoopback } from "../../formats/hosts.ts";
 import { subjectAltNames } from "../../pki/extensions.ts";
 import { formatIpAddress, tryParseIpAddress } from "../../pki/ip-address.ts";
 import type { SlotFacts } from "../facts.ts";
@@ -10,8 +11,10 @@ export function canonicalizeHost(name: string): string {
   return address === undefined ? name.toLowerCase() : formatIpAddress(address);
 }
 
-export function isLoopback(host: string): boolean {
-  return /^(?:127\.[\d.]+|0\.0\.0\.0|::1?|localhost(?:\.localdomain)?)$/.test(canonicalizeHost(host));
+/** Checks whether a host in a log line means the machine that wrote it. A connection to an unspecified address stays local too. */
+export function isLocalTarget(host: string): boolean {
+  const name = canonicalizeHost(host);
+  return isLoopback(name) || ["0.0.0.0", "::", "localhost.localdomain"].includes(name);
 }
 
 function isAddress(host: string): boolean {
@@ -37,10 +40,10 @@ function listOwn(node: NodeKnowledge): readonly string[] {
     ...namesIn(slotsNamed(node, ["kubelet-server"])),
   ]
     .map(canonicalizeHost)
-    .filter((name) => !isLoopback(name));
+    .filter((name) => !isLocalTarget(name));
   return own.some(isAddress)
     ? own
-    : [...own, ...namesIn(slotsNamed(node, ["apiserver"])).filter((name) => !isLoopback(name))];
+    : [...own, ...namesIn(slotsNamed(node, ["apiserver"])).filter((name) => !isLocalTarget(name))];
 }
 
 /**
@@ -48,7 +51,7 @@ function listOwn(node: NodeKnowledge): readonly string[] {
  * addresses is known.
  */
 export function isThisNode(host: string, node: NodeKnowledge): boolean | null {
-  if (isLoopback(host)) return true;
+  if (isLocalTarget(host)) return true;
   const [name, own] = [canonicalizeHost(host), listOwn(node)];
   if (isAddress(name)) return own.some(isAddress) ? own.includes(name) : null;
   // The journal has the short host name, where the cluster may use the full one.

@@ -3,6 +3,7 @@ import { fileAddress } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { CertificateLocation, InClusterCertificateRow } from "../../model/checks/in-cluster-result.ts";
 import type { AccessCertificate, AccessFailure, AccessRole } from "../../model/checks/stored-finding.ts";
+import { dayMs } from "../../model/duration.ts";
 import { expiresWithin, isExpired, isNotYetValid } from "../../model/pki/validity.ts";
 import type { UncheckedItem } from "../../model/plan/stage.ts";
 import type { Reason } from "../../model/reason.ts";
@@ -37,7 +38,7 @@ declare module "../../model/checks/finding.ts" {
 
 const maxItems = 20;
 /** Platforms that issue the API server's certificate for up to 90 days also rotate it. */
-const shortLifetimeMs = 91 * 86_400_000;
+const shortLifetimeMs = 91 * dayMs;
 
 interface Needed {
   readonly role: AccessRole;

@@ -1,13 +1,12 @@
 // Finds the owner of a certificate in the table of owners, and decides whether that owner is renewing it on time.
 import type { BackendAddress, CertificateOwner } from "../../model/cluster/in-cluster.ts";
-import { tryParseDurationMs } from "../../model/duration.ts";
+import { dayMs, tryParseDurationMs } from "../../model/duration.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { isAuthority } from "../../pki/verify.ts";
 import type { Caller, ObjectMetadata, StoredObject } from "./facts.ts";
 import { type MatchedObject, matchesPattern, findOperator } from "./object-pattern.ts";
 import { type InstanceSource, type OwnerEntry, type OwnerPattern, ownerTable } from "./owner-table.ts";
 
-const dayMs = 86_400_000;
 const entries: ReadonlyMap<string, OwnerEntry> = new Map(Object.entries(ownerTable));
 
 export interface OwnerEvidence {

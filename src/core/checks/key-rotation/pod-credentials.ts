@@ -1,5 +1,6 @@
 // Determines which CAs, certificates and tokens a running pod has loaded during a key rotation.
 import { type Pod, volumeDelayMs } from "../../model/cluster/pod.ts";
+import { dayMs } from "../../model/duration.ts";
 import type {
   KeyState,
   RotatedKeyName,
@@ -67,7 +68,7 @@ export interface Credential {
 
 /** The kubelet replaces a projected token after 80% of its lifetime, and at the latest after a day. */
 export function tokenRefreshMs({ projectedSeconds }: CredentialPod): number {
-  return Math.min((projectedSeconds ?? 0) * 800, 86_400_000);
+  return Math.min((projectedSeconds ?? 0) * 800, dayMs);
 }
 
 export function listLoadedObjects({ objects }: CredentialPod): readonly string[] {

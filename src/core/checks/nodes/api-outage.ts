@@ -2,6 +2,7 @@
 import type { AnyFinding, FindingParams } from "../../model/checks/finding.ts";
 import type { ApiOutage } from "../../model/checks/outage.ts";
 import { type Endpoint, type ServedFacts, hostPort } from "../../model/cluster/live.ts";
+import { dayMs } from "../../model/duration.ts";
 import { isExpired } from "../../model/pki/validity.ts";
 import type { Facts } from "../facts.ts";
 
@@ -17,7 +18,7 @@ export interface ApiProbes {
 }
 
 /** The lifetime of the loopback certificate that an API server generates at startup, before Kubernetes 1.33. */
-const loopbackMs = 365 * 86_400_000;
+const loopbackMs = 365 * dayMs;
 
 /**
  * Returns true if any finding could explain an API server outage. A finding about an administrator's kubeconfig cannot, because

@@ -3,6 +3,7 @@
 import { addressAt } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { InactivityWitness, ClockAhead } from "../../model/cluster/clock.ts";
+import { dayMs } from "../../model/duration.ts";
 import { isExpired } from "../../model/pki/validity.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import type { Facts } from "../facts.ts";
@@ -15,7 +16,7 @@ declare module "../../model/checks/finding.ts" {
 }
 
 /** Shorter gaps are normal: a recent copy, a machine that was off for a few days, or a hardware clock in local time. */
-const minGapMs = 7 * 86_400_000;
+const minGapMs = 7 * dayMs;
 
 /**
  * Returns the strongest evidence that the clock is set too far ahead, or null. The evidence is a long gap in the node's recorded

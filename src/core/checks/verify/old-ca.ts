@@ -1,8 +1,7 @@
 // Determines the earliest time at which pods could have loaded the current certificate of the cluster CA. Pure.
+import { dayMs } from "../../model/duration.ts";
 import type { PublishedCa } from "../../model/pki/ca-copies.ts";
 import type { Certificate } from "../../pki/certificate.ts";
-
-const dayMs = 86_400_000;
 
 /**
  * Returns the earliest time at which a pod could have loaded the current CA certificate. The last write to the `kube-root-ca.crt`

@@ -3,6 +3,7 @@ import { fileAddress } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { ObservationResult, ClusterScan } from "../../model/checks/verification.ts";
 import type { Workload } from "../../model/cluster/workload.ts";
+import { dayMs } from "../../model/duration.ts";
 import type { Reason } from "../../model/reason.ts";
 import { createFindingFactory } from "../finding-factory.ts";
 import { classifyFailure } from "./stopped-failures.ts";
@@ -54,7 +55,7 @@ declare module "../../model/checks/finding.ts" {
 }
 
 /** A pod's self-generated serving certificate lasts one year, and the CA that it read at startup may have been replaced since. */
-const yearMs = 365 * 86_400_000;
+const yearMs = 365 * dayMs;
 
 /** The node whose API server was queried, and the path of its kubeconfig. */
 interface QueriedNode {

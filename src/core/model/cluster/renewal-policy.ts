@@ -1,4 +1,5 @@
 // A cluster's renewal policy for `perennial serve`: the `upkeep` section of its cluster file.
+import { dayMs } from "../duration.ts";
 
 /**
  * A weekly maintenance window. `from` and `to` are minutes since midnight; if `to` is less than `from`, the window ends on
@@ -34,7 +35,7 @@ export const minLifetimeSeconds = 3600;
 export const defaultRenewalPolicy: RenewalPolicy = {
   leaves: "ask",
   authorities: [],
-  before: { ms: 30 * 86_400_000 },
+  before: { ms: 30 * dayMs },
   windows: [],
   afterCrash: "wait",
 };

@@ -1,4 +1,5 @@
 // Compares certificate dates with a clock. All such comparisons belong here. Timestamps are ms since the epoch.
+import { dayMs } from "../duration.ts";
 
 interface HasStartDate {
   readonly notBefore: number;
@@ -24,7 +25,7 @@ export function expiresWithin({ notAfter }: HasExpiryDate, at: number, ms: numbe
   return notAfter - at < ms;
 }
 
-const decadesMs = 20 * 365 * 86_400_000;
+const decadesMs = 20 * 365 * dayMs;
 
 /** Checks whether a certificate is valid for more than 20 years. */
 export function isValidForDecades({ notBefore, notAfter }: HasStartDate & HasExpiryDate): boolean {

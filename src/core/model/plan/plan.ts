@@ -3,6 +3,7 @@ import type { NodeName } from "../address.ts";
 import type { ObjectName } from "../cluster/api-object.ts";
 import type { CommandsByProcess, RestartDecision } from "../cluster/live.ts";
 import type { ProfileRef } from "../cluster/profile-ref.ts";
+import { daySeconds } from "../duration.ts";
 import type { SlotId } from "../pki/inventory.ts";
 import type { GuardedRecord, PlannedRecord } from "../run/file-record.ts";
 import type {
@@ -37,7 +38,7 @@ import type {
 } from "./stage.ts";
 
 /** The lifetime of a new leaf certificate, as in kubeadm. */
-export const defaultValiditySeconds = 365 * 86_400;
+export const defaultValiditySeconds = 365 * daySeconds;
 
 /** The operator's renewal options, with all defaults applied. */
 export interface RenewRequest {

@@ -1,6 +1,5 @@
 // Resolves every context in the operator's kubeconfig files to its cluster and user entries. Pure.
-import { isLoopback } from "../../checks/certificates/former-addresses.ts";
-import { toEndpointHost } from "../../formats/hosts.ts";
+import { isLoopback, toEndpointHost } from "../../formats/hosts.ts";
 import type { KubeconfigFile } from "../../formats/kubeconfig-input.ts";
 import type { Kubeconfig, KubeconfigContext } from "../../formats/kubeconfig.ts";
 import type { AppError } from "../../model/errors.ts";

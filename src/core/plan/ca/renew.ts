@@ -4,6 +4,7 @@ import { hasMatchingKey } from "../../checks/certificates/issuer-checks.ts";
 import type { AuthorityFacts, Facts } from "../../checks/facts.ts";
 import { rootCaIdentity } from "../../codec/anchors.ts";
 import { formatAddress } from "../../model/address.ts";
+import { dayMs, daySeconds } from "../../model/duration.ts";
 import { AppError } from "../../model/errors.ts";
 import { expiresWithin } from "../../model/pki/validity.ts";
 import type { RenewedAuthority } from "../../model/plan/certificate-step.ts";
@@ -114,7 +115,7 @@ interface CaRenewalInput {
 /**
  * The minimum default lifetime. OpenSSL issues 30 days without `-days`, and a renewal of that length would be due immediately.
  */
-const minLifetimeSeconds = 365 * 86_400;
+const minLifetimeSeconds = 365 * daySeconds;
 
 function successorOf(facts: Facts, { twins, signer, request }: CaRenewalInput): PreparedAuthorities {
   const { signing: old } = signer;
@@ -165,7 +166,7 @@ function successorOf(facts: Facts, { twins, signer, request }: CaRenewalInput): 
 }
 
 /** Extending a CA by more than this produces a notice. */
-const decadesMs = 25 * 365 * 86_400_000;
+const decadesMs = 25 * 365 * dayMs;
 
 function noticesOf(
   { slot }: AuthorityFacts,

@@ -2,10 +2,10 @@
 // only a restart replaces it.
 import { isAtLeast } from "../../checks/restart/reloads.ts";
 import type { ProcessFacts, ProcessSlot, RestartReason } from "../../model/cluster/live.ts";
+import { dayMs } from "../../model/duration.ts";
 import type { Notice } from "../../model/plan/notice.ts";
 import type { PlannedNodeState } from "./still-expired.ts";
 
-const dayMs = 86_400_000;
 /** The lifetime of the loopback certificate before Kubernetes 1.33 (kubernetes/kubernetes#86552). */
 const oneYearMs = 365 * dayMs;
 const dueWithinMs = 30 * dayMs;

@@ -9,6 +9,7 @@ import type {
 } from "../../checks/facts.ts";
 import { observe } from "../../checks/observe.ts";
 import { formatAddress } from "../../model/address.ts";
+import { daySeconds } from "../../model/duration.ts";
 import { AppError } from "../../model/errors.ts";
 import type { AuthoritySlot } from "../../model/pki/inventory.ts";
 import { isExpired } from "../../model/pki/validity.ts";
@@ -23,7 +24,7 @@ import { type PlannedWrite, absentObject } from "../common/planned-write.ts";
 import { authorityFields } from "./recreate.ts";
 
 /** kubeadm's CA lifetime (app/constants: CACertificateValidity). */
-const validitySeconds = 10 * 365 * 86_400;
+const validitySeconds = 10 * 365 * daySeconds;
 
 /** The part of a plan that renews, restores or recreates CAs. */
 export interface PreparedAuthorities {

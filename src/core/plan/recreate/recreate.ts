@@ -1,5 +1,4 @@
 // Builds the issue step and the files that recreate a missing certificate.
-import { isLoopback } from "../../checks/certificates/former-addresses.ts";
 import {
   type AuthorityFacts,
   type Facts,
@@ -11,6 +10,7 @@ import {
 import { isKubeletSlot } from "../../checks/nodes/consumers.ts";
 import { certificatesIn } from "../../checks/observe.ts";
 import { listContentUsers } from "../../codec/content.ts";
+import { isLoopback } from "../../formats/hosts.ts";
 import { currentUser } from "../../formats/kubeconfig.ts";
 import { type Address, fileAddress, formatAddress } from "../../model/address.ts";
 import type { IssueStep } from "../../model/plan/certificate-step.ts";

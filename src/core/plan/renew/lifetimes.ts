@@ -1,12 +1,12 @@
 // Reports certificates whose lifetime a renewal changes.
 import { findSigningAuthority, type Facts, plannedExpiry, type SlotFacts } from "../../checks/facts.ts";
+import { daySeconds } from "../../model/duration.ts";
 import type { Notice } from "../../model/plan/notice.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
 import { chooseValiditySeconds } from "../common/preserved-properties.ts";
 
 type LifetimeChange = Extract<Notice, { readonly code: "lifetime-changes" }>;
 
-const daySeconds = 86_400;
 /** Backdating and leap years change a lifetime by less than this. */
 const toleranceSeconds = 2 * daySeconds;
 

@@ -13,6 +13,7 @@ import { countMembersIfExpired } from "../../checks/nodes/several-members.ts";
 import { isWorkersOnly } from "../../checks/obstacle.ts";
 import { formatAddress } from "../../model/address.ts";
 import { encodeCapabilities, sharedCapabilities } from "../../model/cluster/capabilities.ts";
+import { dayMs } from "../../model/duration.ts";
 import { isIssued } from "../../model/pki/inventory.ts";
 import { expiresWithin, isExpired } from "../../model/pki/validity.ts";
 import type { Decision } from "../../model/plan/decision.ts";
@@ -323,7 +324,7 @@ function outlives(
   }: { readonly notAfter: number; readonly address: string; readonly request: RenewRequest },
 ): readonly Refusal[] {
   if (!request.validityIsExplicit || facts.at + request.validitySeconds * 1000 <= notAfter) return [];
-  const atMostDays = Math.floor((notAfter - facts.at) / 86_400_000);
+  const atMostDays = Math.floor((notAfter - facts.at) / dayMs);
   return [{ code: "outlives-authority", ...locateRefusedSlot(slot, address), at: notAfter, atMostDays }];
 }
 

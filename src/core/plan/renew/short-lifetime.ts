@@ -4,13 +4,13 @@ import {
   minLifetimeSeconds,
   type RenewalPolicy,
 } from "../../model/cluster/renewal-policy.ts";
+import { daySeconds } from "../../model/duration.ts";
 import { AppError } from "../../model/errors.ts";
 import type { LifetimeSource } from "../../model/plan/lifetime.ts";
 import type { Plan, RenewRequest } from "../../model/plan/plan.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { allSteps } from "../common/steps.ts";
 
-const daySeconds = 86_400;
 const defaultThresholdSeconds = 30 * daySeconds;
 /** Issuers backdate a certificate by less than this. */
 const toleranceSeconds = 3600;

@@ -5,6 +5,7 @@ import { findCertificateOwner } from "../../checks/in-cluster/owners.ts";
 import { isSameCertificate, secretsIn } from "../../checks/in-cluster/serving-secret.ts";
 import { findLeafFault, findPairFault } from "../../checks/in-cluster/tls-fault.ts";
 import { backendServerName } from "../../model/cluster/in-cluster.ts";
+import { dayMs } from "../../model/duration.ts";
 import { expiresWithin, isNotYetValid } from "../../model/pki/validity.ts";
 import { defaultValiditySeconds } from "../../model/plan/plan.ts";
 import type { IssueServingStep, SecretKeyRef } from "../../model/plan/repair.ts";
@@ -25,7 +26,6 @@ export type Method =
 
 type Issuing = Pick<IssueServingStep, "issuer" | "validitySeconds"> & { readonly template: Template };
 
-const dayMs = 86_400_000;
 const caValiditySeconds = 10 * defaultValiditySeconds;
 /** A CA that expires sooner than this is not worth signing with. */
 const minCaRemainingMs = 90 * dayMs;

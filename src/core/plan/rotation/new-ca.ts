@@ -1,5 +1,6 @@
 // Issues or validates the CA certificate that replaces a rotated one, and its cross-signed certificate.
 import { certificatesIn } from "../../checks/observe.ts";
+import { dayMs } from "../../model/duration.ts";
 import { AppError } from "../../model/errors.ts";
 import type { RotationRefusal } from "../../model/plan/key-rotation.ts";
 import { type Certificate, parseCertificate } from "../../pki/certificate.ts";
@@ -34,7 +35,7 @@ export interface SuppliedCa {
 }
 
 const backdateMs = 5 * 60_000;
-const tenYearsMs = 3650 * 86_400_000;
+const tenYearsMs = 3650 * dayMs;
 const latestTime = Date.UTC(9999, 11, 31, 23, 59, 59);
 /** RFC 5280 appendix A.1. */
 const maxCommonNameLength = 64;

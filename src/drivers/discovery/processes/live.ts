@@ -1,5 +1,6 @@
 // Discovers the processes on a node: which certificates they load, where they listen and how to check their health.
 import { findConsumerKind, restartOrder, isKubeletSlot } from "../../../core/checks/nodes/consumers.ts";
+import { isLoopbackAddress } from "../../../core/formats/hosts.ts";
 import { type Probe, type StaticPod, resolveHostPath } from "../../../core/formats/manifest.ts";
 import type {
   Endpoint,
@@ -345,8 +346,7 @@ export function etcdSlot(
 }
 
 function loopbackFirst(endpoints: readonly Endpoint[]): readonly Endpoint[] {
-  const isLoopback = ({ host }: Endpoint): boolean => host.startsWith("127.") || host === "::1";
-  return [...endpoints.filter(isLoopback), ...endpoints.filter((each) => !isLoopback(each))];
+  return endpoints.toSorted((a, b) => Number(isLoopbackAddress(b.host)) - Number(isLoopbackAddress(a.host)));
 }
 
 function urls(value: string | undefined, fallback: string): readonly Endpoint[] {

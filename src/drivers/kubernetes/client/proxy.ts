@@ -9,6 +9,7 @@ import {
   kubeconfigUnusable,
   withoutPassword,
 } from "../../../core/formats/cluster-access.ts";
+import { isLoopback } from "../../../core/formats/hosts.ts";
 import { errorMessage } from "../../../core/model/errors.ts";
 import { foreignText } from "../../../core/model/reason.ts";
 import type { Dial } from "../../network/dial.ts";
@@ -77,16 +78,12 @@ function proxyUrl(text: string): URL | null {
 function isExcepted(server: URL, exceptions: string): boolean {
   const host = bareHost(server).toLowerCase();
   const port = String(portOf(server));
-  if (host === "localhost" || isLoopback(host)) return true;
+  if (isLoopback(host)) return true;
   return exceptions
     .split(",")
     .map((text) => text.trim().toLowerCase())
     .filter((text) => text !== "")
     .some((text) => matches(text, host, port));
-}
-
-function isLoopback(host: string): boolean {
-  return host === "::1" || (isIP(host) === 4 && host.startsWith("127."));
 }
 
 /**

@@ -1,6 +1,6 @@
 // Advice for findings about expiry and start dates.
 import type { FindingParams } from "../../../core/model/checks/finding.ts";
-import { defaultWithinMs } from "../../../core/model/duration.ts";
+import { dayMs, defaultWithinMs } from "../../../core/model/duration.ts";
 import { clockCommand } from "../../commands/clock.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
@@ -41,8 +41,6 @@ function adviseExpiredCa({ name, params, tool }: Subject<"authority-expired">): 
 function adviseExpiringCa({ name, params, tool }: Subject<"authority-expiring">): readonly Action[] {
   return [note("plan-maintenance"), ...renewCa(name, params, tool)];
 }
-
-const dayMs = 86_400_000;
 
 /** Returns the first finding if all are about one CA on several nodes. */
 function sameCa<S extends Subject<"authority-expired" | "authority-expiring">>(

@@ -1,7 +1,7 @@
 // Builds the commands of the next step.
 import type { AnyFinding } from "../../../core/model/checks/finding.ts";
 import type { NextStep, Renewal, RepairFilesStep } from "../../../core/model/checks/next-step.ts";
-import { defaultWithinMs } from "../../../core/model/duration.ts";
+import { daySeconds, defaultWithinMs } from "../../../core/model/duration.ts";
 import { assertNever } from "../../../core/model/errors.ts";
 import { groupBy } from "../../../core/model/group-by.ts";
 import { mergedRefusals } from "../../../core/model/plan/refusal.ts";
@@ -194,7 +194,7 @@ export function renewalArguments({
 }
 
 function formatDuration(seconds: number): string {
-  return seconds % 86_400 === 0 ? `${seconds / 86_400}d` : `${seconds}s`;
+  return seconds % daySeconds === 0 ? `${seconds / daySeconds}d` : `${seconds}s`;
 }
 
 export function renewalCommands(renewal: Renewal, tool: Tool): readonly string[] {

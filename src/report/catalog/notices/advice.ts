@@ -1,4 +1,5 @@
 // Chooses the actions for a notice in a plan. Most notices have none.
+import { daySeconds } from "../../../core/model/duration.ts";
 import type { Notice } from "../../../core/model/plan/notice.ts";
 import { belowRoot, bundleBelow } from "../../below-root.ts";
 import { kubectlAs, stopPodCommand } from "../../commands/processes.ts";
@@ -43,7 +44,7 @@ function adviseLifetime({
   const option = `${flags.validity} ${closestDays}d`;
   return when(
     source?.kind !== "flag",
-    closestDays * 86_400 === oldSeconds
+    closestDays * daySeconds === oldSeconds
       ? note("keep-lifetime", { option })
       : note("longest-lifetime", { option }),
   );

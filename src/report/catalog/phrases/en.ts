@@ -8,6 +8,7 @@ import type { EtcdGateProblem } from "../../../core/model/cluster/quorum.ts";
 import type { UnreadyNode } from "../../../core/model/cluster/readiness.ts";
 import type { NamingReason } from "../../../core/model/cluster/workload.ts";
 import { distinct } from "../../../core/model/distinct.ts";
+import { daySeconds } from "../../../core/model/duration.ts";
 import type { ErrorParams } from "../../../core/model/errors.ts";
 import type { Dependant } from "../../../core/model/plan/key-rotation.ts";
 import type { LifetimeSource } from "../../../core/model/plan/lifetime.ts";
@@ -78,7 +79,7 @@ function describeSource(source: LifetimeSource | undefined): string {
 
 export const lifetimes = {
   tooShort: ({ seconds, thresholdSeconds, source }: ErrorParams["lifetime-too-short"]): string =>
-    `a lifetime of ${spanEn(seconds * 1000)}${describeSource(source)} is too short: it must exceed the renewal threshold of ${spanEn(thresholdSeconds * 1000)}, or new certificates are due at once${seconds < 86_400 ? ". The unit m means minutes, not months" : ""}`,
+    `a lifetime of ${spanEn(seconds * 1000)}${describeSource(source)} is too short: it must exceed the renewal threshold of ${spanEn(thresholdSeconds * 1000)}, or new certificates are due at once${seconds < daySeconds ? ". The unit m means minutes, not months" : ""}`,
   summary: (change: LifetimeChange): string => {
     const { slots } = change;
     return `Lifetime:  ${describeChange(change)} for ${slots.length} ${slots.length === 1 ? "certificate" : "certificates"}`;

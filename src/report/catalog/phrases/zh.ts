@@ -5,6 +5,7 @@ import type { EtcdGateProblem } from "../../../core/model/cluster/quorum.ts";
 import type { UnreadyNode } from "../../../core/model/cluster/readiness.ts";
 import type { NamingReason } from "../../../core/model/cluster/workload.ts";
 import { distinct } from "../../../core/model/distinct.ts";
+import { daySeconds } from "../../../core/model/duration.ts";
 import type { Dependant } from "../../../core/model/plan/key-rotation.ts";
 import type { LifetimeSource } from "../../../core/model/plan/lifetime.ts";
 import { flags } from "../../flags.ts";
@@ -132,7 +133,7 @@ function describeSource(source: LifetimeSource | undefined): string {
 
 export const lifetimes: typeof englishLifetimes = {
   tooShort: ({ seconds, thresholdSeconds, source }) =>
-    `有效期 ${spanZh(seconds * 1000)}${describeSource(source)}太短：必须长于续期阈值 ${spanZh(thresholdSeconds * 1000)}，否则新证书一经签发就需要续期${seconds < 86_400 ? "。单位 m 表示分钟，不是月" : ""}`,
+    `有效期 ${spanZh(seconds * 1000)}${describeSource(source)}太短：必须长于续期阈值 ${spanZh(thresholdSeconds * 1000)}，否则新证书一经签发就需要续期${seconds < daySeconds ? "。单位 m 表示分钟，不是月" : ""}`,
   summary: (change) => {
     const { slots } = change;
     return `有效期：  ${slots.length} 个证书${describeChange(change)}`;

@@ -1,4 +1,5 @@
 // English: `perennial serve` and its notifications.
+import { dayMs } from "../../../core/model/duration.ts";
 import type { OperationRequest } from "../../../core/model/plan/operation-request.ts";
 import { localTime } from "../../local-time.ts";
 import type { MessagesOf } from "../types.ts";
@@ -259,7 +260,7 @@ export const serveEn = {
   } as Readonly<Record<string, string>>,
   /** A cluster's renewal policy. */
   policy: {
-    days: (ms: number) => `${Math.round(ms / 86_400_000)} days`,
+    days: (ms: number) => `${Math.round(ms / dayMs)} days`,
     share: (share: number) => `${Math.round(share * 100)}% of their lifetime`,
     scanOnly: "the daemon does not renew this control plane",
     paused: "automatic renewal is paused",

@@ -1,4 +1,5 @@
 // Chinese: `perennial serve` and its notifications.
+import { dayMs } from "../../../core/model/duration.ts";
 import type { OperationRequest } from "../../../core/model/plan/operation-request.ts";
 import { localTime } from "../../local-time.ts";
 import type { serveEn } from "./en.ts";
@@ -211,7 +212,7 @@ export const serveZh: typeof serveEn = {
     printed: "模拟集群的计划",
   },
   policy: {
-    days: (ms) => `${Math.round(ms / 86_400_000)} 天`,
+    days: (ms) => `${Math.round(ms / dayMs)} 天`,
     share: (share) => `有效期的 ${Math.round(share * 100)}%`,
     scanOnly: "守护进程不会为该控制平面续期",
     paused: "自动续期已暂停",

@@ -30,8 +30,6 @@ export const expires = {
   zh: "{{ if gt $value 0.0 }}将在 {{ $value | humanizeDuration }} 后过期{{ else }}已过期{{ end }}",
 };
 
-export const daySeconds = 86_400;
-
 /** The expiry of a certificate is a warning within this number of days. */
 export const warningDays = 28;
 

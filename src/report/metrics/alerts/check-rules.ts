@@ -1,5 +1,6 @@
 // The alerting rules for the metrics of `check -o prometheus`, most of which the daemon exports too.
-import { type AlertRule, criticalDays, daySeconds, overReplicas, warningDays } from "./alert-rule.ts";
+import { daySeconds } from "../../../core/model/duration.ts";
+import { type AlertRule, criticalDays, overReplicas, warningDays } from "./alert-rule.ts";
 
 export interface RuleScope {
   /** The labels that identify a cluster. The rules about a whole cluster aggregate all others. */

@@ -1,5 +1,6 @@
 // The alerting rules for the metrics that only the daemon exports. Those about a whole cluster aggregate the series of all replicas.
-import { type AlertRule, daySeconds, overReplicas, unlessFiring, warningDays } from "./alert-rule.ts";
+import { daySeconds } from "../../../core/model/duration.ts";
+import { type AlertRule, overReplicas, unlessFiring, warningDays } from "./alert-rule.ts";
 import { showCause } from "./check-rules.ts";
 
 /**

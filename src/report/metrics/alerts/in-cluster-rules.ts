@@ -1,5 +1,6 @@
 // The alerting rules for webhooks, aggregated APIs and other certificates inside a cluster.
-import { type AlertRule, criticalDays, daySeconds, expires, warningDays } from "./alert-rule.ts";
+import { daySeconds } from "../../../core/model/duration.ts";
+import { type AlertRule, criticalDays, expires, warningDays } from "./alert-rule.ts";
 import { type RuleScope, showDetails } from "./check-rules.ts";
 
 const backend = "{{ $labels.backend }}";

@@ -2,6 +2,7 @@
 import { splitKeyless } from "../../../core/checks/verify/api-copies.ts";
 import { formatObjectName, formatResource } from "../../../core/model/cluster/api-object.ts";
 import { findNamingReason, formatWorkload } from "../../../core/model/cluster/workload.ts";
+import { dayMs } from "../../../core/model/duration.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import {
   type DueLeaf,
@@ -34,7 +35,7 @@ export interface StageTextOptions {
 
 /** Objects and workloads that a run changes are always listed in full. */
 const maxListed = 20;
-const urgentMs = 2 * 24 * 3_600_000;
+const urgentMs = 2 * dayMs;
 
 /**
  * Returns the lines of a plan that describe its updates to Kubernetes API objects and its workload restarts. If the plan does not

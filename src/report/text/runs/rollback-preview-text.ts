@@ -1,4 +1,5 @@
 // Renders the expired certificates that a rollback would restore, and the processes that are down after it.
+import { dayMs } from "../../../core/model/duration.ts";
 import { foreignText, isEmptyReason, makeReason } from "../../../core/model/reason.ts";
 import type { DownProcess, NodeProcess, RollbackImpact } from "../../../core/model/run/rollback-impact.ts";
 import { wordForExpired } from "../../catalog/message-parts.ts";
@@ -28,7 +29,7 @@ export function renderRollbackPreview(
     safeText(nodes.size > 1 && each.node !== "" ? `${each.node}/${each.name}` : each.name);
   const days = new Map<number, string[]>();
   for (const each of ended) {
-    const day = each.notAfter - (each.notAfter % 86_400_000);
+    const day = each.notAfter - (each.notAfter % dayMs);
     days.set(day, [...(days.get(day) ?? []), named(each)]);
   }
   const lines = [
