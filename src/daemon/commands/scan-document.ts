@@ -1,77 +1,22 @@
 // Converts the output of `verify -o json` or `check -o json` to a scan result.
-import { resolveAddress, type StoredAddress } from "../../core/model/address.ts";
-import type { StoredState } from "../../core/model/checks/check.ts";
-import type { AnyFinding, Finding, Severity } from "../../core/model/checks/finding.ts";
+import { resolveAddress } from "../../core/model/address.ts";
+import type { AnyFinding } from "../../core/model/checks/finding.ts";
 import type { VerificationResult } from "../../core/model/checks/verification.ts";
-import { decodeCapabilities, type StoredCapabilities } from "../../core/model/cluster/capabilities.ts";
+import { decodeCapabilities } from "../../core/model/cluster/capabilities.ts";
 import { decodeReasons } from "../../core/model/decode-reason.ts";
 import { groupBy } from "../../core/model/group-by.ts";
-import type { Management } from "../../core/model/pki/inventory.ts";
 import type { InClusterJson } from "../../report/json/in-cluster-json.ts";
 import { summarizeInCluster } from "../../report/metrics/in-cluster-metrics.ts";
 import { isEmbedded } from "../../report/metrics/prometheus.ts";
-import type { NextStepJson } from "../../report/text/checks/next-step-text.ts";
+import type { verifyToJson } from "../../report/text/checks/verify-text.ts";
 import { internScan, type ScanResult, type InClusterScan } from "../model/scan-result.ts";
 
-/** The parts of `verify -o json` that are read; docs/reference/json.md describes them. */
-export interface ScanDocument {
-  readonly perennial: StoredCapabilities & {
-    readonly at: string;
-    readonly cluster: string;
-    readonly profile: string;
-    readonly nodes: readonly string[];
-    readonly worst: Severity | null;
-  };
-  readonly details: readonly DocumentDetail[];
-  readonly findings: readonly DocumentFinding[];
-  readonly inCluster?: InClusterJson;
-  readonly nextStep?: NextStepJson;
-  /** Absent in the output of `check`. */
-  readonly proofs?: readonly DocumentProof[];
-}
+type VerifyJson = ReturnType<typeof verifyToJson>;
 
-interface DocumentFinding extends Omit<Finding, "address"> {
-  readonly address: StoredAddress;
-  readonly inCluster?: true;
-}
+/** The output of `verify -o json`, or that of `check`, which has no `proofs`. Its reasons are strings until they are decoded. */
+export type ScanDocument = Omit<VerifyJson, "proofs"> & Partial<Pick<VerifyJson, "proofs">>;
 
-interface DocumentDetail {
-  readonly slot: string;
-  readonly kind: "certificate" | "authority";
-  readonly node: string;
-  readonly name: string;
-  readonly state: StoredState;
-  readonly management?: Management;
-  readonly usedBy?: readonly string[];
-  readonly authority?: string;
-  readonly externallyManaged: boolean;
-  readonly path: string;
-  readonly keyPath: string | null;
-  readonly notBefore: string | null;
-  readonly notAfter: string | null;
-  readonly subject: string;
-  readonly issuer?: string;
-  readonly serialHex: string;
-  readonly sha256: string;
-  readonly sans?: readonly string[];
-  readonly usages?: readonly string[];
-  readonly keyAlgorithm: string;
-}
-
-interface DocumentProof {
-  readonly node?: string;
-  readonly kind: VerificationResult["kind"];
-  readonly subject: string;
-  readonly outcome: VerificationResult["outcome"];
-  readonly evidence: {
-    readonly code: string;
-    readonly serialHex?: string;
-    readonly notAfter?: string;
-    readonly isStored?: boolean | null;
-    readonly reads?: readonly string[];
-    readonly old?: readonly string[];
-  };
-}
+type DocumentFinding = ScanDocument["findings"][number];
 
 function parseTimestamp(text: string | null): number | null {
   if (text === null) return null;
@@ -112,37 +57,31 @@ export function parseScanDocument(document: ScanDocument): ScanResult {
       node: one.node,
       name: one.name,
       state: one.state,
-      management: one.management ?? null,
-      usedBy: one.usedBy ?? [],
-      authority: one.kind === "authority" ? one.name : (one.authority ?? ""),
+      management: one.kind === "authority" ? null : one.management,
+      usedBy: one.kind === "authority" ? [] : one.usedBy,
+      authority: one.kind === "authority" ? one.name : one.authority,
       externallyManaged: one.externallyManaged,
       path: one.path,
       notBefore: parseTimestamp(one.notBefore),
       notAfter: parseTimestamp(one.notAfter),
       subject: one.subject,
-      issuer: one.issuer ?? one.subject,
+      issuer: one.kind === "authority" ? one.subject : one.issuer,
       isEmbedded: one.kind === "certificate" && isEmbedded(one),
       serialHex: one.serialHex,
       sha256: one.sha256,
-      sans: one.sans ?? [],
-      usages: one.usages ?? [],
+      sans: one.kind === "authority" ? [] : one.sans,
+      usages: one.kind === "authority" ? [] : one.usages,
       keyAlgorithm: one.keyAlgorithm,
     })),
     served: proofs.flatMap(({ node = "", subject, evidence }) => {
-      const { code, serialHex, notAfter, isStored = null } = evidence;
-      if (code !== "serves" || serialHex === undefined || notAfter === undefined) return [];
-      return [
-        {
-          node: node,
-          subject: subject,
-          serialHex: serialHex,
-          notAfter: parseTimestamp(notAfter) ?? 0,
-          isStored,
-        },
-      ];
+      if (evidence.code !== "serves") return [];
+      const { serialHex, notAfter, isStored } = evidence;
+      return [{ node, subject, serialHex, notAfter: parseTimestamp(notAfter) ?? 0, isStored }];
     }),
-    loaded: proofs.flatMap(({ node = "", subject, evidence: { code, reads = [], old = [] } }) =>
-      code === "runs" && reads.length > 0 ? [{ node: node, consumer: subject, slots: reads, old: old }] : [],
+    loaded: proofs.flatMap(({ node = "", subject, evidence }) =>
+      evidence.code === "runs" && evidence.reads.length > 0
+        ? [{ node, consumer: subject, slots: evidence.reads, old: evidence.old }]
+        : [],
     ),
     findings: findings.filter((one) => !one.inCluster).map(toFinding),
     ...(inCluster && {

@@ -128,7 +128,7 @@ function otherToJson(row: CertificateRow, result: CheckResult) {
 function leafDetails(row: CertificateRow, at: number) {
   return {
     slot: row.slot,
-    kind: "certificate",
+    kind: "certificate" as const,
     node: row.node,
     name: row.name,
     state: row.state,
@@ -153,7 +153,7 @@ function leafDetails(row: CertificateRow, at: number) {
 function authorityDetails(row: AuthorityRow, at: number) {
   return {
     slot: row.slot,
-    kind: "authority",
+    kind: "authority" as const,
     node: row.node,
     name: row.name,
     state: row.state,

@@ -43,20 +43,24 @@ function hasWritten(proofs: readonly VerificationResult[]): boolean {
 }
 
 /** Returns the object of `check -o json` with an additional `proofs[]`. It is documented in docs/reference/json.md. */
-export function verifyToJson({ check, proofs }: VerifyReport, options: CheckJsonOptions): object {
+export function verifyToJson({ check, proofs }: VerifyReport, options: CheckJsonOptions) {
   return { ...checkToJson(check, options), proofs: proofs.map(proofToJson) };
 }
 
-function proofToJson({ node, kind, subject, outcome, evidence }: VerificationResult): object {
-  const timestamps = Object.fromEntries(
-    Object.entries(evidence).map(([key, value]: readonly [string, unknown]) => [
-      key,
-      (key === "notAfter" || key === "startedAt") && typeof value === "number"
-        ? formatTimestamp(value)
-        : value,
-    ]),
-  );
-  return { ...(node === undefined ? {} : { node }), kind, subject, outcome, evidence: timestamps };
+function proofToJson({ node, kind, subject, outcome, evidence }: VerificationResult) {
+  return {
+    ...(node === undefined ? {} : { node }),
+    kind,
+    subject,
+    outcome,
+    evidence: evidenceToJson(evidence),
+  };
+}
+
+function evidenceToJson(evidence: VerificationResult["evidence"]) {
+  if (evidence.code === "serves") return { ...evidence, notAfter: formatTimestamp(evidence.notAfter) };
+  if (evidence.code !== "runs") return evidence;
+  return { ...evidence, startedAt: evidence.startedAt === null ? null : formatTimestamp(evidence.startedAt) };
 }
 
 function wordsOf(lang: Language): typeof verifyEn {
