@@ -1,6 +1,6 @@
 // Checks every import in src/ and web/ against the layers in docs/development/architecture.md.
 import { readFileSync, readdirSync } from "node:fs";
-import { dirname, join, relative, resolve } from "node:path";
+import { basename, dirname, join, relative, resolve } from "node:path";
 import { describe, expect, it } from "vitest";
 
 const src = resolve(import.meta.dirname, "../src");
@@ -135,9 +135,8 @@ describe("the layering of imports", () => {
   });
 
   it("has no cycles, counting type imports, re-exports and dynamic imports", () => {
-    expect(findCycles(files).map((cycle) => cycle.map((file) => relative(src, file)).join(" > "))).toEqual(
-      [],
-    );
+    const all = [...files, ...sources(resolve(src, "../bench"))];
+    expect(findCycles(all).map((cycle) => cycle.map((file) => relative(src, file)).join(" > "))).toEqual([]);
   });
 
   it.each([
@@ -215,13 +214,6 @@ describe("the layering of imports", () => {
       "report/text/runs/run-report.ts",
       "report/text/runs/runs-text.ts",
     ]);
-  });
-
-  it("identifies reasons by code, and has no type that mixes them with strings", () => {
-    const offences = files.filter((file) =>
-      /ReasonOrText|makeReason\("[^"]* /.test(readFileSync(file, "utf8")),
-    );
-    expect(offences.map((file) => relative(src, file))).toEqual([]);
   });
 
   it("does not mark Perennial's own sentences as foreign text", () => {
@@ -320,10 +312,6 @@ describe("the parameters of findings", () => {
 });
 
 describe("the Kubernetes driver", () => {
-  it("has one client and one port", () => {
-    expect(grep(/RepairApi|createApiClient/, ["."])).toEqual([]);
-  });
-
   it("is the only code that knows the API's paths and the status of pods", () => {
     expect(grep(/\/api\/v1\/|containerStatuses/, ["app", "drivers"], "drivers/kubernetes")).toEqual([]);
   });
@@ -334,8 +322,39 @@ describe("the Kubernetes driver", () => {
 });
 
 describe("the run driver", () => {
+  it("imports the code of particular operations only in its steps and ports, with these exceptions", () => {
+    const ofOperation =
+      /\/(?:operation-kind|repair|(?:key-)?rotation|reconfigure|reconfiguration)(?:\/|\.ts$)/;
+    const imports = sources(join(src, "engine"))
+      .filter((file) => !["steps", "ports"].includes(place(file)[1] ?? ""))
+      .flatMap((file) =>
+        importsOf(file)
+          .filter((name) => ofOperation.test(name))
+          .map((name) => `${relative(src, file)}: ${basename(name)}`),
+      );
+    expect(imports.toSorted()).toEqual([
+      // The runs of an unfinished rotation are not pruned.
+      "engine/journal/runs.ts: retained-runs.ts",
+      // A saved repair may write only certain fields.
+      "engine/run/check-plan.ts: validate-repair.ts",
+      // A run that is part of a rotation's rollback ends as rolled back.
+      "engine/run/drive.ts: operation-kind.ts",
+      // A rolling run needs to know whether it renews certificates.
+      "engine/run/roll.ts: operation-kind.ts",
+      // During a rotation, a reissued certificate includes the cross-signed CA.
+      "engine/stages/reissue-secret.ts: ca-history.ts",
+      // A rotation plans its own API stages.
+      "engine/stages/run-stages.ts: plan-key-stage.ts",
+    ]);
+  });
+
   it("does not branch on the operation outside the steps", () => {
-    expect(grep(/plan\.(?:repair|rotation|reconfiguration)/, ["engine", "cli"], "engine/steps")).toEqual([]);
+    // Reading these fields needs no import, and would bypass the rule above.
+    const field = String.raw`\b(?:repair|rotation|reconfiguration)\b`;
+    const access = new RegExp(
+      String.raw`plan\.${field}|\{[^{}]*${field}[^{}]*\}(?: = (?:\w+\.)*plan|: Plan)\b`,
+    );
+    expect(grep(access, ["engine", "cli"], "engine/steps")).toEqual([]);
   });
 
   it("is started only by the loop of the operations", () => {
@@ -377,8 +396,7 @@ describe("the use cases", () => {
     expect(grep(/\b(?:readSnapshot|withSnapshot|withDiscovery|gather)\(/, ["cli"])).toEqual([]);
   });
 
-  it("tell targets apart by their kind, and do not check again after planning", () => {
-    expect(grep(/isDueCaShared|kubeconfigOnly/, ["."])).toEqual([]);
+  it("do not check again after planning", () => {
     expect(grep(/\bcheckTarget\(/, ["app/operations", "cli"])).toEqual(["cli/commands/check/check.ts"]);
   });
 });

@@ -5,11 +5,11 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Lab } from "../../src/lab/lab-file.ts";
-import { renderRollSvg } from "../report/roll-svg.ts";
+import { renderRollSvg, type Roll } from "../report/roll-svg.ts";
 import { runInLab, workerPath } from "../support/commands.ts";
 import { compare, type Comparison } from "../support/comparison.ts";
-import { readLatestTimeline, type Timeline } from "../support/journal-timeline.ts";
-import { type Load, type LoadSummary, summarizeLoad } from "../support/load-summary.ts";
+import { readLatestTimeline } from "../support/journal-timeline.ts";
+import { type Load, summarizeLoad } from "../support/load-summary.ts";
 import { perennial, rollImagePath } from "../support/paths.ts";
 import { withTemporaryDirectory } from "../support/temporary-directory.ts";
 import { timeMs } from "../support/timing.ts";
@@ -19,16 +19,6 @@ export interface RollResult {
   readonly times: readonly Comparison[];
   /** True if the chart shows the lab that emulates etcd 3.1. */
   readonly showsOldEtcd: boolean;
-}
-
-/** One renewal, which lasted from `from` to `to` (ms since the epoch). */
-export interface Roll extends Load, Timeline {
-  readonly from: number;
-  readonly to: number;
-  readonly before: LoadSummary;
-  readonly during: LoadSummary;
-  /** A later renewal of the same lab after all its certificates have expired. */
-  readonly recovery: Comparison | null;
 }
 
 /** The time for which the load runs before and after the renewal. */

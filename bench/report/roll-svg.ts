@@ -1,7 +1,24 @@
 // Draws the writes, healthy members and restarts of a rolling renewal on one time axis, for light and dark themes.
-import type { Roll } from "../parts/roll.ts";
-import type { Restart } from "../support/journal-timeline.ts";
-import { countHealthy, findWriteGaps, type HealthyCount, type Write } from "../support/load-summary.ts";
+import type { Comparison } from "../support/comparison.ts";
+import type { Restart, Timeline } from "../support/journal-timeline.ts";
+import {
+  countHealthy,
+  findWriteGaps,
+  type HealthyCount,
+  type Load,
+  type LoadSummary,
+  type Write,
+} from "../support/load-summary.ts";
+
+/** One renewal, which lasted from `from` to `to` (ms since the epoch). */
+export interface Roll extends Load, Timeline {
+  readonly from: number;
+  readonly to: number;
+  readonly before: LoadSummary;
+  readonly during: LoadSummary;
+  /** A later renewal of the same lab after all its certificates have expired. */
+  readonly recovery: Comparison | null;
+}
 
 /** Converts a value to a pixel coordinate. */
 type Scale = (value: number) => number;

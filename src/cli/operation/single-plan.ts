@@ -2,7 +2,8 @@
 import type { RunResult } from "../../app/operations/run/apply.ts";
 import { readRunRecord, type Resumed, rollbackOutlook } from "../../app/operations/run/runs.ts";
 import { resumeSinglePlan, rollBackSinglePlan } from "../../app/operations/single-plan.ts";
-import { findOperationKind, type Plan } from "../../core/model/plan/plan.ts";
+import { findOperationKind } from "../../core/model/plan/operation-kind.ts";
+import { type Plan } from "../../core/model/plan/plan.ts";
 import type { RollbackImpact } from "../../core/model/run/rollback-impact.ts";
 import { wordForExpired } from "../../report/catalog/message-parts.ts";
 import { cliMessages } from "../../report/cli-messages.ts";

@@ -7,7 +7,7 @@
 // - Whatever the outcome, the step kinds clean up while the lock is held.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { RestartStep } from "../../core/model/plan/live-step.ts";
-import { isPartOfRollback } from "../../core/model/plan/plan.ts";
+import { isPartOfRollback } from "../../core/model/plan/operation-kind.ts";
 import { listRestartSteps } from "../../core/plan/common/steps.ts";
 import { isOpen } from "../journal/derive-run.ts";
 import { openJournal } from "../journal/journal.ts";

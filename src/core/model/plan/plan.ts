@@ -324,15 +324,3 @@ export interface Plan {
 }
 
 export type OperationKind = "renewal" | "repair" | "rotation" | "reconfiguration";
-
-/** Returns the operation to which a plan belongs. */
-export function findOperationKind({ repair, rotation, reconfiguration }: Plan): OperationKind {
-  if (reconfiguration !== undefined) return "reconfiguration";
-  if (repair !== undefined) return "repair";
-  return rotation === undefined ? "renewal" : "rotation";
-}
-
-/** Checks whether a plan is applied as part of a rollback. Its run is then listed as rolled back, like the runs that it follows. */
-export function isPartOfRollback({ rotation }: Plan): boolean {
-  return rotation?.follows === "rollback";
-}

@@ -14,7 +14,6 @@ import type {
   RenewedAuthority,
   ReuseCertificateStep,
 } from "../../model/plan/certificate-step.ts";
-import { isRenewingStage } from "../../model/plan/key-rotation.ts";
 import type { RestartStep, EtcdAccess, SnapshotStep } from "../../model/plan/live-step.ts";
 import type { ArchiveStep, Plan, RemoveStep, StageStep, Step, SwapStep } from "../../model/plan/plan.ts";
 import { type Stage, isCopyStage } from "../../model/plan/stage.ts";
@@ -265,9 +264,4 @@ const indexSwaps = memoize((plan: Plan) => {
 /** Checks whether a restart step leaves the new process unverified: the step has no health check and expects no served certificate. */
 export function isUnverified({ health, demands }: RestartStep): boolean {
   return health.form === "none" && demands.length === 0;
-}
-
-/** Returns false for a plan that is meant to replace keys, CA bundles or settings. */
-export function isRenewing({ rotation, reconfiguration }: Plan): boolean {
-  return rotation === undefined ? reconfiguration === undefined : isRenewingStage(rotation.stage);
 }
