@@ -76,6 +76,27 @@ export const faults = {
     faulty: "if (record !== undefined) return false;",
     test: "test/crash/engine-processes.test.ts",
   },
+  "rollback-leaves-redirect": {
+    harm: "The iptables rules of a killed address change remain after its rollback",
+    file: "src/engine/steps/reconfigure/update-members.ts",
+    correct: "cleanUp: (context) =>",
+    faulty: "cleanUpAfterCrash: (context) =>",
+    test: "test/crash/step-kinds.test.ts",
+  },
+  "rollback-keeps-peer-url": {
+    harm: "After a rollback, etcd lists a member at an address on which it does not listen",
+    file: "src/engine/steps/reconfigure/update-members.ts",
+    correct: "({ from: to, to: from })",
+    faulty: "({ from, to })",
+    test: "test/crash/step-kinds.test.ts",
+  },
+  "address-change-skips-proxy": {
+    harm: "On the nodes that did not move, kube-proxy keeps the old address of the API server",
+    file: "src/engine/steps/reconfigure/restart-proxy.ts",
+    correct: "findReconfigured(context, step) ?? step.nodes",
+    faulty: "step.nodes",
+    test: "test/crash/step-kinds.test.ts",
+  },
   "quorum-counts-stopped-member": {
     harm: "An etcd member is stopped although the quorum depends on it",
     file: "src/core/checks/nodes/quorum.ts",

@@ -3,6 +3,7 @@ import { parseKubeconfig } from "../../src/core/formats/kubeconfig.ts";
 import type { Endpoint, ServedFacts } from "../../src/core/model/cluster/live.ts";
 import type { MemberReading } from "../../src/core/model/cluster/quorum.ts";
 import { AppError } from "../../src/core/model/errors.ts";
+import type { Redirect } from "../../src/core/model/plan/reconfiguration.ts";
 import { type Reason, foreignText } from "../../src/core/model/reason.ts";
 import { type Certificate, parseCertificate } from "../../src/core/pki/certificate.ts";
 import { parsePem } from "../../src/core/pki/pem.ts";
@@ -14,10 +15,16 @@ export interface MemoryConsumer {
   readonly name: string;
   /** Whether it restarts automatically after it is stopped. */
   readonly returns: boolean;
-  /** The PEM files or kubeconfigs that it loads. It serves the first one. */
+  /** The PEM files or kubeconfigs that it loads. It serves the first one that exists. */
   readonly files: readonly string[];
   readonly port: number | null;
   readonly healthPort?: number;
+  /** The file that it serves on each further port. */
+  readonly listeners?: ReadonlyMap<number, string>;
+  /** The manifest of its static pod. A running kubelet replaces the pod when that changes. */
+  readonly manifest?: string | null;
+  /** Other configuration files, which it reads at start-up. */
+  readonly settings?: readonly string[];
   /** The processes that it needs in order to be healthy. */
   readonly needs?: readonly string[];
 }
@@ -49,6 +56,8 @@ interface Life {
   readonly startedAt: number;
   state: "running" | "exited";
   loaded: Map<string, Certificate>;
+  /** The manifest and the settings that it was started with, by path. */
+  readonly settings: ReadonlyMap<string, Uint8Array>;
   /** The time since which the files differ from the loaded ones, or null if they do not. */
   differsSince: number | null;
   endsAt: number | null;
@@ -71,6 +80,12 @@ export class MemoryLive {
   readonly log: string[] = [];
   elapsedMs = 0;
   hasQuorum = true;
+  /** The addresses of the node's network interfaces. */
+  addresses: readonly string[] = [];
+  /** The peer URLs that the etcd cluster stores for this node's member. */
+  peerUrls: readonly string[] = [];
+  /** The node's iptables rules, from one `HOST:PORT` to another. */
+  readonly redirects = new Map<string, string>();
   /** Whether the kubelet has just started. It is about to restart exited containers, and a stop would disrupt that. */
   isKubeletYoung = false;
   /** Why the API rejects writes, or null if it accepts them. */
@@ -121,6 +136,44 @@ export class MemoryLive {
   holds(name: string, path: string): string | null {
     const component = this.component(name);
     return this.currentLife(component)?.loaded.get(path)?.serialHex ?? null;
+  }
+
+  /** Returns a configuration file as the process has read it, or "" if it is not running. The default is its manifest. */
+  readSettings(name: string, path = this.component(name).consumer.manifest ?? ""): string {
+    return new TextDecoder().decode(this.running(this.component(name))?.settings.get(path));
+  }
+
+  /** Makes a running process load one certificate again. */
+  reload(name: string, path: string): void {
+    this.running(this.component(name))?.loaded.set(path, firstCertificate(this.world.files.get(path)!.bytes));
+  }
+
+  /** Returns the processes that are unhealthy, or that run with other certificates or settings than the stored ones. */
+  listProblems(): readonly string[] {
+    return [...this.components].flatMap(([name, component]) => {
+      const failure = this.findHealthFailure(component);
+      if (failure !== null) return `${name}: ${failure}`;
+      const life = this.currentLife(component)!;
+      return [
+        ...[...this.stored(component)].filter(
+          ([path, { serialHex }]) => life.loaded.get(path)?.serialHex !== serialHex,
+        ),
+        ...[...life.settings].filter(([path]) => this.hasChanged(life, path)),
+      ].map(([path]) => `${name}: has not loaded ${path}`);
+    });
+  }
+
+  /** Returns the `HOST:PORT` on which etcd accepts peers, or null if it is not running or has no manifest. */
+  peerListener(): string | null {
+    return /--listen-peer-urls=https:\/\/(\S+)/.exec(this.readSettings("etcd"))?.[1] ?? null;
+  }
+
+  /** Checks whether this node's etcd member reaches another one at its stored peer URL. */
+  reachesPeer(other: MemoryLive): boolean {
+    return other.peerUrls.some((url) => {
+      const { host } = new URL(url);
+      return (this.redirects.get(host) ?? host) === other.peerListener();
+    });
   }
 
   /** Simulates a crash of the process. By default nothing restarts it. */
@@ -186,7 +239,9 @@ export class MemoryLive {
         },
         observe: async (name) => {
           requested("look", name);
-          const instances = this.component(name).lives.map((life) => this.instance(life));
+          const instances = this.component(name).lives.map((life) =>
+            this.instance(this.component(name), life),
+          );
           return { consumer: name, through: "memory", instances };
         },
         stop: async (name, { graceSeconds }) => {
@@ -243,8 +298,17 @@ export class MemoryLive {
           guard();
           return this.reading(target);
         },
-        listPeers: () => Promise.reject(new Error("not simulated")),
-        updatePeer: () => Promise.reject(new Error("not simulated")),
+        listPeers: async (target) => {
+          guard();
+          const failure = toReason(this.findEtcdFailure(target));
+          return failure ? { failure } : { peers: [{ id: "1", peerUrls: this.peerUrls }] };
+        },
+        updatePeer: async (target, { id, peerUrls }) => {
+          requested("update-peer", id);
+          const failure = toReason(this.findEtcdFailure(target));
+          if (failure === null) this.peerUrls = peerUrls;
+          return failure;
+        },
         moveLeader: async (_target, memberId) => {
           requested("move-leader", memberId);
           this.note(`move-leader ${memberId}`);
@@ -269,6 +333,17 @@ export class MemoryLive {
               leases: async ({ consumers }) => ({ leases: consumers.map((name) => this.leaseOf(name)) }),
             }),
       },
+      network: {
+        canRedirect: async () => true,
+        addRedirects: async (redirects) => {
+          requested("add-redirects", "");
+          for (const [from, to] of redirects.map(toRule)) this.redirects.set(from, to);
+        },
+        removeRedirects: async (redirects) => {
+          requested("remove-redirects", "");
+          for (const [from] of redirects.map(toRule)) this.redirects.delete(from);
+        },
+      },
       timer: {
         elapsedMs: () => this.elapsedMs,
         sleep: async (ms) => {
@@ -291,8 +366,14 @@ export class MemoryLive {
     return lives.find(({ state }) => state === "running");
   }
 
-  private instance({ id, state, startedAt }: Life): ProcessInstance {
-    return { id, state, startedAt, image: null, pid: null };
+  private instance({ consumer }: Component, { id, state, startedAt, settings }: Life): ProcessInstance {
+    const manifest = settings.get(consumer.manifest ?? "");
+    return { id, state, startedAt, image: null, pid: null, ...(manifest && { podUid: sha256(manifest) }) };
+  }
+
+  private hasChanged({ settings }: Life, path: string): boolean {
+    const [read, stored] = [settings.get(path)!, this.world.files.get(path)!.bytes];
+    return read !== stored && Buffer.compare(read, stored) !== 0;
   }
 
   private start(component: Component): void {
@@ -300,11 +381,13 @@ export class MemoryLive {
     component.returnsAt = null;
     const crashes = behaviour.crashes > 0;
     if (crashes) behaviour.crashes -= 1;
+    const settings = [consumer.manifest ?? [], consumer.settings ?? []].flat();
     const life: Life = {
       id: `${consumer.name}-${++this.count}`,
       startedAt: this.elapsedMs,
       state: "running",
       loaded: this.stored(component),
+      settings: new Map(settings.map((path) => [path, this.world.files.get(path)!.bytes])),
       differsSince: null,
       endsAt: crashes ? this.elapsedMs + 1000 : null,
     };
@@ -314,6 +397,9 @@ export class MemoryLive {
 
   private tick(component: Component): void {
     const life = this.running(component);
+    const { manifest } = component.consumer;
+    if (life && manifest && this.hasChanged(life, manifest) && this.lifeOf("kubelet") !== null)
+      this.stop(component);
     if (life?.endsAt !== undefined && life.endsAt !== null && life.endsAt <= this.elapsedMs) {
       life.state = "exited";
       const { backOffMs } = component.behaviour;
@@ -353,7 +439,7 @@ export class MemoryLive {
     return new Map(
       consumer.files.flatMap((path) => {
         const file = this.world.files.get(path);
-        return file ? [[path, firstCertificate(file.bytes)] as const] : [];
+        return file ? [[path, parseOnce(file.bytes)] as const] : [];
       }),
     );
   }
@@ -376,9 +462,14 @@ export class MemoryLive {
   }
 
   private served({ port }: Endpoint): ServedFacts {
-    const component = [...this.components.values()].find(({ consumer }) => consumer.port === port);
+    const component = [...this.components.values()].find(
+      ({ consumer }) => consumer.port === port || consumer.listeners?.has(port),
+    );
     const life = component && this.currentLife(component);
-    const leaf = life?.loaded.get(component?.consumer.files[0] ?? "");
+    const path =
+      component?.consumer.listeners?.get(port) ??
+      component?.consumer.files.find((file) => life?.loaded.has(file));
+    const leaf = life?.loaded.get(path ?? "");
     if (!leaf || component?.behaviour.isMute)
       return { state: "unreachable", reason: foreignText("ECONNREFUSED") };
     const { serialHex, notAfter } = leaf;
@@ -400,6 +491,8 @@ export class MemoryLive {
     const life = this.currentLife(component);
     const { wellAfterMs } = component.behaviour;
     if (!life) return "ECONNREFUSED";
+    if (component.consumer.name === "etcd" && !this.hasPeerAddress())
+      return "cannot assign requested address";
     if (wellAfterMs === null || this.elapsedMs < life.startedAt + wellAfterMs) return "503: not yet";
     const expired = [...life.loaded].find(([, { notAfter }]) => notAfter <= this.world.now);
     if (expired) return `503: ${expired[0]} has expired`;
@@ -407,10 +500,15 @@ export class MemoryLive {
     return needed === undefined ? null : `503: [-]${needed} failed`;
   }
 
+  private hasPeerAddress(): boolean {
+    const listener = this.peerListener();
+    return listener === null || this.addresses.some((address) => listener.startsWith(`${address}:`));
+  }
+
   private dialFault({ serverKeys, identity }: EtcdTarget): string | null {
     const component = this.component("etcd");
     const leaf = this.currentLife(component)?.loaded.get(component.consumer.files[0] ?? "");
-    if (!leaf) return "refused";
+    if (!leaf || !this.hasPeerAddress()) return "refused";
     if (!serverKeys.includes(sha256(leaf.spkiDer))) return "the server's key is not known";
     if (identity === null) return "no client certificate";
     return firstCertificate(identity.certificatePem).notAfter > this.world.now ? null : "bad certificate";
@@ -469,6 +567,18 @@ export class MemoryLive {
     if (firstCertificate(user.certificate.pem).notAfter <= this.world.now) return "401";
     return this.findHealthFailure(this.component("kube-apiserver"));
   }
+}
+
+const parsed = new WeakMap<Uint8Array, Certificate>();
+
+/** Every health check of a process that reloads reads all its files. */
+function parseOnce(bytes: Uint8Array): Certificate {
+  if (!parsed.has(bytes)) parsed.set(bytes, firstCertificate(bytes));
+  return parsed.get(bytes)!;
+}
+
+function toRule({ from, to, port }: Redirect): readonly [string, string] {
+  return [`${from}:${port}`, `${to}:${port}`];
 }
 
 /** Returns the first certificate of a PEM file, or of a kubeconfig's first user. */

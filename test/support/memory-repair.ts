@@ -3,7 +3,7 @@ import type { CsrFacts, StoredObject } from "../../src/core/checks/in-cluster/fa
 import { verifyServing } from "../../src/core/checks/in-cluster/tls-fault.ts";
 import { certificatesIn } from "../../src/core/checks/observe.ts";
 import { readPointer } from "../../src/core/codec/json-fields.ts";
-import { formatObjectName, type ObjectRef } from "../../src/core/model/cluster/api-object.ts";
+import type { ObjectRef } from "../../src/core/model/cluster/api-object.ts";
 import type { RepairTarget } from "../../src/core/model/cluster/in-cluster.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
@@ -33,6 +33,7 @@ import {
   now,
   type Pair,
 } from "./in-cluster-facts.ts";
+import { MemoryObjects } from "./memory-objects.ts";
 import { Crash, type MemoryProcess, MemoryWorld, type ProcessOptions, toolVersion } from "./memory-world.ts";
 import { partialApi } from "./partial-api.ts";
 import { renewRequest } from "./renew-request.ts";
@@ -67,7 +68,7 @@ interface Pod {
   leaf: Certificate;
 }
 
-export class MemoryRepair {
+export class MemoryRepair extends MemoryObjects {
   readonly world = new MemoryWorld();
   readonly ca: Pair;
   readonly leaf: Pair;
@@ -89,9 +90,7 @@ export class MemoryRepair {
     { name: "w1", addresses: [{ type: "Hostname", address: "w1" }] },
     { name: "w2", addresses: [{ type: "Hostname", address: "w2" }] },
   ];
-  private readonly objects = new Map<string, Json>();
   private readonly stored: StoredObject[];
-  private version = 1;
 
   constructor({
     leafDays = 10,
@@ -101,6 +100,7 @@ export class MemoryRepair {
     keyFormat = "sec1",
     isLatent = false,
   }: WebhookSetup = {}) {
+    super();
     this.world.now = now;
     this.ca = makeCa({ to: caDays });
     this.leaf = makeLeaf(this.ca, { to: leafDays });
@@ -125,57 +125,15 @@ export class MemoryRepair {
     this.put(configuration, { webhooks: [webhook] });
   }
 
-  put(ref: ObjectRef, content: Json): void {
-    const metadata = {
-      name: ref.name,
-      uid: `uid-${ref.resource}-${ref.name}`,
-      resourceVersion: String(this.version++),
-    };
-    this.objects.set(formatObjectName(ref), { metadata, ...content });
-  }
-
-  get(ref: ObjectRef): Json | null {
-    return structuredClone(this.objects.get(formatObjectName(ref)) ?? null);
-  }
-
-  value(ref: ObjectRef, pointer: string): string | null {
-    return readPointer(this.get(ref) ?? {}, pointer);
-  }
-
-  /** Applies a JSON patch as the API server does. */
-  patch(ref: ObjectRef, patch: readonly Json[]): void {
-    const object = this.get(ref)!;
-    for (const { op, path, value } of [
-      ...patch,
-      { op: "add", path: "/metadata/resourceVersion", value: String(this.version++) },
-    ]) {
-      const names = String(path)
-        .split("/")
-        .slice(1)
-        .map((name) => name.replaceAll("~1", "/"));
-      const last = names.pop()!;
-      const parent = names.reduce(
-        (found, name) => found[name] as Record<string, unknown>,
-        object as Record<string, unknown>,
-      );
-      if ((op === "test" && parent[last] !== value) || (op === "remove" && !(last in parent)))
-        throw new Error(`invalid patch at ${String(path)}`);
-      if (op === "remove") delete parent[last];
-      else parent[last] = structuredClone(value);
-    }
-    this.objects.set(formatObjectName(ref), object);
+  override patch(ref: ObjectRef, patch: readonly Json[]): void {
+    super.patch(ref, patch);
     if (this.reloadsItself) for (const pod of this.pods) pod.leaf = this.storedLeaf();
     if (!this.isTrusted()) this.outages++;
   }
 
   /** Returns everything that a rollback has to restore. */
   snapshot(): unknown {
-    const objects = [...this.objects].map(([name, { metadata, ...content }]) => [
-      name,
-      content,
-      (metadata as Json)["annotations"] ?? {},
-    ]);
-    return { objects, served: this.pods.map(({ leaf }) => leaf.serialHex) };
+    return { objects: this.contents(), served: this.pods.map(({ leaf }) => leaf.serialHex) };
   }
 
   storedLeaf(): Certificate {

@@ -121,8 +121,8 @@ export class MemoryWorld {
   /** Returns all files as text, including their attributes. */
   tree(): Record<string, string> {
     const entries = [...this.files].map(([path, file]) => {
-      const { bytes, ...attributes } = file;
-      return [path, JSON.stringify({ ...attributes, sha256: sha256(bytes) })] as const;
+      const { bytes, mode, ...attributes } = file;
+      return [path, JSON.stringify({ mode, ...attributes, sha256: sha256(bytes) })] as const;
     });
     return Object.fromEntries(entries.toSorted(([a], [b]) => (a < b ? -1 : 1)));
   }

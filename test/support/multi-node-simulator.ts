@@ -9,7 +9,12 @@ import { AppError } from "../../src/core/model/errors.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
 import type { Failpoint } from "../../src/engine/failpoints.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
-import type { ApiServer, AvailabilityRequest, LiveNodePorts } from "../../src/engine/ports/live.ts";
+import type {
+  ApiServer,
+  AvailabilityRequest,
+  EtcdMember,
+  LiveNodePorts,
+} from "../../src/engine/ports/live.ts";
 import type { StateDirectory } from "../../src/engine/ports/state.ts";
 import type { WritableStore } from "../../src/engine/ports/store.ts";
 import type { RunEvent } from "../../src/engine/run/events.ts";
@@ -41,6 +46,8 @@ export class ManyWorld {
     nodes: [],
     groups: [],
   });
+  /** Called whenever time has advanced. */
+  onAdvance: () => void = () => {};
   private readonly alive = new Set<number>();
   private readonly beats = new Map<string, string>();
   /** The age that the API server reports for every heartbeat. */
@@ -78,11 +85,21 @@ export class ManyWorld {
 
   advance(ms: number): void {
     for (const live of this.lives.values()) live.advance(ms);
+    this.onAdvance();
   }
 
   /** Returns the members that would serve a read if there were a quorum. */
   healthyMembers(): readonly string[] {
-    return this.masters.filter((node) => !this.sick.has(node) && this.live(node).isUp("etcd"));
+    const up = this.masters.filter((node) => !this.sick.has(node) && this.live(node).isUp("etcd"));
+    return up.filter(
+      (node) => up.length === 1 || up.some((other) => other !== node && this.areLinked(node, other)),
+    );
+  }
+
+  /** Two members exchange Raft messages if either reaches the other. Without peer URLs, the network is not simulated. */
+  private areLinked(node: string, other: string): boolean {
+    const [a, b] = [this.live(node), this.live(other)];
+    return a.peerUrls.length === 0 || a.reachesPeer(b) || b.reachesPeer(a);
   }
 
   hasQuorum(): boolean {
@@ -210,6 +227,8 @@ export class ManyWorld {
 
   private openLive(node: string, guard: () => void): LiveNodePorts {
     const base = this.live(node).openPort(guard);
+    const checkHealth: EtcdMember["checkHealth"] = async (target, signal) =>
+      (await base.etcd.checkHealth(target, signal)) ?? toReason(this.findEtcdFailure(node));
     return {
       ...base,
       processes: {
@@ -223,8 +242,20 @@ export class ManyWorld {
       },
       etcd: {
         ...base.etcd,
-        checkHealth: async (target, signal) =>
-          (await base.etcd.checkHealth(target, signal)) ?? toReason(this.findEtcdFailure(node)),
+        checkHealth,
+        listPeers: async (target) => {
+          const failure = await checkHealth(target);
+          const peers = this.masters.map((name, index) => ({
+            id: String(index + 1),
+            peerUrls: this.live(name).peerUrls,
+          }));
+          return failure ? { failure } : { peers };
+        },
+        updatePeer: async (target, { id, peerUrls }) => {
+          const failure = await checkHealth(target);
+          if (failure === null) this.live(this.masters[Number(id) - 1]!).peerUrls = peerUrls;
+          return failure;
+        },
         readStatus: async (target) => this.reading(node, await base.etcd.readStatus(target)),
         moveLeader: async (_, memberId) => {
           guard();
