@@ -10,8 +10,9 @@ import { nodeRuntime, scriptKubeconfig, scriptServed } from "../../src/core/shel
 import { discoverLive } from "../../src/drivers/discovery/processes/live.ts";
 import { openProbes } from "../../src/drivers/network/probes.ts";
 import { choice, controlPlane, pki } from "../support/control-plane.ts";
-import { type EtcdProcess, freePorts, startEtcd } from "../support/etcd-server.ts";
+import { type EtcdProcess, startEtcd } from "../support/etcd-server.ts";
 import { freshFolder } from "../support/fixtures.ts";
+import { freePorts } from "../support/free-ports.ts";
 import { needs, programPath } from "../support/prerequisites.ts";
 
 describe("an API server with --anonymous-auth=false", needs("api-server", "openssl"), () => {

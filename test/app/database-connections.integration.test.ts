@@ -13,8 +13,8 @@ import { openLocalHost } from "../../src/drivers/ssh/local-host.ts";
 import { certificatePem, makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { bytesOf, sha256, staging } from "../contract/store-contract.ts";
 import { type DatabaseServer, type ServerOptions, startDatabase } from "../support/databases.ts";
-import { freePorts } from "../support/etcd-server.ts";
 import { freshFolder } from "../support/fixtures.ts";
+import { freePorts } from "../support/free-ports.ts";
 import { years } from "../support/machine-time.ts";
 import { needs } from "../support/prerequisites.ts";
 

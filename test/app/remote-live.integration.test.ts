@@ -25,7 +25,6 @@ import {
   etcdAuthority,
   etcdctl,
   type EtcdProcess,
-  freePorts,
   serverPair,
   startEtcd,
   type TlsFiles,
@@ -34,6 +33,7 @@ import {
 } from "../support/etcd-server.ts";
 import { codeOf } from "../support/failures.ts";
 import { freshFolder } from "../support/fixtures.ts";
+import { freePorts } from "../support/free-ports.ts";
 import { openLocalShell } from "../support/local-shell.ts";
 import { day, expired, now, valid, years } from "../support/machine-time.ts";
 import { needs } from "../support/prerequisites.ts";
@@ -236,11 +236,11 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
 
     it("return the same certificate or error as with a direct probe", needs("openssl"), async () => {
       const direct = openProbes();
-      const [free = 0, one = 0, two = 0] = await freePorts(3);
+      const [free = 0] = await freePorts(1);
       const endpoints: readonly Endpoint[] = [
         await https(pairs.expired, (_, answer) => void answer.end("ok")),
-        await mutualTls(pairs.valid, "tls1_2", one),
-        await mutualTls(pairs.valid, "tls1_3", two),
+        await mutualTls(pairs.valid, "tls1_2"),
+        await mutualTls(pairs.valid, "tls1_3"),
         { scheme: "https", host: "127.0.0.1", port: free, serverName: null },
       ];
       for (const endpoint of endpoints) {

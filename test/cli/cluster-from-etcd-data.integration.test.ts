@@ -7,8 +7,9 @@ import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
 import { catalogPattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
-import { etcdctl, freePorts, startEtcd } from "../support/etcd-server.ts";
+import { etcdctl, startEtcd } from "../support/etcd-server.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
+import { freePorts } from "../support/free-ports.ts";
 import { needs } from "../support/prerequisites.ts";
 
 const expired = { now: Date.UTC(2026, 10, 22, 16) };

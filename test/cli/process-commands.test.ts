@@ -10,8 +10,6 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { createServer } from "node:net";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
@@ -20,19 +18,11 @@ import { en } from "../../src/report/catalog/en.ts";
 import { anyCount, anyText, catalogPattern, reasonPattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import { freshFolder } from "../support/fixtures.ts";
+import { freePorts } from "../support/free-ports.ts";
 import { expiredMaster } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
 import { snapshotTree } from "../support/tree.ts";
 import { typeAdvice } from "../support/type-advice.ts";
-
-/** Returns a port on which nothing listens yet. */
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await new Promise((resolve) => server.once("listening", resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
 
 /**
  * Simulates an unsupervised kubelet: a real process that serves a certificate and that only these commands
@@ -53,7 +43,7 @@ beforeEach(async () => {
   mkdirSync(join(root, "etc/kubernetes/manifests"));
   mkdirSync(join(root, "proc"));
   symlinkSync("/proc/stat", join(root, "proc/stat"));
-  const port = await freePort();
+  const [port] = await freePorts(1);
   const config = join(root, "var/lib/kubelet/config.yaml");
   const kept = existsSync(config)
     ? readFileSync(config, "utf8").replace(/^(?:port|healthz\w+):.*\n/gm, "")

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import { runCli } from "../support/cli.ts";
 import { controlPlane, edit, pki, today } from "../support/control-plane.ts";
-import { freePorts } from "../support/etcd-server.ts";
+import { freePorts } from "../support/free-ports.ts";
 
 export const open: { stop(): unknown }[] = [];
 

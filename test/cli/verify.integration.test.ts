@@ -3,7 +3,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { pki } from "../support/control-plane.ts";
-import { freePorts, startEtcd } from "../support/etcd-server.ts";
+import { startEtcd } from "../support/etcd-server.ts";
+import { freePorts } from "../support/free-ports.ts";
 import { needs } from "../support/prerequisites.ts";
 import { open, node, verified, outcomesOf } from "./verify-support.ts";
 

@@ -17,8 +17,9 @@ import { isEtcdDenial } from "../../src/engine/steps/processes/etcd-denial.ts";
 import { withEtcdTarget } from "../../src/engine/steps/processes/etcd-target.ts";
 import { choice, controlPlane, nodeAt, pki } from "../support/control-plane.ts";
 import { errorOf } from "../support/errors.ts";
-import { type EtcdProcess, freePorts, startEtcd } from "../support/etcd-server.ts";
+import { type EtcdProcess, startEtcd } from "../support/etcd-server.ts";
 import { freshFolder } from "../support/fixtures.ts";
+import { freePorts } from "../support/free-ports.ts";
 import { gatherLive } from "../support/snapshots.ts";
 import { byDefault } from "./tags.ts";
 

@@ -7,8 +7,8 @@ import { afterAll, describe, expect, it } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
 import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
-import { freePorts } from "../support/etcd-server.ts";
 import { etcdUnitHost } from "../support/external-etcd.ts";
+import { freePorts } from "../support/free-ports.ts";
 import { needs } from "../support/prerequisites.ts";
 
 const running: ChildProcess[] = [];

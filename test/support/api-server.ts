@@ -7,8 +7,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isAppError } from "../../src/core/model/errors.ts";
 import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
 import { certificatePem, keyPem, makeAuthority, makeLeaf, type LabPair } from "../../src/lab/lab-issuer.ts";
-import { freePorts, startEtcd } from "./etcd-server.ts";
+import { startEtcd } from "./etcd-server.ts";
 import { freshFolder } from "./fixtures.ts";
+import { withFreePorts } from "./free-ports.ts";
 import { kubeconfigText } from "./kubeconfig-text.ts";
 import { valid, years } from "./machine-time.ts";
 import { programPath } from "./prerequisites.ts";
@@ -29,9 +30,12 @@ export interface RealApiServer {
 /** Starts the server, with `flags` in addition to the default ones. */
 export async function startApiServer(flags: readonly string[] = [], ca?: LabPair): Promise<RealApiServer> {
   requireIntegrationTier("starts an API server");
+  return withFreePorts(1, ([port = 0]) => startOnPort(port, flags, ca));
+}
+
+async function startOnPort(port: number, flags: readonly string[], ca?: LabPair): Promise<RealApiServer> {
   const program = join(programPath("kubernetes"), "kube-apiserver");
   const etcd = await startEtcd();
-  const [port = 0] = await freePorts(1);
   const directory = freshFolder();
   const write = (name: string, bytes: Uint8Array | string): string => {
     writeFileSync(join(directory, name), bytes, { mode: 0o600 });
@@ -84,7 +88,10 @@ export async function startApiServer(flags: readonly string[] = [], ca?: LabPair
   const kubeconfig = await own("admin", "system:masters");
   const strangerKubeconfig = await own("stranger");
   while (!(await isReady(kubeconfig))) {
-    if (child.exitCode !== null) throw new Error(`kube-apiserver ended:\n${output.join("").slice(-4000)}`);
+    if (child.exitCode !== null) {
+      await stop();
+      throw new Error(`kube-apiserver ended:\n${output.join("").slice(-4000)}`);
+    }
     await sleep(200);
   }
   return { port, kubeconfig, strangerKubeconfig, etcdPort: etcd.port, etcdDataDir: etcd.dataDir, stop };

@@ -8,8 +8,8 @@ import type { ConnectOptions, Database, DatabaseProduct } from "../../src/driver
 import { connectMysql } from "../../src/drivers/sql/mysql.ts";
 import { connectPostgresql } from "../../src/drivers/sql/postgresql.ts";
 import { certificatePem, keyPem, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
-import { freePorts } from "./etcd-server.ts";
 import { freshFolder } from "./fixtures.ts";
+import { withFreePorts } from "./free-ports.ts";
 import { programPath } from "./prerequisites.ts";
 import { requireIntegrationTier } from "./tier.ts";
 
@@ -48,11 +48,18 @@ export interface ServerOptions {
 
 export async function startDatabase(
   product: DatabaseProduct,
-  { isOracleMysql = false, hasTls = true }: ServerOptions = {},
+  options: ServerOptions = {},
 ): Promise<DatabaseServer> {
   requireIntegrationTier("starts a database");
+  return withFreePorts(1, ([port = 0]) => startOnPort(product, port, options));
+}
+
+async function startOnPort(
+  product: DatabaseProduct,
+  port: number,
+  { isOracleMysql = false, hasTls = true }: ServerOptions,
+): Promise<DatabaseServer> {
   const directory = freshFolder();
-  const [port = 0] = await freePorts(1);
   const ca = await writePair(directory);
   const start = product === "mysql" ? (isOracleMysql ? startMysql : startMariadb) : startPostgres;
   const { child: started, socket, user } = start(directory, port, hasTls);
@@ -119,11 +126,11 @@ function hourAgo(): number {
 }
 
 async function untilItAnswers(query: () => Promise<Database>, child: ChildProcess): Promise<Database> {
-  for (let tries = 0; ; tries++) {
+  for (;;) {
     try {
       return await query();
     } catch (error) {
-      if (tries > 600 || child.exitCode !== null) throw error;
+      if (child.exitCode !== null || child.signalCode !== null) throw error;
       await new Promise((done) => setTimeout(done, 50));
     }
   }

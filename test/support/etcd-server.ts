@@ -2,7 +2,6 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
-import { createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { sha256Hex } from "../../src/core/pki/fingerprints.ts";
@@ -15,6 +14,7 @@ import {
   type Validity,
 } from "../../src/lab/lab-issuer.ts";
 import { freshFolder } from "./fixtures.ts";
+import { withFreePorts } from "./free-ports.ts";
 import { requireIntegrationTier } from "./tier.ts";
 
 export interface EtcdProcess {
@@ -24,15 +24,6 @@ export interface EtcdProcess {
   stop(): Promise<void>;
   /** Stops the server and removes its data. */
   remove(): Promise<void>;
-}
-
-/** Returns ports that were free a moment ago. */
-export async function freePorts(count: number): Promise<readonly number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
-  await Promise.all(servers.map((server) => once(server, "listening")));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  for (const server of servers) server.close();
-  return ports;
 }
 
 export interface EtcdOptions {
@@ -53,8 +44,9 @@ process.once("exit", () => {
 /** Starts etcd, and resolves when it logs that it serves clients. */
 export async function startEtcd(options: EtcdOptions = {}): Promise<EtcdProcess> {
   requireIntegrationTier("starts etcd");
+  if (options.ports === undefined) return withFreePorts(2, (ports) => startEtcd({ ...options, ports }));
   const { program = "etcd", tls, name = "m1", more = [] } = options;
-  const [port = 0, peerPort = 0] = options.ports ?? (await freePorts(2));
+  const [port = 0, peerPort = 0] = options.ports;
   const dataDir = join(freshFolder(), "etcd");
   const client = `${tls ? "https" : "http"}://127.0.0.1:${port}`;
   const peer = `http://127.0.0.1:${peerPort}`;
@@ -104,7 +96,7 @@ async function untilServing(child: ChildProcess): Promise<void> {
       if (line.includes("ready to serve client requests")) resolve();
     });
     child.once("error", reject);
-    child.once("exit", () => reject(new Error(`etcd ended:\n${output.join("\n")}`)));
+    child.once("close", () => reject(new Error(`etcd ended:\n${output.join("\n")}`)));
   });
 }
 

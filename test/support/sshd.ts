@@ -1,9 +1,9 @@
 // Runs a real sshd on a free port of 127.0.0.1, with its own keys, settings and known hosts. No user's ~/.ssh is read or written.
 import { spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { withFreePorts } from "./free-ports.ts";
 import { programPath } from "./prerequisites.ts";
 import { listChildren } from "./proc-file.ts";
 import { requireIntegrationTier } from "./tier.ts";
@@ -44,9 +44,11 @@ export async function startSshd(options: SshdOptions = {}): Promise<Sshd> {
     spawnSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "", "-f", join(directory, name)]);
   }
   mkdirSync("/run/sshd", { recursive: true });
-  const port = await freePort();
-  const config = writeConfig(directory, port, options);
-  const child = await startDaemon(directory, port, options.password);
+  const { port, config, child } = await withFreePorts(1, async ([free = 0]) => ({
+    port: free,
+    config: writeConfig(directory, free, options),
+    child: await startDaemon(directory, free, options.password),
+  }));
   const printed = spawnSync("ssh-keygen", ["-lf", join(directory, "host.pub")], { encoding: "utf8" });
   return {
     port,
@@ -122,8 +124,9 @@ async function startDaemon(directory: string, port: number, password?: string): 
     password === undefined
       ? spawn(program, args, { stdio: "ignore" })
       : spawn("unshare", [...shadowed(directory, password), program, ...args], { stdio: "ignore" });
-  for (let tries = 0; !readFileSync(log, "utf8").includes(`port ${port}`); tries++) {
-    if (tries > 200 || child.exitCode !== null) throw new Error(`sshd: ${readFileSync(log, "utf8")}`);
+  while (!readFileSync(log, "utf8").includes(`listening on 127.0.0.1 port ${port}`)) {
+    if (child.exitCode !== null || child.signalCode !== null)
+      throw new Error(`sshd: ${readFileSync(log, "utf8")}`);
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
   return child;
@@ -136,17 +139,6 @@ function shadowed(directory: string, password: string): readonly string[] {
   // A check of this "node" sees the kubelets of other tests, and records how to start them in the node's state directory.
   const mounts = `mount --bind '${shadow}' /etc/shadow && mount -t tmpfs tmpfs /var/lib`;
   return ["-m", "sh", "-c", `${mounts} && exec "$@"`, "sh"];
-}
-
-function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once("error", reject);
-    server.listen(0, "127.0.0.1", () => {
-      const address = server.address();
-      server.close(() => resolve(typeof address === "object" && address ? address.port : 0));
-    });
-  });
 }
 
 /** Returns all descendants of a process, direct children first. */

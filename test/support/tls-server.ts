@@ -10,6 +10,7 @@ import type { Duplex } from "node:stream";
 import type { Endpoint } from "../../src/core/model/cluster/live.ts";
 import { certificatePem, keyPem, type LabPair, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import { freshFolder } from "./fixtures.ts";
+import { withFreePorts } from "./free-ports.ts";
 
 const closers: (() => Promise<unknown>)[] = [];
 
@@ -79,11 +80,7 @@ export async function listen(server: Server, scheme: Endpoint["scheme"]): Promis
 }
 
 /** Starts OpenSSL's server, which requires a client certificate during the handshake, as Go's does. */
-export async function mutualTls(
-  pair: LabPair,
-  version: "tls1_2" | "tls1_3",
-  port: number,
-): Promise<Endpoint> {
+export async function mutualTls(pair: LabPair, version: "tls1_2" | "tls1_3"): Promise<Endpoint> {
   const directory = freshFolder();
   const write = (name: string, bytes: Uint8Array): string => {
     writeFileSync(join(directory, name), bytes, { mode: 0o600 });
@@ -91,13 +88,16 @@ export async function mutualTls(
   };
   const files = ["-cert", write("c.pem", certificatePem(pair)), "-key", write("k.pem", keyPem(pair))];
   const words = ["s_server", `-${version}`, "-Verify", "1", "-verify_return_error", ...files];
-  const child = spawn("openssl", [...words, "-accept", `127.0.0.1:${port}`], {
-    stdio: ["pipe", "pipe", "ignore"],
+  return withFreePorts(1, async ([port = 0]) => {
+    const child = spawn("openssl", [...words, "-accept", `127.0.0.1:${port}`], {
+      stdio: ["pipe", "pipe", "ignore"],
+    });
+    closers.push(() => end(child));
+    for await (const chunk of child.stdout as AsyncIterable<Buffer>)
+      if (chunk.toString().includes("ACCEPT"))
+        return { scheme: "https", host: "127.0.0.1", port, serverName: null };
+    throw new Error("openssl s_server has exited");
   });
-  closers.push(() => end(child));
-  for await (const chunk of child.stdout as AsyncIterable<Buffer>)
-    if (chunk.toString().includes("ACCEPT")) break;
-  return { scheme: "https", host: "127.0.0.1", port, serverName: null };
 }
 
 async function end(child: ChildProcess): Promise<void> {

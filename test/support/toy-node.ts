@@ -3,11 +3,11 @@ import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { onTestFinished } from "vitest";
 import { fixture, freshFolder } from "./fixtures.ts";
+import { withFreePorts } from "./free-ports.ts";
 
 export interface ToyNode {
   readonly root: string;
@@ -30,18 +30,14 @@ export interface ToyOptions {
 
 const gateway = join(import.meta.dirname, "toy-gateway.cjs");
 
-async function findFreePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), "close");
-  return port;
+export function startToyNode(options: ToyOptions = {}): Promise<ToyNode> {
+  return withFreePorts(1, async ([port = 0]) => startOnPort(port, options));
 }
 
-export async function startToyNode(options: ToyOptions = {}): Promise<ToyNode> {
+function startOnPort(port: number, options: ToyOptions): ToyNode {
   const { consumer = [], mode } = options;
   const root = freshFolder();
-  const [directory, port, pki] = [freshFolder(), await findFreePort(), join(root, "opt/toy/pki")];
+  const [directory, pki] = [freshFolder(), join(root, "opt/toy/pki")];
   const source = join(fixture("kubeadm-ecdsa-expired/m1"), "etc/kubernetes/pki");
   mkdirSync(pki, { recursive: true });
   for (const ending of ["crt", "key"]) {

@@ -18,13 +18,13 @@ import {
   etcdAuthority,
   etcdctl,
   type EtcdProcess,
-  freePorts,
   serverPair,
   startEtcd,
   type TlsPair,
   writeTls,
 } from "../../support/etcd-server.ts";
 import { freshFolder } from "../../support/fixtures.ts";
+import { freePorts } from "../../support/free-ports.ts";
 import { day, expired, now, valid } from "../../support/machine-time.ts";
 import { needs } from "../../support/prerequisites.ts";
 

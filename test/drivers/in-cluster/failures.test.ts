@@ -11,9 +11,9 @@ import { probePod } from "../../../src/drivers/kubernetes/in-cluster/read-backen
 import { readWithKubeconfig } from "../../../src/drivers/kubernetes/in-cluster/read-connection.ts";
 import { readInCluster } from "../../../src/drivers/kubernetes/in-cluster/read-in-cluster.ts";
 import { makeAuthority } from "../../../src/lab/lab-issuer.ts";
-import { freePorts } from "../../support/etcd-server.ts";
 import { forwardPort } from "../../support/fake-kubelet.ts";
 import { freshFolder } from "../../support/fixtures.ts";
+import { freePorts } from "../../support/free-ports.ts";
 import { kubeconfigText } from "../../support/kubeconfig-text.ts";
 import { expired, now, valid, years } from "../../support/machine-time.ts";
 import { needs } from "../../support/prerequisites.ts";
@@ -200,8 +200,7 @@ describe("the probe of a pod", () => {
     "reads a server that requires a client certificate with %s",
     needs("openssl"),
     async (version) => {
-      const [port = 0] = await freePorts(1);
-      await mutualTls(pair, version, port);
+      const { port } = await mutualTls(pair, version);
       expect(await probe(port)).toMatchObject({
         state: "served",
         chain: [{ der: Uint8Array.from(pair.certificateDer) }],

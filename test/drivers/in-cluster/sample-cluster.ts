@@ -16,8 +16,8 @@ import {
   makeAuthority,
   makeLeaf,
 } from "../../../src/lab/lab-issuer.ts";
-import { freePorts } from "../../support/etcd-server.ts";
 import { forwardPort } from "../../support/fake-kubelet.ts";
+import { freePorts } from "../../support/free-ports.ts";
 import { base64, kubeconfigText } from "../../support/kubeconfig-text.ts";
 import { expired, valid, years } from "../../support/machine-time.ts";
 import { https } from "../../support/tls-server.ts";

@@ -14,8 +14,8 @@ import { createKubeSession } from "../../../src/drivers/kubernetes/client/sessio
 import type { Dial } from "../../../src/drivers/network/dial.ts";
 import { certificatePem, type LabPair, makeAuthority, makeLeaf } from "../../../src/lab/lab-issuer.ts";
 import { errorOf } from "../../support/errors.ts";
-import { freePorts } from "../../support/etcd-server.ts";
 import { freshFolder } from "../../support/fixtures.ts";
+import { freePorts } from "../../support/free-ports.ts";
 import { kubeconfigText } from "../../support/kubeconfig-text.ts";
 import { expired, valid, years } from "../../support/machine-time.ts";
 import { closeServers, https, servingPair, silent } from "../../support/tls-server.ts";

@@ -11,9 +11,9 @@ import { openKubeClient } from "../../../src/drivers/kubernetes/client/open-kube
 import { attachWebSocket } from "../../../src/drivers/kubernetes/client/websocket.ts";
 import { makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import { errorOf } from "../../support/errors.ts";
-import { freePorts } from "../../support/etcd-server.ts";
 import { forwardPort } from "../../support/fake-kubelet.ts";
 import { freshFolder } from "../../support/fixtures.ts";
+import { freePorts } from "../../support/free-ports.ts";
 import { kubeconfigText } from "../../support/kubeconfig-text.ts";
 import { valid, years } from "../../support/machine-time.ts";
 import { closeServers, https, servingPair } from "../../support/tls-server.ts";

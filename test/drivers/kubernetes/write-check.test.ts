@@ -13,7 +13,7 @@ import {
   makeAuthority,
   makeLeaf,
 } from "../../../src/lab/lab-issuer.ts";
-import { freePorts } from "../../support/etcd-server.ts";
+import { freePorts } from "../../support/free-ports.ts";
 import { expired, valid, years } from "../../support/machine-time.ts";
 import { closeServers, https, servingPair } from "../../support/tls-server.ts";
 

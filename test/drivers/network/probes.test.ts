@@ -8,7 +8,7 @@ import { sha256Hex } from "../../../src/core/pki/fingerprints.ts";
 import { openProbes } from "../../../src/drivers/network/probes.ts";
 import { certificatePem, keyPem, type LabPair, makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import { neverMs, setDeadlines } from "../../support/deadlines.ts";
-import { freePorts } from "../../support/etcd-server.ts";
+import { freePorts } from "../../support/free-ports.ts";
 import { expired, valid, years } from "../../support/machine-time.ts";
 import { needs } from "../../support/prerequisites.ts";
 import { closeServers, http, https, mutualTls, servingPair, silent } from "../../support/tls-server.ts";
@@ -52,8 +52,7 @@ describe("the certificate presented", () => {
     "is read from a server that requires a client certificate (%s)",
     needs("openssl"),
     async (version) => {
-      const [port = 0] = await freePorts(1);
-      const endpoint = await mutualTls(made.expired, version, port);
+      const endpoint = await mutualTls(made.expired, version);
       expect(await probes.served(endpoint)).toEqual(factsOf(made.expired));
     },
   );

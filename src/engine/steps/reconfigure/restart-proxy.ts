@@ -6,7 +6,7 @@ import type { Pod } from "../../../core/model/cluster/pod.ts";
 import { formatWorkload } from "../../../core/model/cluster/workload.ts";
 import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import { type RestartProxyStep, proxyConfigKeys } from "../../../core/model/plan/reconfiguration.ts";
-import type { Reason } from "../../../core/model/reason.ts";
+import { type Reason, matchReason } from "../../../core/model/reason.ts";
 import { listNodeSteps } from "../../../core/plan/common/steps.ts";
 import { type RunContext, currentRunView, checkSignal } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
@@ -98,8 +98,8 @@ async function restartInRollback(
   nodes: readonly NodeName[],
 ): Promise<void> {
   const reason = await restartProxy(context, step, nodes);
-  if (reason?.code === "volume-stale")
-    context.emit({ type: "reconfigured", what: "stale-proxy", name: String(reason.params["node"]) });
+  const stale = reason && matchReason(reason, "volume-stale");
+  if (stale) context.emit({ type: "reconfigured", what: "stale-proxy", name: stale.node });
 }
 
 async function prepareUndo(context: RunContext, steps: readonly RestartProxyStep[]): Promise<PreparedUndo> {
