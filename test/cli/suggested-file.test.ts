@@ -48,7 +48,7 @@ describe("the suggested cluster file", () => {
   it("is not that of a cluster with the same names, addresses and CA", async () => {
     const [other, root] = [fixture("kubeadm-ha-expired/m3"), fixture("kubeadm-ha-expired/m3")];
     await run("init", other);
-    for (const words of ["check", "check -o json", "plan", "renew", "rotate ca", "init"]) {
+    for (const words of ["check", "check -o json", "plan", "renew", "init"]) {
       const text = await run(words, root);
       expect(text, words).toContain("init --out cluster-2.yaml");
       expect(text, words).not.toContain("-f cluster.yaml");
@@ -64,6 +64,9 @@ describe("the suggested cluster file", () => {
 
   it("is not the file of another tool", async () => {
     writeFileSync("cluster.yaml", "kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n");
-    expect(await run("check", fixture("kubeadm-ha-expired/m3"))).toContain("renew -f cluster-2.yaml");
+    const root = fixture("kubeadm-ha-expired/m3");
+    expect(await run("check", root)).toContain("renew -f cluster-2.yaml");
+    await run("renew --yes --keep-key", root);
+    expect(await run("rotate ca", root)).toContain("rotate KEY -f cluster-2.yaml");
   });
 });
