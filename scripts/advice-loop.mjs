@@ -9,8 +9,11 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { buildSync } from "esbuild";
 import { bundleOptions } from "./bundle-options.mjs";
+import { ensureDependencies } from "./setup.mjs";
+
+ensureDependencies();
+const { buildSync } = await import("esbuild");
 
 const checkout = resolve(import.meta.dirname, "..");
 const { values, positionals } = parseArgs({

@@ -3,8 +3,11 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { bundle } from "./bundle.mjs";
-import { generate } from "./generate.mjs";
+import { ensureDependencies } from "./setup.mjs";
+
+ensureDependencies();
+const { bundle } = await import("./bundle.mjs");
+const { generate } = await import("./generate.mjs");
 
 const root = resolve(import.meta.dirname, "..");
 const dist = join(root, "dist");

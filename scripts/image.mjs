@@ -13,16 +13,16 @@ import { join, resolve } from "node:path";
 import { rootCertificates } from "node:tls";
 import { parseArgs } from "node:util";
 import { billOfMaterials } from "./bill-of-materials.mjs";
-import { imageArchive } from "./image-archive.mjs";
 import { packagesIn } from "./licences.mjs";
 import { locateProgram, programs } from "./programs.mjs";
 import { ensureDependencies } from "./setup.mjs";
 import { librariesOf, readSystemFile } from "./shared-libraries.mjs";
-import { tar } from "./tar.mjs";
 
 ensureDependencies();
+const { imageArchive } = await import("./image-archive.mjs");
 const { commonFiles, entriesOf, licences, nodeFiles, nodeVersion, sourceDate, version } =
   await import("./package-files.mjs");
+const { tar } = await import("./tar.mjs");
 
 const root = resolve(import.meta.dirname, "..");
 const { values } = parseArgs({

@@ -13,11 +13,11 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { gzipSync } from "node:zlib";
 import { ensureDependencies } from "./setup.mjs";
-import { tar } from "./tar.mjs";
 
 ensureDependencies();
 const { commonFiles, entriesOf, licences, nodeFiles, sourceDate, version } =
   await import("./package-files.mjs");
+const { tar } = await import("./tar.mjs");
 
 const root = resolve(import.meta.dirname, "..");
 const { values } = parseArgs({

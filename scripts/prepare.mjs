@@ -19,10 +19,9 @@ const local = Object.fromEntries(
 const npm = (...words) =>
   run("npm", [...words, "--ignore-scripts", "--loglevel=error"], { cwd: root, env: local });
 
-if (isGlobal) npm("install", "--include=dev", "--no-save", "--no-audit", "--no-fund");
 // A global installation needs no code caches: they are not packed, and the clone is deleted.
 const words = isGlobal ? ["--without-code-caches"] : [];
-run(process.execPath, [join(root, "scripts/build.mjs"), ...words], { cwd: root });
+run(process.execPath, [join(root, "scripts/build.mjs"), ...words], { cwd: root, env: local });
 if (isGlobal) replaceLink(join(process.env["npm_config_prefix"] ?? "/usr/local", "lib/node_modules", name));
 
 /** Replaces npm's link to this clone with a copy of the package. */

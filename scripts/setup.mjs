@@ -1,12 +1,11 @@
 // Installs the pinned dependencies if they are missing or do not match the lock file.
-import { createHash } from "node:crypto";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { run } from "./run.mjs";
 
 const root = resolve(import.meta.dirname, "..");
-const stamp = join(root, "node_modules", ".perennial-lock");
 
+/** Static imports are resolved before this call, so the caller must load dependencies with `import()` after it. */
 export function ensureDependencies() {
   const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
   if (major < 20 || (major === 20 && minor < 19)) {
@@ -15,12 +14,26 @@ export function ensureDependencies() {
     );
     process.exit(1);
   }
-  const digest = createHash("sha256")
-    .update(readFileSync(join(root, "package-lock.json")))
-    .digest("hex");
-  if (existsSync(stamp) && readFileSync(stamp, "utf8") === digest) return;
+  if (hasLockedPackages(root)) return;
   // Skip all install scripts, including ours: the caller builds what it needs.
   const words = ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
-  run("npm", words, { cwd: root });
-  writeFileSync(stamp, digest);
+  // These flags override NODE_ENV=production and the setting that `npm pack --dry-run` passes on.
+  run("npm", [...words, "--include=dev", "--no-dry-run"], { cwd: root });
+}
+
+/**
+ * Compares the lock file with the record that npm writes at the end of every installation.
+ * @param {string} directory
+ */
+export function hasLockedPackages(directory) {
+  const record = join(directory, "node_modules/.package-lock.json");
+  if (!existsSync(record)) return false;
+  const [locked, installed] = [join(directory, "package-lock.json"), record].map(
+    (path) => JSON.parse(readFileSync(path, "utf8")).packages,
+  );
+  // The empty path is the project itself.
+  const required = Object.keys(locked).filter((path) => path !== "" && !locked[path].optional);
+  return [...required, ...Object.keys(installed)].every((path) =>
+    ["version", "integrity"].every((field) => installed[path]?.[field] === locked[path]?.[field]),
+  );
 }

@@ -40,7 +40,7 @@ function copyCheckout() {
   // The hidden directories hold vitest's caches, which the copy must not fill.
   for (const name of readdirSync(join(root, "node_modules")).filter((each) => !each.startsWith(".")))
     symlinkSync(join(root, "node_modules", name), join(directory, "node_modules", name));
-  cpSync(join(root, "node_modules/.perennial-lock"), join(directory, "node_modules/.perennial-lock"));
+  cpSync(join(root, "node_modules/.package-lock.json"), join(directory, "node_modules/.package-lock.json"));
   if (existsSync(join(root, ".cache"))) symlinkSync(join(root, ".cache"), join(directory, ".cache"));
   return directory;
 }
