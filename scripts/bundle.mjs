@@ -12,6 +12,7 @@ import { build } from "esbuild";
 import { bundleOptions, onlyAscii } from "./bundle-options.mjs";
 import { bundlePage } from "./bundle-page.mjs";
 import { licencesOf } from "./licences.mjs";
+import { findSourceCommit } from "./source-commit.mjs";
 
 const root = resolve(import.meta.dirname, "..");
 
@@ -239,6 +240,7 @@ function onlyCommand(name) {
 export async function bundle(dist) {
   rmSync(dist, { recursive: true, force: true });
   mkdirSync(dist, { recursive: true });
+  const commit = JSON.stringify(findSourceCommit(root)?.hash ?? null);
   const make = async (name, options) => {
     const outfile = join(dist, `${name}.cjs`);
     const { metafile } = await build({
@@ -247,6 +249,7 @@ export async function bundle(dist) {
       metafile: true,
       outfile,
       ...options,
+      define: { ...options.define, SOURCE_COMMIT: commit },
       plugins: [...(options.plugins ?? []), withoutReferenceText],
     });
     onlyAscii(outfile);

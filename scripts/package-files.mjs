@@ -1,5 +1,4 @@
 // The contents shared by the packages and the image: the shipped files, Node.js, the licenses and the build timestamp.
-import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { bundle } from "./bundle.mjs";
@@ -7,6 +6,7 @@ import { bundledNode, checkNodeSupport } from "./bundled-node.mjs";
 import { generate } from "./generate.mjs";
 import { licenceSection } from "./licences.mjs";
 import { run } from "./run.mjs";
+import { findSourceCommit } from "./source-commit.mjs";
 
 export const nodeVersion = bundledNode.version;
 
@@ -34,9 +34,7 @@ const shipped = [
 export function sourceDate() {
   const given = process.env["SOURCE_DATE_EPOCH"];
   if (given !== undefined && /^\d+$/.test(given)) return Number(given);
-  const git = spawnSync("git", ["log", "-1", "--format=%ct"], { cwd: root, encoding: "utf8" });
-  const time = git.status === 0 ? Number(git.stdout.trim()) : 0;
-  return time > 0 ? time : 315_532_800;
+  return findSourceCommit(root)?.time ?? 315_532_800;
 }
 
 /** Lists every regular file at or below a path, as `[path relative to base, full path]`. */

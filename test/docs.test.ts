@@ -289,7 +289,9 @@ describe("the documents", () => {
   it("have upgrade notes for each release in the changelog", () => {
     const releases = read("CHANGELOG.md").match(/(?<=^## \[)\d[^\]]*/gm) ?? [];
     const notes = read("docs/install.md").match(/(?<=^### From (?:the )?)\d.*(?= \(`[\da-f]+`\)$)/gm);
-    expect(notes).toEqual(releases.toReversed());
+    const [current, ...earlier] = releases;
+    expect(JSON.parse(read("package.json"))).toMatchObject({ version: current });
+    expect(notes).toEqual(earlier.toReversed());
   });
 
   it("describe each scenario that has a result", () => {

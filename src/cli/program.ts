@@ -1,6 +1,6 @@
 // Builds the tree of commands and options. The implementation of each command is loaded on demand.
 import { Argument, Command, Option } from "commander";
-import { toolVersion } from "../app/version.ts";
+import { toolCommit, toolVersion } from "../app/version.ts";
 import { readAsMonths } from "../core/model/duration.ts";
 import { AppError } from "../core/model/errors.ts";
 import { foreignText } from "../core/model/reason.ts";
@@ -180,10 +180,16 @@ function addVersion(program: Command, { io, messages: words, done }: CommandCont
     .addOption(output(words, "table", "json", "yaml"))
     .action(async ({ output: form }: { readonly output: string }) => {
       const { versions, platform, arch } = process;
-      const data = { version: toolVersion, node: versions.node, platform: `${platform}/${arch}` };
+      const data = {
+        version: toolVersion,
+        commit: toolCommit,
+        node: versions.node,
+        platform: `${platform}/${arch}`,
+      };
       if (form === "json") io.out(renderJson(data));
       else if (form === "yaml") io.out(renderYaml(data));
-      else io.out(`perennial ${toolVersion}\n`);
+      // Scripts read the second word of the only line.
+      else io.out(`perennial ${toolVersion}${toolCommit === null ? "" : ` (commit ${toolCommit})`}\n`);
       await done(Promise.resolve(0));
     });
 }

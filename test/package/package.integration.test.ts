@@ -5,6 +5,7 @@ import { createRequire } from "node:module";
 import { join, resolve } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { bundledNode } from "../../scripts/bundled-node.mjs";
+import { findSourceCommit } from "../../scripts/source-commit.mjs";
 import { zh } from "../../src/report/catalog/zh.ts";
 import { person } from "../support/age.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
@@ -14,6 +15,8 @@ import { describeBundles } from "./bundles-suite.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
+const commit = findSourceCommit(root)?.hash ?? null;
+const versionLine = `perennial ${version}${commit === null ? "" : ` (commit ${commit})`}\n`;
 
 /** Creates a directory that contains only these programs. */
 function pathWith(...programs: readonly string[]): string {
@@ -84,9 +87,12 @@ describe("the packages", () => {
     const tree = fixture("kubeadm-ha-expired/m1");
     expect(run(join(home, "bin/perennial"), ["version"], environment)).toEqual({
       code: 0,
-      out: `perennial ${version}\n`,
+      out: versionLine,
       err: "",
     });
+    const print = (...args: string[]) => run(join(home, "bin/perennial"), args, environment).out;
+    expect(JSON.parse(print("version", "-o", "json"))).toMatchObject({ version, commit });
+    expect(print("--version")).toBe(`perennial ${version}\n`);
     expect(run(join(home, "bin/perennial"), ["check", "--root", tree], environment).code).toBe(3);
     const renewed = run(join(home, "bin/perennial"), ["renew", "--yes", "--root", tree], environment);
     expect(renewed.err).not.toContain("error:");
@@ -114,7 +120,7 @@ describe("the packages", () => {
       ["dash", join(bin, "perennial")],
       ["busybox", "sh", join(bin, "first")],
     ] as const) {
-      expect(run(command, [...words, "version"], environment).out).toBe(`perennial ${version}\n`);
+      expect(run(command, [...words, "version"], environment).out).toBe(versionLine);
     }
   });
 
@@ -152,7 +158,7 @@ describe("the packages", () => {
     expect(readFileSync(join(home, "node/node"))).toEqual(readFileSync(nodeBinary));
     expect(statSync(join(home, "node/node")).mode & 0o777).toBe(0o755);
     const environment = { PATH: pathWith("sh", "readlink") };
-    expect(run(join(home, "bin/perennial"), ["version"], environment).out).toBe(`perennial ${version}\n`);
+    expect(run(join(home, "bin/perennial"), ["version"], environment).out).toBe(versionLine);
     const tree = fixture("kubeadm-ha-expired/m1");
     expect(run(join(home, "bin/perennial"), ["check", "--root", tree], environment).code).toBe(3);
   });

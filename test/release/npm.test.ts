@@ -64,6 +64,9 @@ describe("npm", () => {
     const prefix = freshFolder();
     const source = `git+file://${checkout}`;
     call(prefix, "npm", "install", "-g", "--prefix", prefix, "--prefer-offline", ...quiet, source);
+    const commit = spawnSync("git", ["rev-parse", "HEAD"], { cwd: checkout, encoding: "utf8" }).stdout.trim();
+    const { stdout } = spawnSync(join(prefix, "bin/perennial"), ["version"], { encoding: "utf8" });
+    expect(stdout).toContain(`(commit ${commit})`);
     doesItsJob(join(prefix, "bin/perennial"));
   });
 });
