@@ -1,15 +1,19 @@
 // Writes test/fixtures/released-COMMIT.tar.br: the files that users of a release have on disk, as written by that release.
 //   node scripts/released-fixture.mjs CHECKOUT COMMIT
-// CHECKOUT is an unmodified, built checkout of COMMIT. Needs root, etcd, the Kubernetes servers, MariaDB, PostgreSQL and tar.
+// CHECKOUT is an unmodified, built checkout of COMMIT. Needs root, etcd, the Kubernetes servers, MariaDB, PostgreSQL, sshd,
+// iptables, openssl and tar.
 //
 // OUTPUTS  one/            a control-plane node: before a run, after a finished and a killed run, with a renewed CA, with pending
-//                          signing requests; a saved plan, collected facts, and the record of a run on a running node
+//                          signing requests, with an issued kubeconfig; a saved plan, collected facts, and the record of a run
+//                          on a running node
 //          several/        the same for two nodes with a cluster.yaml
 //          ca-team/        the key of the CA, to sign the requests
 //          hosted-mesh/    the objects of a hosted mesh, with finished and killed runs
 //          tos/            a TOS manager and its database, with a finished and a killed run
 //          repair/, stage/ an interrupted repair of a webhook, and an interrupted API stage of a renewal, with their API objects
 //          rotation/       a paused rotation of all keys
+//          address/        an interrupted address change of two hosts, with etcd's data and the iptables rules
+//          reasons.json    the stored form of the reasons of an address change
 //          daemon/         the daemon's state and history in SQLite; daemon-postgresql/ has the same with a dump of PostgreSQL
 //          http/           the daemon's routes, fields and metrics
 //          configuration/  files that use every configuration key, and profile files
@@ -119,6 +123,9 @@ function makeOne() {
   tool("one/finished", "renew", "--yes", "--ticket", "CHG-1", "--reason", "expired", ...long, ...here);
   cutOff("one/cut-off", "renew", "--yes", ...long, ...here);
   tool("one/before", "plan", "--out", "../plan.json", ...long, ...here);
+  copy("one/finished", "one/issued");
+  const user = ["oncall", "--group", "ops", "--validity", "90y", "--out", "../oncall.conf"];
+  tool("one/issued", "kubeconfig", "issue", ...user, "--yes", ...here);
   mkdirSync(at("ca-team"));
   renameSync(at("one/waiting/etc/kubernetes/pki/ca.key"), at("ca-team/ca.key"));
   tool("one/waiting", "renew", "apiserver", "admin.conf", "--csr-dir", "../requests", ...here);
@@ -150,6 +157,22 @@ function makeCaRenewals() {
   }
 }
 
+/** Records the reasons that 47e9bc97 stores as `reason:CODE` instead of a sentence. */
+async function makeReasons() {
+  const { makeReason } = await load(resolve(checkout, "src/core/model/reason.ts"));
+  const reasons = Object.entries({
+    "expect-address-change": {},
+    "expect-endpoint-change": {},
+    "address-change-missing": {},
+    "address-gone": { name: "192.0.2.11" },
+    "address-still-reported": { node: "m1", name: "192.0.2.11" },
+    "serving-certificate-awaited": { node: "m1" },
+    "volume-stale": { node: "m1", name: "kube-proxy" },
+    "csr-names-refused": { name: "csr-1", names: "m1, 192.0.2.11" },
+  }).map(([code, params]) => ({ code, params, stored: makeReason(code, params) }));
+  writeFileSync(at("reasons.json"), `${JSON.stringify(reasons, null, 1)}\n`);
+}
+
 /** Creates the fixtures that need servers, with the code in test/compatibility/make. */
 async function makeOthers() {
   const release = { executable: perennial, directory: folder };
@@ -163,6 +186,7 @@ async function makeOthers() {
     notify: (await released("daemon/notify/config.ts")).parseNotifyConfig,
   });
   await (await part("operations")).makeOperations(release);
+  await (await part("address-change")).makeAddressChange(release);
   await (await part("tos")).makeTos(release);
   await (await part("hosted-mesh")).makeHostedMesh(release);
   await (await part("daemon")).makeDaemon(release);
@@ -223,6 +247,7 @@ try {
   makeOne();
   makeSeveral();
   makeCaRenewals();
+  await makeReasons();
   await makeOthers();
   await withRunningNode(makeSurface);
   const owner = ["--sort=name", "--owner=0", "--group=0", "--numeric-owner"];

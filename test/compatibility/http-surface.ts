@@ -67,7 +67,8 @@ export async function recordHttpSurface(api: DaemonClient): Promise<Omit<Surface
   await post("/api/plans/ID/reopen", two.id);
   await post("/api/clusters/ID/scan", "two");
   await post("/api/clusters/ID/acknowledge", "two");
-  for (const route of ["/api/login", "/api/tokens"]) await get(route);
+  await post("/api/clusters/ID/operations", "two", { operation: "unknown" });
+  for (const route of ["/api/login", "/api/tokens", "/api/history/export"]) await get(route);
   const openApi = listOpenApiNames(await api.get("/api/openapi.json"));
   return { answers, names: [...listMetrics(`${whileWaiting}\n${afterRun}`), ...openApi] };
 }

@@ -249,7 +249,8 @@ describe.each(releases)("a paused rotation of %s", needs("lab", "mounts", "ip"),
 
 // Real servers use the real clock, so these tests would start to fail when a certificate expires.
 it.each(releases)("the operations of %s have no certificate that expires before 2100", (release) => {
-  const released = unpackRelease(release, "repair", "stage", "rotation");
+  const address = releasesSince("47e9bc97").includes(release) ? ["address"] : [];
+  const released = unpackRelease(release, "repair", "stage", "rotation", ...address);
   const names = readdirSync(released, { recursive: true, encoding: "utf8" });
   const read = (name: string): Buffer => readFileSync(join(released, name));
   const repair = JSON.parse(read("repair/objects.json").toString()) as StoredObjects;

@@ -87,6 +87,7 @@ export function questionsFor(release: string, directory: string): Questions {
     "3ac8961": questionsOf3ac8961,
     "4b34227": questionsOf4b34227,
     "6ed9d155": questionsOf6ed9d155,
+    "47e9bc97": questionsOf47e9bc97,
   });
   const last = added.findIndex(([name]) => name === release);
   const known = last === -1 ? added : added.slice(0, last + 1);
@@ -157,6 +158,35 @@ function questionsOf6ed9d155(directory: string): Questions {
     "check of an interrupted run": ["check", "--root", at("one/cut-off"), ...json],
     "rotate without --probe": ["rotate", "ca", "--yes", ...node, ...json],
     "profile lint": ["profile", "lint", at("configuration/profile-extended.yaml")],
+  };
+}
+
+function questionsOf47e9bc97(directory: string): Questions {
+  const at = (path: string): string => join(directory, path);
+  const json = ["-o", "json"];
+  const node = ["--root", at("one/before")];
+  const issued = ["--root", at("one/issued")];
+  const issue = ["kubeconfig", "issue", ...issued, "--yes", "--out"];
+  return {
+    "plan --ca": ["plan", "--ca", "ca", "--ca-validity", "101y", ...node, ...json],
+    "plan with a short lifetime": ["plan", "--validity", "1h", ...node, ...json],
+    // Refused, because the node has the key of the CA.
+    "csr generate": [
+      "csr",
+      "generate",
+      "apiserver",
+      "--out",
+      at("scratch/csr"),
+      "--root",
+      at("scratch"),
+      ...json,
+    ],
+    "csr migrate-kubelets without --probe": ["csr", "migrate-kubelets", "--yes", ...node, ...json],
+    "change-address with an invalid argument": ["change-address", "nonsense", ...node, ...json],
+    "change-address without --probe": ["change-address", "192.0.2.11=192.0.2.21", "--yes", ...node, ...json],
+    "check with an issued kubeconfig": ["check", ...issued, ...json],
+    "kubeconfig issue to an existing file": [...issue, at("one/oncall.conf"), "oncall"],
+    "kubeconfig issue for a reserved name": [...issue, at("scratch/reserved.conf"), "system:admin"],
   };
 }
 

@@ -11,6 +11,7 @@ const archives = {
   "3ac8961": { file: "released-0.1.0.tar.gz", decompress: gunzipSync },
   "4b34227": { file: "released-4b34227.tar.br", decompress: brotliDecompressSync },
   "6ed9d155": { file: "released-6ed9d155.tar.br", decompress: brotliDecompressSync },
+  "47e9bc97": { file: "released-47e9bc97.tar.br", decompress: brotliDecompressSync },
 };
 
 export type ReleaseName = keyof typeof archives;

@@ -47,6 +47,16 @@ globalCluster: {kubeconfig: kube/global, context: global}
 nodes: [{name: m1, local: true}]
 renewalPolicy: {renew: auto, authorities: [etcd-ca], before: 45d, afterCrash: wait, windows: [{from: "22:00", to: "02:00"}]}
 `,
+  "cluster-approvals.yaml": `apiVersion: perennial/v1
+kind: Cluster
+name: reviewed
+requiredApprovals: 2
+copies: []
+nodes: [{name: m1, local: true}]
+renewalPolicy: {renew: manual, kubeletCsrs: auto, before: 720h30m, windows: [{days: [Sat], from: "22:00", to: "24:00"}]}
+`,
+  "web-defaults.yaml": `rate_limit: {burst: 100}
+`,
   "cluster-kubeconfig.yaml": `apiVersion: perennial/v1
 kind: Cluster
 name: managed

@@ -26,9 +26,7 @@ import {
   waitForNode,
 } from "../running-node.ts";
 import { startWebhookBackend, webhook } from "../webhook-backend.ts";
-import { copy, type Release, write } from "./release.ts";
-
-const yearSeconds = 365 * 86_400;
+import { copy, longLivedKubeadmConfig, longLivedLab, type Release, write } from "./release.ts";
 
 interface Recording {
   readonly directory: string;
@@ -83,15 +81,9 @@ async function makeLab(directory: string, assets: string | null): Promise<void> 
     endpoint: "127.0.0.1",
     ports,
     runtime: "cri",
-    keySpec: "ECDSA-P256",
-    issuedAt: Date.UTC(2025, 0, 1),
-    validitySeconds: 90 * yearSeconds,
-    caValiditySeconds: 100 * yearSeconds,
+    ...longLivedLab,
   });
-  writeFileSync(
-    join(root, "etc/kubernetes/kubeadm-config.yaml"),
-    `apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\ncertificateValidityPeriod: ${90 * 365 * 24}h\n`,
-  );
+  writeFileSync(join(root, "etc/kubernetes/kubeadm-config.yaml"), longLivedKubeadmConfig);
   // The simulated controllers roll out the Deployments, as they do in the tests.
   const manifest = join(root, "etc/kubernetes/manifests/kube-controller-manager.yaml");
   const flags = "- kube-controller-manager\n    - --controllers=serviceaccount\n";

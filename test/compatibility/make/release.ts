@@ -22,6 +22,19 @@ export interface RunOptions {
 /** Certificates that stay valid for the lifetime of the fixture. */
 export const longLived = ["--validity", "90y", "--key-algorithm", "ECDSA-P256"];
 
+const yearSeconds = 365 * 86_400;
+
+/** The options for a lab whose certificates stay valid for the lifetime of the fixture. */
+export const longLivedLab = {
+  keySpec: "ECDSA-P256",
+  issuedAt: Date.UTC(2025, 0, 1),
+  validitySeconds: 90 * yearSeconds,
+  caValiditySeconds: 100 * yearSeconds,
+};
+
+/** Gives renewed certificates a long lifetime in commands that have no `--validity`. */
+export const longLivedKubeadmConfig = `apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\ncertificateValidityPeriod: ${90 * 365 * 24}h\n`;
+
 export const environment = { PATH: process.env["PATH"], LANG: "C" };
 
 export async function run(
