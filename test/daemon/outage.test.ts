@@ -39,7 +39,7 @@ interface Case {
   /** The certificate that has expired, and on which nodes. */
   readonly expired?: readonly [name: string, nodes: readonly string[]];
   readonly findings?: readonly AnyFinding[];
-  readonly status: "down" | "due" | "healthy";
+  readonly status: "down" | "due" | "healthy" | "unreachable";
   readonly runs: 0 | 1;
 }
 
@@ -111,6 +111,12 @@ const cases: readonly Case[] = [
     status: "due",
     runs: 0,
   })),
+  {
+    title: "the SSH servers refuse to forward the probes",
+    findings: on(all, finding("health-unknown", {}), "warning"),
+    status: "unreachable",
+    runs: 0,
+  },
   { title: "admin.conf has expired", expired: ["admin.conf", all], status: "due", runs: 0 },
   {
     title: "the schedulers' self-signed metrics certificates have expired",

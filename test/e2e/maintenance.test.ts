@@ -24,6 +24,33 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     await cluster.prove();
   });
 
+  it("are left unchanged, and not reported as down, while sshd refuses forwarding", async () => {
+    const cluster = await getCluster();
+    const enter = await initOnM1(cluster);
+    const before = storedFiles(cluster);
+    const editSshd = async (script: string): Promise<void> => {
+      for (const host of ["m2", "m3"]) {
+        await cluster.exec(host, `sed -i '${script}' /etc/ssh/sshd_config && systemctl restart ssh`);
+        await expect.poll(() => cluster.ssh(host, "true")).toMatchObject({ code: 0 });
+      }
+    };
+    try {
+      await editSshd("1i AllowTcpForwarding no");
+
+      const refused = await cluster.ssh("m1", `${enter} && ${renewAll}`);
+      const verified = await cluster.ssh("m1", `${enter} && perennial verify -f cluster.yaml -o json`);
+
+      expect(refused.code, refused.out + refused.err).toBe(4);
+      expect(refused.err).toMatch(/m2, m3.*AllowTcpForwarding/s);
+      expect(verified.out).toContain("health-unknown");
+      expect(verified.out).not.toMatch(/etcd-(cluster-)?unwell|process-down/);
+      expect(storedFiles(cluster)).toEqual(before);
+    } finally {
+      await editSshd("/^AllowTcpForwarding no$/d");
+    }
+    await cluster.exec("m1", `${enter} && perennial plan --all -f cluster.yaml`);
+  });
+
   it("finish a killed renewal with the advised command", byDefaultAndOnAllPlatforms, async () => {
     const cluster = await getCluster();
     const enter = await initOnM1(cluster);

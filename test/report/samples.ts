@@ -169,6 +169,7 @@ export function findingSamples(text: string) {
     "served-expired": { endpoint: text, consumer: text, serialHex: "0a", notAfter: at, storedNotAfter: null },
     "endpoint-unreachable": { endpoint: text, consumer: text, reason: foreignText(text) },
     "process-down": { consumer: text, state: "unwell", detail: foreignText(text) },
+    "health-unknown": {},
     "process-unseen": { consumer: text, through: text },
     "process-holds-old": {
       consumer: text,
@@ -431,6 +432,7 @@ export function errorSamples(text: string) {
     "bounce-failed": { consumer: text, stage: "served", where: text, reason: foreignText(text) },
     "gate-refused": { step: text, node: text, objections: [{ code: "no-leader", node: text }] },
     "node-failed": { step: text, node: text, outcome: "rolled-back", done: [text] },
+    "tunnel-refused": { nodes: ["m2", "m3"] },
     "run-lacks-quorum": { run: "20261122T160000Z-0a1b2c", members: "m2 (192.0.2.12), 192.0.2.13" },
     "nodes-not-ready": {
       step: text,

@@ -347,6 +347,8 @@ export interface ErrorParams {
     readonly reason: EndpointFault;
     readonly detail: Reason;
   };
+  /** The SSH servers of `nodes` refuse to forward connections, so the health of their components is unknown. */
+  "tunnel-refused": { readonly nodes: readonly string[] };
   /** `status` is the gRPC status code (0 to 16), `message` the server's message. */
   "rpc-failed": {
     readonly endpoint: string;

@@ -276,6 +276,9 @@ function describeIncompleteScan(
   const base = { severity: "warning", detail: null, ...scanAgain } as const;
   const nodes = listUnreachableNodes(scan);
   if (nodes.length > 0) return { ...base, status: "unreachable", reason: { code: "node-silent", nodes } };
+  const unprobed = listFindings(scan, "health-unknown").map(({ node }) => node);
+  if (unprobed.length > 0)
+    return { ...base, status: "unreachable", reason: { code: "health-unknown", nodes: unprobed } };
   if (hasUnlistedWebhooks(scan)) return { ...base, status: "unreachable", reason: { code: "not-inspected" } };
   if (scanning.outdatedBy === null && now < staleAt(scan, settings)) return null;
   return { ...base, status: "stale", reason: { code: "scan-outdated", at: scan.at } };

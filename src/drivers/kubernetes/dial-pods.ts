@@ -33,5 +33,5 @@ export function dialPods(client: KubeClient, namespace: string): Dial {
 }
 
 function unreachable(endpoint: string, detail: Reason): AppError<"endpoint-unreachable"> {
-  return new AppError("endpoint-unreachable", { endpoint, reason: "not-forwarded", detail });
+  return new AppError("endpoint-unreachable", { endpoint, reason: "closed", detail });
 }

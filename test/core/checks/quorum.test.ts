@@ -12,7 +12,7 @@ import {
   chooseNextLeader,
 } from "../../../src/core/checks/nodes/quorum.ts";
 import type { MemberReading, MemberStatus } from "../../../src/core/model/cluster/quorum.ts";
-import { foreignText } from "../../../src/core/model/reason.ts";
+import { foreignText, makeReason } from "../../../src/core/model/reason.ts";
 
 function status(id: number, voters: number, change: Partial<MemberStatus> = {}): MemberStatus {
   return {
@@ -49,6 +49,12 @@ function codes(objections: readonly { readonly code: string }[]): readonly strin
 }
 
 describe("the quorum", () => {
+  it("is not known to be lost while members behind a refused tunnel could form it", () => {
+    const refused = { node: "m3", answer: { unreachable: makeReason("ssh-forwarding-disabled") } };
+    expect(lacksEtcdQuorum(cluster(3, { 2: "down" }).with(2, refused))).toBe(false);
+    expect(lacksEtcdQuorum(cluster(3, { 1: "down", 2: "down" }).with(2, refused))).toBe(true);
+  });
+
   it("matches the table in etcd's documentation", () => {
     expect([1, 2, 3, 4, 5, 6, 7].map((n) => [n, quorumSize(n), n - quorumSize(n)])).toEqual([
       [1, 1, 0],

@@ -1,5 +1,6 @@
 // Plans a renewal, or the installation of externally signed certificates, from a snapshot.
 import type { Facts, SlotFacts } from "../../../core/checks/facts.ts";
+import { hasRefusedTunnel } from "../../../core/checks/nodes/refused-tunnels.ts";
 import type { BatchSize, MinReady } from "../../../core/model/cluster/readiness.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, codedError, isAppError } from "../../../core/model/errors.ts";
@@ -76,10 +77,16 @@ export function listPlanNeeds(
   };
 }
 
-/** Adds the clock evidence and a supplied CA key to the facts. @throws AppError `refused` if no node could be read */
+/**
+ * Adds the clock evidence and a supplied CA key to the facts. Every planner gets its facts here, and takes a failed probe for a
+ * failed process.
+ * @throws AppError `refused` if no node could be read, `tunnel-refused` if a node could not be probed
+ */
 export function withPlanFacts(snapshot: Snapshot): SnapshotWithFacts {
   const { facts, clock, authorityKey } = snapshot;
   if (facts === null) throw new AppError("refused", { refusals: unreachableNodes(snapshot) });
+  const nodes = snapshot.live.filter(hasRefusedTunnel).map(({ inventory }) => inventory.node);
+  if (nodes.length > 0) throw new AppError("tunnel-refused", { nodes });
   return { ...snapshot, facts: { ...facts, ...(clock && { clock }), ...(authorityKey && { authorityKey }) } };
 }
 

@@ -37,7 +37,8 @@ import {
 import { rememberPaths } from "../../target/remember-paths.ts";
 import { findRuns, findOpenRun, readRunPlan, runPlaces, type FoundRun } from "../../target/run-copies.ts";
 import { preflightState } from "../../target/state-preflight.ts";
-import { type Target, singlePlace } from "../../target/target.ts";
+import { type Target, singlePlace, placeOfNode } from "../../target/target.ts";
+import { preflightTunnels } from "../../target/tunnel-preflight.ts";
 import { preflightFiles } from "./file-preflight.ts";
 import { refuseStrandedRun } from "./stranded-run.ts";
 
@@ -76,9 +77,10 @@ export async function applyPlan(
   await endUntouchedRuns(target, runs, options);
   const run = async (ports: EnginePorts, stores: Stores): Promise<RunResult> => {
     await allInOrder([
+      preflightTunnels(target, plan),
       preflightState(target, plan, ports),
       preflightFiles(plan, stores),
-      preflightProcesses(plan, ports),
+      preflightProcesses(plan, ports, (node) => !recent && placeOfNode(target, node).isRemote === true),
     ]);
     await preflightArchives(plan, ports.store);
     // Record the paths before the run, so that they are also recorded if the run is interrupted and resumed.
@@ -97,6 +99,7 @@ export async function dryRunPlan(target: Target, plan: Plan, options: RunOptions
   refuseShortLifetimes(plan, { policy: target.cluster?.upkeep, existing: null });
   await refuseWhileOpen(target, plan);
   await checkClockForRun(target, plan, options);
+  await preflightTunnels(target, plan);
   if (plan.repair) {
     return withPlan(target, plan, async (ports) => {
       await preflightState(target, plan, ports);
@@ -227,13 +230,19 @@ export async function checkClockForRun(
 
 /**
  * Rejects a plan if Perennial would be unable to start one of the processes that the plan restarts.
- * @throws AppError `refused`
+ * @param mayHaveLostRuntime true for a node whose SSH server may have stopped forwarding the runtime's socket since the plan
+ * @throws AppError `refused`, `process-unknowable`
  */
-async function preflightProcesses(plan: Plan, { live }: EnginePorts): Promise<void> {
+async function preflightProcesses(
+  plan: Plan,
+  { live }: EnginePorts,
+  mayHaveLostRuntime: (node: string) => boolean,
+): Promise<void> {
   if (live === undefined) return;
   const nodes = nodesOfSteps(plan);
   const results = await inParallel(listRestartSteps(plan), maxConcurrentNodes, async ({ id, consumer }) => {
     const node = nodes.get(id) ?? "";
+    if (mayHaveLostRuntime(node)) await live(node).processes.observe(consumer);
     const startability = await live(node).processes.startability(consumer);
     const isRefused = startability.state === "cannot";
     return isRefused ? [notStartable({ node, consumer, ...startability })] : [];

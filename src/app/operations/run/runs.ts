@@ -39,6 +39,7 @@ import {
 } from "../../target/engine-ports.ts";
 import { findRuns, findOpenRun, runPlaces, readFromFirstPlace } from "../../target/run-copies.ts";
 import { mainState, placeOfNode, type Target } from "../../target/target.ts";
+import { preflightTunnels } from "../../target/tunnel-preflight.ts";
 import { checkClockForRun, refuseOtherTarget } from "./apply.ts";
 import { summarizeRun } from "./run-summary.ts";
 import { refuseStrandedRun } from "./stranded-run.ts";
@@ -94,7 +95,10 @@ export async function resume(
   // A rollback does not depend on the clock.
   const overruled = view.state === "rolling-back" ? [] : await checkClockForRun(target, plan, options);
   try {
-    const result = await withPlan(target, plan, (ports) => resumeRun(ports, id, { ...options, overruled }));
+    const result = await withPlan(target, plan, async (ports) => {
+      await preflightTunnels(target, plan);
+      return resumeRun(ports, id, { ...options, overruled });
+    });
     return { result, plan };
   } catch (error) {
     // Another operator has finished the run in the meantime.
@@ -171,9 +175,13 @@ export async function rollback(
   options: RunOptions & { readonly acceptExpired: boolean },
 ): Promise<RunResult> {
   const id = await undoableRun(target, run);
-  const { plan } = await showRunOf(target, id);
+  const { plan, view } = await showRunOf(target, id);
   refuseOtherTarget(target, plan);
-  return withPlan(target, plan, (ports) => rollbackRun(ports, id, options));
+  return withPlan(target, plan, async (ports) => {
+    // Before `all-staged`, a run has only temporary files to remove.
+    if (view.allStaged) await preflightTunnels(target, plan);
+    return rollbackRun(ports, id, options);
+  });
 }
 
 export interface ClosedRun {

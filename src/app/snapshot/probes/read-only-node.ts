@@ -1,5 +1,6 @@
 // Probes a node of a read-only distribution. It only fetches the certificates that the standard listeners present.
 import type { Facts } from "../../../core/checks/facts.ts";
+import { isTunnelRefusal } from "../../../core/checks/nodes/refused-tunnels.ts";
 import { isStored } from "../../../core/checks/verify/verify.ts";
 import type { RunningState } from "../../../core/model/checks/verification.ts";
 import type {
@@ -36,16 +37,18 @@ export async function probeReadOnlyNode(
   node: string,
   probes: Pick<Probes, "served">,
 ): Promise<RunningState> {
+  const probed = new Map<string, ServedFacts>();
   const results = await Promise.all(
     listeners.map(async ([consumer, port]): Promise<readonly RespondingEndpoint[]> => {
       const endpoint = { scheme: "https", host: "127.0.0.1", port, serverName: null } as const;
       const served = await probes.served(endpoint);
+      const id = `${node}/${consumer}/127.0.0.1:${port}`;
+      if (served.state === "served" || isTunnelRefusal(served.reason)) probed.set(id, served);
       if (served.state !== "served") return [];
       const stored = [...facts.slots.values()].find(
         ({ slot, certificate }) =>
           slot.node === node && certificate.state === "present" && isStored(certificate.value.leaf, served),
       );
-      const id = `${node}/${consumer}/127.0.0.1:${port}`;
       return [{ id, consumer, endpoint, slot: stored?.slot.id ?? null, served }];
     }),
   );
@@ -65,7 +68,7 @@ export async function probeReadOnlyNode(
     live: {
       inventory: { node, processes, etcd: null, runtimeEndpoint: null },
       processes: new Map(processes.map((process) => [process.consumer, seenBy(process)])),
-      served: new Map(answered.map(({ id, served }) => [id, served])),
+      served: probed,
     },
     restarts: [],
     etcd: { state: "skipped" },

@@ -3,6 +3,7 @@ import type { NodeName } from "../../model/address.ts";
 import type { MemberReading, MemberStatus, EtcdGateProblem } from "../../model/cluster/quorum.ts";
 import { distinct } from "../../model/distinct.ts";
 import { foreignText } from "../../model/reason.ts";
+import { hasUnknownHealth } from "./refused-tunnels.ts";
 
 /** The number of entries that a healthy member may lag behind during writes. etcd's own warning starts at 5,000. */
 const maxBehind = 1000n;
@@ -86,9 +87,10 @@ export function othersInstability(
   );
 }
 
-/** Checks whether etcd has already lost its quorum, in which case stopping a member does not cause an outage. */
+/** Checks whether etcd is known to have lost its quorum, in which case stopping a member does not cause an outage. */
 export function lacksEtcdQuorum(readings: readonly MemberReading[]): boolean {
-  return checkEtcdQuorum(readings).length > 0;
+  const { healthy, voters } = countVoters(readings);
+  return healthy + readings.filter(hasUnknownHealth).length < quorumSize(voters);
 }
 
 /**

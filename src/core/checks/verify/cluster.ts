@@ -3,8 +3,10 @@ import { fileAddress, type NodeName } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { EtcdReport, ObservationResult, VerificationResult } from "../../model/checks/verification.ts";
 import type { EtcdClient, MemberReading, MemberStatus, EtcdGateProblem } from "../../model/cluster/quorum.ts";
+import { makeReason } from "../../model/reason.ts";
 import { createFindingFactory } from "../finding-factory.ts";
-import { findEtcdInstability, checkEtcdQuorum, countVoters } from "../nodes/quorum.ts";
+import { findEtcdInstability, checkEtcdQuorum, countVoters, lacksEtcdQuorum } from "../nodes/quorum.ts";
+import { hasUnknownHealth } from "../nodes/refused-tunnels.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {
@@ -51,6 +53,10 @@ export function etcdClusterFindings(
 /** Returns the verification result for the etcd cluster as a whole. Returns an empty list if no node runs etcd. */
 export function etcdClusterProofs(readings: readonly MemberReading[]): readonly VerificationResult[] {
   if (readings.length === 0) return [];
+  if (readings.some(hasUnknownHealth) && objectionsTo(readings).length === 0) {
+    const reason = makeReason("ssh-forwarding-disabled");
+    return [{ kind: "members", subject: "etcd", outcome: "skipped", evidence: { code: "reason", reason } }];
+  }
   const isHealthy = findEtcdInstability(readings).length === 0 && checkEtcdQuorum(readings).length === 0;
   const outcome = isHealthy ? "proved" : "failed";
   return [
@@ -61,7 +67,7 @@ export function etcdClusterProofs(readings: readonly MemberReading[]): readonly 
 function objectionsTo(readings: readonly MemberReading[]): readonly EtcdGateProblem[] {
   return [
     ...findEtcdInstability(readings).filter(({ code }) => !singleMemberProblems.has(code)),
-    ...checkEtcdQuorum(readings).filter(({ code }) => code === "too-few-voters"),
+    ...checkEtcdQuorum(readings).filter(({ code }) => code === "too-few-voters" && lacksEtcdQuorum(readings)),
   ];
 }
 

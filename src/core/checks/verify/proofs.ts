@@ -10,6 +10,7 @@ import type { LiveFacts, ProcessSlot, ServingEndpoint } from "../../model/cluste
 import { isExpired } from "../../model/pki/validity.ts";
 import { type Reason, foreignText, makeReason } from "../../model/reason.ts";
 import type { Facts } from "../facts.ts";
+import { isTunnelRefusal } from "../nodes/refused-tunnels.ts";
 import { classifyFailure } from "./stopped-failures.ts";
 import { isStored, shownEndpoint, storedFor } from "./verify.ts";
 
@@ -62,7 +63,7 @@ function processProof(
   const isIdle = isOther === true && seen?.hasFailed !== true;
   return {
     ...proof,
-    outcome: isUnseen || isIdle ? "skipped" : "failed",
+    outcome: isUnseen || isIdle || isTunnelRefusal(reason) ? "skipped" : "failed",
     evidence: { code: "reason", reason },
   };
 }
@@ -71,8 +72,7 @@ function servedProof(facts: Facts, live: LiveFacts, endpoint: ServingEndpoint): 
   const served = live.served.get(endpoint.id);
   const proof = { kind: "served", subject: `${endpoint.consumer} ${shownEndpoint(endpoint)}` } as const;
   if (served === undefined) return { ...proof, outcome: "skipped", evidence: notQueried };
-  if (served.state === "unreachable")
-    return { ...proof, outcome: "failed", evidence: { code: "reason", reason: served.reason } };
+  if (served.state === "unreachable") return { ...proof, ...describeFailure(served.reason) };
   const stored = storedFor(facts, endpoint);
   const same = stored === null ? null : isStored(stored, served);
   const { serialHex, notAfter } = served;
@@ -81,6 +81,10 @@ function servedProof(facts: Facts, live: LiveFacts, endpoint: ServingEndpoint): 
     outcome: same !== false && !isExpired(served, facts.at) ? "proved" : "failed",
     evidence: { code: "serves", serialHex, notAfter, isStored: same },
   };
+}
+
+function describeFailure(reason: Reason): Pick<VerificationResult, "outcome" | "evidence"> {
+  return { outcome: isTunnelRefusal(reason) ? "skipped" : "failed", evidence: { code: "reason", reason } };
 }
 
 function toVerificationResult<T>(
@@ -94,8 +98,7 @@ function toVerificationResult<T>(
     const evidence = because === undefined ? notQueried : { ...notQueried, because };
     return { kind, subject, outcome: "skipped", evidence };
   }
-  if (observation.state === "failed")
-    return { kind, subject, outcome: "failed", evidence: { code: "reason", reason: observation.reason } };
+  if (observation.state === "failed") return { kind, subject, ...describeFailure(observation.reason) };
   const [isHealthy, evidence] = evaluate(observation.value);
   // A check that counted no items has verified nothing.
   if (evidence.code === "counted" && evidence.count === 0)

@@ -23,6 +23,7 @@ import {
 import { type Facts, isSlotExpired } from "../facts.ts";
 import { createFindingFactory } from "../finding-factory.ts";
 import { findConsumerKind } from "../nodes/consumers.ts";
+import { hasRefusedTunnel, isTunnelRefusal } from "../nodes/refused-tunnels.ts";
 import { findReloadSupport } from "../restart/reloads.ts";
 import { checkStaleProcess, describeSupervisor } from "./stale-process.ts";
 import { sweepFindings } from "./sweep-findings.ts";
@@ -65,6 +66,8 @@ declare module "../../model/checks/finding.ts" {
       /** Set for a failed unit that no profile lists, which `renew` does not start. */
       readonly hasFailed?: true;
     };
+    /** The node's SSH server refused to forward a probe. */
+    "health-unknown": Readonly<Record<never, never>>;
     /** It is unknown whether the process is running. */
     "process-unseen": { readonly consumer: string; readonly through: string };
     /** `detail` is the reason, the alarm type or etcd's own message. It is empty for `no-leader`. */
@@ -83,13 +86,14 @@ export function verify(facts: Facts, running: RunningState): readonly AnyFinding
   const { node, processes } = running.live.inventory;
   const report = reporter(facts, node);
   return [
+    ...(hasRefusedTunnel(running.live) ? [report("sshd", "")("health-unknown", "warning", {})] : []),
     ...processes.flatMap((component) => [
       ...processFindings(facts, running, component),
       ...component.endpoints.flatMap((endpoint) => servedFindings(facts, running, { component, endpoint })),
       ...checkStaleProcess(facts, running, component, report(component.consumer, component.manifest ?? "")),
     ]),
     ...etcdFindings(running, report("etcd", "")),
-    ...(running.write.state === "failed"
+    ...(running.write.state === "failed" && !isTunnelRefusal(running.write.reason)
       ? [
           report("kube-apiserver", "")("api-not-writable", "critical", {
             reason: running.write.reason,
@@ -149,6 +153,8 @@ function processFindings(facts: Facts, { live }: RunningState, process: ProcessS
         ]
       : [];
   if (seen === undefined || seen.state === "unknown") {
+    // The runtime's socket is behind the same SSH server, which already has a finding.
+    if (hasRefusedTunnel(live)) return [];
     // A process that listens is running. Only its start time is unknown.
     const isListening = endpoints.some(({ id }) => live.served.get(id)?.state === "served");
     return [
@@ -161,7 +167,7 @@ function processFindings(facts: Facts, { live }: RunningState, process: ProcessS
   }
   if (seen.state !== "running")
     return [report("process-down", "critical", { consumer, state: seen.state, detail: noReason, ...runBy })];
-  if (seen.healthFailure === null) return [];
+  if (seen.healthFailure === null || isTunnelRefusal(seen.healthFailure)) return [];
   return [
     report("process-down", "critical", { consumer, state: "unwell", detail: seen.healthFailure, ...runBy }),
   ];
@@ -184,6 +190,7 @@ function servedFindings(
   );
   const where = shownEndpoint(endpoint);
   if (served.state === "unreachable") {
+    if (isTunnelRefusal(served.reason)) return [];
     const state = live.processes.get(consumer)?.state;
     // A process that is down already has a finding.
     if (state === "absent" || state === "exited" || state === "off") return [];
@@ -251,7 +258,7 @@ export function shownEndpoint({ endpoint }: ServingEndpoint): string {
 
 function etcdFindings({ etcd, live, client }: RunningState, report: Report): readonly AnyFinding[] {
   const runBy = { ...describeSupervisor(live, "etcd"), ...(client && { client }) };
-  if (etcd.state === "skipped") return [];
+  if (etcd.state === "skipped" || (etcd.state === "failed" && isTunnelRefusal(etcd.reason))) return [];
   if (etcd.state === "failed")
     return [report("etcd-unwell", "critical", { problem: "no-status", detail: etcd.reason, ...runBy })];
   const { hasLeader, alarms, errors, readFailure } = etcd.value;

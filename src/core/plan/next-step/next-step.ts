@@ -68,6 +68,7 @@ function blockingStep(findings: readonly AnyFinding[]): NextStep | null {
   return (
     withCode("run-locked") ??
     (findings.some(isPermissionFinding) ? { code: "run-as-root" } : null) ??
+    withCode("health-unknown") ??
     (own === undefined ? null : { code: "resume", needsProbe: own.params.needsProbe === true }) ??
     // A renewal under a renamed CA would sign certificates that the other nodes reject.
     withCode("run-unfinished", "journal-unreadable", "authority-renamed")

@@ -52,6 +52,7 @@ export const processesAdvice = {
       readLog(params, tool),
       params.hasFailed ? startFailedUnit(params.unit ?? params.consumer) : explainLogs(tool, node),
     ],
+    "health-unknown": () => [note("allow-forwarding")],
     "process-unseen": () => [note("name-runtime", { option: flags.runtime })],
     "process-holds-old": ({ params, tool }) =>
       params.isManual

@@ -38,6 +38,11 @@ export const processesWords = {
           ? `${p.consumer} is running but unhealthy: ${p.detail}`
           : `${p.consumer} ${p.state === "exited" ? "has exited and has not been restarted yet" : "is not running"}`,
     },
+    "health-unknown": {
+      meaning: "A node's SSH server does not forward health checks. Its components may be healthy.",
+      message: () =>
+        "the SSH server refuses TCP forwarding, so the health of the node's components is unknown",
+    },
     "process-unseen": {
       meaning: "Perennial could not determine whether a component is running.",
       message: ({ params: p }) =>

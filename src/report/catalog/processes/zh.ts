@@ -37,6 +37,10 @@ export const processesWords: Translation<typeof englishWords> = {
           ? `${p.consumer} 正在运行但不健康：${p.detail}`
           : `${p.consumer} ${p.state === "exited" ? "已退出，尚未重新启动" : "未在运行"}`,
     },
+    "health-unknown": {
+      meaning: "节点的 SSH 服务不转发健康检查的连接。其组件可能是健康的。",
+      message: () => "SSH 服务拒绝 TCP 转发，因此该节点上组件的健康状态未知",
+    },
     "process-unseen": {
       meaning: "无法确定组件是否在运行。",
       message: ({ params: p }) =>

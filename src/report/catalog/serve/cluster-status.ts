@@ -36,6 +36,7 @@ export type ClusterStatusReason =
   | { readonly code: "valid-until"; readonly at: number }
   /** The cluster could not be scanned. The detail `said` has the error message. */
   | { readonly code: "no-answer"; readonly since: number }
+  | { readonly code: "health-unknown"; readonly nodes: readonly string[] }
   | { readonly code: "node-silent"; readonly nodes: readonly string[] }
   | { readonly code: "file-broken"; readonly path: string }
   | { readonly code: "not-read-yet" }

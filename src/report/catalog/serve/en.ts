@@ -51,6 +51,7 @@ const reasons = (now: number): MessagesOf<ClusterStatusReason> => {
     "not-inspected": () => "The webhooks could not be checked.",
     undoing: () => "Rollback in progress.",
     "no-answer": ({ since }) => `No response since ${moment(since)}.`,
+    "health-unknown": ({ nodes }) => `Health unknown: SSH forwarding is refused on ${nodes.join(", ")}.`,
     "node-silent": ({ nodes }) => `No response from ${nodes.join(", ")}.`,
     "file-broken": () => "The cluster file is invalid.",
     "not-read-yet": () => "Not scanned yet.",

@@ -41,6 +41,7 @@ export const serveZh: typeof serveEn = {
       "not-inspected": () => "无法检查 Webhook。",
       undoing: () => "正在回滚。",
       "no-answer": ({ since }) => `自 ${moment(since)} 起无响应。`,
+      "health-unknown": ({ nodes }) => `健康状态未知：${nodes.join("、")} 拒绝 SSH 转发。`,
       "node-silent": ({ nodes }) => `${nodes.join("、")} 无响应。`,
       "file-broken": () => "集群文件有错误。",
       "not-read-yet": () => "尚未扫描。",

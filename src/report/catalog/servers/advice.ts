@@ -26,6 +26,7 @@ function readJournal(command: string): Action {
 }
 
 function adviseEndpoint({ endpoint, reason }: ErrorParams["endpoint-unreachable"]): readonly Action[] {
+  if (reason === "not-forwarded") return [note("allow-forwarding")];
   const isSilent = ["refused", "no-such-host", "no-route", "timeout", "not-tls"].includes(reason);
   const [, address = ""] = /^https:\/\/(.+)$/.exec(endpoint) ?? [];
   return [
@@ -95,6 +96,7 @@ export const serversAdvice = {
       ...resumeOrRollBack(tool),
     ],
     "command-failed": () => [note("run-by-hand")],
+    "tunnel-refused": () => [note("allow-forwarding")],
     "endpoint-unreachable": adviseEndpoint,
     "rpc-failed": (_, tool) => [
       onControlPlane(readLog({ consumer: "etcd" }, tool)),

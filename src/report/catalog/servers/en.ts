@@ -51,6 +51,11 @@ export const serversWords = {
         "run-by-hand": "run the failed command manually and read its output",
       },
     },
+    "tunnel-refused": {
+      meaning: "An operation was refused, because a node's SSH server does not forward its health checks.",
+      message: ({ nodes }) =>
+        `cannot check the health of the components on ${nodes.join(", ")}: the SSH server refuses TCP forwarding`,
+    },
     "endpoint-unreachable": {
       meaning: "A request to an endpoint failed before it returned a valid response.",
       message: (p) => `failed to query ${p.endpoint}: ${reasons[faultReasons[p.reason]]} (${p.detail})`,

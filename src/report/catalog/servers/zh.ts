@@ -49,6 +49,10 @@ export const serversWords: Translation<typeof englishWords> = {
         "run-by-hand": "请手动执行失败的命令并查看输出",
       },
     },
+    "tunnel-refused": {
+      meaning: "节点的 SSH 服务不转发健康检查的连接，操作被拒绝。",
+      message: ({ nodes }) => `无法检查 ${nodes.join("、")} 上组件的健康状态：SSH 服务拒绝 TCP 转发`,
+    },
     "endpoint-unreachable": {
       meaning: "对端点的请求失败，未得到有效响应。",
       message: (p) => `无法查询 ${p.endpoint}：${reasons[faultReasons[p.reason]]}（${p.detail}）`,

@@ -15,7 +15,7 @@ import type {
   ProcessSlot,
   ServedFacts,
 } from "../../../../src/core/model/cluster/live.ts";
-import { foreignText } from "../../../../src/core/model/reason.ts";
+import { foreignText, makeReason } from "../../../../src/core/model/reason.ts";
 import { decideRestarts } from "../../../../src/core/plan/common/restarts.ts";
 import { controlPlane, day, factsOf, servedWith, today } from "../../../support/control-plane.ts";
 
@@ -144,6 +144,23 @@ const sweep: ClusterScan = {
 };
 
 describe("verify", () => {
+  it("reports refused tunnels once, as unknown health, and still reports an exited process", () => {
+    const reason = makeReason("ssh-forwarding-disabled");
+    const world: World = {
+      served: { "m1/kube-apiserver/6443": { state: "unreachable", reason } },
+      processes: { "kube-apiserver": { healthFailure: reason }, "kube-scheduler": { state: "exited" } },
+      etcd: { state: "failed", reason },
+      write: { state: "failed", reason },
+    };
+    expect(reported(world).map(([code, , name]) => `${code} ${name}`)).toEqual([
+      "health-unknown sshd",
+      "process-down kube-scheduler",
+    ]);
+    expect(nodeProofs(facts, running(world)).filter(({ outcome }) => outcome === "failed")).toMatchObject([
+      { subject: "kube-scheduler" },
+    ]);
+  });
+
   it("finds nothing on a node that serves what is stored", () => {
     expect(
       reported({ etcd: { state: "seen", value: report }, sweep: { state: "seen", value: sweep } }),
