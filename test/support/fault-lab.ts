@@ -126,7 +126,7 @@ export class FaultLab {
       letGo: () => rmSync(file),
       kill: () => {
         child.kill("SIGKILL");
-        rmSync(file);
+        rmSync(file, { force: true });
       },
       ended,
     };

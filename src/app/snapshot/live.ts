@@ -1,5 +1,6 @@
 // Reads the part of a snapshot that is not in the nodes' files: processes, listeners, etcd, clocks and the inputs of a plan.
-import type { Facts, SuppliedAuthorityKey, ObjectReading } from "../../core/checks/facts.ts";
+import { skipLostAddresses } from "./probes/skip-lost-addresses.ts";
+import { type Facts, type SuppliedAuthorityKey, type ObjectReading, listLostAddresses } from "../../core/checks/facts.ts";
 import { readKeyAt } from "../../core/checks/observe.ts";
 import { isAtLeast } from "../../core/checks/restart/reloads.ts";
 import { readValidityPeriod } from "../../core/formats/kubeadm-config.ts";
@@ -47,7 +48,8 @@ export async function withProcesses(
   const { place, discovery, facts, files } = node;
   if (processes === undefined || !place.canConnect || discovery.readOnlyError) return node;
   const inventory = await discovery.readProcesses(discoverLive, facts);
-  const port = await place.live(inventory, commands, files);
+  const opened = await place.live(inventory, commands, files);
+  const port = opened && skipLostAddresses(opened, listLostAddresses(facts, node.name));
   return { ...node, live: port && { port, facts: { inventory, processes: new Map(), served: new Map() } } };
 }
 

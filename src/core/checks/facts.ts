@@ -328,3 +328,8 @@ export function isExpectedOrPresent(slot: SlotFacts): boolean {
     slot.certificate.danglingLink === null
   );
 }
+
+/** Returns the addresses that a node's configuration, etcd member or kubelet certificate has, and the node no longer has. */
+export function listLostAddresses({ inventory }: Facts, node: NodeName): readonly string[] {
+  return inventory.nodes.find((one) => one.node === node)?.lostAddresses?.map(({ address }) => address) ?? [];
+}

@@ -1,5 +1,6 @@
 // The engine's interfaces to a running node: its processes, served certificates, etcd member and API server. Runs that only change
 // files do not use them.
+import type { AddressProbe } from "../../core/model/cluster/moved-node.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import type { Availability } from "../../core/model/cluster/availability.ts";
 import type { Endpoint, ServedFacts } from "../../core/model/cluster/live.ts";
@@ -32,6 +33,8 @@ export interface LiveNodePorts {
 }
 
 export interface NodeNetwork {
+  /** Connects from the node and reads the certificate that is presented. Sends no credentials. @throws the node's errors */
+  probe(endpoint: Endpoint): Promise<AddressProbe>;
   /** Checks, without changing anything, that the node has the means and the routes for these redirects. */
   canRedirect(redirects: readonly Redirect[]): Promise<boolean>;
   /** Both methods are idempotent. A reboot also removes redirects. @throws AppError `step-failed` */

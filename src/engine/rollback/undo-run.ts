@@ -59,6 +59,7 @@ export async function undoRun(context: RunContext, cause: UndoCause): Promise<Un
     await updateCopies(context);
     await ports.failpoints.hit("rollback.after-started");
     tell({ type: "rollback-started", run, cause });
+    if (currentRunView(context).allStaged) await callHooks(context, "setUp");
     stages.push(await undoStages(context, { cause, waits: false }));
     await undoAll(context, undos);
     // The nodes were restored even though an API server was down. That may have fixed the API server, so retry its stages.

@@ -9,7 +9,7 @@ import { prepareDeferred, verifyStaged } from "./deferred.ts";
 import { groupSteps, isByNode, type StepGroup, isSequence, runsOfKind, stepsOf } from "./phases.ts";
 import { checkWorkers, roll, runWorkerBatch } from "./roll.ts";
 import { checkSignal, checkWindow, zeroSecrets, currentRunView, type RunContext } from "./run-context.ts";
-import { checkStepGuards } from "./step-hooks.ts";
+import { checkStepGuards, callHooks } from "./step-hooks.ts";
 
 /** The nodes' copies of the journal are not updated after these phases, because a run that is taken over can repeat them. */
 const repeatablePhases = new Set<Phase["id"]>(["issue", "stage", "gate", "ready"]);
@@ -89,4 +89,5 @@ export async function seal(context: RunContext): Promise<void> {
   // Update the nodes' copies of the journal. Without this entry, another operator would conclude that no file in use was changed.
   await updateCopies(context);
   await ports.failpoints.hit("run.after-all-staged");
+  await callHooks(context, "setUp");
 }

@@ -22,7 +22,7 @@ export async function listHooks<Name extends keyof StepHooks>(
 /** Calls every implementation of a hook, even if one fails, and then throws the first failure. */
 export async function callHooks(
   context: RunContext,
-  name: "checkReopened" | "cleanUp" | "cleanUpAfterCrash" | "discardWork",
+  name: "checkReopened" | "setUp" | "cleanUp" | "cleanUpAfterCrash" | "discardWork",
 ): Promise<void> {
   const failures: unknown[] = [];
   for (const hook of await listHooks(context.plan, name))

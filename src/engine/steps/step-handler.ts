@@ -45,6 +45,11 @@ export interface StepHooks {
   /** Throws if this process must not work on a run that an earlier process started. */
   readonly checkReopened?: (context: RunContext) => Promise<void>;
   /**
+   * Starts what `cleanUp` ends. Called after `all-staged`, before the first live change of a run, a resume or a rollback. It must
+   * be idempotent and fence its writes.
+   */
+  readonly setUp?: (context: RunContext) => Promise<void>;
+  /**
    * Ends what may last only while a process works on the run. Called whenever the run or its rollback stops after a live change,
    * whatever the outcome. It must be idempotent, fence its writes, and work if the journal cannot be written.
    */

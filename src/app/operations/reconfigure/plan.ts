@@ -1,4 +1,5 @@
 // Plans `change-address` and `csr migrate-kubelets`. Each is one plan, which is applied, resumed and rolled back like a renewal.
+import { refuseCopies } from "./refuse-copies.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { Redirect } from "../../../core/model/plan/reconfiguration.ts";
@@ -28,6 +29,7 @@ export function planAddressChangeFor(
 ): Promise<Plan> {
   return withInput(target, asked, async (input, snapshot) => {
     const change = resolveChange(input, request);
+    await refuseCopies({ ...snapshot, facts: input.facts }, change.moves, change);
     await checkRedirects(snapshot, change.redirects);
     // While the API is down, neither endpoint can be tested.
     if (change.endpoint === null || input.names === null) return planAddressChange(input, change, false);

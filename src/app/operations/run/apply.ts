@@ -1,4 +1,5 @@
 // Implements `apply`: runs a plan exactly as written. It changes no node if the preflight checks fail on any of them.
+import { refuseCopiesOfPlan } from "../reconfigure/refuse-copies.ts";
 import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { Refusal } from "../../../core/model/plan/refusal.ts";
@@ -78,6 +79,7 @@ export async function applyPlan(
   const run = async (ports: EnginePorts, stores: Stores): Promise<RunResult> => {
     await allInOrder([
       preflightTunnels(target, plan),
+      refuseCopiesOfPlan(target, plan, "forward"),
       preflightState(target, plan, ports),
       preflightFiles(plan, stores),
       preflightProcesses(plan, ports, (node) => !recent && placeOfNode(target, node).isRemote === true),

@@ -1,4 +1,5 @@
 // Implements the commands for existing runs: resume, rollback, close, list, show, report and prune.
+import { refuseCopiesOfPlan } from "../reconfigure/refuse-copies.ts";
 import { join } from "node:path";
 import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
@@ -97,6 +98,7 @@ export async function resume(
   try {
     const result = await withPlan(target, plan, async (ports) => {
       await preflightTunnels(target, plan);
+      await refuseCopiesOfPlan(target, plan, view.state === "rolling-back" ? "back" : "forward");
       return resumeRun(ports, id, { ...options, overruled });
     });
     return { result, plan };
@@ -179,7 +181,8 @@ export async function rollback(
   refuseOtherTarget(target, plan);
   return withPlan(target, plan, async (ports) => {
     // Before `all-staged`, a run has only temporary files to remove.
-    if (view.allStaged) await preflightTunnels(target, plan);
+    if (view.allStaged) {await preflightTunnels(target, plan);
+await refuseCopiesOfPlan(target, plan, "back");}
     return rollbackRun(ports, id, options);
   });
 }

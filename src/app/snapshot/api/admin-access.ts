@@ -1,5 +1,5 @@
 // The API checks of `verify`, made with a node's admin kubeconfig: a test write, and the search for failing cluster components.
-import type { Facts } from "../../../core/checks/facts.ts";
+import { type Facts, listLostAddresses } from "../../../core/checks/facts.ts";
 import type {
   ObservationResult,
   RunningState,
@@ -30,6 +30,7 @@ export async function openAdminAccess(
   const [serving] = processes.find(({ consumer }) => consumer === "kube-apiserver")?.endpoints ?? [];
   const admin = findAdminKubeconfig({ facts, live, changed: new Set() });
   if (serving === undefined || admin === null) return null;
+  if (listLostAddresses(facts, live.inventory.node).includes(serving.endpoint.host)) return null;
   const observation = await store.read(admin.file);
   if (observation.state === "absent") return null;
   const { bytes } = observation;

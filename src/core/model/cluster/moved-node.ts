@@ -1,4 +1,5 @@
 // Describes nodes that no longer have an address with which they are configured.
+import type { Reason } from "../reason.ts";
 
 export interface BoundAddress {
   readonly address: string;
@@ -30,3 +31,11 @@ export interface MoveAdvice {
   /** Set if nodes were not read, and may have moved too. `control-plane` means that only a worker was read. */
   readonly unread: "control-plane" | "peers" | "workers" | null;
 }
+
+/** What a node finds at a TCP address. */
+export type AddressProbe =
+  /** The connection is refused, has no route, gets no response, or is redirected by a run. */
+  | { readonly state: "absent" }
+  | { readonly state: "served"; readonly der: Uint8Array }
+  /** The connection could not be attempted, or the listener presented no certificate. */
+  | { readonly state: "unknown"; readonly reason: Reason };

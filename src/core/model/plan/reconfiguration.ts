@@ -70,7 +70,7 @@ export interface UpdateMembersStep {
   readonly id: string;
   readonly moves: readonly Replacement[];
   readonly members: readonly GateMember[];
-  /** In effect on the nodes of all members during the step. Empty if etcd has a quorum without them. */
+  /** In effect on the nodes of all members until the step is done. Empty if etcd has a quorum without them. */
   readonly redirects: readonly Redirect[];
 }
 

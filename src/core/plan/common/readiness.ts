@@ -1,5 +1,5 @@
 // Builds the steps that wait for nodes to become ready: the API servers to query, the threshold and the timeouts. Pure.
-import type { Facts, ObjectFacts } from "../../checks/facts.ts";
+import { type Facts, type ObjectFacts, listLostAddresses } from "../../checks/facts.ts";
 import { countRequiredNodes } from "../../checks/nodes/readiness.ts";
 import { formatAddress, type NodeName } from "../../model/address.ts";
 import type { LiveFacts } from "../../model/cluster/live.ts";
@@ -55,6 +55,7 @@ export function findReadinessApis(
     if (!apiserver || !first || !isStateKnown || !admin || staysUnhealthy(outcome, apiserver)) return [];
     const { user, file, objects } = admin;
     const { node } = each.inventory;
+    if (listLostAddresses(facts, node).includes(first.endpoint.host)) return [];
     return [{ api: { node, kubeconfig: formatAddress(file), user, endpoint: first.endpoint }, objects }];
   });
   return { apis: found.map(({ api }) => api), reads: found.flatMap(({ objects }) => objects) };

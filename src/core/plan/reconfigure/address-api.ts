@@ -1,6 +1,6 @@
 // Plans the steps of an address change that need the API: ConfigMaps, kube-proxy and the CSRs of kubelets. Pure.
 import { kubeletServerName } from "../../checks/certificates/kubelet-serving.ts";
-import { isSlotExpired } from "../../checks/facts.ts";
+import { isSlotExpired, listLostAddresses } from "../../checks/facts.ts";
 import { replaceHost } from "../../formats/hosts.ts";
 import type { NodeName } from "../../model/address.ts";
 import { distinct } from "../../model/distinct.ts";
@@ -15,7 +15,7 @@ import {
 import { toReplacements } from "./address-files.ts";
 import { listSanValues } from "./address-names.ts";
 import { buildConfigurePhase, buildEditConfigStep } from "./draft.ts";
-import { type ReconfigurationInput, findKubeletSetup, listLostAddresses } from "./input.ts";
+import { type ReconfigurationInput, findKubeletSetup } from "./input.ts";
 import { planRequestedServing } from "./kubelet-steps.ts";
 import type { ResolvedChange } from "./resolve-change.ts";
 

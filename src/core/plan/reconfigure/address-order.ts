@@ -2,7 +2,8 @@
 //
 //   rolling  nodes that are down ─▶ moved nodes, the endpoint first ─▶ the rest ─▶ kubeconfigs with a new endpoint ─▶ workers
 //            on a node: update the member ─▶ drain the API server ─▶ replace the files ─▶ restarts
-//   outage   copy etcd's data ─▶ replace all files ─▶ kubelets ─▶ etcd ─▶ update the members ─▶ as in any recovery
+//   outage   copy etcd's data ─▶ redirect ─▶ replace all files ─▶ kubelets ─▶ etcd ─▶ update the members ─▶ as in any recovery
+import { listLostAddresses } from "../../checks/facts.ts";
 import { type NodeName, formatAddress } from "../../model/address.ts";
 import { groupBy } from "../../model/group-by.ts";
 import type { GateMember } from "../../model/plan/live-step.ts";
@@ -13,7 +14,7 @@ import { etcdAccess } from "../common/etcd-access.ts";
 import { allSteps } from "../common/steps.ts";
 import { toReplacements } from "./address-files.ts";
 import { buildConfigurePhase, mapNodeSteps } from "./draft.ts";
-import { type ReconfigurationInput, refuseReconfiguration, listLostAddresses } from "./input.ts";
+import { type ReconfigurationInput, refuseReconfiguration } from "./input.ts";
 import type { ResolvedChange } from "./resolve-change.ts";
 
 export function orderAddressChange(

@@ -62,7 +62,7 @@ export function requireAllNodes({ otherNodes, frame }: ReconfigurationInput): vo
     throw refuseReconfiguration("nodes-missing", otherNodes.join(", "));
 }
 
-export function findProcess({ live }: ConfiguredNode, consumer: string): ProcessSlot | undefined {
+export function findProcess({ live }: Pick<ConfiguredNode, "live">, consumer: string): ProcessSlot | undefined {
   return live.inventory.processes.find((component) => component.consumer === consumer);
 }
 
@@ -80,9 +80,4 @@ export function previewEdit({ object: { address }, text }: SettingsFile, edit: S
   const edited = attempt(() => editSettings(text, edit));
   if (isAppError(edited)) throw refuseReconfiguration("not-editable", address.node, address.path);
   return edited;
-}
-
-/** Returns the addresses that a node's configuration, etcd member or kubelet certificate has, and the node no longer has. */
-export function listLostAddresses({ inventory }: Facts, node: NodeName): readonly string[] {
-  return inventory.nodes.find((one) => one.node === node)?.lostAddresses?.map(({ address }) => address) ?? [];
 }

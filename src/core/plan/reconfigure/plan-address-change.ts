@@ -1,4 +1,5 @@
 // Plans `change-address`: moves nodes to new addresses, or the cluster to a new control-plane endpoint (ADR 0039). Pure.
+import { listLostAddresses } from "../../checks/facts.ts";
 import { controllerManagerConsumer, isClient } from "../../checks/nodes/consumers.ts";
 import { replaceHost } from "../../formats/hosts.ts";
 import { type NodeName, formatAddress } from "../../model/address.ts";
@@ -20,7 +21,7 @@ import { listLeftovers, planAddressEdits } from "./address-files.ts";
 import { findRetiredHost, planSanChanges, requestSanChanges, withoutOldNames } from "./address-names.ts";
 import { orderAddressChange } from "./address-order.ts";
 import { type SettingsChange, completeReconfiguration, draftReconfiguration, mapNodeSteps } from "./draft.ts";
-import { type ReconfigurationInput, findProcess, refuseReconfiguration, listLostAddresses } from "./input.ts";
+import { type ReconfigurationInput, findProcess, refuseReconfiguration } from "./input.ts";
 import { withKubeletSteps, withoutKubeletListener } from "./kubelet-steps.ts";
 import type { ResolvedChange } from "./resolve-change.ts";
 

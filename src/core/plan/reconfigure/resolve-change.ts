@@ -1,4 +1,5 @@
 // Assigns the requested addresses to nodes, and refuses the layouts that `change-address` cannot handle. Pure.
+import { listLostAddresses } from "../../checks/facts.ts";
 import { findAddressChanges } from "../../checks/certificates/former-addresses.ts";
 import { quorumSize } from "../../checks/nodes/quorum.ts";
 import { replaceHost, toCanonicalIp, toEndpointHost } from "../../formats/hosts.ts";
@@ -13,7 +14,6 @@ import {
   findProcess,
   refuseReconfiguration,
   requireAllNodes,
-  listLostAddresses,
   listReportedNames,
 } from "./input.ts";
 import { type EndpointRequest, listEndpoints, resolveEndpoint } from "./resolve-endpoint.ts";

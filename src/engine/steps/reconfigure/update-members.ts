@@ -2,6 +2,7 @@
 //
 // The update needs a quorum. Members that have all moved dial each other's old addresses, so those connections are redirected until
 // every member knows the new ones. No data is restored or discarded (ADR 0039).
+import { isAppError } from "../../../core/model/errors.ts";
 import { replaceHosts } from "../../../core/formats/hosts.ts";
 import { distinct } from "../../../core/model/distinct.ts";
 import type { GateMember } from "../../../core/model/plan/live-step.ts";
@@ -11,7 +12,7 @@ import { allSteps } from "../../../core/plan/common/steps.ts";
 import { updateCopies } from "../../journal/update-copies.ts";
 import type { NodeNetwork } from "../../ports/live.ts";
 import { mapInParallel } from "../../run/batches.ts";
-import { type RunContext, livePortsForNode, nodeOf } from "../../run/run-context.ts";
+import { type RunContext, livePortsForNode, nodeOf, currentRunView } from "../../run/run-context.ts";
 import { isBegun } from "../api/object-backups.ts";
 import { withEtcd } from "../processes/etcd-target.ts";
 import { handOverLeadership } from "../processes/quorum-guard.ts";
@@ -24,6 +25,7 @@ export const updateMembersHandler = defineReconfigurationStep<UpdateMembersStep>
     if (step.members.length > 2 && context.plan.nodes?.order === "rolling")
       await handOverLeadership(context, nodeOf(context, step.id));
     await updateMembers(context, step, step.moves);
+    await removeRedirects(context, step);
   },
   {
     prepareUndo: async (context, steps) => ({
@@ -34,15 +36,34 @@ export const updateMembersHandler = defineReconfigurationStep<UpdateMembersStep>
         restoreMembers,
       ),
     }),
+    setUp: (context) => forEachStep(context, listUpdates(context), redirectEarly)(),
     // A killed process leaves its redirects behind.
-    cleanUp: (context) =>
-      forEachStep(
-        context,
-        allSteps(context.plan).filter((step) => step.kind === "update-members"),
-        removeRedirects,
-      )(),
+    cleanUp: (context) => forEachStep(context, listUpdates(context), removeRedirects)(),
   },
 );
+
+function listUpdates({ plan }: RunContext): readonly UpdateMembersStep[] {
+  return allSteps(plan).filter((step) => step.kind === "update-members");
+}
+
+/** Checks whether another machine may have one of the old addresses. Otherwise, the members themselves still listen there. */
+function hasLeftAddress({ plan: { reconfiguration } }: RunContext, { redirects }: UpdateMembersStep): boolean {
+  const moves = reconfiguration?.kind === "address" ? reconfiguration.moves : [];
+  return moves.some(({ from, hasLeft }) => hasLeft && redirects.some((one) => one.from === from));
+}
+
+/** A member dials the old addresses as soon as its manifest is replaced, and a NAT rule does not affect an open connection. */
+async function redirectEarly(context: RunContext, step: UpdateMembersStep): Promise<void> {
+  const { rollback, steps } = currentRunView(context);
+  if (!hasLeftAddress(context, step) || (rollback === null && steps.get(step.id)?.proof != null)) return;
+  try {
+    await addRedirects(context, step);
+  } catch (error) {
+    // A run that has failed because a node rejects the rules must still be able to roll back.
+    if (rollback === null || isBegun(context, step) || !isAppError(error, "step-failed")) throw error;
+    context.emit({ type: "step-failed", step: step.id, code: error.code });
+  }
+}
 
 async function restoreMembers(context: RunContext, step: UpdateMembersStep): Promise<void> {
   await context.journal.append({ type: "undo-intent", step: step.id });
@@ -51,6 +72,8 @@ async function restoreMembers(context: RunContext, step: UpdateMembersStep): Pro
     step,
     step.moves.map(({ from, to }) => ({ from: to, to: from })),
   );
+  // The members now dial the old addresses again, and run until their manifests are restored.
+  if (!hasLeftAddress(context, step)) await removeRedirects(context, step);
   await context.journal.append({ type: "undone", step: step.id, sha256: "restored" });
 }
 
@@ -59,8 +82,7 @@ async function updateMembers(
   step: UpdateMembersStep,
   moves: readonly Replacement[],
 ): Promise<void> {
-  await onEachNetwork(context, step, (network) => network.addRedirects(step.redirects));
-  if (step.redirects.length > 0) await context.ports.failpoints.hit("member.after-redirects");
+  await addRedirects(context, step);
   await awaitCondition(context, step, async () => {
     const failures: Reason[] = [];
     for (const member of step.members) {
@@ -71,7 +93,6 @@ async function updateMembers(
     }
     return failures[0] ?? null;
   });
-  await removeRedirects(context, step);
 }
 
 /** Updates the URLs that one member lists. Returns null if it has a quorum and lists no old URL. */
@@ -101,6 +122,11 @@ function updateThrough(
     }
     return null;
   });
+}
+
+async function addRedirects(context: RunContext, step: UpdateMembersStep): Promise<void> {
+  await onEachNetwork(context, step, (network) => network.addRedirects(step.redirects));
+  if (step.redirects.length > 0) await context.ports.failpoints.hit("member.after-redirects");
 }
 
 function removeRedirects(context: RunContext, step: UpdateMembersStep): Promise<void> {

@@ -30,7 +30,7 @@ export const nodesWords = {
         `${params.component} is configured with ${params.address}, but the node no longer has this address`,
       actions: {
         "restore-or-change-address":
-          "before any renewal, restore the address or move the node with change-address",
+          "before any renewal, move the node with change-address, or restore the address if no other machine has it",
       },
     },
     "node-unreachable": {

@@ -16,6 +16,8 @@ export function adviseMove(advice: MoveAdvice, tool: Tool): readonly Action[] {
     return unread === "peers" ? actions : actions.map(onControlPlane);
   }
   const notes = [
+    // Unlike `change-address`, the renewal that precedes it does not probe for originals.
+    ...(advice.authorities.length > 0 ? [note("isolate-copies")] : []),
     ...(unread === "workers" ? [note("reach-moved-workers")] : []),
     ...lost.filter(({ candidates }) => candidates.length !== 1).map((one) => note("choose-new-address", one)),
   ];

@@ -1,0 +1,107 @@
+// Refuses an address change on copies of machines that can reach their running originals.
+import { listLostAddresses } from "../../../core/checks/facts.ts";
+import { isTunnelRefusal } from "../../../core/checks/nodes/refused-tunnels.ts";
+import { hostPort } from "../../../core/model/cluster/live.ts";
+import type { AddressProbe } from "../../../core/model/cluster/moved-node.ts";
+import { distinct } from "../../../core/model/distinct.ts";
+import { AppError } from "../../../core/model/errors.ts";
+import type { Plan } from "../../../core/model/plan/plan.ts";
+import type { AddressChange, NodeMove, Replacement } from "../../../core/model/plan/reconfiguration.ts";
+import type { ReconfigurationRefusal } from "../../../core/model/reconfiguration-refusal.ts";
+import type { NodeEndpoint } from "../../../core/plan/common/planned-endpoints.ts";
+import { refuseReconfiguration } from "../../../core/plan/reconfigure/input.ts";
+import { type AddressedNode, type ApiSighting, findApiListener, isFromCluster, isOtherServer, listOldListeners, listUsedEndpoints } from "../../../core/plan/reconfigure/original-cluster.ts";
+import type { LiveNodePorts } from "../../../engine/ports/live.ts";
+import { inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
+import { withSnapshot } from "../../snapshot/read-snapshot.ts";
+import type { Snapshot, SnapshotWithFacts } from "../../snapshot/snapshot.ts";
+import { listAffectedNodes, systemPorts } from "../../target/engine-ports.ts";
+import type { Target } from "../../target/target.ts";
+
+interface Probed extends NodeEndpoint {
+  readonly probe: AddressProbe;
+}
+
+/**
+ * Probes the addresses that control-plane nodes have left, and the API endpoints that are in use after `edit`.
+ * @throws AppError `reconfiguration-refused`, `tunnel-refused`
+ */
+export async function refuseCopies(snapshot: SnapshotWithFacts, moves: readonly NodeMove[], edit: AddressChange): Promise<void> {
+  const { facts } = snapshot;
+  const nodes = await readAddresses(snapshot);
+  const listeners = listOldListeners(nodes, moves);
+  if (listeners.length === 0) return;
+  const clients = nodes.filter((one) => [...listeners, ...moves].some(({ node }) => node === one.node));
+  const [old, used] = await Promise.all([
+    probeAll(snapshot, listeners),
+    probeAll(snapshot, clients.flatMap((one) => listUsedEndpoints(facts, one, edit))),
+  ]);
+  refuseAny("original-running", old.filter(({ probe }) => isFromCluster(facts, probe)));
+  const refused = [...old, ...used].filter(({ probe }) => probe.state === "unknown" && isTunnelRefusal(probe.reason));
+  if (refused.length > 0) throw new AppError("tunnel-refused", { nodes: distinct(refused.map(({ node }) => node)) });
+  // A failed handshake is normal only for an endpoint, whose load balancer may have no backend yet.
+  refuseAny("original-unknown", old.filter(({ probe }) => probe.state === "unknown"));
+
+  const answering = await withReadiness(snapshot, used.filter(({ probe }) => isFromCluster(facts, probe)));
+  if (answering.length === 0) return;
+  const servers = nodes.flatMap((one) => {
+    const endpoint = findApiListener(one);
+    return endpoint && !listLostAddresses(facts, one.node).includes(endpoint.host) ? { node: one.node, endpoint } : [];
+  });
+  const own = await withReadiness(snapshot, await probeAll(snapshot, servers));
+  refuseAny("endpoint-of-original", answering.filter((one) => isOtherServer(one, own)));
+}
+
+/**
+ * Repeats {@link refuseCopies} for the plan of an address change, because the originals may have been started since it was made.
+ * @throws AppError also the error that prevents reading one of the plan's nodes
+ */
+export async function refuseCopiesOfPlan(target: Target, plan: Plan, direction: "forward" | "back"): Promise<void> {
+  const change = plan.reconfiguration;
+  if (change?.kind !== "address" || change.moves.length === 0 || !target.places.some(({ canConnect }) => canConnect)) return;
+  const { moves, endpoint } = change;
+  const edit = direction === "forward" ? change : { moves: moves.map(reverse), endpoint: endpoint && reverse(endpoint) };
+  const needs = { at: systemPorts().clock.now(), live: { processes: "configured" } } as const;
+  await withSnapshot(target, needs, async (snapshot) => {
+    const { facts, unread } = snapshot;
+    const missing = unread.find(({ name }) => listAffectedNodes(plan).includes(name));
+    if (missing) throw missing.error;
+    if (facts !== null) await refuseCopies({ ...snapshot, facts }, moves, edit);
+  });
+}
+
+function reverse({ from, to }: Replacement): Replacement {
+  return { from: to, to: from };
+}
+
+async function readAddresses({ nodes }: Snapshot): Promise<readonly AddressedNode[]> {
+  const read = await inParallel(nodes, maxConcurrentNodes, async ({ name, place, live }) => {
+    const network = await place.network?.();
+    return live && network ? [{ node: name, live: live.facts, heldAddresses: network.held }] : [];
+  });
+  return read.flat();
+}
+
+function findPorts({ nodes }: Snapshot, node: string): LiveNodePorts | undefined {
+  return nodes.find(({ name }) => name === node)?.live?.port;
+}
+
+function probeAll(snapshot: Snapshot, all: readonly NodeEndpoint[]): Promise<readonly Probed[]> {
+  return Promise.all(all.map(async ({ node, endpoint }) => {
+    const network = findPorts(snapshot, node)?.network;
+    if (network === undefined) throw new TypeError(`${node} is not a machine`);
+    return { node, endpoint, probe: await network.probe(endpoint) };
+  }));
+}
+
+function withReadiness(snapshot: Snapshot, all: readonly Probed[]): Promise<readonly (Probed & ApiSighting)[]> {
+  return Promise.all(all.map(async (one) => ({
+    ...one,
+    isReady: one.probe.state === "served" && (await findPorts(snapshot, one.node)?.probes.checkHealth(one.endpoint, "/readyz")) === null,
+  })));
+}
+
+function refuseAny(why: ReconfigurationRefusal["why"], found: readonly NodeEndpoint[]): void {
+  if (found.length === 0) return;
+  throw refuseReconfiguration(why, distinct(found.map(({ node }) => node)).join(", "), distinct(found.map(({ endpoint }) => hostPort(endpoint))).join(", "));
+}
