@@ -1,20 +1,20 @@
 // Probes addresses from a node, and redirects its outgoing connections with iptables.
 import type { Duplex } from "node:stream";
-import type { EndpointFault } from "../../core/model/faults.ts";
-import { TimeoutError } from "../system/timeout-error.ts";
-import { describeRequestError } from "./request-error.ts";
-import { anyCertificate, readPresentedChain } from "./presented-chain.ts";
-import { tlsOver } from "./dial.ts";
 import type { Endpoint } from "../../core/model/cluster/live.ts";
 import type { AddressProbe } from "../../core/model/cluster/moved-node.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
+import type { EndpointFault } from "../../core/model/faults.ts";
 import type { Redirect } from "../../core/model/plan/reconfiguration.ts";
 import { foreignText } from "../../core/model/reason.ts";
 import { singleQuote } from "../../core/model/single-quote.ts";
 import type { NodeNetwork } from "../../engine/ports/live.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 import type { Host, ShellResult } from "../system/host.ts";
+import { TimeoutError } from "../system/timeout-error.ts";
+import { tlsOver } from "./dial.ts";
+import { anyCertificate, readPresentedChain } from "./presented-chain.ts";
+import { describeRequestError } from "./request-error.ts";
 
-const handshakeMs = 5000;
 const absentFaults: ReadonlySet<EndpointFault> = new Set(["refused", "no-route", "timeout"]);
 
 export function openNodeNetwork(host: Host): NodeNetwork {
@@ -37,7 +37,9 @@ export function openNodeNetwork(host: Host): NodeNetwork {
     async probe(endpoint) {
       const found = await connectTo(host, endpoint);
       // This also shows that a timeout was not caused by the connection to the node itself.
-      const rules = await execute(found.state === "absent" ? [] : [`${natCommand({ from: endpoint.host })} -S OUTPUT`]);
+      const rules = await execute(
+        found.state === "absent" ? [] : [`${natCommand({ from: endpoint.host })} -S OUTPUT`],
+      );
       return isRedirected(Buffer.from(rules.stdout).toString(), endpoint) ? { state: "absent" } : found;
     },
     // The kernel looks for a route to the old address before it applies the rule.
@@ -65,13 +67,15 @@ async function connectTo(node: Host, { host, port }: Endpoint): Promise<AddressP
     return await readLeaf(await node.connect({ kind: "tcp", host, port }));
   } catch (error) {
     if (!isAppError(error, "endpoint-unreachable")) throw error;
-    return absentFaults.has(error.params.reason) ? { state: "absent" } : { state: "unknown", reason: describeRequestError(error) };
+    return absentFaults.has(error.params.reason)
+      ? { state: "absent" }
+      : { state: "unknown", reason: describeRequestError(error) };
   }
 }
 
 async function readLeaf(stream: Duplex): Promise<AddressProbe> {
   const socket = tlsOver(stream, anyCertificate);
-  const timer = setTimeout(() => socket.destroy(new TimeoutError()), handshakeMs);
+  const timer = setTimeout(() => socket.destroy(new TimeoutError()), getDeadlineMs("handshake"));
   try {
     const [der = new Uint8Array()] = await readPresentedChain(socket);
     return { state: "served", der };

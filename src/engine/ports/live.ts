@@ -1,9 +1,9 @@
 // The engine's interfaces to a running node: its processes, served certificates, etcd member and API server. Runs that only change
 // files do not use them.
-import type { AddressProbe } from "../../core/model/cluster/moved-node.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import type { Availability } from "../../core/model/cluster/availability.ts";
 import type { Endpoint, ServedFacts } from "../../core/model/cluster/live.ts";
+import type { AddressProbe } from "../../core/model/cluster/moved-node.ts";
 import type { MemberReading } from "../../core/model/cluster/quorum.ts";
 import type { NodeReport } from "../../core/model/cluster/readiness.ts";
 import type { Redirect } from "../../core/model/plan/reconfiguration.ts";

@@ -52,8 +52,10 @@ async function driveToOutcome(context: RunContext, mode: DriveMode): Promise<Run
 
 async function runNodes(context: RunContext, mode: DriveMode): Promise<void> {
   if (mode === "apply") startKeys(context.ports, context.plan, context.memory.keys);
-  if (mode === "recover") {await callHooks(context, "setUp");
-await startStopped(context);}
+  if (mode === "recover") {
+    await callHooks(context, "setUp");
+    await startStopped(context);
+  }
   await runPhases(context, mode);
   checkWorkers(context);
 }

@@ -2,15 +2,20 @@
 //
 // The update needs a quorum. Members that have all moved dial each other's old addresses, so those connections are redirected until
 // every member knows the new ones. No data is restored or discarded (ADR 0039).
-import { isAppError } from "../../../core/model/errors.ts";
 import { replaceHosts } from "../../../core/formats/hosts.ts";
 import { distinct } from "../../../core/model/distinct.ts";
+import { isAppError } from "../../../core/model/errors.ts";
 import type { GateMember } from "../../../core/model/plan/live-step.ts";
-import type { Replacement, UpdateMembersStep } from "../../../core/model/plan/reconfiguration.ts";
+import {
+  type Replacement,
+  type UpdateMembersStep,
+  type NodeMove,
+} from "../../../core/model/plan/reconfiguration.ts";
 import type { Reason } from "../../../core/model/reason.ts";
 import { allSteps } from "../../../core/plan/common/steps.ts";
 import { updateCopies } from "../../journal/update-copies.ts";
 import type { NodeNetwork } from "../../ports/live.ts";
+import { poll } from "../../ports/poll.ts";
 import { mapInParallel } from "../../run/batches.ts";
 import { type RunContext, livePortsForNode, nodeOf, currentRunView } from "../../run/run-context.ts";
 import { isBegun } from "../api/object-backups.ts";
@@ -18,6 +23,9 @@ import { withEtcd } from "../processes/etcd-target.ts";
 import { handOverLeadership } from "../processes/quorum-guard.ts";
 import { nothingToUndo } from "../step-handler.ts";
 import { awaitCondition, defineReconfigurationStep, forEachStep } from "./define-step.ts";
+
+/** A kubelet checks its manifests every 20 s, and gives a pod 30 s to stop. */
+const memberStopMs = 50_000;
 
 export const updateMembersHandler = defineReconfigurationStep<UpdateMembersStep>(
   async (context, step) => {
@@ -35,6 +43,7 @@ export const updateMembersHandler = defineReconfigurationStep<UpdateMembersStep>
         steps.filter((step) => isBegun(context, step)),
         restoreMembers,
       ),
+      afterRestore: forEachStep(context, steps, awaitMembersStopped),
     }),
     setUp: (context) => forEachStep(context, listUpdates(context), redirectEarly)(),
     // A killed process leaves its redirects behind.
@@ -46,16 +55,20 @@ function listUpdates({ plan }: RunContext): readonly UpdateMembersStep[] {
   return allSteps(plan).filter((step) => step.kind === "update-members");
 }
 
-/** Checks whether another machine may have one of the old addresses. Otherwise, the members themselves still listen there. */
-function hasLeftAddress({ plan: { reconfiguration } }: RunContext, { redirects }: UpdateMembersStep): boolean {
+/** Returns the redirected moves whose old address another machine may have. At any other, the member itself still listens. */
+function listLeftMoves(
+  { plan: { reconfiguration } }: RunContext,
+  { redirects }: UpdateMembersStep,
+): readonly NodeMove[] {
   const moves = reconfiguration?.kind === "address" ? reconfiguration.moves : [];
-  return moves.some(({ from, hasLeft }) => hasLeft && redirects.some((one) => one.from === from));
+  return moves.filter(({ from, hasLeft }) => hasLeft && redirects.some((one) => one.from === from));
 }
 
 /** A member dials the old addresses as soon as its manifest is replaced, and a NAT rule does not affect an open connection. */
 async function redirectEarly(context: RunContext, step: UpdateMembersStep): Promise<void> {
   const { rollback, steps } = currentRunView(context);
-  if (!hasLeftAddress(context, step) || (rollback === null && steps.get(step.id)?.proof != null)) return;
+  if (listLeftMoves(context, step).length === 0 || (rollback === null && steps.get(step.id)?.proof != null))
+    return;
   try {
     await addRedirects(context, step);
   } catch (error) {
@@ -73,8 +86,27 @@ async function restoreMembers(context: RunContext, step: UpdateMembersStep): Pro
     step.moves.map(({ from, to }) => ({ from: to, to: from })),
   );
   // The members now dial the old addresses again, and run until their manifests are restored.
-  if (!hasLeftAddress(context, step)) await removeRedirects(context, step);
+  if (listLeftMoves(context, step).length === 0) await removeRedirects(context, step);
   await context.journal.append({ type: "undone", step: step.id, sha256: "restored" });
+}
+
+/**
+ * Keeps the redirects until the kubelets have acted on the restored manifests. A timeout does not fail the rollback, because a member
+ * whose manifest was edited by hand keeps running, as it did before the run.
+ */
+async function awaitMembersStopped(context: RunContext, step: UpdateMembersStep): Promise<void> {
+  if (context.ports.live === undefined || !currentRunView(context).allStaged) return;
+  await mapInParallel(listLeftMoves(context, step), async ({ node, to }) => {
+    const { probes, timer } = livePortsForNode(context, node);
+    for (const { port } of step.redirects.filter((one) => one.to === to))
+      await poll(() => probes.served({ scheme: "https", host: to, port, serverName: null }, context.signal), {
+        timer,
+        signal: context.signal,
+        timeoutMs: memberStopMs,
+        intervalMs: 500,
+        until: ({ state }) => state !== "served",
+      });
+  });
 }
 
 async function updateMembers(
