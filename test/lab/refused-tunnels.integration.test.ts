@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { CheckResult } from "../../src/core/model/checks/check.ts";
 import { en } from "../../src/report/catalog/en.ts";
+import { reasons } from "../../src/report/catalog/reasons/en.ts";
 import { FaultLab } from "../support/fault-lab.ts";
 import { needs } from "../support/prerequisites.ts";
 
@@ -71,6 +72,19 @@ describe.sequential("a healthy cluster whose SSH servers refuse forwarding", nee
     const { out, err } = await lab.perennial("apply", plan, "--yes", "-o", "json");
     expect(out + err).toContain("process-unknowable");
     expect(readFiles()).toEqual(before);
+  });
+
+  it("refuses a plan that an earlier release saved while the tunnels were refused", async () => {
+    const ailment =
+      "no answer to /healthz: the SSH server of the node forwards no connections (AllowTcpForwarding) (administratively prohibited: open failed)";
+    const restarts = [
+      { node: "m2", consumer: "kubelet", action: "bounce", reasons: [{ code: "unwell", ailment }] },
+    ];
+    const old = join(lab.dir, "old-plan.json");
+    writeFileSync(old, JSON.stringify({ ...(JSON.parse(readFileSync(plan, "utf8")) as object), restarts }));
+    const { code, err } = await lab.perennial("apply", old, "--yes");
+    expect(err).toContain(reasons["planned-without-tunnels"]);
+    expect(code).toBe(4);
   });
 
   it("continues an interrupted run only with the advised setting", async () => {

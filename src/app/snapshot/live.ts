@@ -1,6 +1,10 @@
 // Reads the part of a snapshot that is not in the nodes' files: processes, listeners, etcd, clocks and the inputs of a plan.
-import { skipLostAddresses } from "./probes/skip-lost-addresses.ts";
-import { type Facts, type SuppliedAuthorityKey, type ObjectReading, listLostAddresses } from "../../core/checks/facts.ts";
+import {
+  type Facts,
+  type SuppliedAuthorityKey,
+  type ObjectReading,
+  listLostAddresses,
+} from "../../core/checks/facts.ts";
 import { readKeyAt } from "../../core/checks/observe.ts";
 import { isAtLeast } from "../../core/checks/restart/reloads.ts";
 import { readValidityPeriod } from "../../core/formats/kubeadm-config.ts";
@@ -28,6 +32,7 @@ import { collectClockEvidence, toClockSource } from "./clock-evidence.ts";
 import { withClockGaps } from "./clock-gaps.ts";
 import { toObjectFacts, unreadableReason } from "./node-view.ts";
 import { probeOutsideMembers } from "./probes/outside-members.ts";
+import { skipLostAddresses } from "./probes/skip-lost-addresses.ts";
 import { readSignedCertificates } from "./signed-certificates.ts";
 import {
   type Needs,

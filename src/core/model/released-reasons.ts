@@ -608,4 +608,5 @@ export const releasedSentences = {
   "volume-stale":
     "the kubelet on {node:word} has not loaded the changed ConfigMap {name:word}; restart that kubelet",
   "csr-names-refused": "CSR {name:word} for {names} differs from the plan or fails the review",
+  "planned-without-tunnels": "it was made while SSH forwarding was refused, and takes that for an outage",
 } as const;

@@ -4,7 +4,12 @@ import { hostPort } from "../../../src/core/model/cluster/live.ts";
 import type { AddressProbe } from "../../../src/core/model/cluster/moved-node.ts";
 import type { NodeEndpoint } from "../../../src/core/plan/common/planned-endpoints.ts";
 import type { ReconfigurationInput } from "../../../src/core/plan/reconfigure/input.ts";
-import { isFromCluster, isOtherServer, listOldListeners, listUsedEndpoints } from "../../../src/core/plan/reconfigure/original-cluster.ts";
+import {
+  isFromCluster,
+  isOtherServer,
+  listOldListeners,
+  listUsedEndpoints,
+} from "../../../src/core/plan/reconfigure/original-cluster.ts";
 import { all, move, readCluster } from "../../support/reconfiguration-input.ts";
 
 let input: ReconfigurationInput;
@@ -23,7 +28,9 @@ function serve(slot: string): Extract<AddressProbe, { state: "served" }> {
 
 describe("the search for originals", () => {
   it("probes etcd's ports from every member, at the addresses that are not held now", () => {
-    expect(listOldListeners(input.nodes, moves).map(format)).toEqual(all.flatMap((node) => [`${node} 192.0.2.12:2379`, `${node} 192.0.2.12:2380`]));
+    expect(listOldListeners(input.nodes, moves).map(format)).toEqual(
+      all.flatMap((node) => [`${node} 192.0.2.12:2379`, `${node} 192.0.2.12:2380`]),
+    );
   });
 
   it("probes the API server's port if etcd is external", () => {
@@ -35,8 +42,12 @@ describe("the search for originals", () => {
 
   it("probes the endpoint that the kubelet uses after the change", () => {
     const endpoint = { from: "lb.example.internal:6443", to: "copy:6443" };
-    expect(listUsedEndpoints(input.facts, input.nodes[1]!, { moves, endpoint: null }).map(format)).toEqual([`m2 ${endpoint.from}`]);
-    expect(listUsedEndpoints(input.facts, input.nodes[1]!, { moves, endpoint }).map(format)).toEqual([`m2 ${endpoint.to}`]);
+    expect(listUsedEndpoints(input.facts, input.nodes[1]!, { moves, endpoint: null }).map(format)).toEqual([
+      `m2 ${endpoint.from}`,
+    ]);
+    expect(listUsedEndpoints(input.facts, input.nodes[1]!, { moves, endpoint }).map(format)).toEqual([
+      `m2 ${endpoint.to}`,
+    ]);
   });
 
   it("recognizes a certificate by its signature, because all kubeadm clusters name their CAs alike", () => {
@@ -51,6 +62,10 @@ describe("the search for originals", () => {
     { own: "m1", isOwnReady: false, isReady: true, isOther: true },
     { own: "m2", isOwnReady: true, isReady: true, isOther: true },
   ])("evaluates an endpoint with the certificate of m1: %o", ({ own, isOwnReady, isReady, isOther }) => {
-    expect(isOtherServer({ probe: serve("m1/apiserver"), isReady }, [{ probe: serve(`${own}/apiserver`), isReady: isOwnReady }])).toBe(isOther);
+    expect(
+      isOtherServer({ probe: serve("m1/apiserver"), isReady }, [
+        { probe: serve(`${own}/apiserver`), isReady: isOwnReady },
+      ]),
+    ).toBe(isOther);
   });
 });

@@ -1,5 +1,4 @@
 // Plans `change-address` and `csr migrate-kubelets`. Each is one plan, which is applied, resumed and rolled back like a renewal.
-import { refuseCopies } from "./refuse-copies.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { Redirect } from "../../../core/model/plan/reconfiguration.ts";
@@ -20,6 +19,7 @@ import {
   withPlanFacts,
 } from "../renew/plan.ts";
 import { refuseUnfinishedRun } from "../run/apply.ts";
+import { refuseCopies } from "./refuse-copies.ts";
 
 /** Changes nothing. @throws AppError `refused`, `reconfiguration-refused`, `run-unfinished` */
 export function planAddressChangeFor(

@@ -10,7 +10,15 @@ import type { AddressChange, NodeMove, Replacement } from "../../../core/model/p
 import type { ReconfigurationRefusal } from "../../../core/model/reconfiguration-refusal.ts";
 import type { NodeEndpoint } from "../../../core/plan/common/planned-endpoints.ts";
 import { refuseReconfiguration } from "../../../core/plan/reconfigure/input.ts";
-import { type AddressedNode, type ApiSighting, findApiListener, isFromCluster, isOtherServer, listOldListeners, listUsedEndpoints } from "../../../core/plan/reconfigure/original-cluster.ts";
+import {
+  type AddressedNode,
+  type ApiSighting,
+  findApiListener,
+  isFromCluster,
+  isOtherServer,
+  listOldListeners,
+  listUsedEndpoints,
+} from "../../../core/plan/reconfigure/original-cluster.ts";
 import type { LiveNodePorts } from "../../../engine/ports/live.ts";
 import { inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
@@ -26,7 +34,11 @@ interface Probed extends NodeEndpoint {
  * Probes the addresses that control-plane nodes have left, and the API endpoints that are in use after `edit`.
  * @throws AppError `reconfiguration-refused`, `tunnel-refused`
  */
-export async function refuseCopies(snapshot: SnapshotWithFacts, moves: readonly NodeMove[], edit: AddressChange): Promise<void> {
+export async function refuseCopies(
+  snapshot: SnapshotWithFacts,
+  moves: readonly NodeMove[],
+  edit: AddressChange,
+): Promise<void> {
   const { facts } = snapshot;
   const nodes = await readAddresses(snapshot);
   const listeners = listOldListeners(nodes, moves);
@@ -34,33 +46,63 @@ export async function refuseCopies(snapshot: SnapshotWithFacts, moves: readonly 
   const clients = nodes.filter((one) => [...listeners, ...moves].some(({ node }) => node === one.node));
   const [old, used] = await Promise.all([
     probeAll(snapshot, listeners),
-    probeAll(snapshot, clients.flatMap((one) => listUsedEndpoints(facts, one, edit))),
+    probeAll(
+      snapshot,
+      clients.flatMap((one) => listUsedEndpoints(facts, one, edit)),
+    ),
   ]);
-  refuseAny("original-running", old.filter(({ probe }) => isFromCluster(facts, probe)));
-  const refused = [...old, ...used].filter(({ probe }) => probe.state === "unknown" && isTunnelRefusal(probe.reason));
-  if (refused.length > 0) throw new AppError("tunnel-refused", { nodes: distinct(refused.map(({ node }) => node)) });
+  refuseAny(
+    "original-running",
+    old.filter(({ probe }) => isFromCluster(facts, probe)),
+  );
+  const refused = [...old, ...used].filter(
+    ({ probe }) => probe.state === "unknown" && isTunnelRefusal(probe.reason),
+  );
+  if (refused.length > 0)
+    throw new AppError("tunnel-refused", { nodes: distinct(refused.map(({ node }) => node)) });
   // A failed handshake is normal only for an endpoint, whose load balancer may have no backend yet.
-  refuseAny("original-unknown", old.filter(({ probe }) => probe.state === "unknown"));
+  refuseAny(
+    "original-unknown",
+    old.filter(({ probe }) => probe.state === "unknown"),
+  );
 
-  const answering = await withReadiness(snapshot, used.filter(({ probe }) => isFromCluster(facts, probe)));
+  const answering = await withReadiness(
+    snapshot,
+    used.filter(({ probe }) => isFromCluster(facts, probe)),
+  );
   if (answering.length === 0) return;
   const servers = nodes.flatMap((one) => {
     const endpoint = findApiListener(one);
-    return endpoint && !listLostAddresses(facts, one.node).includes(endpoint.host) ? { node: one.node, endpoint } : [];
+    return endpoint && !listLostAddresses(facts, one.node).includes(endpoint.host)
+      ? { node: one.node, endpoint }
+      : [];
   });
   const own = await withReadiness(snapshot, await probeAll(snapshot, servers));
-  refuseAny("endpoint-of-original", answering.filter((one) => isOtherServer(one, own)));
+  refuseAny(
+    "endpoint-of-original",
+    answering.filter((one) => isOtherServer(one, own)),
+  );
 }
 
 /**
  * Repeats {@link refuseCopies} for the plan of an address change, because the originals may have been started since it was made.
  * @throws AppError also the error that prevents reading one of the plan's nodes
  */
-export async function refuseCopiesOfPlan(target: Target, plan: Plan, direction: "forward" | "back"): Promise<void> {
+export async function refuseCopiesOfPlan(
+  target: Target,
+  plan: Plan,
+  direction: "forward" | "back",
+): Promise<void> {
   const change = plan.reconfiguration;
-  if (change?.kind !== "address" || change.moves.length === 0 || !target.places.some(({ canConnect }) => canConnect)) return;
+  if (
+    change?.kind !== "address" ||
+    change.moves.length === 0 ||
+    !target.places.some(({ canConnect }) => canConnect)
+  )
+    return;
   const { moves, endpoint } = change;
-  const edit = direction === "forward" ? change : { moves: moves.map(reverse), endpoint: endpoint && reverse(endpoint) };
+  const edit =
+    direction === "forward" ? change : { moves: moves.map(reverse), endpoint: endpoint && reverse(endpoint) };
   const needs = { at: systemPorts().clock.now(), live: { processes: "configured" } } as const;
   await withSnapshot(target, needs, async (snapshot) => {
     const { facts, unread } = snapshot;
@@ -87,21 +129,34 @@ function findPorts({ nodes }: Snapshot, node: string): LiveNodePorts | undefined
 }
 
 function probeAll(snapshot: Snapshot, all: readonly NodeEndpoint[]): Promise<readonly Probed[]> {
-  return Promise.all(all.map(async ({ node, endpoint }) => {
-    const network = findPorts(snapshot, node)?.network;
-    if (network === undefined) throw new TypeError(`${node} is not a machine`);
-    return { node, endpoint, probe: await network.probe(endpoint) };
-  }));
+  return Promise.all(
+    all.map(async ({ node, endpoint }) => {
+      const network = findPorts(snapshot, node)?.network;
+      if (network === undefined) throw new TypeError(`${node} is not a machine`);
+      return { node, endpoint, probe: await network.probe(endpoint) };
+    }),
+  );
 }
 
-function withReadiness(snapshot: Snapshot, all: readonly Probed[]): Promise<readonly (Probed & ApiSighting)[]> {
-  return Promise.all(all.map(async (one) => ({
-    ...one,
-    isReady: one.probe.state === "served" && (await findPorts(snapshot, one.node)?.probes.checkHealth(one.endpoint, "/readyz")) === null,
-  })));
+function withReadiness(
+  snapshot: Snapshot,
+  all: readonly Probed[],
+): Promise<readonly (Probed & ApiSighting)[]> {
+  return Promise.all(
+    all.map(async (one) => ({
+      ...one,
+      isReady:
+        one.probe.state === "served" &&
+        (await findPorts(snapshot, one.node)?.probes.checkHealth(one.endpoint, "/readyz")) === null,
+    })),
+  );
 }
 
 function refuseAny(why: ReconfigurationRefusal["why"], found: readonly NodeEndpoint[]): void {
   if (found.length === 0) return;
-  throw refuseReconfiguration(why, distinct(found.map(({ node }) => node)).join(", "), distinct(found.map(({ endpoint }) => hostPort(endpoint))).join(", "));
+  throw refuseReconfiguration(
+    why,
+    distinct(found.map(({ node }) => node)).join(", "),
+    distinct(found.map(({ endpoint }) => hostPort(endpoint))).join(", "),
+  );
 }

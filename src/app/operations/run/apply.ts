@@ -1,5 +1,5 @@
 // Implements `apply`: runs a plan exactly as written. It changes no node if the preflight checks fail on any of them.
-import { refuseCopiesOfPlan } from "../reconfigure/refuse-copies.ts";
+import { isPlannedWithoutTunnels } from "../../../core/checks/nodes/refused-tunnels.ts";
 import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { Refusal } from "../../../core/model/plan/refusal.ts";
@@ -40,6 +40,7 @@ import { findRuns, findOpenRun, readRunPlan, runPlaces, type FoundRun } from "..
 import { preflightState } from "../../target/state-preflight.ts";
 import { type Target, singlePlace, placeOfNode } from "../../target/target.ts";
 import { preflightTunnels } from "../../target/tunnel-preflight.ts";
+import { refuseCopiesOfPlan } from "../reconfigure/refuse-copies.ts";
 import { preflightFiles } from "./file-preflight.ts";
 import { refuseStrandedRun } from "./stranded-run.ts";
 
@@ -68,6 +69,7 @@ export async function applyPlan(
   refuseShortLifetimes(plan, { policy: target.cluster?.upkeep, existing: null });
   refuseOtherTarget(target, plan);
   refuseOtherRoot(target, plan);
+  if (isPlannedWithoutTunnels(plan)) fail(plan.cluster, makeReason("planned-without-tunnels"));
   const recent = read && systemPorts().clock.elapsedMs() - read.elapsedMs < recentMs ? read : undefined;
   // Key generation is the slowest part, so start it early. The keys are discarded if the plan is refused below.
   const keys = startKeys({ keys: maker }, plan);

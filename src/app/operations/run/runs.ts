@@ -1,5 +1,4 @@
 // Implements the commands for existing runs: resume, rollback, close, list, show, report and prune.
-import { refuseCopiesOfPlan } from "../reconfigure/refuse-copies.ts";
 import { join } from "node:path";
 import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
@@ -41,6 +40,7 @@ import {
 import { findRuns, findOpenRun, runPlaces, readFromFirstPlace } from "../../target/run-copies.ts";
 import { mainState, placeOfNode, type Target } from "../../target/target.ts";
 import { preflightTunnels } from "../../target/tunnel-preflight.ts";
+import { refuseCopiesOfPlan } from "../reconfigure/refuse-copies.ts";
 import { checkClockForRun, refuseOtherTarget } from "./apply.ts";
 import { summarizeRun } from "./run-summary.ts";
 import { refuseStrandedRun } from "./stranded-run.ts";
@@ -181,8 +181,10 @@ export async function rollback(
   refuseOtherTarget(target, plan);
   return withPlan(target, plan, async (ports) => {
     // Before `all-staged`, a run has only temporary files to remove.
-    if (view.allStaged) {await preflightTunnels(target, plan);
-await refuseCopiesOfPlan(target, plan, "back");}
+    if (view.allStaged) {
+      await preflightTunnels(target, plan);
+      await refuseCopiesOfPlan(target, plan, "back");
+    }
     return rollbackRun(ports, id, options);
   });
 }

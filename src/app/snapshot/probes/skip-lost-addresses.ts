@@ -8,8 +8,10 @@ export function skipLostAddresses(port: LiveNodePorts, lost: readonly string[]):
   const isLost = ({ host }: Endpoint): boolean => lost.includes(host);
   const gone = ({ host }: Endpoint): Reason => makeReason("address-gone", { name: host });
   const guard = (probes: Probes): Probes => ({
-    served: async (endpoint, signal) => isLost(endpoint) ? { state: "unreachable", reason: gone(endpoint) } : probes.served(endpoint, signal),
-    checkHealth: async (endpoint, path, signal) => isLost(endpoint) ? gone(endpoint) : probes.checkHealth(endpoint, path, signal),
+    served: async (endpoint, signal) =>
+      isLost(endpoint) ? { state: "unreachable", reason: gone(endpoint) } : probes.served(endpoint, signal),
+    checkHealth: async (endpoint, path, signal) =>
+      isLost(endpoint) ? gone(endpoint) : probes.checkHealth(endpoint, path, signal),
   });
   return {
     ...port,
@@ -17,7 +19,11 @@ export function skipLostAddresses(port: LiveNodePorts, lost: readonly string[]):
     shortTimeoutProbes: guard(port.shortTimeoutProbes ?? port.probes),
     etcd: {
       ...port.etcd,
-      readStatus: (target, signal) => port.etcd.readStatus({ ...target, endpoints: target.endpoints.filter((one) => !isLost(one)) }, signal),
+      readStatus: (target, signal) =>
+        port.etcd.readStatus(
+          { ...target, endpoints: target.endpoints.filter((one) => !isLost(one)) },
+          signal,
+        ),
     },
   };
 }

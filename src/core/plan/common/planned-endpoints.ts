@@ -1,9 +1,9 @@
 // Lists the listeners to which a run connects. Pure.
-import { isCopyStage } from "../../model/plan/stage.ts";
 import type { NodeName } from "../../model/address.ts";
 import { type Endpoint, type HealthCheck, hostPort } from "../../model/cluster/live.ts";
 import { distinctBy } from "../../model/distinct.ts";
 import type { Plan, Step } from "../../model/plan/plan.ts";
+import { isCopyStage } from "../../model/plan/stage.ts";
 import { listNodeSteps } from "./steps.ts";
 
 export interface NodeEndpoint {
@@ -21,7 +21,9 @@ export function listPlannedEndpoints(plan: Plan): readonly NodeEndpoint[] {
       ...listOwnEndpoints(step).map((endpoint) => ({ node, endpoint })),
       ...("apis" in step ? step.apis : []),
     ]),
-    ...(plan.stages ?? []).filter(isCopyStage).flatMap(({ place }) => (place.id === "cluster" ? place.servers : [])),
+    ...(plan.stages ?? [])
+      .filter(isCopyStage)
+      .flatMap(({ place }) => (place.id === "cluster" ? place.servers : [])),
   ];
   return distinctBy(all, ({ node, endpoint }) => `${node} ${hostPort(endpoint)}`);
 }

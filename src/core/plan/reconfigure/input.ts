@@ -62,7 +62,10 @@ export function requireAllNodes({ otherNodes, frame }: ReconfigurationInput): vo
     throw refuseReconfiguration("nodes-missing", otherNodes.join(", "));
 }
 
-export function findProcess({ live }: Pick<ConfiguredNode, "live">, consumer: string): ProcessSlot | undefined {
+export function findProcess(
+  { live }: Pick<ConfiguredNode, "live">,
+  consumer: string,
+): ProcessSlot | undefined {
   return live.inventory.processes.find((component) => component.consumer === consumer);
 }
 

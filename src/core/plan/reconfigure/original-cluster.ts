@@ -20,14 +20,19 @@ export type AddressedNode = Pick<ConfiguredNode, "node" | "heldAddresses" | "liv
  * Returns the listeners that control-plane nodes had at the addresses which they have left, once for each control-plane node that
  * could connect to them. `hasLeft` is ignored, because an address can be removed or restored while a run is open.
  */
-export function listOldListeners(nodes: readonly AddressedNode[], moves: readonly NodeMove[]): readonly NodeEndpoint[] {
+export function listOldListeners(
+  nodes: readonly AddressedNode[],
+  moves: readonly NodeMove[],
+): readonly NodeEndpoint[] {
   const old = moves.flatMap(({ node, from }) =>
     nodes
       .filter((one) => one.node === node && !one.heldAddresses.includes(from))
       .flatMap(listServerPorts)
       .map((port): Endpoint => ({ scheme: "https", host: from, port, serverName: null })),
   );
-  return nodes.filter((one) => listServerPorts(one).length > 0).flatMap(({ node }) => old.map((endpoint) => ({ node, endpoint })));
+  return nodes
+    .filter((one) => listServerPorts(one).length > 0)
+    .flatMap(({ node }) => old.map((endpoint) => ({ node, endpoint })));
 }
 
 function listServerPorts(node: AddressedNode): readonly number[] {
@@ -36,7 +41,11 @@ function listServerPorts(node: AddressedNode): readonly number[] {
 }
 
 /** Returns the API endpoints that a node's processes use after a change, except the node's own API server. */
-export function listUsedEndpoints(facts: Facts, own: AddressedNode, change: AddressChange): readonly NodeEndpoint[] {
+export function listUsedEndpoints(
+  facts: Facts,
+  own: AddressedNode,
+  change: AddressChange,
+): readonly NodeEndpoint[] {
   const used = own.live.inventory.processes
     .filter(({ isOther }) => isOther !== true)
     .flatMap(({ reads }) => reads)
@@ -55,8 +64,12 @@ export function findApiListener(node: AddressedNode): Endpoint | undefined {
 export function isFromCluster({ authorities }: Facts, probe: AddressProbe): boolean {
   if (probe.state !== "served") return false;
   const leaf = attempt(() => parseCertificate(probe.der));
-  return !isAppError(leaf) && [...authorities.values()].some(
-    ({ certificate }) => certificate.state === "present" && certificate.value.certificates.some((ca) => isSignedBy(leaf, ca)),
+  return (
+    !isAppError(leaf) &&
+    [...authorities.values()].some(
+      ({ certificate }) =>
+        certificate.state === "present" && certificate.value.certificates.some((ca) => isSignedBy(leaf, ca)),
+    )
   );
 }
 
@@ -68,6 +81,8 @@ export interface ApiSighting {
 /** Checks whether an endpoint leads to none of the `own` API servers. A copy may present its original's certificate, but is not ready. */
 export function isOtherServer({ probe, isReady }: ApiSighting, own: readonly ApiSighting[]): boolean {
   if (probe.state !== "served") return false;
-  const isPresented = own.some((one) => one.probe.state === "served" && sha256Hex(one.probe.der) === sha256Hex(probe.der));
+  const isPresented = own.some(
+    (one) => one.probe.state === "served" && sha256Hex(one.probe.der) === sha256Hex(probe.der),
+  );
   return !isPresented || (isReady && own.every((one) => !one.isReady));
 }

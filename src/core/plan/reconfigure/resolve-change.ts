@@ -1,6 +1,6 @@
 // Assigns the requested addresses to nodes, and refuses the layouts that `change-address` cannot handle. Pure.
-import { listLostAddresses } from "../../checks/facts.ts";
 import { findAddressChanges } from "../../checks/certificates/former-addresses.ts";
+import { listLostAddresses } from "../../checks/facts.ts";
 import { quorumSize } from "../../checks/nodes/quorum.ts";
 import { replaceHost, toCanonicalIp, toEndpointHost } from "../../formats/hosts.ts";
 import type { NodeName } from "../../model/address.ts";

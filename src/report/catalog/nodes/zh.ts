@@ -27,7 +27,10 @@ export const nodesWords: Translation<typeof englishWords> = {
     "node-address-lost": {
       meaning: "节点已不再拥有其 etcd 成员或 kubelet 的地址。",
       message: ({ params }) => `${params.component} 配置的地址是 ${params.address}，但节点已不再拥有该地址`,
-      actions: { "restore-or-change-address": "续期之前，请用 change-address 变更节点地址；如果没有其他机器使用该地址，也可以恢复它" },
+      actions: {
+        "restore-or-change-address":
+          "续期之前，请用 change-address 变更节点地址；如果没有其他机器使用该地址，也可以恢复它",
+      },
     },
     "node-unreachable": {
       meaning:

@@ -194,6 +194,8 @@ export const reasons: ReasonWording = {
   "removal-lacks-step": (p) => `the plan removes this file but has no ${p.kind} step for it`,
   "decision-lacks-step": (p) => `the plan lists this certificate but has no ${p.kind} step for it`,
   "path-not-normalized": "the path is not absolute and normalized",
+  "planned-without-tunnels":
+    "it was created while SSH forwarding was refused, and mistakes that for an outage",
   "plan-for-other-root": (p) => `the plan was created for the root directory ${p.planned}, not ${p.actual}`,
   "plan-for-other-cluster": (p) => `the plan was created for cluster ${p.planned}, not ${p.actual}`,
   "node-unknown": (p) => `there is no node ${p.node} in the cluster`,

@@ -192,6 +192,7 @@ export const reasons: ReasonWording = {
   "removal-lacks-step": (p) => `计划要删除该文件，但缺少 ${p.kind} 步骤`,
   "decision-lacks-step": (p) => `计划列出了该证书，但缺少 ${p.kind} 步骤`,
   "path-not-normalized": "路径不是规范的绝对路径",
+  "planned-without-tunnels": "该计划生成时 SSH 转发被拒绝，因此误判为集群故障",
   "plan-for-other-root": (p) => `该计划是为根目录 ${p.planned} 生成的，而不是 ${p.actual}`,
   "plan-for-other-cluster": (p) => `该计划是为集群 ${p.planned} 生成的，而不是 ${p.actual}`,
   "node-unknown": (p) => `集群中没有节点 ${p.node}`,

@@ -17,7 +17,8 @@ export const reconfigurationErrorsWords = {
           "first restore access to the unreachable workers; if they have moved, correct the cluster file",
         "choose-new-address": (p: MoveAdvice["lost"][number]) =>
           `in ${p.address}=NEW, replace NEW with the present address of ${p.node}${p.candidates.length === 0 ? "" : `: ${p.candidates.join(" or ")}`}`,
-"isolate-copies": "if these machines are copies of a running cluster, first block their traffic to it",
+        "isolate-copies":
+          "if these machines are copies of a running cluster, first block their traffic to it",
         "move-nodes": "then change the addresses",
       },
     },
@@ -42,9 +43,9 @@ export const reconfigurationErrorsWords = {
           "endpoint-ambiguous": `the kubeconfigs name several endpoints: ${name}`,
           "name-unconfirmed": `${node} reports ${name}, which is neither its name nor an address of its interfaces`,
           "not-signable": `the certificate ${name} on ${node} needs the new address, but cannot be signed here`,
-"original-running": `another machine presents a certificate of this cluster at ${name}, reachable from ${node}: these nodes seem to be copies, and would disturb the running originals`,
-"original-unknown": `cannot tell from ${node} whether an original of these nodes still runs at ${name}: the connection was not refused, but no certificate could be read`,
-"endpoint-of-original": `${name} leads from ${node} to an API server that has this cluster's CA but runs on none of these nodes: the kubelets would report to the original cluster`,
+          "original-running": `another machine presents a certificate of this cluster at ${name}, reachable from ${node}: these nodes seem to be copies, and would disturb the running originals`,
+          "original-unknown": `cannot tell from ${node} whether an original of these nodes still runs at ${name}: the connection was not refused, but no certificate could be read`,
+          "endpoint-of-original": `${name} leads from ${node} to an API server that has this cluster's CA but runs on none of these nodes: the kubelets would report to the original cluster`,
           "no-redirect": `etcd has no quorum, and ${node} cannot redirect its connections to ${name}`,
           "endpoint-unreachable": `${name} does not lead from ${node} to this cluster's API servers`,
           "api-down": "the nodes and Services could not be read from the API",
@@ -81,9 +82,12 @@ export const reconfigurationErrorsWords = {
         "reconfigure-etcd-external": "move this member with the tool that installed etcd",
         "reconfigure-not-signable":
           "have your CA add the address with csr generate --add-san and csr install, then repeat the command",
-"reconfigure-original-running": "block all traffic from the copies to the original machines (on each copy, for each old address: iptables -I OUTPUT -d OLD -j REJECT), then repeat the command; keep the block for as long as both clusters exist",
-"reconfigure-original-unknown": "block the traffic from these nodes to the old addresses (on each node, for each old address: iptables -I OUTPUT -d OLD -j REJECT), then repeat the command",
-"reconfigure-endpoint-of-original": "do not change the original's load balancer; give the copies their own endpoint, with --endpoint or in their /etc/hosts, and block their traffic to this one; then repeat the command",
+        "reconfigure-original-running":
+          "block all traffic from the copies to the original machines (on each copy, for each old address: iptables -I OUTPUT -d OLD -j REJECT), then repeat the command; keep the block for as long as both clusters exist",
+        "reconfigure-original-unknown":
+          "block the traffic from these nodes to the old addresses (on each node, for each old address: iptables -I OUTPUT -d OLD -j REJECT), then repeat the command",
+        "reconfigure-endpoint-of-original":
+          "do not change the original's load balancer; give the copies their own endpoint, with --endpoint or in their /etc/hosts, and block their traffic to this one; then repeat the command",
         "reconfigure-no-redirect":
           "install iptables and iproute2 there, and add a route to these addresses; nothing has to respond at them",
         "reconfigure-endpoint-unreachable":

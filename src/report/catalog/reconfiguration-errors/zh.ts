@@ -15,7 +15,7 @@ export const reconfigurationErrorsWords: Translation<typeof englishWords> = {
         "reach-moved-workers": "先恢复与不可达工作节点的连接；如果其地址已改变，请更正集群文件",
         "choose-new-address": (p) =>
           `把 ${p.address}=NEW 中的 NEW 换成 ${p.node} 现在的地址${p.candidates.length === 0 ? "" : `：${p.candidates.join(" 或 ")}`}`,
-"isolate-copies": "如果这些机器克隆自仍在运行的集群，请先阻断它们到该集群的流量",
+        "isolate-copies": "如果这些机器克隆自仍在运行的集群，请先阻断它们到该集群的流量",
         "move-nodes": "然后变更地址",
       },
     },
@@ -40,9 +40,9 @@ export const reconfigurationErrorsWords: Translation<typeof englishWords> = {
           "endpoint-ambiguous": `kubeconfig 中有多个端点：${name}`,
           "name-unconfirmed": `${node} 上报了 ${name}，它既不是节点名，也不是其网卡的地址`,
           "not-signable": `${node} 上的证书 ${name} 需要包含新地址，但无法在此签发`,
-"original-running": `另一台机器在 ${name} 上提供本集群的证书，且可从 ${node} 访问：这些节点可能是克隆机，会干扰仍在运行的原机器`,
-"original-unknown": `无法从 ${node} 判断原机器是否仍在 ${name} 上运行：连接未被拒绝，但未能读取证书`,
-"endpoint-of-original": `从 ${node} 访问 ${name} 时，到达的 API 服务器使用本集群的 CA，却不在这些节点上：kubelet 会向原集群上报状态`,
+          "original-running": `另一台机器在 ${name} 上提供本集群的证书，且可从 ${node} 访问：这些节点可能是克隆机，会干扰仍在运行的原机器`,
+          "original-unknown": `无法从 ${node} 判断原机器是否仍在 ${name} 上运行：连接未被拒绝，但未能读取证书`,
+          "endpoint-of-original": `从 ${node} 访问 ${name} 时，到达的 API 服务器使用本集群的 CA，却不在这些节点上：kubelet 会向原集群上报状态`,
           "no-redirect": `etcd 没有法定人数，且 ${node} 无法重定向发往 ${name} 的连接`,
           "endpoint-unreachable": `从 ${node} 无法通过 ${name} 访问本集群的 API 服务器`,
           "api-down": "无法从 API 读取节点和 Service",
@@ -71,9 +71,12 @@ export const reconfigurationErrorsWords: Translation<typeof englishWords> = {
         "reconfigure-etcd-external": "请使用安装 etcd 的工具迁移该成员",
         "reconfigure-not-signable":
           "请通过 csr generate --add-san 和 csr install 由你的 CA 添加该地址，然后再次执行",
-"reconfigure-original-running": "阻断克隆机到原机器的所有流量（在每台克隆机上，对每个旧地址执行 iptables -I OUTPUT -d OLD -j REJECT），然后再次执行该命令；两个集群并存期间请保持阻断",
-"reconfigure-original-unknown": "阻断这些节点到旧地址的流量（在每个节点上，对每个旧地址执行 iptables -I OUTPUT -d OLD -j REJECT），然后再次执行该命令",
-"reconfigure-endpoint-of-original": "不要修改原集群的负载均衡器；通过 --endpoint 或克隆机的 /etc/hosts 为克隆机指定独立的端点，并阻断它们到该端点的流量；然后再次执行该命令",
+        "reconfigure-original-running":
+          "阻断克隆机到原机器的所有流量（在每台克隆机上，对每个旧地址执行 iptables -I OUTPUT -d OLD -j REJECT），然后再次执行该命令；两个集群并存期间请保持阻断",
+        "reconfigure-original-unknown":
+          "阻断这些节点到旧地址的流量（在每个节点上，对每个旧地址执行 iptables -I OUTPUT -d OLD -j REJECT），然后再次执行该命令",
+        "reconfigure-endpoint-of-original":
+          "不要修改原集群的负载均衡器；通过 --endpoint 或克隆机的 /etc/hosts 为克隆机指定独立的端点，并阻断它们到该端点的流量；然后再次执行该命令",
         "reconfigure-no-redirect":
           "请在该节点安装 iptables 和 iproute2，并添加到这些地址的路由；这些地址无需可达",
         "reconfigure-endpoint-unreachable":
