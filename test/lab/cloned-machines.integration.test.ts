@@ -55,13 +55,11 @@ describe.sequential(
 
     beforeAll(async () => {
       expect(await lab.up("--pace", "0.5")).toMatchObject({ code: 0, err: "" });
-      moves = lab
-        .lab()
-        .hosts.map(({ name, address = "" }) => ({
-          host: name,
-          from: address,
-          to: address.replace(/\d+$/, "2$&"),
-        }));
+      moves = lab.lab().hosts.map(({ name, address = "" }) => ({
+        host: name,
+        from: address,
+        to: address.replace(/\d+$/, "2$&"),
+      }));
       for (const { host, from, to } of moves) {
         lab.ssh(
           host,

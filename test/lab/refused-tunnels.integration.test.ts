@@ -76,7 +76,7 @@ describe.sequential("a healthy cluster whose SSH servers refuse forwarding", nee
 
   it("refuses a plan that an earlier release saved while the tunnels were refused", async () => {
     const ailment =
-      "no answer to /healthz: the SSH server of the node forwards no connections (AllowTcpForwarding) (administratively prohibited: open failed)";
+      "/healthz is not answered: the SSH server of the node forwards no connections (AllowTcpForwarding) (administratively prohibited: open failed)";
     const restarts = [
       { node: "m2", consumer: "kubelet", action: "bounce", reasons: [{ code: "unwell", ailment }] },
     ];

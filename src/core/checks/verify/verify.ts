@@ -67,7 +67,7 @@ declare module "../../model/checks/finding.ts" {
       readonly hasFailed?: true;
     };
     /** The node's SSH server refused to forward a probe. */
-    "health-unknown": Readonly<Record<never, never>>;
+    "health-unknown": Record<string, never>;
     /** It is unknown whether the process is running. */
     "process-unseen": { readonly consumer: string; readonly through: string };
     /** `detail` is the reason, the alarm type or etcd's own message. It is empty for `no-leader`. */
