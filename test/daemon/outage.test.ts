@@ -113,7 +113,7 @@ const cases: readonly Case[] = [
   })),
   {
     title: "the SSH servers refuse to forward the probes",
-    findings: on(all, finding("health-unknown", {}), "warning"),
+    findings: on(all, finding("health-unknown", { reach: "ssh" }), "warning"),
     status: "unreachable",
     runs: 0,
   },

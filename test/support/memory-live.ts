@@ -334,6 +334,7 @@ export class MemoryLive {
             }),
       },
       network: {
+        probe: async () => ({ state: "absent" }),
         canRedirect: async () => true,
         addRedirects: async (redirects) => {
           requested("add-redirects", "");

@@ -53,7 +53,9 @@ describe("the search for originals", () => {
   it("recognizes a certificate by its signature, because all kubeadm clusters name their CAs alike", () => {
     const peer = serve("m2/etcd-peer");
     expect(isFromCluster(input.facts, peer)).toBe(true);
-    expect(isFromCluster(input.facts, { ...peer, der: peer.der.with(peer.der.length - 1, peer.der.at(-1)! ^ 1) })).toBe(false);
+    expect(
+      isFromCluster(input.facts, { ...peer, der: peer.der.with(peer.der.length - 1, peer.der.at(-1)! ^ 1) }),
+    ).toBe(false);
   });
 
   it.each([

@@ -67,7 +67,7 @@ declare module "../../model/checks/finding.ts" {
       readonly hasFailed?: true;
     };
     /** The node's SSH server refused to forward a probe. */
-    "health-unknown": Record<string, never>;
+    "health-unknown": { readonly reach: "ssh" };
     /** It is unknown whether the process is running. */
     "process-unseen": { readonly consumer: string; readonly through: string };
     /** `detail` is the reason, the alarm type or etcd's own message. It is empty for `no-leader`. */
@@ -86,7 +86,9 @@ export function verify(facts: Facts, running: RunningState): readonly AnyFinding
   const { node, processes } = running.live.inventory;
   const report = reporter(facts, node);
   return [
-    ...(hasRefusedTunnel(running.live) ? [report("sshd", "")("health-unknown", "warning", {})] : []),
+    ...(hasRefusedTunnel(running.live)
+      ? [report("sshd", "")("health-unknown", "warning", { reach: "ssh" })]
+      : []),
     ...processes.flatMap((component) => [
       ...processFindings(facts, running, component),
       ...component.endpoints.flatMap((endpoint) => servedFindings(facts, running, { component, endpoint })),
